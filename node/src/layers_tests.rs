@@ -83,3 +83,31 @@ fn a_node_is_made_without_the_client_library() {
     let own = manifest.split("[dev-dependencies]").next().unwrap_or_default();
     assert!(own.contains("registry-core") && !own.contains("registry-client"), "{own}");
 }
+
+/// The folders that have a module for each topic, with their modules that belong to no topic.
+const TOPIC_FOLDERS: [(&str, &str); 4] = [
+    ("node/src/decode", "canonical fields wire"),
+    // `green_finance` implements a public gRPC service whose calls belong to two topics.
+    ("node/src/services", "alarms backup diagnosis encode green_finance metrics quota rpc"),
+    (
+        "client/audit/src",
+        "auditor books exceptions finding journal lists live postings refusals state",
+    ),
+    ("client/market-commands/src", "command dry_run green_finance inbox released row template"),
+];
+
+#[test]
+fn a_topic_has_the_ledgers_name_in_every_layer() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let ledger = include_str!("../ledger/src/ledger.rs");
+    for (folder, others) in TOPIC_FOLDERS {
+        for entry in fs::read_dir(root.join(folder)).expect(folder).flatten() {
+            let name = entry.file_name().to_string_lossy().replace(".rs", "");
+            let is_topic = ledger.lines().any(|line| {
+                line.starts_with(&format!("    {name}: ")) && line.ends_with("Tables,")
+            });
+            let is_other = ["lib", "mod"].into_iter().chain(others.split(' ')).any(|it| it == name);
+            assert!(is_topic || is_other || name.ends_with("tests"), "{folder}/{name} is no topic");
+        }
+    }
+}

@@ -3,7 +3,6 @@
 
 use sha2::{Digest as _, Sha256};
 
-use crate::receipt::BankClearing;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade, TradeKind};
 
 /// Size of one trade in every canonical format, in bytes.
@@ -93,6 +92,16 @@ pub struct GoodsLine {
     pub instrument: InstrumentCode,
     /// The quantity bought minus the quantity sold.
     pub net: Quantity,
+}
+
+/// The amounts that one bank pays and receives for its customers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BankClearing {
+    pub bank: BankId,
+    /// The total that the bank receives for its customers' sales.
+    pub receives: Fen,
+    /// The total that the bank pays for its customers' purchases.
+    pub pays: Fen,
 }
 
 /// An account's net receipt of money at one bank.

@@ -7,7 +7,7 @@ use crate::claims::{ClaimCheck, Claimant};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
 use crate::holder::account::{overflow, positive_quantity};
-use crate::journal::{EventKind, GoodsControl, Position, Posting};
+use crate::journal::{GoodsControl, Position, Posting, Subject, topic_events};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::tables;
@@ -28,6 +28,40 @@ pub(crate) struct Instrument {
     /// The date of the last close. `None` while `last_close` is still the reference price from the
     /// registration.
     pub(crate) last_close_date: Option<Date>,
+}
+
+topic_events! {
+    InstrumentEvent;
+
+    /// An instrument was registered.
+    InstrumentRegistered = 6 {
+        instrument: InstrumentCode,
+        /// The price from which the first day's price limits are computed.
+        reference_price: Price,
+    }
+    /// Allowances were issued.
+    Issued = 7 {
+        /// Reference of the decision.
+        document: String,
+    }
+    /// The last day on which an instrument can be used for compliance obligations was set.
+    UsableUntilSet = 59 {
+        instrument: InstrumentCode,
+        /// The last usable day, or `None` for no limit.
+        usable_until: Option<Date>,
+    }
+}
+
+impl InstrumentEvent {
+    pub(crate) fn subjects(&self) -> Vec<Subject> {
+        match *self {
+            Self::UsableUntilSet { instrument, .. }
+            | Self::InstrumentRegistered { instrument, .. } => {
+                vec![Subject::Instrument(instrument)]
+            }
+            Self::Issued { .. } => Vec::new(),
+        }
+    }
 }
 
 tables! {
@@ -95,7 +129,10 @@ impl Ledger {
         };
         self.put(record::Instrument(instrument), registered);
         self.admit_to_open_day(instrument, reference_price);
-        self.record(EventKind::InstrumentRegistered { instrument, reference_price }, Vec::new());
+        self.record(
+            InstrumentEvent::InstrumentRegistered { instrument, reference_price },
+            Vec::new(),
+        );
         Ok(Receipt::Done)
     }
 
@@ -111,7 +148,7 @@ impl Ledger {
             Some(date) => self.put(record::UsableUntil(instrument), date),
             None => self.remove(record::UsableUntil(instrument)),
         }
-        self.record(EventKind::UsableUntilSet { instrument, usable_until }, Vec::new());
+        self.record(InstrumentEvent::UsableUntilSet { instrument, usable_until }, Vec::new());
         Ok(Receipt::Done)
     }
 
@@ -139,7 +176,7 @@ impl Ledger {
         self.note_issuance(account, instrument, document);
         let position = Position::Registered;
         self.record(
-            EventKind::Issued { document: document.to_owned() },
+            InstrumentEvent::Issued { document: document.to_owned() },
             vec![
                 Posting::Goods { account, instrument, position, quantity },
                 from_issuance(instrument, quantity),

@@ -9,8 +9,9 @@
 //!
 //! - [`types`](Trade), [`command`](Command), [`receipt`](Receipt) and [`rejection`](Reason) define
 //!   the vocabulary.
-//! - `ledger` applies entries.
-//! - `holder`, `instrument` and `settlement` hold the core rules.
+//! - `ledger` applies entries, and has one field for each topic.
+//! - `holder`, `instrument` and `settlement` hold the core rules. `lock` is a small, complete topic.
+//! - `facts` and `claims` are the interfaces that every topic implements.
 //! - `records` and `encoding` define how state is stored and compared.
 //! - `invariants` checks the properties that must always hold.
 
@@ -47,6 +48,8 @@ mod inclusive;
 mod instrument;
 mod invariants;
 pub mod journal;
+#[cfg(test)]
+mod layers_tests;
 mod ledger;
 mod lock;
 mod market_receipt;
@@ -115,6 +118,7 @@ pub use emissions::{
 };
 pub use encoding::codec::CorruptRecord;
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
+pub use formats::BankClearing;
 pub use freeze::{FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, FreezeTerms};
 pub use holder::consent::CONSENT_LIMIT_DAYS;
 pub use holder::opening::OPENING_ACCOUNTS_LIMIT;
@@ -160,9 +164,7 @@ pub use query::totals::{HoldersPage, InstrumentTotals};
 pub use query::views::{
     AccountView, BankView, DailyPrice, InstrumentView, Statement, StatusFilter, TradeRecord,
 };
-pub use receipt::{
-    Answer, BankClearing, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult,
-};
+pub use receipt::{Answer, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult};
 pub use records::{Changes, Loader, Sealed, is_dense};
 pub use rejection::{Reason, Rejection};
 pub use repo::{

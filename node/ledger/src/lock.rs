@@ -10,7 +10,7 @@ use crate::encoding::codec::Problem;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::facts::{Commitment, Facts};
 use crate::holder::account::positive_quantity;
-use crate::journal::{EventKind, Position};
+use crate::journal::{Position, Subject, topic_events};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
@@ -103,6 +103,55 @@ stored_numbers!(LockState, "state of a lock": Offered = 1, Locked = 2, Ended = 3
 stored_struct!(Lock:
     number, account, house, instrument, quantity, taken, state, reference, offered_at);
 
+topic_events! {
+    LockEvent;
+
+    /// A holder offered to lock allowances for a clearing house, and they are now reserved.
+    LockOffered = 81 {
+        lock: u64,
+        account: AccountId,
+        house: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        reference: String,
+    }
+    /// The clearing house accepted a lock. Only the house can now release or take the
+    /// allowances.
+    LockAccepted = 82 {
+        lock: u64,
+        account: AccountId,
+        house: AccountId,
+    }
+    /// Locked or offered allowances were returned to the holder.
+    LockReleased = 83 {
+        lock: u64,
+        account: AccountId,
+        house: AccountId,
+        left: Quantity,
+    }
+    /// The clearing house took locked allowances. The postings show the recipient.
+    LockTaken = 84 {
+        lock: u64,
+        account: AccountId,
+        house: AccountId,
+        left: Quantity,
+        document: String,
+    }
+}
+
+impl LockEvent {
+    pub(crate) fn subjects(&self) -> Vec<Subject> {
+        match *self {
+            Self::LockOffered { account, house, .. }
+            | Self::LockAccepted { account, house, .. }
+            | Self::LockReleased { account, house, .. }
+            | Self::LockTaken { account, house, .. } => {
+                vec![Subject::Account(account), Subject::Account(house)]
+            }
+        }
+    }
+}
+
 tables! {
     LockTables in lock;
 
@@ -169,7 +218,7 @@ impl Ledger {
             less_of(account, instrument, Position::Registered, quantity),
             more_of(account, instrument, Position::PendingOut, quantity),
         ];
-        let what = EventKind::LockOffered {
+        let what = LockEvent::LockOffered {
             lock: number,
             account,
             house,
@@ -196,7 +245,7 @@ impl Ledger {
         let Lock { number, account, house, .. } = lock;
         self.check_outflow(Outflow::new(account, Purpose::LockAcceptance), LOCK)?;
 
-        self.record(EventKind::LockAccepted { lock: number, account, house }, Vec::new());
+        self.record(LockEvent::LockAccepted { lock: number, account, house }, Vec::new());
         Ok(Lock { state: LockState::Locked, ..lock })
     }
 
@@ -208,7 +257,7 @@ impl Ledger {
             less_of(account, instrument, Position::PendingOut, quantity),
             more_of(account, instrument, Position::Registered, quantity),
         ];
-        let what = EventKind::LockReleased { lock: number, account, house, left: after.quantity };
+        let what = LockEvent::LockReleased { lock: number, account, house, left: after.quantity };
         self.post_and_record(what, postings);
         Ok(after)
     }
@@ -240,7 +289,7 @@ impl Ledger {
             more_of(to, instrument, Position::Registered, quantity),
         ];
         let (left, document) = (after.quantity, document.to_owned());
-        let what = EventKind::LockTaken { lock: number, account, house, left, document };
+        let what = LockEvent::LockTaken { lock: number, account, house, left, document };
         self.post_and_record(what, postings);
         // Cannot overflow: the total taken is at most the quantity that was originally offered.
         Ok(Lock { taken: lock.taken.checked_add(quantity).unwrap_or_default(), ..after })

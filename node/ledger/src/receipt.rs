@@ -2,6 +2,7 @@
 
 use crate::cash::{ControlAccounts, OpenWithdrawal, ReportedBalance};
 use crate::compliance::ComplianceReceipt;
+use crate::formats::BankClearing;
 use crate::inclusive::InclusiveReceipt;
 use crate::market_receipt::MarketReceipt;
 use crate::parameters::ParameterRow;
@@ -175,16 +176,6 @@ pub struct CashBalance {
 pub struct TradeResult {
     pub number: TradeNumber,
     pub status: TradeStatus,
-}
-
-/// The amounts that one bank pays and receives for its customers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct BankClearing {
-    pub bank: BankId,
-    /// The total that the bank receives for its customers' sales.
-    pub receives: Fen,
-    /// The total that the bank pays for its customers' purchases.
-    pub pays: Fen,
 }
 
 /// The amounts that each bank must pay and receive for one settlement day, in order of bank id.

@@ -26,7 +26,7 @@ use registry_ledger::amount::{format_yuan, parse_yuan};
 use registry_ledger::{BankReference, Figure};
 use registry_proto::registry::TradeChunk;
 
-use super::{fields, inclusive, parameter, repo, settlement, wire};
+use super::{fields, inclusive, parameters, repo, settlement, wire};
 
 /// How the values of a request's field are compared, in order to recognise a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -174,7 +174,7 @@ impl Messages {
                 }
                 Compared::Parameter => {
                     let inside = wire::delimited(wire_type, &mut rest).ok()?;
-                    parameter::canonical(inside).map(|inside| delimited(number, &inside))
+                    parameters::canonical(inside).map(|inside| delimited(number, &inside))
                 }
                 Compared::Set => {
                     let mut items = BTreeSet::from([wire::delimited(wire_type, &mut rest).ok()?]);

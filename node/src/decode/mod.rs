@@ -1,15 +1,11 @@
 //! Converts proto messages to typed ledger commands, or to a rejection that names the invalid
 //! field. The `operations` table maps each message to its decoder.
 
-pub(crate) mod account;
 pub(crate) mod canonical;
-pub(crate) mod carry_over;
 pub(crate) mod cash;
-pub(crate) mod chunk;
 pub(crate) mod cluster;
 pub(crate) mod compliance;
-pub(crate) mod compliance_file;
-pub(crate) mod correction;
+pub(crate) mod controls;
 pub(crate) mod emissions;
 pub(crate) mod fields;
 pub(crate) mod freeze;
@@ -17,26 +13,22 @@ pub(crate) mod holder;
 pub(crate) mod inclusive;
 pub(crate) mod instrument;
 pub(crate) mod lock;
-pub(crate) mod offset;
-pub(crate) mod parameter;
+pub(crate) mod parameters;
 pub(crate) mod pledge;
-pub(crate) mod pledge_product;
 pub(crate) mod pre_trade;
 pub(crate) mod proof;
 pub(crate) mod repo;
 pub(crate) mod settlement;
-mod trade;
-pub(crate) mod trading;
 pub(crate) mod wire;
 
 use registry_ledger::{Rejection, Trade};
 
-pub(crate) use trade::{CanonicalTrades, ChunkHead};
+pub(crate) use self::settlement::trade::{CanonicalTrades, ChunkHead};
 
 /// Decodes the trades of an encoded chunk.
 ///
 /// # Errors
 /// Returns a rejection that names the invalid field.
 pub(crate) fn chunk_trades(bytes: &[u8]) -> Result<Vec<Trade>, Rejection> {
-    chunk::chunk(bytes).map(|(chunk, _)| chunk.trades)
+    settlement::chunk::chunk(bytes).map(|(chunk, _)| chunk.trades)
 }

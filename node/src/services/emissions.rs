@@ -11,8 +11,9 @@ use tonic::{Request, Response, Status};
 use crate::decode::{emissions, fields};
 use crate::operations;
 use crate::security::Caller;
-use crate::services::controls::parameter::today;
+use crate::services::encode::events::events;
 use crate::services::encode::wire_field::OnWire as _;
+use crate::services::parameters::today;
 use crate::services::rpc::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::rpc::page::Page;
 
@@ -245,4 +246,15 @@ fn forecast(firm: &FirmIdentity, year: u32, forecast: Forecast) -> proto::Foreca
         missing_factors: forecast.missing_factors,
         installations_without_figures: forecast.installations_without_figures,
     }
+}
+
+events! {
+    EmissionsEvent;
+
+    InstallationsSet { account_id: account, installations: installations };
+    InstallationsVerified { account_id: account, year: year, verified: verified };
+    EmissionsDeclared { account_id: account, year: year, declarations: declarations };
+    FactorSet { factor: factor };
+    IntensityConsentSet { account_id: account, bank_id: bank, until_date: until };
+    MeasureRecorded { account_id: account, measure: measure };
 }

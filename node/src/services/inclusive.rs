@@ -11,6 +11,7 @@ use tonic::{Request, Response, Status};
 use crate::decode::fields;
 use crate::decode::inclusive::{owner, platform};
 use crate::security::Caller;
+use crate::services::encode::events::events;
 use crate::services::rpc::gateway::{Gateway, page_size, page_size_of};
 use crate::services::rpc::writes::writes;
 
@@ -185,4 +186,26 @@ pub(super) fn voucher(voucher: &Voucher) -> proto::Voucher {
         expires_at_ms: voucher.expires_at.0,
         closed_at_ms: voucher.closed_at.map_or(0, |at| at.0),
     }
+}
+
+events! {
+    InclusiveEvent;
+
+    InclusiveQuotaGranted {
+        platform_id: platform, platform: name, quantity_grams: grams, document: document
+    };
+    InclusiveAccountsOpened {
+        platform_id: platform, first_account_id: first, account_count: count,
+        owners_sha256: owners_sha256
+    };
+    InclusiveCredited {
+        platform_id: platform, batch_number: batch, line_count: count, total_grams: grams,
+        lines_sha256: lines_sha256
+    };
+    VoucherIssued {
+        voucher_id: voucher, inclusive_account_id: account, platform_id: platform, bank_id: bank,
+        quantity_grams: grams, amount_yuan: amount, expires_at_ms: expires_at
+    };
+    VoucherRedeemed { voucher_id: voucher, bank_id: bank };
+    VouchersExpired { voucher_ids: vouchers };
 }

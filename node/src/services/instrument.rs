@@ -6,6 +6,7 @@ use tonic::{Request, Response, Status};
 
 use crate::security::Caller;
 use crate::services::encode;
+use crate::services::encode::events::events;
 use crate::services::query::publication::cut_off_day;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
@@ -40,4 +41,12 @@ impl InstrumentService for Instruments {
             .await?;
         Ok(Response::new(ListInstrumentsReply { stamp: Some(stamp), instruments }))
     }
+}
+
+events! {
+    InstrumentEvent;
+
+    InstrumentRegistered { instrument: instrument, reference_price_yuan: reference_price };
+    Issued { document: document };
+    UsableUntilSet { instrument: instrument, usable_until_date: usable_until };
 }

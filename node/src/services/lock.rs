@@ -7,6 +7,7 @@ use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
 use crate::security::Caller;
+use crate::services::encode::events::events;
 use crate::services::encode::wire_field::OnWire as _;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::page::Page;
@@ -57,4 +58,19 @@ pub(super) fn lock(lock: &Lock) -> proto::Lock {
         reference: lock.reference.clone(),
         offered_at_ms: lock.offered_at.0,
     }
+}
+
+events! {
+    LockEvent;
+
+    LockOffered {
+        lock_id: lock, account_id: account, house_account_id: house, instrument: instrument,
+        quantity_tco2e: quantity, reference: reference
+    };
+    LockAccepted { lock_id: lock, account_id: account, house_account_id: house };
+    LockReleased { lock_id: lock, account_id: account, house_account_id: house, left_tco2e: left };
+    LockTaken {
+        lock_id: lock, account_id: account, house_account_id: house, left_tco2e: left,
+        document: document
+    };
 }

@@ -12,12 +12,14 @@ mod controls;
 pub(crate) mod diagnosis;
 mod emissions;
 mod encode;
+mod freeze;
 mod green_finance;
 mod holder;
 mod inclusive;
 mod instrument;
 mod lock;
 pub(crate) mod metrics;
+pub(crate) mod parameters;
 mod pledge;
 mod pre_trade;
 mod proof;
@@ -27,20 +29,14 @@ mod repo;
 pub(crate) mod rpc;
 mod settlement;
 
-use rpc::gate::{CLUSTER_ID, Gate, RECOVERY_EPOCH};
 use std::future::{Future, pending};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use backup::Pins;
 use futures::future::{select, try_join};
-use quota::{Quotas, admit_connections};
 use registry_proto::dispatch::Dispatcher;
 use registry_proto::methods;
-use rpc::gateway::Gateway;
-use rpc::pace::RateLimits;
-use rpc::requests::Requests;
 use tokio::sync::watch;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
@@ -53,6 +49,12 @@ use crate::env::listen;
 use crate::raft::{Directory, Replica};
 use crate::security::{Certificates, Port, secured};
 use crate::storage::{BackupStore, StorageError};
+use backup::Pins;
+use quota::{Quotas, admit_connections};
+use rpc::gate::{CLUSTER_ID, Gate, RECOVERY_EPOCH};
+use rpc::gateway::Gateway;
+use rpc::pace::RateLimits;
+use rpc::requests::Requests;
 
 /// The services of `registry.v1`, by the names that reflection and health checks use.
 const SERVICES: &[&str] = &[
@@ -251,7 +253,7 @@ fn dispatcher(
         methods::price_service::routes(query::price::Prices(gateway.clone())),
         methods::event_service::routes(query::event::Events(gateway.clone())),
         methods::compliance_service::routes(compliance::Compliance(gateway.clone())),
-        methods::parameter_service::routes(controls::parameter::Parameters(gateway.clone())),
+        methods::parameter_service::routes(parameters::Parameters(gateway.clone())),
         methods::query_service::routes(query::Queries(gateway.clone())),
         methods::cluster_service::routes(cluster::Cluster(gateway.clone(), diagnoser)),
         methods::recovery_service::routes(cluster::recovery::Recovery(gateway.clone())),

@@ -5,8 +5,8 @@ use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
 use registry_ledger::{
-    FreezeId, Ledger, PledgeFilter, PledgeId, PledgePage, PledgeState, PledgeView, Reason,
-    Rejection, SearchText,
+    FreezeId, Ledger, PledgeFilter, PledgeId, PledgePage, PledgeRef, PledgeState, PledgeView,
+    Reason, Rejection, SearchText,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
@@ -16,6 +16,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::decode::fields;
 use crate::security::{Caller, Role};
+use crate::services::encode::events::events;
 use crate::services::encode::{self, pledges};
 use crate::services::query::event;
 use crate::services::rpc::gateway::{Gateway, page_size};
@@ -263,4 +264,52 @@ fn list(
     let more = found.len() > limit;
     found.truncate(limit);
     Ok((ledger.pledge_page(&found), more))
+}
+
+events! {
+    PledgeEvent;
+
+    PledgeCeilingSet { pledge: pledge, max_secured_yuan: ceiling, document: document };
+    MarginPricesSet { date: date, closes: prices };
+    PledgeAccepted { pledge: pledge };
+    PledgeDeclined { pledge: pledge };
+    PledgeExpired { pledge: pledge };
+    PledgeActivated { pledge: pledge, filing_reference: filing_reference };
+    PledgeAdded { pledge: pledge, quantity_tco2e: quantity };
+    PledgeReleased { pledge: pledge, quantity_tco2e: quantity, left_tco2e: left, document: document };
+    MarginCalled { pledge: pledge, price_yuan: price, date: date, cure_deadline_ms: cure_deadline };
+    MarginCured { pledge: pledge, price_yuan: price, date: date };
+    PledgeDefaulted { pledge: pledge, claim_yuan: claim, evidence_sha256: evidence_sha256 };
+    PledgeEnforcing { pledge: pledge, document: document };
+    PledgedSold {
+        pledge: pledge, date: date, trade_number: trade, quantity_tco2e: quantity, left_tco2e: left
+    };
+    ProceedsPaid { pledge: pledge, amount_yuan: amount, disposed: disposed };
+    ClaimPaid { pledge: pledge, amount_yuan: amount, left_yuan: left };
+    Substituted { pledge: pledge, instrument: instrument, quantity_tco2e: quantity };
+    SubstitutionEnded { pledge: pledge };
+    ProceedsTaken {};
+    UndertakingMade { account_id: account, terms: terms };
+    UndertakingEnded { undertaking_id: undertaking, account_id: account, bank_id: bank };
+    UndertakingFulfilled {
+        undertaking_id: undertaking, account_id: account, bank_id: bank, pledge_id: pledge
+    };
+    UndertakingPostponed { undertaking_id: undertaking, account_id: account, reason: reason };
+    InsurerNamed { pledge: pledge, insurer_account_id: insurer, insurance_policy: policy };
+    InsurerRemoved { pledge: pledge, insurer_account_id: insurer };
+    ClaimTakenOver { pledge: pledge, insurer_account_id: insurer, amount_yuan: amount };
+    ProceedsForwarded { pledge: pledge, insurer_account_id: insurer, amount_yuan: amount };
+
+    + {
+        Self::PledgeProposed {
+            pledge, pledgor, pledgee, instrument, quantity, terms, expires_at, from: _
+        } => {
+            let pledge = PledgeRef { id: *pledge, pledgor: *pledgor, pledgee: *pledgee };
+            let proposed = pledges::proposed(&pledge, *instrument, *quantity, terms, *expires_at);
+            What::PledgeProposed(proposed)
+        };
+        Self::SubstitutionOffered { pledge, substitution } => {
+            What::SubstitutionOffered(pledges::offered(pledge, substitution))
+        };
+    }
 }

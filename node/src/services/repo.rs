@@ -8,6 +8,7 @@ use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
 use crate::security::Caller;
+use crate::services::encode::events::events;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::writes::writes;
 
@@ -109,4 +110,16 @@ pub(super) fn repo(repo: &Repo) -> proto::Repo {
         shortage: repo.shortage.map(shortage).unwrap_or_default(),
         closed_at_ms: time(repo.closed_at),
     }
+}
+
+events! {
+    RepoEvent;
+
+    RepoProposed { repo_id: repo, terms: terms, expires_at_ms: expires_at };
+    RepoOpened { repo_id: repo, seller_account: seller, buyer_account: buyer };
+    RepoDeclined { repo_id: repo, seller_account: seller, buyer_account: buyer, reason: reason };
+    RepoReturned { repo_id: repo, seller_account: seller, buyer_account: buyer };
+    RepoReturnMissed { repo_id: repo, seller_account: seller, buyer_account: buyer, shortage: reason };
+    RepoFailed { repo_id: repo, seller_account: seller, buyer_account: buyer, shortage: reason };
+    RepoExpired { repo_id: repo, seller_account: seller, buyer_account: buyer };
 }

@@ -1,10 +1,10 @@
 //! Settlement banks and the money they report.
 
-use super::record;
+use super::{CashEvent, record};
 use crate::cash::{OwnMoney, positive_amount};
 use crate::encoding::codec::Problem;
 use crate::holder::account::overflow;
-use crate::journal::{CashControl, CashPosition, EventKind, Posting};
+use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::Table;
@@ -156,7 +156,7 @@ impl Ledger {
 
         let (deposited, interbank) = (Fen(0), Fen(0));
         self.put(record::Bank(bank), BankBooks { name: name.to_owned(), deposited, interbank });
-        self.record(EventKind::BankOpened { bank, name: name.to_owned() }, Vec::new());
+        self.record(CashEvent::BankOpened { bank, name: name.to_owned() }, Vec::new());
         Ok(Receipt::Done)
     }
 
@@ -180,7 +180,7 @@ impl Ledger {
         }
         let position = CashPosition::Available;
         let paid_in = Posting::Cash { account, bank, position, amount };
-        self.record(EventKind::Deposited {}, vec![paid_in, from_outside(bank, amount)]);
+        self.record(CashEvent::Deposited {}, vec![paid_in, from_outside(bank, amount)]);
         Ok(Receipt::Cash(bank, balance))
     }
 

@@ -3,12 +3,12 @@
 use std::ops::Bound;
 
 use super::{
-    AMOUNT, ControlAccounts, cash_debit_posting, into_control_account, minus,
+    AMOUNT, CashEvent, ControlAccounts, cash_debit_posting, into_control_account, minus,
     out_of_control_account, plus, positive_amount, record,
 };
 use crate::amount::format_yuan;
 use crate::holder::account::overflow;
-use crate::journal::{CashControl, CashPosition, EventKind, Posting};
+use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::Purpose;
@@ -37,7 +37,7 @@ impl Ledger {
         text::check_line(document, "document")?;
 
         let (after, postings) = self.take_fee(account, bank, amount)?;
-        self.record(EventKind::FeeCharged { document: document.to_owned() }, postings);
+        self.record(CashEvent::FeeCharged { document: document.to_owned() }, postings);
         Ok(Receipt::Cash(bank, after))
     }
 
@@ -69,7 +69,7 @@ impl Ledger {
         }
 
         self.put(record::FeesCharged(account), through);
-        self.record(EventKind::TradingFeesCharged { account, through, fee }, postings);
+        self.record(CashEvent::TradingFeesCharged { account, through, fee }, postings);
         Ok(MarketReceipt::FeesCharged { fee, bank, balance }.into())
     }
 
@@ -152,7 +152,7 @@ impl Ledger {
             out_of_control_account(bank, control, amount),
             into_control_account(bank, CashControl::Withdrawn, amount),
         ];
-        self.record(EventKind::PaidOut { document: document.to_owned() }, postings);
+        self.record(CashEvent::PaidOut { document: document.to_owned() }, postings);
         Ok(Receipt::ControlAccounts(bank, controls))
     }
 }

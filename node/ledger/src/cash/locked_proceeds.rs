@@ -4,12 +4,12 @@
 //! seller's `pending_out` position until the allowances are returned.
 
 use super::{
-    ControlAccounts, cash_debit_posting, into_control_account, minus, plus, record, release_money,
-    reserve_money,
+    CashEvent, ControlAccounts, cash_debit_posting, into_control_account, minus, plus, record,
+    release_money, reserve_money,
 };
 use crate::calendar::days_after;
 use crate::encoding::stored::stored_struct;
-use crate::journal::{CashControl, CashPosition, EventKind};
+use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
@@ -79,7 +79,7 @@ impl Ledger {
         let postings = reserve_money(account, bank, amount);
         self.post_cash(&postings);
         let trade = trade.number;
-        let what = EventKind::ProceedsLocked { date, trade, account, bank, instrument, repay_by };
+        let what = CashEvent::ProceedsLocked { date, trade, account, bank, instrument, repay_by };
         self.record(what, postings);
     }
 
@@ -97,7 +97,7 @@ impl Ledger {
             self.remove(record::LockedProceeds(account, instrument, bank));
             let postings = release_money(account, bank, locked.amount);
             self.post_cash(&postings);
-            self.record(EventKind::ProceedsUnlocked { account, bank, instrument }, postings);
+            self.record(CashEvent::ProceedsUnlocked { account, bank, instrument }, postings);
         }
     }
 
@@ -141,7 +141,7 @@ impl Ledger {
         self.set_control_accounts(bank, controls);
         self.post_cash(&postings);
         let document = document.to_owned();
-        let what = EventKind::LockedProceedsTaken { account, bank, instrument, owed, document };
+        let what = CashEvent::LockedProceedsTaken { account, bank, instrument, owed, document };
         let receipt = self.record_decision(what, postings);
         self.unlock_proceeds_if_repaid(account, instrument);
         Ok(receipt)

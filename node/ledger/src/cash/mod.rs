@@ -3,6 +3,7 @@
 
 pub(crate) mod bank;
 mod dated_balances;
+mod events;
 pub(crate) mod fee;
 mod instructions;
 mod invariants;
@@ -16,6 +17,7 @@ mod suspense;
 mod tables;
 mod withdrawal;
 
+pub use self::events::CashEvent;
 pub(crate) use self::tables::{CashTables, record};
 use crate::amount::format_yuan;
 use crate::holder::account::overflow;

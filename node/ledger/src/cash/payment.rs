@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest as _, Sha256};
 
-use super::{AMOUNT, minus, record};
+use super::{AMOUNT, CashEvent, minus, record};
 use crate::amount::format_yuan;
 use crate::calendar::beijing_date;
 use crate::command::Command;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{stored_enum, stored_struct};
 use crate::entry::Entry;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::KeyPart;
@@ -176,7 +175,7 @@ impl Ledger {
 
         self.put(record::Payment(PaymentKey::of(bank, reference)), payment);
         let reference = reference.as_str().to_owned();
-        self.record(EventKind::PaymentReferenced { bank, reference }, Vec::new());
+        self.record(CashEvent::PaymentReferenced { bank, reference }, Vec::new());
         Ok(receipt)
     }
 

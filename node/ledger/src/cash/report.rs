@@ -1,9 +1,8 @@
 //! Banks' balance reports, and their comparison with the expected balance.
 
-use super::{ReportedBalance, record};
+use super::{CashEvent, ReportedBalance, record};
 use crate::amount::format_yuan;
 use crate::calendar::beijing_midnight;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -46,7 +45,7 @@ impl Ledger {
         if self.rules_version() >= BALANCES_HAVE_DATES {
             self.put(record::Reporter(id), actor.to_owned());
         }
-        self.record(EventKind::BalanceReported { bank: id, as_of, balance }, Vec::new());
+        self.record(CashEvent::BalanceReported { bank: id, as_of, balance }, Vec::new());
         Ok(Receipt::Reported { bank: id, expected, reported })
     }
 }

@@ -4,12 +4,12 @@
 //! so that the seller need not wait. The buyer then owes that amount to the reserve.
 
 use super::{
-    AMOUNT, ControlAccounts, Credit, cash_credit_posting, cash_debit_posting, into_control_account,
-    minus, out_of_control_account, plus, record,
+    AMOUNT, CashEvent, ControlAccounts, Credit, cash_credit_posting, cash_debit_posting,
+    into_control_account, minus, out_of_control_account, plus, record,
 };
 use crate::amount::format_yuan;
 use crate::cash::bank::from_outside;
-use crate::journal::{CashControl, CashPosition, EventKind};
+use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
 use crate::outflow::Purpose;
 use crate::receipt::{CashBalance, Receipt};
@@ -63,7 +63,7 @@ impl Ledger {
             into_control_account(bank, CashControl::Reserve, amount),
             from_outside(bank, amount),
         ];
-        self.record(EventKind::ReserveFunded { document: document.to_owned() }, postings);
+        self.record(CashEvent::ReserveFunded { document: document.to_owned() }, postings);
         Ok(Receipt::ControlAccounts(bank, control_accounts))
     }
 
@@ -91,7 +91,7 @@ impl Ledger {
             cash_credit_posting(account, bank, CashPosition::Available, shortfall),
         ];
         let document = document.to_owned();
-        self.record(EventKind::ReserveUsed { date, trade: number, claim, document }, postings);
+        self.record(CashEvent::ReserveUsed { date, trade: number, claim, document }, postings);
         self.secure_cover(date, &trade);
         Ok(Receipt::Covered { number, shortfall, claim })
     }
@@ -137,7 +137,7 @@ impl Ledger {
             cash_debit_posting(account, bank, CashPosition::Available, amount),
             into_control_account(bank, CashControl::Reserve, amount),
         ];
-        self.record(EventKind::ReserveRepaid { claim }, postings);
+        self.record(CashEvent::ReserveRepaid { claim }, postings);
         if claim == Fen(0) {
             self.release_security(account, bank);
         }

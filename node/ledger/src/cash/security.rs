@@ -3,12 +3,12 @@
 //! When the reserve pays for a buyer, the purchased allowances stay in the buyer's `pledged`
 //! position until the buyer has repaid the debt.
 
-use super::{minus, record};
+use super::{CashEvent, minus, record};
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::days_after;
 use crate::compliance::{less_of, more_of};
 use crate::encoding::stored::stored_struct;
-use crate::journal::{EventKind, Position, Posting};
+use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
@@ -141,7 +141,7 @@ impl Ledger {
             less_of(account, instrument, Position::PendingIn, quantity),
             more_of(account, instrument, Position::Pledged, quantity),
         ];
-        let what = EventKind::CoverSecured { date, trade: trade.number, account, bank, repay_by };
+        let what = CashEvent::CoverSecured { date, trade: trade.number, account, bank, repay_by };
         self.post_and_record(what, postings);
     }
 
@@ -152,7 +152,7 @@ impl Ledger {
         let unlock = |(code, quantity): &(_, _)| unlocked(account, *code, *quantity);
         let postings = security.allowances.iter().flat_map(unlock).collect();
         self.remove(record::Security(account, bank));
-        self.post_and_record(EventKind::SecurityReleased { account, bank }, postings);
+        self.post_and_record(CashEvent::SecurityReleased { account, bank }, postings);
     }
 
     pub(super) fn require_overdue(
@@ -207,7 +207,7 @@ impl Ledger {
 
         self.remove(record::Security(account, bank));
         self.set_claim(account, bank, claim);
-        let what = EventKind::SecurityTaken { account, bank, claim, document: document.to_owned() };
+        let what = CashEvent::SecurityTaken { account, bank, claim, document: document.to_owned() };
         Ok(self.record_decision(what, postings))
     }
 

@@ -2,12 +2,12 @@
 //! owner or returned.
 
 use super::{
-    AMOUNT, ControlAccounts, cash_credit_posting, into_control_account, minus,
+    AMOUNT, CashEvent, ControlAccounts, cash_credit_posting, into_control_account, minus,
     out_of_control_account, plus, positive_amount,
 };
 use crate::amount::format_yuan;
 use crate::cash::bank::from_outside;
-use crate::journal::{CashControl, CashPosition, EventKind};
+use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
@@ -35,7 +35,7 @@ impl Ledger {
             into_control_account(bank, CashControl::Suspense, amount),
             from_outside(bank, amount),
         ];
-        self.record(EventKind::SuspenseDeposited { reference: reference.to_owned() }, postings);
+        self.record(CashEvent::SuspenseDeposited { reference: reference.to_owned() }, postings);
         Ok(Receipt::ControlAccounts(bank, control_accounts))
     }
 
@@ -57,7 +57,7 @@ impl Ledger {
             out_of_control_account(bank, CashControl::Suspense, amount),
             cash_credit_posting(account, bank, CashPosition::Available, amount),
         ];
-        self.record(EventKind::SuspenseAllocated { document: document.to_owned() }, postings);
+        self.record(CashEvent::SuspenseAllocated { document: document.to_owned() }, postings);
         Ok(Receipt::Cash(bank, after))
     }
 
@@ -79,7 +79,7 @@ impl Ledger {
             out_of_control_account(bank, CashControl::Suspense, amount),
             into_control_account(bank, CashControl::Withdrawn, amount),
         ];
-        self.record(EventKind::SuspenseReturned { document: document.to_owned() }, postings);
+        self.record(CashEvent::SuspenseReturned { document: document.to_owned() }, postings);
         Ok(Receipt::ControlAccounts(bank, control_accounts))
     }
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::bank::Banks;
 use super::{LockedProceeds, OpenWithdrawals, PaymentKey, Payments, Security};
 use crate::claims::{Claim, ClaimCheck, Claimant};
-use crate::collections::by_account_and_bank::ByAccountAndBank;
 use crate::ledger::Ledger;
+use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::tables;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode};
 

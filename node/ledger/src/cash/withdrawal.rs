@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting, into_control_account,
-    minus, plus, record,
+    CashEvent, ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting,
+    into_control_account, minus, plus, record,
 };
 use crate::collections::number_index::NumberIndex;
 use crate::holder::account::overflow;
-use crate::journal::{CashControl, CashPosition, EventKind};
+use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Receipt};
@@ -160,7 +160,7 @@ impl Ledger {
             cash_debit_posting(account, bank, CashPosition::Available, amount),
             cash_credit_posting(account, bank, CashPosition::PendingOut, amount),
         ];
-        self.record(EventKind::WithdrawalRequested { withdrawal: number }, postings);
+        self.record(CashEvent::WithdrawalRequested { withdrawal: number }, postings);
         Ok(Receipt::Withdrawal(withdrawal, after))
     }
 
@@ -188,7 +188,7 @@ impl Ledger {
             cash_debit_posting(account, bank, CashPosition::PendingOut, amount),
             into_control_account(bank, CashControl::Withdrawn, amount),
         ];
-        self.record(EventKind::WithdrawalConfirmed { withdrawal: number }, postings);
+        self.record(CashEvent::WithdrawalConfirmed { withdrawal: number }, postings);
         Ok(Receipt::Withdrawal(withdrawal, after))
     }
 
@@ -212,7 +212,7 @@ impl Ledger {
             cash_credit_posting(account, bank, CashPosition::Available, amount),
         ];
         let reason = reason.to_owned();
-        self.record(EventKind::WithdrawalRejected { withdrawal: number, reason }, postings);
+        self.record(CashEvent::WithdrawalRejected { withdrawal: number, reason }, postings);
         Ok(Receipt::Withdrawal(withdrawal, after))
     }
 

@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use super::{Topology, record};
+use super::{ClusterEvent, Topology, record};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::entry::{Genesis, Member};
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::{FORMAT, Marked, Record};
@@ -46,7 +45,7 @@ impl Ledger {
         let marked = self.mark(record::Topology());
         *self.cluster.topology.open(&marked) = Some(Arc::new(topology));
         let (cluster_id, layout) = (genesis.cluster_id.clone(), genesis.layout.clone());
-        self.record(EventKind::Founded { cluster_id, layout }, Vec::new());
+        self.record(ClusterEvent::Founded { cluster_id, layout }, Vec::new());
         Ok(Receipt::Done)
     }
 

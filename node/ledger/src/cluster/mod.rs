@@ -6,6 +6,7 @@
 //! the next leader finishes the change.
 
 mod command;
+mod events;
 mod genesis;
 mod records;
 mod recovery;
@@ -15,6 +16,7 @@ mod tables;
 mod topology;
 mod voters;
 
+pub use self::events::ClusterEvent;
 pub(crate) use self::tables::{ClusterTables, record};
 
 pub use command::{ClusterCommand, NodeDescription, Recovery};

@@ -6,11 +6,10 @@
 //!
 //! A detached ledger rejects every command until a new cluster is bootstrapped on it.
 
-use super::record;
+use super::{ClusterEvent, record};
 use crate::cluster::topology::Topology;
 use crate::encoding::stored::stored_struct;
 use crate::entry::Genesis;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::LedgerTime;
@@ -117,7 +116,7 @@ impl Ledger {
         self.void_policies();
         self.put(record::Restoration(), restoration.clone());
         self.attribute_events_to(&cut.actor, cut.cut_log_index, &cut.salt);
-        let what = EventKind::Restored {
+        let what = ClusterEvent::Restored {
             source_cluster_id: restoration.source_cluster_id.clone(),
             source_recovery_epoch: restoration.source_recovery_epoch,
             log_index: restoration.log_index,

@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use super::record;
+use super::{ClusterEvent, record};
 use crate::cluster::command::{ClusterCommand, NodeDescription};
 use crate::cluster::topology::{
     ClusterChange, ClusterMember, Layout, OneCity, SealedOverride, Standing, Topology,
 };
 use crate::cluster::voters::{VoterSets, sorted};
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -105,7 +104,7 @@ impl Ledger {
         let marked = self.mark(record::Topology());
         *self.cluster.topology.open(&marked) = Some(Arc::new(after));
         let ChangeDescription { change, node_id, city, note } = told;
-        let what = EventKind::ClusterChanged { change, node_id, city, recovery_epoch, note };
+        let what = ClusterEvent::ClusterChanged { change, node_id, city, recovery_epoch, note };
         self.record(what, Vec::new());
         Ok(Receipt::Done)
     }

@@ -1,6 +1,5 @@
 //! Data structures whose cost stays bounded as the ledger grows.
 
-pub(crate) mod by_account_and_bank;
 pub(crate) mod dense_set;
 pub(crate) mod digest;
 pub(crate) mod number_index;

@@ -1,10 +1,10 @@
 //! Allocation from a province's account to its firms, and recall of excess allocations.
 
 use super::{
-    Allocation, AllocationKind, ComplianceReceipt, EntryFilter, ProvinceCode, QUANTITY,
-    into_control_account, less_of, minus, more_of, plus, record,
+    Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, EntryFilter, ProvinceCode,
+    QUANTITY, into_control_account, less_of, minus, more_of, plus, record,
 };
-use crate::journal::{EventKind, GoodsControl, Position};
+use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
@@ -57,7 +57,7 @@ impl Ledger {
             decided_at: self.now(),
         });
         let (number, document) = (allocation.number, document.to_owned());
-        let what = EventKind::Allocated { allocation: number, province, kind, document };
+        let what = ComplianceEvent::Allocated { allocation: number, province, kind, document };
         self.record(what, postings);
         Ok(ComplianceReceipt::Allocated { allocation, holding: more }.into())
     }
@@ -96,7 +96,7 @@ impl Ledger {
         let (number, document) = (allocation.number, document.to_owned());
         let kind = AllocationKind::Recall;
         self.record(
-            EventKind::Allocated { allocation: number, province, kind, document },
+            ComplianceEvent::Allocated { allocation: number, province, kind, document },
             postings,
         );
         Ok(ComplianceReceipt::Allocated { allocation, holding: after }.into())

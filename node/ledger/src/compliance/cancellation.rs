@@ -1,7 +1,9 @@
 //! Voluntary cancellation, which is permanent and public.
 
-use super::{Cancellation, ComplianceReceipt, into_control_account, less_of, minus, record};
-use crate::journal::{EventKind, GoodsControl, Position};
+use super::{
+    Cancellation, ComplianceEvent, ComplianceReceipt, into_control_account, less_of, minus, record,
+};
+use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
@@ -42,7 +44,7 @@ impl Ledger {
             into_control_account(instrument, GoodsControl::Cancelled, quantity),
         ];
         let (beneficiary, reason) = (beneficiary.to_owned(), reason.to_owned());
-        let what = EventKind::UnitsCancelled { cancellation: number, beneficiary, reason };
+        let what = ComplianceEvent::UnitsCancelled { cancellation: number, beneficiary, reason };
         self.record(what, postings);
         Ok(ComplianceReceipt::Cancelled { cancellation, holding: after }.into())
     }

@@ -5,13 +5,13 @@
 //! here from that period's trades, so that settling a trade need not update a running total.
 
 use super::{
-    CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY, Sector,
-    into_control_account, less_of, minus, more_of, plus, record,
+    CarryOver, Compliance, ComplianceCommand, ComplianceEvent, ComplianceReceipt, ComplianceYear,
+    QUANTITY, Sector, into_control_account, less_of, minus, more_of, plus, record,
 };
 use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
 use crate::instrument::from_issuance;
-use crate::journal::{EventKind, GoodsControl, Position};
+use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
@@ -102,7 +102,7 @@ impl Ledger {
             more_of(account, to, Position::Registered, quantity),
             from_issuance(to, quantity),
         ];
-        let what = EventKind::CarriedOver {
+        let what = ComplianceEvent::CarriedOver {
             carry_over: number,
             sold_from: *sold_from,
             sold_to: *sold_to,

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::carry_over::check_vintages;
 use super::carry_over_limit::check_count;
 use super::{
-    CarryOver, CarryOverApplication, CarryOverCommand, CarryOverLimit, CarryOverState, QUANTITY,
-    into_control_account, less_of, more_of, plus, record,
+    CarryOver, CarryOverApplication, CarryOverCommand, CarryOverLimit, CarryOverState,
+    ComplianceEvent, QUANTITY, into_control_account, less_of, more_of, plus, record,
 };
 use crate::instrument::from_issuance;
-use crate::journal::{EventKind, GoodsControl, Position};
+use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
@@ -93,7 +93,8 @@ impl Ledger {
             less_of(account, from, Position::Registered, quantity),
             more_of(account, from, Position::PendingOut, quantity),
         ];
-        let what = EventKind::CarryOverApplied { application: number, account, from, to, quantity };
+        let what =
+            ComplianceEvent::CarryOverApplied { application: number, account, from, to, quantity };
         self.post_and_record(what, postings);
         if is_one_instrument {
             application = self.execute_application(&application, &to.published());
@@ -129,7 +130,8 @@ impl Ledger {
             less_of(account, open.from, Position::PendingOut, open.quantity),
             more_of(account, open.from, Position::Registered, open.quantity),
         ];
-        let what = EventKind::CarryOverDeclined { application: number, reason: reason.to_owned() };
+        let what =
+            ComplianceEvent::CarryOverDeclined { application: number, reason: reason.to_owned() };
         self.post_and_record(what, postings);
         Ok(MarketReceipt::Application { application }.into())
     }
@@ -194,7 +196,7 @@ impl Ledger {
             document: document.to_owned(),
             decided_at: self.now(),
         };
-        let what = EventKind::CarryOverProcessed {
+        let what = ComplianceEvent::CarryOverProcessed {
             application: open.number,
             carry_over: carry_over.number,
             document: document.to_owned(),

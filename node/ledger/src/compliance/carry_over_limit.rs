@@ -6,10 +6,9 @@
 use std::collections::BTreeSet;
 
 use super::{
-    CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceYear, QUANTITY, Sector,
-    plus, record,
+    CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceEvent, ComplianceYear,
+    QUANTITY, Sector, plus, record,
 };
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::parameters::{CarryOverTerms, Vintages};
@@ -88,7 +87,7 @@ impl Ledger {
 
         for limit in &limits {
             self.put(record::CarryOverLimit(limit.figures.account, to), limit.clone());
-            let what = EventKind::CarryOverLimitFixed { limit: Box::new(limit.clone()) };
+            let what = ComplianceEvent::CarryOverLimitFixed { limit: Box::new(limit.clone()) };
             self.record(what, Vec::new());
         }
         Ok(MarketReceipt::Limits { limits }.into())

@@ -3,9 +3,8 @@
 //! A deduction comes off the pre-allocation first, and the rest off the true-up. What is left stays
 //! on record for later years. Withheld allowances stay in the province's account.
 
-use super::{ProvinceCode, QUANTITY, record};
+use super::{ComplianceEvent, ProvinceCode, QUANTITY, record};
 use crate::encoding::stored::stored_struct;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, InstrumentCode, Quantity};
@@ -84,7 +83,7 @@ impl Ledger {
         self.put(record::Deduction(account, self.next_event()), order.clone());
         let Deduction { quantity, reason, document } = order;
         self.record(
-            EventKind::DeductionOrdered { account, quantity, reason, document },
+            ComplianceEvent::DeductionOrdered { account, quantity, reason, document },
             Vec::new(),
         );
     }
@@ -100,7 +99,7 @@ impl Ledger {
         self.put(record::Withheld(account, instrument), total);
         let remaining = self.deduction_remaining(account);
         self.record(
-            EventKind::DeductionWithheld { account, instrument, quantity, remaining },
+            ComplianceEvent::DeductionWithheld { account, instrument, quantity, remaining },
             Vec::new(),
         );
     }

@@ -1,6 +1,6 @@
 //! Verified emissions. They are recorded once, and corrected only by adding a new entry.
 
-use super::{ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode, record};
+use super::{ComplianceEvent, ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -81,21 +81,21 @@ impl Ledger {
         self.put(record::Emissions(entry.number), entry.clone());
         let Emissions { number, account, year, verified, report_sha256, .. } = entry;
         let what = match entry.corrects {
-            None => EventKind::EmissionsRecorded {
+            None => EventKind::Compliance(ComplianceEvent::EmissionsRecorded {
                 emissions: number,
                 account,
                 year,
                 verified,
                 report_sha256,
-            },
-            Some(corrects) => EventKind::EmissionsCorrected {
+            }),
+            Some(corrects) => EventKind::Compliance(ComplianceEvent::EmissionsCorrected {
                 emissions: number,
                 corrects,
                 account,
                 verified,
                 report_sha256,
                 document: entry.document.clone(),
-            },
+            }),
         };
         self.record(what, Vec::new());
         ComplianceReceipt::Emissions { emissions: entry }.into()

@@ -6,10 +6,11 @@
 
 use super::surrender::require_allowance;
 use super::{
-    Allocation, AllocationKind, ComplianceReceipt, ComplianceYear, Giver, ProvinceCode, QUANTITY,
-    Surrender, SurrenderState, into_control_account, less_of, minus, more_of, plus, record,
+    Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver,
+    ProvinceCode, QUANTITY, Surrender, SurrenderState, into_control_account, less_of, minus,
+    more_of, plus, record,
 };
-use crate::journal::{EventKind, GoodsControl, Position};
+use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
@@ -83,7 +84,7 @@ impl Ledger {
             });
             postings.push(more_of(account, instrument, Position::Registered, surplus));
         }
-        let what = EventKind::SurrenderEntrusted {
+        let what = ComplianceEvent::SurrenderEntrusted {
             surrender: surrender.number,
             account,
             province,

@@ -2,11 +2,11 @@
 //! that too many were surrendered.
 
 use super::{
-    QUANTITY, Surrender, SurrenderState, into_control_account, minus, more_of, negative, plus,
-    record,
+    ComplianceEvent, QUANTITY, Surrender, SurrenderState, into_control_account, minus, more_of,
+    negative, plus, record,
 };
 use crate::holder::account::positive_quantity;
-use crate::journal::{EventKind, GoodsControl, Position};
+use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -64,7 +64,7 @@ impl Ledger {
             into_control_account(instrument, GoodsControl::Surrendered, negative(quantity)),
         ];
         let document = document.to_owned();
-        let what = EventKind::ExcessReturned { surrender: number, account, document };
+        let what = ComplianceEvent::ExcessReturned { surrender: number, account, document };
         Ok(self.record_decision(what, postings))
     }
 }

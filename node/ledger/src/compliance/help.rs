@@ -8,11 +8,11 @@
 
 use super::surrender::require_allowance;
 use super::{
-    ComplianceReceipt, ComplianceYear, Giver, QUANTITY, Surrender, SurrenderState, less_of, minus,
-    more_of, plus, record,
+    ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver, QUANTITY, Surrender, SurrenderState,
+    less_of, minus, more_of, plus, record,
 };
 use crate::holder::account::positive_quantity;
-use crate::journal::{EventKind, Position};
+use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
@@ -63,7 +63,7 @@ impl Ledger {
         };
         let number = surrender.number;
         self.put(record::Surrender(number), surrender.clone());
-        let what = EventKind::HelpAsked {
+        let what = ComplianceEvent::HelpAsked {
             surrender: number,
             account,
             helper,
@@ -106,7 +106,7 @@ impl Ledger {
             less_of(helper, instrument, Position::Registered, quantity),
             more_of(helper, instrument, Position::PendingOut, quantity),
         ];
-        self.record(EventKind::HelpGiven { surrender: number, account }, postings);
+        self.record(ComplianceEvent::HelpGiven { surrender: number, account }, postings);
         Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
     }
 
@@ -162,8 +162,8 @@ impl Ledger {
 
 /// Returns the event for a declined surrender that another holder was to make on a firm's behalf.
 /// The event is the same no matter which party declined.
-pub(super) fn declined(surrender: &Surrender) -> EventKind {
-    EventKind::HelpDeclined {
+pub(super) fn declined(surrender: &Surrender) -> ComplianceEvent {
+    ComplianceEvent::HelpDeclined {
         surrender: surrender.number,
         account: surrender.account,
         helper: surrender.holder(),

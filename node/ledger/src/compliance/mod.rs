@@ -16,6 +16,7 @@ mod command;
 mod deduction;
 mod emissions;
 mod entrusted;
+mod events;
 mod excess;
 mod files;
 mod help;
@@ -45,6 +46,7 @@ mod types;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use self::events::ComplianceEvent;
 pub(crate) use self::tables::{ComplianceTables, record};
 use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::{GoodsControl, Position, Posting};

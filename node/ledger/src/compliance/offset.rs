@@ -9,11 +9,10 @@
 
 use super::surrender::check_within;
 use super::{
-    ComplianceReceipt, ComplianceYear, Giver, InstructionKind, Offset, OffsetCommand, OffsetItem,
-    OffsetRefusal, QUANTITY, Surrender, minus, record,
+    ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver, InstructionKind, Offset,
+    OffsetCommand, OffsetItem, OffsetRefusal, QUANTITY, Surrender, minus, record,
 };
 use crate::holder::account::positive_quantity;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
@@ -80,7 +79,10 @@ impl Ledger {
         };
         self.put(record::Offset(number), offset.clone());
         let received = Box::new(item.clone());
-        self.record(EventKind::OffsetReceived { offset: number, item: received, refusal }, vec![]);
+        self.record(
+            ComplianceEvent::OffsetReceived { offset: number, item: received, refusal },
+            vec![],
+        );
         if refusal.is_some() {
             self.instruct(&mut offset, InstructionKind::Release, item.quantity, None);
         }
@@ -127,7 +129,7 @@ impl Ledger {
         };
         self.put(record::Offset(number), offset);
         self.put(record::Surrender(surrender.number), surrender.clone());
-        let what = EventKind::OffsetApplied {
+        let what = ComplianceEvent::OffsetApplied {
             surrender: surrender.number,
             offset: number,
             account,

@@ -2,10 +2,9 @@
 //! that registry has confirmed the cancellation.
 
 use super::{
-    ComplianceReceipt, InstructionKind, InstructionState, Offset, OffsetInstruction, Surrender,
-    SurrenderState, record,
+    ComplianceEvent, ComplianceReceipt, InstructionKind, InstructionState, Offset,
+    OffsetInstruction, Surrender, SurrenderState, record,
 };
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
@@ -70,7 +69,7 @@ impl Ledger {
         };
         self.put(record::Offset(offset.number), offset.clone());
         self.put(record::OffsetInstruction(instruction.number), instruction.clone());
-        let what = EventKind::OffsetInstructed {
+        let what = ComplianceEvent::OffsetInstructed {
             instruction: instruction.number,
             offset: offset.number,
             account: offset.holder(),
@@ -133,7 +132,8 @@ impl Ledger {
             }
             None => {}
         }
-        let what = EventKind::OffsetAnswered { instruction: number, account, is_refused, answer };
+        let what =
+            ComplianceEvent::OffsetAnswered { instruction: number, account, is_refused, answer };
         self.record(what, Vec::new());
         Ok(MarketReceipt::Instruction { instruction }.into())
     }

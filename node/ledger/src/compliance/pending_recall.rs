@@ -4,8 +4,7 @@
 //! as still owed. Until later recalls have collected that quantity, the account must leave it in
 //! `registered`.
 
-use super::{QUANTITY, record};
-use crate::journal::EventKind;
+use super::{ComplianceEvent, QUANTITY, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -50,7 +49,7 @@ impl Ledger {
 
         self.store_pending_recall(account, instrument, quantity);
         let document = document.to_owned();
-        let what = EventKind::PendingRecallSet { account, instrument, quantity, document };
+        let what = ComplianceEvent::PendingRecallSet { account, instrument, quantity, document };
         Ok(self.record_decision(what, Vec::new()))
     }
 

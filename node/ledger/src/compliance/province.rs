@@ -1,8 +1,7 @@
 //! The assignment of accounts to provinces.
 
-use super::{Compliance, ProvinceCode, record};
+use super::{Compliance, ComplianceEvent, ProvinceCode, record};
 use crate::holder::account::Account;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -47,7 +46,7 @@ impl Ledger {
         let marked = self.mark(record::Province(account));
         self.compliance.books.open(&marked).put_province(account, province, kind);
         let document = document.to_owned();
-        self.record(EventKind::ProvinceAssigned { account, province, document }, Vec::new());
+        self.record(ComplianceEvent::ProvinceAssigned { account, province, document }, Vec::new());
         Ok(Receipt::Done)
     }
 

@@ -1,8 +1,7 @@
 //! The industry sectors of a firm. They determine how much it may be pre-allocated and the base
 //! quantity that it may carry over.
 
-use super::{Sector, record};
-use crate::journal::EventKind;
+use super::{ComplianceEvent, Sector, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -35,7 +34,7 @@ impl Ledger {
         sectors.sort_unstable();
         sectors.dedup();
         self.put(record::Sectors(account), sectors.clone());
-        let what = EventKind::SectorsSet { account, sectors, document: document.to_owned() };
+        let what = ComplianceEvent::SectorsSet { account, sectors, document: document.to_owned() };
         Ok(self.record_decision(what, Vec::new()))
     }
 }

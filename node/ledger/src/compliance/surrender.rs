@@ -2,9 +2,9 @@
 //! when its province approves.
 
 use super::{
-    Compliance, ComplianceReceipt, ComplianceYear, ProvinceCode, QUANTITY, Surrender,
-    SurrenderQuantities, SurrenderState, YearLine, help, into_control_account, less_of, minus,
-    more_of, negative, plus, record,
+    Compliance, ComplianceEvent, ComplianceReceipt, ComplianceYear, ProvinceCode, QUANTITY,
+    Surrender, SurrenderQuantities, SurrenderState, YearLine, help, into_control_account, less_of,
+    minus, more_of, negative, plus, record,
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -52,7 +52,10 @@ impl Ledger {
             .map(|(position, part)| less_of(account, instrument, position, part))
             .chain([more_of(account, instrument, Position::PendingOut, quantity)])
             .collect();
-        self.record(EventKind::SurrenderApplied { surrender: number, province, year }, postings);
+        self.record(
+            ComplianceEvent::SurrenderApplied { surrender: number, province, year },
+            postings,
+        );
         Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
     }
 
@@ -101,8 +104,10 @@ impl Ledger {
             into_control_account(instrument, GoodsControl::Surrendered, quantity),
         ];
         let what = match open.helper() {
-            None => EventKind::SurrenderApproved { surrender: number },
-            Some(_) => EventKind::HelpApproved { surrender: number, account },
+            None => EventKind::Compliance(ComplianceEvent::SurrenderApproved { surrender: number }),
+            Some(_) => {
+                EventKind::Compliance(ComplianceEvent::HelpApproved { surrender: number, account })
+            }
         };
         self.record(what, postings);
         Ok(self.surrender_receipt(surrender, account))
@@ -144,7 +149,9 @@ impl Ledger {
             more_of(holder, instrument, Position::Registered, quantity),
         ];
         let what = match open.helper() {
-            None => EventKind::SurrenderDeclined { surrender: number, reason: reason.to_owned() },
+            None => {
+                ComplianceEvent::SurrenderDeclined { surrender: number, reason: reason.to_owned() }
+            }
             Some(_) => help::declined(&surrender),
         };
         if open.helper().is_some() && self.excuses_delays() {

@@ -1,8 +1,8 @@
 //! Transfers without a trade: merger, division, succession and court order.
 
-use super::{ComplianceReceipt, TransferCause, less_of, minus, more_of, plus};
+use super::{ComplianceEvent, ComplianceReceipt, TransferCause, less_of, minus, more_of, plus};
 use crate::holder::Succession;
-use crate::journal::{EventKind, Position};
+use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
@@ -63,7 +63,8 @@ impl Ledger {
             ]
         });
         let document_sha256 = *document_sha256;
-        let what = EventKind::Transferred { cause, document: document.to_owned(), document_sha256 };
+        let what =
+            ComplianceEvent::Transferred { cause, document: document.to_owned(), document_sha256 };
         self.record(what, lines.collect());
         self.publish_reorganisation(cause, [from, to], succession, document);
         Ok(ComplianceReceipt::Transferred { from, to, moved }.into())

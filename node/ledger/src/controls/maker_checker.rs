@@ -8,14 +8,13 @@ use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
-use super::record;
+use super::{ControlsEvent, record};
 use crate::collections::digest::Digest;
 use crate::command::Command;
 use crate::controls::proposals::Share;
 use crate::entry::Entry;
 use crate::holder::account::overflow;
 use crate::holder::is_of_another_firm;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::Table as _;
@@ -115,7 +114,10 @@ impl Ledger {
             content_sha256,
         };
         self.put(record::Proposal(id), proposal);
-        self.record(EventKind::Proposed { proposal: id, content_sha256, expires_at }, Vec::new());
+        self.record(
+            ControlsEvent::Proposed { proposal: id, content_sha256, expires_at },
+            Vec::new(),
+        );
         Ok(Receipt::Proposed { proposal: id, content_sha256, expires_at })
     }
 
@@ -144,7 +146,7 @@ impl Ledger {
         let (id, maker) = (proposal.id, proposal.maker.clone());
         let receipt = self.execute_command(entry, command)?;
 
-        self.close_proposal(id, EventKind::Approved { proposal: id, maker });
+        self.close_proposal(id, ControlsEvent::Approved { proposal: id, maker });
         Ok(receipt)
     }
 
@@ -208,7 +210,10 @@ impl Ledger {
                 format!("{actor} proposed this; withdraw it instead of declining it"),
             ));
         }
-        self.close_proposal(id, EventKind::Declined { proposal: id, reason: reason.to_owned() });
+        self.close_proposal(
+            id,
+            ControlsEvent::Declined { proposal: id, reason: reason.to_owned() },
+        );
         Ok(Receipt::Done)
     }
 
@@ -230,7 +235,7 @@ impl Ledger {
             };
             return Err(Rejection::new(Reason::NotMaker, "proposal_id", message));
         }
-        self.close_proposal(id, EventKind::ProposalWithdrawn { proposal: id });
+        self.close_proposal(id, ControlsEvent::ProposalWithdrawn { proposal: id });
         Ok(Receipt::Done)
     }
 
@@ -249,7 +254,7 @@ impl Ledger {
         }
     }
 
-    fn close_proposal(&mut self, id: ProposalId, what: EventKind) {
+    fn close_proposal(&mut self, id: ProposalId, what: ControlsEvent) {
         self.remove(record::Proposal(id));
         self.record(what, Vec::new());
     }
@@ -258,7 +263,7 @@ impl Ledger {
     /// is due.
     pub(crate) fn expire_due(&mut self) -> Result<Receipt, Rejection> {
         for id in self.controls.proposals.ended_by(self.now(), EXPIRED_PER_ENTRY) {
-            self.close_proposal(id, EventKind::ProposalExpired { proposal: id });
+            self.close_proposal(id, ControlsEvent::ProposalExpired { proposal: id });
         }
         self.expire_offers(EXPIRED_PER_ENTRY);
         self.expire_vouchers();

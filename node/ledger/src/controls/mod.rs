@@ -1,6 +1,7 @@
 //! Financial controls: the stricter procedures that the parameter `controls` switches on, and the
 //! corrections that two officers can make. `docs/controls.md` explains them to an auditor.
 
+mod events;
 pub(crate) mod maker_checker;
 mod persons;
 mod procedure;
@@ -12,6 +13,7 @@ mod tables;
 mod time_setback;
 mod trade_reversal;
 
+pub use self::events::ControlsEvent;
 pub(crate) use self::tables::{ControlsTables, record};
 use crate::command::Command;
 use crate::compliance::Sector;
@@ -155,7 +157,11 @@ impl Ledger {
 
     /// Applies the allowance postings, records the event, and returns a receipt with the event's
     /// number.
-    pub(crate) fn record_decision(&mut self, what: EventKind, postings: Vec<Posting>) -> Receipt {
+    pub(crate) fn record_decision(
+        &mut self,
+        what: impl Into<EventKind>,
+        postings: Vec<Posting>,
+    ) -> Receipt {
         let event = self.next_event();
         self.post_and_record(what, postings);
         MarketReceipt::Recorded { event }.into()

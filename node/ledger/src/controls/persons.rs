@@ -3,10 +3,9 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::{ControlsCommand, record};
+use super::{ControlsCommand, ControlsEvent, record};
 use crate::command::Command;
 use crate::encoding::stored::stored_struct;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -68,7 +67,7 @@ impl Ledger {
             let known = PersonOf { identity: identity.clone(), person: person.to_owned() };
             self.put(record::Person(key_of(identity)), known);
         }
-        let what = EventKind::PersonRegistered {
+        let what = ControlsEvent::PersonRegistered {
             person: person.to_owned(),
             identities: identities.to_vec(),
             document: document.to_owned(),

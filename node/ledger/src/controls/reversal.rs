@@ -1,16 +1,16 @@
 //! Reverses a mistaken deposit, fee or issuance with a new event that has the opposite postings.
 //! Both events stay in the journal.
 
-use super::record;
+use super::{ControlsEvent, record};
 use crate::amount::format_yuan;
 use crate::cash::bank::from_outside;
 use crate::cash::{
-    ControlAccounts, cash_credit_posting, cash_debit_posting, minus, out_of_control_account, plus,
-    positive_amount,
+    CashEvent, ControlAccounts, cash_credit_posting, cash_debit_posting, minus,
+    out_of_control_account, plus, positive_amount,
 };
 use crate::compliance::less_of;
 use crate::holder::account::overflow;
-use crate::instrument::from_issuance;
+use crate::instrument::{InstrumentEvent, from_issuance};
 use crate::journal::{CashControl, CashPosition, Event, EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -35,16 +35,19 @@ impl Reversible {
     #[must_use]
     pub fn of(event: &Event) -> Option<Self> {
         match (&event.what, *event.postings.first()?) {
-            (EventKind::Deposited {}, Posting::Cash { account, bank, amount, .. }) => {
-                Some(Self::Deposit { account, bank, amount })
-            }
             (
-                EventKind::FeeCharged { .. } | EventKind::TradingFeesCharged { .. },
+                EventKind::Cash(CashEvent::Deposited {}),
+                Posting::Cash { account, bank, amount, .. },
+            ) => Some(Self::Deposit { account, bank, amount }),
+            (
+                EventKind::Cash(CashEvent::FeeCharged { .. })
+                | EventKind::Cash(CashEvent::TradingFeesCharged { .. }),
                 Posting::Cash { account, bank, amount, .. },
             ) => Some(Self::Fee { account, bank, amount: Fen(amount.0.checked_neg()?) }),
-            (EventKind::Issued { .. }, Posting::Goods { account, instrument, quantity, .. }) => {
-                Some(Self::Issuance { account, instrument, quantity })
-            }
+            (
+                EventKind::Instrument(InstrumentEvent::Issued { .. }),
+                Posting::Goods { account, instrument, quantity, .. },
+            ) => Some(Self::Issuance { account, instrument, quantity }),
             _ => None,
         }
     }
@@ -77,7 +80,7 @@ impl Ledger {
         };
 
         self.put(record::Reversal(event), self.next_event());
-        let what = EventKind::Reversed { event, document: document.to_owned() };
+        let what = ControlsEvent::Reversed { event, document: document.to_owned() };
         Ok(self.record_decision(what, postings))
     }
 

@@ -7,9 +7,9 @@
 //! Every booking stays, and events keep their recorded times. Afterwards, no running period ends
 //! later than it would if it had begun at the new time.
 
-use super::record;
+use super::{ControlsEvent, record};
 use crate::calendar::beijing_midnight;
-use crate::journal::{Event, EventKind};
+use crate::journal::Event;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -47,7 +47,7 @@ impl Ledger {
         self.redate_restrictions();
         self.redate_daily_usage();
         self.redate_surrenders();
-        let what = EventKind::TimeSetBack { from, document: document.to_owned() };
+        let what = ControlsEvent::TimeSetBack { from, document: document.to_owned() };
         Ok(self.record_decision(what, Vec::new()))
     }
 

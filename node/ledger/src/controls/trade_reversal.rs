@@ -3,12 +3,12 @@
 
 use std::ops::RangeInclusive;
 
-use super::record;
+use super::{ControlsEvent, record};
 use crate::cash::{cash_credit_posting, cash_debit_posting, minus, plus};
 use crate::compliance::{less_of, more_of};
 use crate::encoding::stored::stored_struct;
 use crate::holder::account::insufficient_holding;
-use crate::journal::{CashControl, CashPosition, EventKind, Position, Posting};
+use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
@@ -78,7 +78,8 @@ impl Ledger {
         let event = self.next_event();
         let reversed = ReversedTrade { event, buyer, seller, instrument, quantity, amount };
         self.put(record::ReversedTrade(date, number.0), reversed);
-        let what = EventKind::TradeReversed { date, trade: number, document: document.to_owned() };
+        let what =
+            ControlsEvent::TradeReversed { date, trade: number, document: document.to_owned() };
         Ok(self.record_decision(what, postings))
     }
 

@@ -4,11 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::flags::{has_jumped, has_unusual_intensity, is_above_capacity};
-use super::{Activity, EmissionsFlag, Figure, InstallationActivity, record};
+use super::{Activity, EmissionsEvent, EmissionsFlag, Figure, InstallationActivity, record};
 use crate::calendar::day_number;
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
@@ -163,7 +162,7 @@ impl Ledger {
             self.put(key, declaration.clone());
         }
         let first = declarations.first().map_or(0, |it| it.number);
-        self.record(EventKind::EmissionsDeclared { account, year, declarations }, Vec::new());
+        self.record(EmissionsEvent::EmissionsDeclared { account, year, declarations }, Vec::new());
         Ok(MarketReceipt::Declared { first }.into())
     }
 }

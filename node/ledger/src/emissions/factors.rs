@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::default_factors::DEFAULT_FACTORS;
-use super::{Figure, record};
+use super::{EmissionsEvent, Figure, record};
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
@@ -84,7 +84,10 @@ impl Ledger {
         }
 
         self.put(record::Factor(self.next_event()), factor.clone());
-        Ok(self.record_decision(EventKind::FactorSet { factor: factor.clone() }, Vec::new()))
+        Ok(self.record_decision(
+            EventKind::Emissions(EmissionsEvent::FactorSet { factor: factor.clone() }),
+            Vec::new(),
+        ))
     }
 
     /// Returns the factors that apply to a year, in order of name.

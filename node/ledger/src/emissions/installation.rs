@@ -1,9 +1,8 @@
 //! A firm's generating units, lines and processes, and what they emit and produce.
 
-use super::{Figure, record};
+use super::{EmissionsEvent, Figure, record};
 use crate::compliance::{ComplianceYear, Sector};
 use crate::encoding::stored::{stored_numbers, stored_struct};
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::AccountId;
@@ -209,7 +208,7 @@ impl Ledger {
     ) {
         if installations != self.installations_of(account) {
             self.put(record::Installations(account), installations.clone());
-            self.record(EventKind::InstallationsSet { account, installations }, Vec::new());
+            self.record(EmissionsEvent::InstallationsSet { account, installations }, Vec::new());
         }
     }
 
@@ -222,7 +221,10 @@ impl Ledger {
     ) {
         if verified != self.verified_figures(account, year) {
             self.put(record::VerifiedFigures(account, year.into()), verified.clone());
-            self.record(EventKind::InstallationsVerified { account, year, verified }, Vec::new());
+            self.record(
+                EmissionsEvent::InstallationsVerified { account, year, verified },
+                Vec::new(),
+            );
         }
     }
 }

@@ -3,13 +3,15 @@
 //! A certificate states intensities only. It reveals neither tonnes nor output.
 
 use super::{
-    AllocationPlan, EmissionsFlag, Figure, InstallationActivity, InstallationClass, record,
+    AllocationPlan, EmissionsEvent, EmissionsFlag, Figure, InstallationActivity, InstallationClass,
+    record,
 };
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
+use crate::proof::ProofEvent;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date};
@@ -78,7 +80,7 @@ impl Ledger {
             Some(until) => self.put(record::IntensityConsent(account, bank), until),
             None => self.remove(record::IntensityConsent(account, bank)),
         }
-        self.record(EventKind::IntensityConsentSet { account, bank, until }, Vec::new());
+        self.record(EmissionsEvent::IntensityConsentSet { account, bank, until }, Vec::new());
         Ok(MarketReceipt::Consent { account, bank, until }.into())
     }
 
@@ -146,7 +148,13 @@ impl Ledger {
                 format!("account {} has declared no output for these months of {year}", account.0);
             return Err(Rejection::new(Reason::NoFigures, "period", message));
         }
-        Ok(EventKind::IntensityCertified { account, uscc, name, period, classes })
+        Ok(EventKind::Proof(ProofEvent::IntensityCertified {
+            account,
+            uscc,
+            name,
+            period,
+            classes,
+        }))
     }
 
     /// Uses verified figures for a whole year that has them, and otherwise the declarations.

@@ -2,11 +2,12 @@
 //! intensity since a measure. A measure never creates allowances.
 
 use super::intensity::INTENSITY_DECIMALS;
-use super::record;
+use super::{EmissionsEvent, record};
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
+use crate::proof::ProofEvent;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, Date};
@@ -66,7 +67,10 @@ impl Ledger {
 
         let measure = Box::new(Measure { installation, ..measure.clone() });
         self.put(record::Measure(account, self.next_event()), (*measure).clone());
-        Ok(self.record_decision(EventKind::MeasureRecorded { account, measure }, Vec::new()))
+        Ok(self.record_decision(
+            EventKind::Emissions(EmissionsEvent::MeasureRecorded { account, measure }),
+            Vec::new(),
+        ))
     }
 
     pub(crate) fn measure_certificate(
@@ -101,7 +105,7 @@ impl Ledger {
         };
         let (base_intensity, intensity) = (intensity(measure.base_year)?, intensity(year)?);
         let measure = Box::new(measure.clone());
-        Ok(EventKind::MeasureCertified {
+        Ok(EventKind::Proof(ProofEvent::MeasureCertified {
             account,
             uscc,
             name,
@@ -110,6 +114,6 @@ impl Ledger {
             year,
             base_intensity,
             intensity,
-        })
+        }))
     }
 }

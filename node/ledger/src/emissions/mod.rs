@@ -6,6 +6,7 @@
 mod declaration;
 mod default_factors;
 mod estimate;
+mod events;
 mod factors;
 mod figure;
 mod flags;
@@ -17,6 +18,7 @@ mod peak_factor;
 mod plan;
 mod tables;
 
+pub use self::events::EmissionsEvent;
 pub(crate) use self::tables::{EmissionsTables, record};
 use crate::compliance::ComplianceYear;
 use crate::facts::Facts;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Declaration, Factor, Installation, InstallationActivity, Measure};
 use crate::claims::{ClaimCheck, Claimant};
-use crate::collections::by_account_and_bank::ByAccountAndBank;
+use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::tables;
 use crate::types::{AccountId, BankId, Date};
 

@@ -3,3 +3,4 @@
 pub(crate) mod codec;
 pub(crate) mod packed;
 pub(crate) mod stored;
+pub(crate) mod trades;

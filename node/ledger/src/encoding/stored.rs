@@ -2,8 +2,8 @@
 //! are varints, and texts and lists have a length prefix.
 
 use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::trades::{read_trade, status_from_number, status_number};
 use crate::formats::{kind_from_number, trade_bytes};
-use crate::settlement::trade_records::{read_trade, status_from_number, status_number};
 use crate::types::{
     AccountId, AccountKind, BankId, Date, Fen, FreePosition, FreezeId, InstrumentCode, LedgerTime,
     PledgeId, Price, ProposalId, Quantity, Trade, TradeNumber, TradeStatus,

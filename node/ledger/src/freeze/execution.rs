@@ -1,10 +1,10 @@
 //! Court-ordered transfer of frozen allowances (扣划). It is atomic, so the holder cannot use the
 //! allowances between the freeze and the transfer.
 
-use super::record;
 use super::state::{Freeze, FreezeTarget};
+use super::{FreezeEvent, record};
 use crate::holder::account::positive_quantity;
-use crate::journal::{EventKind, Position};
+use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
@@ -51,7 +51,7 @@ impl Ledger {
         postings.extend(self.post_positions(to, instrument, takes, more));
         let (document, document_sha256) = (document.to_owned(), *document_sha256);
         self.record(
-            EventKind::FreezeExecuted { freeze: id, account, document, document_sha256 },
+            FreezeEvent::FreezeExecuted { freeze: id, account, document, document_sha256 },
             postings,
         );
         self.freeze_receipt(id, account)

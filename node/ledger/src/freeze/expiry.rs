@@ -3,9 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::record;
+use super::{FreezeEvent, record};
 use crate::calendar::{beijing_day_end, days_after};
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::{Removable, Table};
@@ -74,7 +73,7 @@ impl Ledger {
         document: String,
     ) {
         self.put(record::FreezeExpiry(freeze), expires_on);
-        let what = EventKind::FreezeExpirySet { freeze, account, expires_on, document };
+        let what = FreezeEvent::FreezeExpirySet { freeze, account, expires_on, document };
         self.record(what, Vec::new());
     }
 
@@ -105,7 +104,7 @@ impl Ledger {
         for id in due.map(|(_, id)| *id).take(most).collect::<Vec<_>>() {
             let Some(freeze) = self.freeze(id).cloned() else { return self.report_missing(id) };
             let (account, stayed) = (freeze.account, self.named(&freeze.stayed));
-            self.end_freeze(&freeze, EventKind::FreezeExpired { freeze: id, account, stayed });
+            self.end_freeze(&freeze, FreezeEvent::FreezeExpired { freeze: id, account, stayed });
         }
     }
 }

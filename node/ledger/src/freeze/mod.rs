@@ -7,6 +7,7 @@
 //! A court can order the transfer of the assets under its freeze (扣划). It can also queue for assets
 //! that other freezes hold.
 
+mod events;
 mod execution;
 mod expiry;
 mod money;
@@ -16,6 +17,7 @@ mod rules;
 mod state;
 mod tables;
 
+pub use self::events::FreezeEvent;
 pub(crate) use self::tables::{FreezeTables, record};
 
 pub use expiry::FREEZE_TERM_LIMIT_DAYS;

@@ -1,14 +1,14 @@
 //! Freezes of money. A frozen amount is held in the account's `pending_out` position at its bank.
 //! While a whole account is frozen, its open withdrawals cannot be paid out.
 
-use super::record;
 use super::state::FreezeTarget;
+use super::{FreezeEvent, record};
 use crate::amount::format_yuan;
 use crate::cash::{
     ControlAccounts, WithdrawalFilter, cash_debit_posting, into_control_account, minus, plus,
     positive_amount,
 };
-use crate::journal::{CashControl, CashPosition, EventKind};
+use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
@@ -103,7 +103,7 @@ impl Ledger {
         self.post_cash(&postings);
         let (payee, document) = (payee.to_owned(), document.to_owned());
         let what =
-            EventKind::FrozenMoneyPaid { freeze: id, account, payee, document, document_sha256 };
+            FreezeEvent::FrozenMoneyPaid { freeze: id, account, payee, document, document_sha256 };
         self.record(what, postings);
         self.freeze_receipt(id, account)
     }
@@ -118,8 +118,8 @@ impl Ledger {
         for open in self.withdrawals_after(filter, 0, usize::MAX) {
             let (withdrawal, bank) = (open.number, open.bank);
             let what = match was_frozen {
-                true => EventKind::WithdrawalResumed { withdrawal, account, bank },
-                false => EventKind::WithdrawalHeld { withdrawal, account, bank },
+                true => FreezeEvent::WithdrawalResumed { withdrawal, account, bank },
+                false => FreezeEvent::WithdrawalHeld { withdrawal, account, bank },
             };
             self.record(what, Vec::new());
         }

@@ -3,9 +3,8 @@
 //! When a freeze ends, the queued freezes take the released assets, in the order of their numbers
 //! and in the same log entry. The holder therefore never regains the assets in between.
 
-use super::record;
 use super::state::{Freeze, FreezeTarget};
-use crate::journal::EventKind;
+use super::{FreezeEvent, record};
 use crate::ledger::Ledger;
 use crate::types::{AccountId, Fen, FreezeId, Quantity};
 
@@ -54,7 +53,10 @@ impl Ledger {
         if missing > 0 {
             self.put(record::FreezeQueue(freeze), missing);
             let (quantity, amount) = target.split(missing);
-            self.record(EventKind::FreezeQueued { freeze, account, quantity, amount }, Vec::new());
+            self.record(
+                FreezeEvent::FreezeQueued { freeze, account, quantity, amount },
+                Vec::new(),
+            );
         }
     }
 
@@ -76,7 +78,7 @@ impl Ledger {
                 rest => self.put(record::FreezeQueue(id), rest),
             }
             let postings = self.hold(id, target, taken);
-            self.record(EventKind::FreezeAdvanced { freeze: id, account }, postings);
+            self.record(FreezeEvent::FreezeAdvanced { freeze: id, account }, postings);
         }
     }
 }

@@ -1,11 +1,11 @@
 //! Imposes and lifts court freezes. Every command about freezes needs two officers.
 
-use super::record;
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
+use super::{FreezeEvent, record};
 use crate::cash::{release_money, reserve_money};
 use crate::facts::Facts;
 use crate::holder::account::{insufficient_holding, overflow, positive_quantity};
-use crate::journal::{EventKind, Position, Posting};
+use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::Purpose;
 use crate::pledge::{PledgeRef, PledgeState};
@@ -151,7 +151,7 @@ impl Ledger {
         let (court, document) = (court.to_owned(), document.to_owned());
         let stayed = self.named(&plan.stays);
         self.record(
-            EventKind::Frozen { freeze: id, target, account, court, document, stayed },
+            FreezeEvent::Frozen { freeze: id, target, account, court, document, stayed },
             postings,
         );
         self.enqueue((id, account), target, plan.queued);
@@ -286,13 +286,16 @@ impl Ledger {
 
         let (account, stayed) = (freeze.account, self.named(&freeze.stayed));
         let document = document.to_owned();
-        self.end_freeze(&freeze, EventKind::FreezeLifted { freeze: id, account, document, stayed });
+        self.end_freeze(
+            &freeze,
+            FreezeEvent::FreezeLifted { freeze: id, account, document, stayed },
+        );
         self.freeze_receipt(id, account)
     }
 
     /// Ends a freeze: moves its assets back to their original positions, records the event `what`,
     /// and advances the queue.
-    pub(super) fn end_freeze(&mut self, freeze: &Freeze, what: EventKind) {
+    pub(super) fn end_freeze(&mut self, freeze: &Freeze, what: FreezeEvent) {
         let (id, account) = (freeze.id, freeze.account);
         let (money, was_frozen) = (self.frozen_money(id), self.is_frozen(account));
         self.remove(record::Freeze(id));

@@ -5,8 +5,10 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use super::Source;
+use crate::cash::CashEvent;
 use crate::journal::{Event, EventKind, Position, Posting, Subject};
 use crate::query::views::TradeRecord;
+use crate::settlement::SettlementEvent;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity, TradeNumber, TradeStatus};
 
 /// How many event numbers are fetched from the index in one read.
@@ -118,10 +120,24 @@ impl SequenceRangeEvent {
     fn new(event: Event) -> Option<Self> {
         let number = event.ordinal;
         let (first, count, held) =
-            if let EventKind::TradesDelivered { first_sequence, count, held, .. } = event.what {
+            if let EventKind::Settlement(SettlementEvent::TradesDelivered {
+                first_sequence,
+                count,
+                held,
+                ..
+            }) = event.what
+            {
                 (first_sequence, count, held)
-            } else if let EventKind::TradesAccepted { first_sequence, count, .. }
-            | EventKind::TradesSettled { first_sequence, count, .. } = event.what
+            } else if let EventKind::Settlement(SettlementEvent::TradesAccepted {
+                first_sequence,
+                count,
+                ..
+            })
+            | EventKind::Settlement(SettlementEvent::TradesSettled {
+                first_sequence,
+                count,
+                ..
+            }) = event.what
             {
                 (first_sequence, count, Vec::new())
             } else {
@@ -207,11 +223,14 @@ impl<'a, S: Source> SettlementEventFinder<'a, S> {
     fn later(&self, number: TradeNumber, after: u64) -> Result<Option<u64>, S::Error> {
         for event in every(self.source, Subject::Trade(self.date, number), after, u64::MAX)? {
             let what = self.source.event(event)?.what;
-            let settled = if let EventKind::HeldTradesTried { results, .. } = what {
-                results.iter().any(|(of, status)| *of == number && status.is_settled())
-            } else {
-                matches!(what, EventKind::ReserveUsed { .. })
-            };
+            let settled =
+                if let EventKind::Settlement(SettlementEvent::HeldTradesTried { results, .. }) =
+                    what
+                {
+                    results.iter().any(|(of, status)| *of == number && status.is_settled())
+                } else {
+                    matches!(what, EventKind::Cash(CashEvent::ReserveUsed { .. }))
+                };
             if settled {
                 return Ok(Some(event));
             }

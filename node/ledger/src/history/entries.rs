@@ -8,8 +8,10 @@ use super::Source;
 use super::balances::Present;
 use super::days::{Days, Pending, SettlementEventFinder, SubjectEvents};
 use super::legs::{legs, own};
+use crate::cash::CashEvent;
 use crate::journal::{Event, EventKind, Posting, Subject};
 use crate::query::views::TradeRecord;
+use crate::settlement::SettlementEvent;
 use crate::types::{AccountId, Date, LedgerTime, Trade, TradeStatus};
 
 /// A cursor into an account's statement: an event, and a trade within that event.
@@ -258,7 +260,7 @@ impl<'a, S: Source> Walk<'a, S> {
     fn about(&self, event: &Event, trades: &[TradeRecord]) -> Vec<(u64, About, Vec<Posting>)> {
         let (account, what) = (self.account, &event.what);
         let moved = own(event.postings.clone(), account);
-        if let EventKind::HeldTradesTried { date, results } = what {
+        if let EventKind::Settlement(SettlementEvent::HeldTradesTried { date, results }) = what {
             let own: BTreeMap<_, _> = trades.iter().map(|it| (it.trade.number, it)).collect();
             let tried = results.iter().filter_map(|(number, status)| {
                 let record = own.get(number)?;
@@ -269,13 +271,19 @@ impl<'a, S: Source> Walk<'a, S> {
             tried.sort_unstable_by_key(|(sequence, ..)| *sequence);
             return tried;
         }
-        if let EventKind::ReserveUsed { date, trade, .. } = what {
+        if let EventKind::Cash(CashEvent::ReserveUsed { date, trade, .. }) = what {
             let own = trades.iter().find(|record| record.trade.number == *trade);
             let Some(record) = own else { return Vec::new() };
             let (about, postings) = self.left(*date, record, TradeStatus::Covered);
             return vec![(record.sequence, about, [moved, postings].concat())];
         }
-        let about = if let EventKind::TradeAmended { date, before, after, reason } = what {
+        let about = if let EventKind::Settlement(SettlementEvent::TradeAmended {
+            date,
+            before,
+            after,
+            reason,
+        }) = what
+        {
             let part = |trade: &Trade| trade.buyer == account || trade.seller == account;
             About::Amended {
                 date: *date,

@@ -2,9 +2,11 @@
 
 use super::days::{SettlementEventFinder, every};
 use super::{Source, fetch};
+use crate::cash::CashEvent;
 use crate::journal::{Event, EventKind, Subject};
 use crate::query::views::TradeRecord;
 use crate::rejection::{Reason, Rejection};
+use crate::settlement::SettlementEvent;
 use crate::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
 
 /// A trade's state after one event that concerns it.
@@ -96,18 +98,24 @@ fn steps_of<S: Source>(
     let mut steps = Vec::with_capacity(events.len());
     for event in events {
         let mut status = TradeStatus::Accepted;
-        if let EventKind::TradesSettled { .. } = event.what {
+        if let EventKind::Settlement(SettlementEvent::TradesSettled { .. }) = event.what {
             status = TradeStatus::Delivered;
-        } else if let EventKind::TradeAmended { after, .. } = &event.what {
+        } else if let EventKind::Settlement(SettlementEvent::TradeAmended { after, .. }) =
+            &event.what
+        {
             trade = after.unwrap_or(trade);
             status = after.map_or(TradeStatus::Voided, |_| TradeStatus::Accepted);
-        } else if let EventKind::TradesDelivered { held, .. } = &event.what {
+        } else if let EventKind::Settlement(SettlementEvent::TradesDelivered { held, .. }) =
+            &event.what
+        {
             let held = held.iter().find(|(sequence, _)| *sequence == record.sequence);
             status = held.map_or(TradeStatus::Delivered, |(_, status)| *status);
-        } else if let EventKind::HeldTradesTried { results, .. } = &event.what {
+        } else if let EventKind::Settlement(SettlementEvent::HeldTradesTried { results, .. }) =
+            &event.what
+        {
             let result = results.iter().find(|(of, _)| *of == number);
             status = result.map_or(record.status, |(_, status)| *status);
-        } else if let EventKind::ReserveUsed { .. } = event.what {
+        } else if let EventKind::Cash(CashEvent::ReserveUsed { .. }) = event.what {
             status = TradeStatus::Covered;
         }
         let Event { ordinal, log_index, ledger_time, actor, .. } = event;
@@ -118,7 +126,11 @@ fn steps_of<S: Source>(
 }
 
 fn before(event: &Event) -> Option<Trade> {
-    if let EventKind::TradeAmended { before, .. } = &event.what { Some(*before) } else { None }
+    if let EventKind::Settlement(SettlementEvent::TradeAmended { before, .. }) = &event.what {
+        Some(*before)
+    } else {
+        None
+    }
 }
 
 fn known<S: Source>(source: &S, date: Date, number: TradeNumber) -> Result<TradeRecord, S::Error> {

@@ -1,6 +1,6 @@
 //! Accounts: one per legal entity, with its holdings and its cash.
 
-use super::record;
+use super::{HolderEvent, record};
 use crate::balances::{Balances, BalancesView};
 use crate::collections::segmented::Segmented;
 use crate::journal::{EventKind, Position, Posting};
@@ -65,7 +65,7 @@ impl Ledger {
     }
 
     /// Applies validated allowance postings to their accounts and records them as one event.
-    pub(crate) fn post_and_record(&mut self, what: EventKind, postings: Vec<Posting>) {
+    pub(crate) fn post_and_record(&mut self, what: impl Into<EventKind>, postings: Vec<Posting>) {
         for posting in &postings {
             if let Posting::Goods { account, instrument, position, quantity } = *posting {
                 let mut held = self.holding_of(account, instrument);
@@ -112,7 +112,7 @@ impl Ledger {
 
         self.add_account(id, Account { uscc: code, name: name.into(), kind }, Balances::default());
         let (uscc, name) = (uscc.to_owned(), name.to_owned());
-        self.record(EventKind::AccountOpened { account: id, uscc, name, kind }, Vec::new());
+        self.record(HolderEvent::AccountOpened { account: id, uscc, name, kind }, Vec::new());
         Ok(Receipt::Account(id))
     }
 
@@ -140,14 +140,14 @@ impl Ledger {
         }
         text::check_line(document, "document")?;
 
-        let changed = EventKind::AccountChanged {
+        let changed = EventKind::Holder(HolderEvent::AccountChanged {
             account: id,
             uscc: account.uscc_text(),
             name: account.name.to_string(),
             former_uscc: known.uscc_text(),
             former_name: known.name.to_string(),
             document: document.to_owned(),
-        };
+        });
         let code_changes = account.uscc != known.uscc;
         let marked = self.mark(record::Account(id));
         if let Some(holder) =
@@ -245,7 +245,7 @@ impl Ledger {
             // Cannot overflow: neither quantity is negative.
             quantity: after.checked_sub(before).unwrap_or_default(),
         };
-        self.record(EventKind::HoldingMoved {}, changed.map(line).to_vec());
+        self.record(HolderEvent::HoldingMoved {}, changed.map(line).to_vec());
         Ok(Receipt::Holding(instrument, after))
     }
 

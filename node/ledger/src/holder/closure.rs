@@ -1,10 +1,9 @@
 //! Account closure. It is permanent, and requires that the account holds and owes nothing.
 
-use super::Closure;
+use super::{Closure, HolderEvent};
 use crate::claims::Claim;
 use crate::compliance::ComplianceYear;
 use crate::invariants::BrokenInvariant;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
@@ -39,7 +38,7 @@ impl Ledger {
         let document = document.to_owned();
         let closure = Closure { successor, document: document.clone(), closed_at: self.now() };
         self.change_holder(account, |holder| holder.closure = Some(closure));
-        self.record(EventKind::AccountClosed { account, successor, document }, Vec::new());
+        self.record(HolderEvent::AccountClosed { account, successor, document }, Vec::new());
         Ok(Receipt::Account(account))
     }
 

@@ -1,9 +1,8 @@
 //! A firm's time-limited consent for a bank to see its verified emissions and its shortfall.
 
-use super::record;
+use super::{HolderEvent, record};
 use crate::calendar::day_number;
 use crate::compliance::Obligation;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
@@ -28,7 +27,7 @@ impl Ledger {
             Some(until) => self.put(record::Consent(account, bank), until),
             None => self.remove(record::Consent(account, bank)),
         }
-        self.record(EventKind::ConsentSet { account, bank, until }, Vec::new());
+        self.record(HolderEvent::ConsentSet { account, bank, until }, Vec::new());
         Ok(MarketReceipt::Consent { account, bank, until }.into())
     }
 

@@ -5,6 +5,7 @@ pub(crate) mod account;
 mod closure;
 pub(crate) mod code_index;
 pub(crate) mod consent;
+mod events;
 pub(crate) mod opening;
 mod records;
 mod reorganisation;
@@ -14,6 +15,7 @@ pub(crate) mod search;
 mod state;
 mod tables;
 
+pub use self::events::HolderEvent;
 pub(crate) use self::tables::{HolderTables, record};
 use crate::command::Command;
 use crate::entry::Entry;

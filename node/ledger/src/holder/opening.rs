@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest as _, Sha256};
 
+use super::HolderEvent;
 use crate::amount::format_yuan;
 use crate::balances::{Balances, BalancesView};
 use crate::cash::bank::from_outside;
 use crate::entry::{OpeningBooks, OpeningHolding};
 use crate::holder::account::{Account, overflow};
 use crate::instrument::from_issuance;
-use crate::journal::{CashPosition, EventKind, Position, Posting};
+use crate::journal::{CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
@@ -69,7 +70,7 @@ impl Ledger {
         let count = u32::try_from(books.len()).unwrap_or(u32::MAX);
         let (accounts_sha256, document) = (hasher.finalize().into(), document.to_owned());
         self.record(
-            EventKind::AccountsLoaded { first, count, accounts_sha256, document },
+            HolderEvent::AccountsLoaded { first, count, accounts_sha256, document },
             postings,
         );
         Ok(Receipt::AccountsOpened { first, count })

@@ -4,14 +4,13 @@
 //! account is named as liable for the firm's outstanding obligations. All three kinds of transfer
 //! are entered in a public register.
 
-use super::record;
+use super::{HolderEvent, record};
 use crate::claims::Claim;
 use crate::command::Command;
 use crate::compliance::{
     ComplianceCommand, ComplianceStep, FileCommand, ProvinceCode, TransferCause,
 };
 use crate::encoding::stored::stored_struct;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::ACCOUNT_LIFECYCLE;
@@ -138,7 +137,7 @@ impl Ledger {
         let entry = Reorganisation { number, cause, from, to, succession, document, registered_at };
         self.put(record::Reorganisation(number), entry);
         let Succession { province, liable } = succession;
-        let what = EventKind::Reorganised { reorganisation: number, from, to, province, liable };
+        let what = HolderEvent::Reorganised { reorganisation: number, from, to, province, liable };
         self.record(what, Vec::new());
     }
 

@@ -6,13 +6,12 @@
 //! One person may perform such operations up to the account's daily limits. A maker and a checker
 //! together may perform them without limit.
 
-use super::{DailyTotals, HolderCommand};
+use super::{DailyTotals, HolderCommand, HolderEvent};
 use crate::amount::format_yuan;
 use crate::command::Command;
 use crate::compliance::{ComplianceCommand, OffsetCommand};
 use crate::entry::Entry;
 use crate::facts::Commitment;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -193,7 +192,7 @@ impl Ledger {
             holder.used = limits.and(holder.used);
         });
         let document = document.to_owned();
-        self.record(EventKind::LimitsSet { account, limits, document }, Vec::new());
+        self.record(HolderEvent::LimitsSet { account, limits, document }, Vec::new());
         Ok(Receipt::Account(account))
     }
 

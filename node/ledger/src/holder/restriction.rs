@@ -1,8 +1,7 @@
 //! Imposes and lifts restrictions (限制使用). `outflow/table.rs` defines the outflows that each scope
 //! blocks.
 
-use super::{Authority, Restricted, Restriction};
-use crate::journal::EventKind;
+use super::{Authority, HolderEvent, Restricted, Restriction};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -45,7 +44,7 @@ impl Ledger {
             imposed_at: self.now(),
         };
         self.change_holder(account, |holder| holder.restrictions.push(restriction));
-        let what = EventKind::AccountRestricted { account, by, scope, reason, document };
+        let what = HolderEvent::AccountRestricted { account, by, scope, reason, document };
         self.record(what, Vec::new());
         Ok(Receipt::Account(account))
     }
@@ -74,7 +73,7 @@ impl Ledger {
             holder.restrictions.retain(|it| it.number != restriction);
         });
         let document = document.to_owned();
-        self.record(EventKind::RestrictionLifted { account, restriction, document }, Vec::new());
+        self.record(HolderEvent::RestrictionLifted { account, restriction, document }, Vec::new());
         Ok(Receipt::Account(account))
     }
 

@@ -6,8 +6,8 @@ use super::account::Account;
 use super::code_index::CodeIndex;
 use super::{Holders, Reorganisation};
 use crate::claims::{Claim, ClaimCheck, Claimant};
-use crate::collections::by_account_and_bank::ByAccountAndBank;
 use crate::collections::segmented::Segmented;
+use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::{Opens, Recorded, tables};
 use crate::types::{AccountId, BankId, Date};
 

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use sha2::{Digest as _, Sha256};
 
 use super::state::PersonAccount;
-use super::{Grams, InclusiveAccountId, InclusiveReceipt, OwnerId, check_count, record};
+use super::{
+    Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, record,
+};
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -46,7 +48,12 @@ impl Ledger {
         });
         let first = InclusiveAccountId(last.saturating_add(1));
         let owners_sha256 = hasher.finalize().into();
-        let opened = EventKind::InclusiveAccountsOpened { platform, first, count, owners_sha256 };
+        let opened = EventKind::Inclusive(InclusiveEvent::InclusiveAccountsOpened {
+            platform,
+            first,
+            count,
+            owners_sha256,
+        });
         self.record(opened, Vec::new());
         Ok(InclusiveReceipt::Opened { first, count })
     }

@@ -2,7 +2,9 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::{Grams, InclusiveReceipt, OwnerId, check_count, positive_grams, record};
+use super::{
+    Grams, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, positive_grams, record,
+};
 use crate::collections::digest::Digest;
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
@@ -100,8 +102,13 @@ impl Ledger {
             (platform.credited, platform.last_batch) = (credited, batch.number);
         });
         let (number, grams, lines_sha256) = (batch.number, total, batch.lines_sha256);
-        let credited =
-            EventKind::InclusiveCredited { platform, batch: number, count, grams, lines_sha256 };
+        let credited = EventKind::Inclusive(InclusiveEvent::InclusiveCredited {
+            platform,
+            batch: number,
+            count,
+            grams,
+            lines_sha256,
+        });
         self.record(credited, Vec::new());
         self.platform_receipt(platform)
     }

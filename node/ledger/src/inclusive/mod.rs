@@ -6,6 +6,7 @@
 
 mod accounts;
 mod credit;
+mod events;
 mod queries;
 mod quota;
 mod records;
@@ -14,6 +15,7 @@ mod tables;
 mod types;
 mod voucher;
 
+pub use self::events::InclusiveEvent;
 pub(crate) use self::tables::{InclusiveTables, record};
 use crate::facts::Facts;
 use crate::ledger::Ledger;

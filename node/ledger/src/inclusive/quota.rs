@@ -1,9 +1,11 @@
 //! Carbon inclusion platforms, and the quotas up to which they may credit their users.
 
 use super::state::Platform;
-use super::{Grams, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, positive_grams, record};
+use super::{
+    Grams, InclusiveEvent, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, positive_grams,
+    record,
+};
 use crate::holder::account::overflow;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::validation::text;
@@ -50,7 +52,7 @@ impl Ledger {
         });
         let (name, document) = (name.to_owned(), document.to_owned());
         self.record(
-            EventKind::InclusiveQuotaGranted { platform, name, grams, document },
+            InclusiveEvent::InclusiveQuotaGranted { platform, name, grams, document },
             Vec::new(),
         );
         self.platform_receipt(platform)

@@ -2,11 +2,10 @@
 //! interest at one bank.
 
 use super::{
-    Grams, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId, VoucherStatus,
-    positive_grams, record,
+    Grams, InclusiveEvent, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId,
+    VoucherStatus, positive_grams, record,
 };
 use crate::holder::account::overflow;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{BankId, LedgerTime};
@@ -60,7 +59,7 @@ impl Ledger {
         self.put(record::Voucher(id), voucher);
         let amount = voucher.amount();
         self.record(
-            EventKind::VoucherIssued {
+            InclusiveEvent::VoucherIssued {
                 voucher: id,
                 account,
                 platform,
@@ -103,7 +102,7 @@ impl Ledger {
         let (status, closed_at) = (VoucherStatus::Redeemed, Some(self.now()));
         let voucher = Voucher { status, closed_at, ..voucher };
         self.put(record::Voucher(id), voucher);
-        self.record(EventKind::VoucherRedeemed { voucher: id, bank }, Vec::new());
+        self.record(InclusiveEvent::VoucherRedeemed { voucher: id, bank }, Vec::new());
         Ok(InclusiveReceipt::Voucher(voucher))
     }
 
@@ -120,7 +119,7 @@ impl Ledger {
                 (voucher.status, voucher.closed_at) = (VoucherStatus::Expired, Some(now));
             });
         }
-        self.record(EventKind::VouchersExpired { vouchers }, Vec::new());
+        self.record(InclusiveEvent::VouchersExpired { vouchers }, Vec::new());
     }
 
     /// Returns the time at which the next voucher expires.

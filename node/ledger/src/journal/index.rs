@@ -2,7 +2,9 @@
 //! history of one account or trade would have to scan whole days.
 
 use super::{EventKind, Subject};
+use crate::cash::CashEvent;
 use crate::ledger::Ledger;
+use crate::settlement::SettlementEvent;
 use crate::types::{Date, Trade, TradeNumber};
 
 impl Ledger {
@@ -12,19 +14,36 @@ impl Ledger {
     /// Trades that were accepted or delivered together share one key.
     pub(super) fn trade_subjects(&self, what: &EventKind) -> Vec<Subject> {
         let mut subjects = Vec::new();
-        if let EventKind::TradesAccepted { date, first_sequence, .. }
-        | EventKind::TradesSettled { date, first_sequence, .. } = what
+        if let EventKind::Settlement(SettlementEvent::TradesAccepted {
+            date, first_sequence, ..
+        })
+        | EventKind::Settlement(SettlementEvent::TradesSettled {
+            date, first_sequence, ..
+        }) = what
         {
             subjects.push(Subject::PlacesTaken(*date, *first_sequence));
-        } else if let EventKind::TradesDelivered { date, first_sequence, .. } = what {
+        } else if let EventKind::Settlement(SettlementEvent::TradesDelivered {
+            date,
+            first_sequence,
+            ..
+        }) = what
+        {
             subjects.push(Subject::PlacesTried(*date, *first_sequence));
-        } else if let EventKind::TradeAmended { date, before, after, .. } = what {
+        } else if let EventKind::Settlement(SettlementEvent::TradeAmended {
+            date,
+            before,
+            after,
+            ..
+        }) = what
+        {
             subjects.push(Subject::Trade(*date, before.number));
             subjects.extend(parties(before));
             subjects.extend(after.iter().flat_map(parties));
-        } else if let EventKind::HeldTradesTried { date, results } = what {
+        } else if let EventKind::Settlement(SettlementEvent::HeldTradesTried { date, results }) =
+            what
+        {
             results.iter().for_each(|(number, _)| self.add_trade(*date, *number, &mut subjects));
-        } else if let EventKind::ReserveUsed { date, trade, .. } = what {
+        } else if let EventKind::Cash(CashEvent::ReserveUsed { date, trade, .. }) = what {
             self.add_trade(*date, *trade, &mut subjects);
         }
         subjects.sort_unstable();

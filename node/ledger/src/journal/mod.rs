@@ -10,14 +10,32 @@ mod salt;
 mod subject;
 mod tree;
 
+pub use crate::cash::CashEvent;
+pub use crate::cluster::ClusterEvent;
+pub use crate::compliance::ComplianceEvent;
+pub use crate::controls::ControlsEvent;
+pub use crate::emissions::EmissionsEvent;
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
 use crate::entry::Entry;
 use crate::formats::TradesHasher;
+pub use crate::freeze::FreezeEvent;
+pub use crate::holder::HolderEvent;
+pub use crate::inclusive::InclusiveEvent;
+pub use crate::instrument::InstrumentEvent;
 use crate::ledger::Ledger;
+pub use crate::lock::LockEvent;
+pub use crate::parameters::ParametersEvent;
+pub use crate::pledge::PledgeEvent;
+pub use crate::pre_trade::PreTradeEvent;
+pub use crate::proof::ProofEvent;
+pub use crate::query::QueryEvent;
 use crate::records::{FORMAT, Marked, Opens, Record, Recorded, record_keys};
+pub use crate::repo::RepoEvent;
 use crate::rules::SALTED_EVENTS;
+pub use crate::settlement::SettlementEvent;
 use crate::types::Date;
+pub(crate) use event::topic_events;
 pub use event::{Event, EventKind};
 pub use posting::{CashControl, CashPosition, GoodsControl, Position, Posting};
 use salt::Salt;
@@ -81,7 +99,11 @@ impl Ledger {
     }
 
     /// Records an event. Every change of the registry ends with a call to this function.
-    pub(crate) fn record(&mut self, what: EventKind, postings: Vec<Posting>) {
+    pub(crate) fn record(&mut self, what: impl Into<EventKind>, postings: Vec<Posting>) {
+        self.record_kind(what.into(), postings);
+    }
+
+    fn record_kind(&mut self, what: EventKind, postings: Vec<Posting>) {
         let (now, ordinal) = (self.now(), self.next_event());
         let is_salted = self.rules_version() >= SALTED_EVENTS;
         let journal = &mut self.journal;
@@ -114,7 +136,13 @@ impl Ledger {
         let Journal { open, actor, .. } = &mut self.journal;
         let last = open.last_mut().filter(|event| event.actor == *actor);
         if let Some(Event {
-            what: EventKind::TradesSettled { date: of, first_sequence, count, .. },
+            what:
+                EventKind::Settlement(SettlementEvent::TradesSettled {
+                    date: of,
+                    first_sequence,
+                    count,
+                    ..
+                }),
             ..
         }) = last
             && *of == date
@@ -126,7 +154,7 @@ impl Ledger {
         // The hash is computed in `seal_events`, after the last trade has been added.
         let (first_sequence, count, trades_sha256) = (sequence, 1, [0; 32]);
         self.record(
-            EventKind::TradesSettled { date, first_sequence, count, trades_sha256 },
+            SettlementEvent::TradesSettled { date, first_sequence, count, trades_sha256 },
             Vec::new(),
         );
     }
@@ -134,8 +162,12 @@ impl Ledger {
     /// Encodes the events of the current log entry and appends them to the Merkle tree.
     pub(crate) fn seal_events(&mut self) {
         for mut event in std::mem::take(&mut self.journal.open) {
-            if let EventKind::TradesSettled { date, first_sequence, count, trades_sha256 } =
-                &mut event.what
+            if let EventKind::Settlement(SettlementEvent::TradesSettled {
+                date,
+                first_sequence,
+                count,
+                trades_sha256,
+            }) = &mut event.what
             {
                 *trades_sha256 = self.hash_trades(*date, *first_sequence, *count);
             }

@@ -6,6 +6,7 @@
 //!
 //! The module `terms` has the lookups that the rules use.
 
+mod events;
 mod lists;
 mod plausible;
 #[cfg(test)]
@@ -17,11 +18,11 @@ mod value;
 
 use std::collections::BTreeMap;
 
+pub use self::events::ParametersEvent;
 pub(crate) use self::tables::{ParametersTables, record};
 use crate::calendar::{beijing_date, day_after};
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::Table;
@@ -145,7 +146,7 @@ impl Ledger {
             decided_at: self.now(),
         };
         self.put(record::Parameter(row.number), row.clone());
-        let what = EventKind::ParameterSet {
+        let what = ParametersEvent::ParameterSet {
             parameter: row.number,
             name: setting.name,
             instrument: setting.scope.instrument(),
@@ -248,7 +249,7 @@ impl Ledger {
         }
         self.put(record::Holidays(), dates.iter().copied().collect());
         let dates = self.parameters.holidays.iter().copied().collect();
-        self.record(EventKind::HolidaysSet { dates }, Vec::new());
+        self.record(ParametersEvent::HolidaysSet { dates }, Vec::new());
         Ok(Receipt::Done)
     }
 }

@@ -3,9 +3,10 @@
 //!
 //! This is also how a pledge moves from an old vintage to a new one.
 
+use super::PledgeEvent;
 use crate::amount::format_price;
 use crate::holder::account::positive_quantity;
-use crate::journal::{EventKind, Position};
+use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::pledge::check::{FIELD, require_no_stay, require_pledgee};
@@ -60,7 +61,7 @@ impl Ledger {
         self.change_pledge(id, |pledge| pledge.substitution = Some(substitution));
         let postings = self.put_pledged(goods, after, from);
         let substitution = Box::new(substitution);
-        self.record(EventKind::SubstitutionOffered { pledge: of, substitution }, postings);
+        self.record(PledgeEvent::SubstitutionOffered { pledge: of, substitution }, postings);
         self.pledge_receipt(id)
     }
 
@@ -141,7 +142,7 @@ impl Ledger {
         });
         let postings = self.unpledge(first, Position::Registered);
         let (instrument, quantity) = (first.instrument, first.quantity);
-        self.record(EventKind::Substituted { pledge: of, instrument, quantity }, postings);
+        self.record(PledgeEvent::Substituted { pledge: of, instrument, quantity }, postings);
         self.watch_pledge_now(id);
         self.pledge_receipt(id)
     }
@@ -172,7 +173,7 @@ impl Ledger {
         };
         self.change_pledge(id, |pledge| pledge.substitution = None);
         let postings = self.unpledge(goods, offer.from.into());
-        self.record(EventKind::SubstitutionEnded { pledge: of }, postings);
+        self.record(PledgeEvent::SubstitutionEnded { pledge: of }, postings);
     }
 }
 

@@ -1,6 +1,6 @@
 //! The maximum secured amount of a pledge, which caps the pledgee's claim.
 
-use super::record;
+use super::{PledgeEvent, record};
 use crate::amount::format_yuan;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -83,8 +83,10 @@ impl Ledger {
 
         let (pledge, document) = (pledge.to_ref(), document.to_owned());
         self.put(record::PledgeCeiling(id), ceiling);
-        Ok(self
-            .record_decision(EventKind::PledgeCeilingSet { pledge, ceiling, document }, Vec::new()))
+        Ok(self.record_decision(
+            EventKind::Pledge(PledgeEvent::PledgeCeilingSet { pledge, ceiling, document }),
+            Vec::new(),
+        ))
     }
 }
 

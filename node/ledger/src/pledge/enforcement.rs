@@ -1,13 +1,14 @@
 //! Default and enforcement. The proceeds of a sale go to the pledgee up to its claim, and the
 //! remainder goes to the pledgor.
 
+use super::PledgeEvent;
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::beijing_day_end;
 use crate::cash::{
     cash_debit_posting, into_control_account, minus, out_of_control_account, plus, positive_amount,
 };
 use crate::holder::account::overflow;
-use crate::journal::{CashControl, CashPosition, EventKind, Position};
+use crate::journal::{CashControl, CashPosition, Position};
 use crate::ledger::Ledger;
 use crate::pledge::check::{FIELD, require_no_stay, require_pledgee, require_state};
 use crate::pledge::state::{Pledge, PledgeState};
@@ -67,7 +68,7 @@ impl Ledger {
             pledge.cure_deadline = None;
             pledge.claim = claim;
         });
-        self.record(EventKind::PledgeDefaulted { pledge, claim, evidence_sha256 }, Vec::new());
+        self.record(PledgeEvent::PledgeDefaulted { pledge, claim, evidence_sha256 }, Vec::new());
         self.pledge_receipt(id)
     }
 
@@ -91,7 +92,7 @@ impl Ledger {
         let (pledge, document) = (pledge.to_ref(), document.to_owned());
 
         self.change_pledge(id, |pledge| pledge.state = PledgeState::Enforcing);
-        self.record(EventKind::PledgeEnforcing { pledge, document }, Vec::new());
+        self.record(PledgeEvent::PledgeEnforcing { pledge, document }, Vec::new());
         self.pledge_receipt(id)
     }
 
@@ -121,7 +122,7 @@ impl Ledger {
         let done = share == due || left == Quantity(0);
 
         let postings = self.unpledge(sold, Position::Trading);
-        let what = EventKind::PledgedSold {
+        let what = PledgeEvent::PledgedSold {
             pledge: of,
             date,
             trade: trade.number,
@@ -142,7 +143,7 @@ impl Ledger {
             }
         });
         self.record(
-            EventKind::ProceedsPaid { pledge: of, amount: share, disposed: done },
+            PledgeEvent::ProceedsPaid { pledge: of, amount: share, disposed: done },
             postings,
         );
         self.forward_proceeds(of, share);
@@ -214,7 +215,7 @@ impl Ledger {
             out_of_control_account(bank, CashControl::Proceeds, amount),
             into_control_account(bank, CashControl::Withdrawn, amount),
         ];
-        self.record(EventKind::ProceedsTaken {}, postings);
+        self.record(PledgeEvent::ProceedsTaken {}, postings);
         Ok(Receipt::Proceeds { bank, left })
     }
 }

@@ -1,7 +1,7 @@
 //! The insurer of a pledge. It may read the pledge, and takes over the pledgee's claim by paying it.
 
 use super::check::{FIELD, require_no_stay, require_pledgee, require_state};
-use super::{Pledge, PledgeRef, PledgeState, record};
+use super::{Pledge, PledgeEvent, PledgeRef, PledgeState, record};
 use crate::amount::format_yuan;
 use crate::cash::{
     cash_credit_posting, cash_debit_posting, into_control_account, minus, out_of_control_account,
@@ -94,7 +94,10 @@ impl Ledger {
 
         self.put(record::Insurer(id), insurer);
         self.put(record::Insurance(insurer, id), Insurance { policy: policy.clone(), paid: None });
-        Ok(self.record_decision(EventKind::InsurerNamed { pledge, insurer, policy }, Vec::new()))
+        Ok(self.record_decision(
+            EventKind::Pledge(PledgeEvent::InsurerNamed { pledge, insurer, policy }),
+            Vec::new(),
+        ))
     }
 
     pub(super) fn remove_insurer(
@@ -116,7 +119,10 @@ impl Ledger {
 
         self.remove(record::Insurer(id));
         self.remove(record::Insurance(insurer, id));
-        Ok(self.record_decision(EventKind::InsurerRemoved { pledge, insurer }, Vec::new()))
+        Ok(self.record_decision(
+            EventKind::Pledge(PledgeEvent::InsurerRemoved { pledge, insurer }),
+            Vec::new(),
+        ))
     }
 
     /// Returns a pledge that `insurer` insures. Any other pledge gets the same rejection as an
@@ -166,7 +172,11 @@ impl Ledger {
             into_control_account(bank, CashControl::Proceeds, amount),
         ];
         Ok(self.record_decision(
-            EventKind::ClaimTakenOver { pledge: pledge.to_ref(), insurer, amount },
+            EventKind::Pledge(PledgeEvent::ClaimTakenOver {
+                pledge: pledge.to_ref(),
+                insurer,
+                amount,
+            }),
             postings,
         ))
     }
@@ -214,6 +224,6 @@ impl Ledger {
             out_of_control_account(bank, CashControl::Proceeds, amount),
             cash_credit_posting(insurer, bank, CashPosition::Available, amount),
         ];
-        self.record(EventKind::ProceedsForwarded { pledge, insurer, amount }, postings);
+        self.record(PledgeEvent::ProceedsForwarded { pledge, insurer, amount }, postings);
     }
 }

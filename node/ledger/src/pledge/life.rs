@@ -1,8 +1,9 @@
 //! The life of a pledge that both parties have agreed on: activation, added collateral and release.
 
+use super::PledgeEvent;
 use crate::amount::format_price;
 use crate::holder::account::{overflow, positive_quantity};
-use crate::journal::{EventKind, Position};
+use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::pledge::check::{FIELD, require_no_stay, require_pledgee};
@@ -42,7 +43,7 @@ impl Ledger {
             pledge.filing_reference.clone_from(&filing_reference);
             pledge.activated_log_index = log_index;
         });
-        self.record(EventKind::PledgeActivated { pledge, filing_reference }, Vec::new());
+        self.record(PledgeEvent::PledgeActivated { pledge, filing_reference }, Vec::new());
         self.watch_pledge_now(id);
         self.pledge_receipt(id)
     }
@@ -71,7 +72,7 @@ impl Ledger {
 
         self.change_pledge(id, |pledge| pledge.quantity = sum);
         let postings = self.put_pledged(goods, after, from);
-        self.record(EventKind::PledgeAdded { pledge: of, quantity }, postings);
+        self.record(PledgeEvent::PledgeAdded { pledge: of, quantity }, postings);
         self.watch_pledge_now(id);
         self.pledge_receipt(id)
     }
@@ -180,7 +181,7 @@ impl Ledger {
             }
         });
         let postings = self.unpledge(goods, Position::Registered);
-        self.record(EventKind::PledgeReleased { pledge: of, quantity, left, document }, postings);
+        self.record(PledgeEvent::PledgeReleased { pledge: of, quantity, left, document }, postings);
         self.watch_pledge_now(id);
     }
 }

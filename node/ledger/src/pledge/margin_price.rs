@@ -7,10 +7,9 @@
 use std::collections::BTreeMap;
 
 use super::cover::PRICE_LIFE_DAYS;
-use super::record;
 use super::state::{Pledge, PledgeState};
+use super::{PledgeEvent, record};
 use crate::calendar::days_after;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::settlement::day::Day;
 use crate::settlement::price::divide_half_up;
@@ -32,7 +31,7 @@ impl Ledger {
         for (code, price) in &prices {
             self.put(record::MarginPrice(*code), (date, *price));
         }
-        self.record(EventKind::MarginPricesSet { date, prices: prices.clone() }, Vec::new());
+        self.record(PledgeEvent::MarginPricesSet { date, prices: prices.clone() }, Vec::new());
         self.watch_pledges(date, &prices);
     }
 

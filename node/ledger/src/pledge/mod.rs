@@ -10,6 +10,7 @@ mod check;
 mod command;
 mod cover;
 mod enforcement;
+mod events;
 mod goods;
 mod insurance;
 mod invariants;
@@ -25,6 +26,7 @@ mod tables;
 mod undertaking;
 mod watch;
 
+pub use self::events::PledgeEvent;
 pub(crate) use self::tables::{PledgeTables, record};
 
 pub use command::{PledgeCommand, PledgeOffer, SubstitutionOffer};

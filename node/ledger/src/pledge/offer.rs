@@ -1,6 +1,6 @@
 //! The offer of a pledge by the pledgor, and its acceptance or refusal.
 
-use super::record;
+use super::{PledgeEvent, record};
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
@@ -106,7 +106,7 @@ impl Ledger {
         self.put(record::Pledge(id), pledge);
         let postings = self.put_pledged(goods, after, from);
         self.record(
-            EventKind::PledgeProposed {
+            PledgeEvent::PledgeProposed {
                 pledge: id,
                 pledgor,
                 pledgee,
@@ -121,7 +121,7 @@ impl Ledger {
         if let Some(ceiling) = offer.ceiling {
             self.put(record::PledgeCeiling(id), ceiling);
             let (pledge, document) = (PledgeRef { id, pledgor, pledgee }, String::new());
-            self.record(EventKind::PledgeCeilingSet { pledge, ceiling, document }, Vec::new());
+            self.record(PledgeEvent::PledgeCeilingSet { pledge, ceiling, document }, Vec::new());
         }
         self.pledge_receipt(id)
     }
@@ -267,7 +267,7 @@ impl Ledger {
         let pledge = pledge.to_ref();
 
         self.change_pledge(id, |pledge| pledge.state = PledgeState::Accepted);
-        self.record(EventKind::PledgeAccepted { pledge }, Vec::new());
+        self.record(PledgeEvent::PledgeAccepted { pledge }, Vec::new());
         self.pledge_receipt(id)
     }
 
@@ -306,9 +306,9 @@ impl Ledger {
         });
         let postings = self.unpledge(goods, from.into());
         let what = if state == PledgeState::Expired {
-            EventKind::PledgeExpired { pledge: of }
+            EventKind::Pledge(PledgeEvent::PledgeExpired { pledge: of })
         } else {
-            EventKind::PledgeDeclined { pledge: of }
+            EventKind::Pledge(PledgeEvent::PledgeDeclined { pledge: of })
         };
         self.record(what, postings);
     }

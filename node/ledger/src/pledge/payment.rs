@@ -1,8 +1,9 @@
 //! Payment of the pledgee's claim by the pledgor, which ends a default without a sale.
 
+use super::PledgeEvent;
 use crate::amount::format_yuan;
 use crate::cash::{cash_debit_posting, into_control_account, minus, plus};
-use crate::journal::{CashControl, CashPosition, EventKind};
+use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
 use crate::outflow::Purpose;
 use crate::pledge::check::require_no_stay;
@@ -53,7 +54,7 @@ impl Ledger {
             cash_debit_posting(of.pledgor, of.pledgee, CashPosition::Available, amount),
             into_control_account(of.pledgee, CashControl::Proceeds, amount),
         ];
-        self.record(EventKind::ClaimPaid { pledge: of, amount, left }, postings);
+        self.record(PledgeEvent::ClaimPaid { pledge: of, amount, left }, postings);
         self.forward_proceeds(of, amount);
         if left == Fen(0) {
             self.release_collateral(id, quantity, Quantity(0), String::new());

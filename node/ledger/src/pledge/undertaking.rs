@@ -4,7 +4,8 @@
 //! it into an ordinary offer, which must pass every check of an offer.
 
 use super::{
-    CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeOffer, PledgeTerms, record,
+    CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeEvent, PledgeOffer,
+    PledgeTerms, record,
 };
 use crate::calendar::beijing_midnight;
 use crate::encoding::stored::stored_struct;
@@ -161,7 +162,10 @@ impl Ledger {
         self.put(record::Undertaking(account, id), Undertaking { terms: terms.clone(), due });
         self.schedule_undertaking(account, id, Some(due));
         let terms = Box::new(terms.clone());
-        Ok(self.record_decision(EventKind::UndertakingMade { account, terms }, Vec::new()))
+        Ok(self.record_decision(
+            EventKind::Pledge(PledgeEvent::UndertakingMade { account, terms }),
+            Vec::new(),
+        ))
     }
 
     /// Either party may end an undertaking, just as either may decline the offer that it becomes.
@@ -186,7 +190,7 @@ impl Ledger {
 
         self.remove_undertaking(account, id);
         Ok(self.record_decision(
-            EventKind::UndertakingEnded { undertaking: id, account, bank },
+            EventKind::Pledge(PledgeEvent::UndertakingEnded { undertaking: id, account, bank }),
             Vec::new(),
         ))
     }
@@ -226,7 +230,7 @@ impl Ledger {
             if terms.maturity <= self.today() {
                 self.remove_undertaking(account, id);
                 self.record(
-                    EventKind::UndertakingEnded { undertaking: id, account, bank: terms.bank },
+                    PledgeEvent::UndertakingEnded { undertaking: id, account, bank: terms.bank },
                     Vec::new(),
                 );
             } else if let Err(refused) = self.fulfil_undertaking(account, id, &terms) {
@@ -236,7 +240,7 @@ impl Ledger {
                 self.schedule_undertaking(account, id, Some((next, left)));
                 let reason = refused.reason.code().to_owned();
                 self.record(
-                    EventKind::UndertakingPostponed { undertaking: id, account, reason },
+                    PledgeEvent::UndertakingPostponed { undertaking: id, account, reason },
                     Vec::new(),
                 );
             }
@@ -254,7 +258,12 @@ impl Ledger {
         self.check_requested_outflows(&command.facts(self, &firm))?;
         let pledge = PledgeId(self.pledge.numbers.pledges.saturating_add(1));
         self.record(
-            EventKind::UndertakingFulfilled { undertaking: id, account, bank: terms.bank, pledge },
+            PledgeEvent::UndertakingFulfilled {
+                undertaking: id,
+                account,
+                bank: terms.bank,
+                pledge,
+            },
             Vec::new(),
         );
         // A rejected offer records nothing, so the last event is still the one above.

@@ -1,8 +1,7 @@
 //! Margin calls. Each new closing price is compared with the warning price of every open
 //! pledge.
 
-use super::record;
-use crate::journal::EventKind;
+use super::{PledgeEvent, record};
 use crate::ledger::Ledger;
 use crate::pledge::cover::is_below_warning_line;
 use crate::pledge::state::PledgeState;
@@ -61,7 +60,7 @@ impl Ledger {
                     pledge.cure_deadline = Some(cure_deadline);
                 });
                 self.record(
-                    EventKind::MarginCalled { pledge, price, date, cure_deadline },
+                    PledgeEvent::MarginCalled { pledge, price, date, cure_deadline },
                     Vec::new(),
                 );
             }
@@ -70,7 +69,7 @@ impl Ledger {
                     pledge.state = PledgeState::Active;
                     pledge.cure_deadline = None;
                 });
-                self.record(EventKind::MarginCured { pledge, price, date }, Vec::new());
+                self.record(PledgeEvent::MarginCured { pledge, price, date }, Vec::new());
             }
             _ => {}
         }

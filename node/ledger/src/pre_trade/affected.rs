@@ -3,10 +3,13 @@
 //! The opening of a day and a change of the fee rate affect every account. They are not handled
 //! here, because the feed then starts a new snapshot.
 
-use crate::freeze::FreezeTarget;
-use crate::holder::Restricted;
+use super::PreTradeEvent;
+use crate::cash::CashEvent;
+use crate::freeze::{FreezeEvent, FreezeTarget};
+use crate::holder::{HolderEvent, Restricted};
 use crate::journal::{CashPosition, Event, EventKind, Position, Posting};
 use crate::ledger::Ledger;
+use crate::settlement::SettlementEvent;
 use crate::types::{AccountId, Date, TradeNumber, TradeStatus};
 
 /// The trades that an event settled. Events do not name the parties of trades.
@@ -25,17 +28,25 @@ impl<'a> SettledTrades<'a> {
     #[expect(clippy::wildcard_enum_match_arm, reason = "only these events settle trades")]
     pub(super) fn of(event: &'a Event) -> Option<Self> {
         Some(match event.what {
-            EventKind::TradesSettled { date, first_sequence: first, count, .. } => {
-                Self::Range { date, first, count, held: &[] }
-            }
-            EventKind::TradesDelivered { date, first_sequence: first, count, ref held } => {
-                Self::Range { date, first, count, held }
-            }
-            EventKind::HeldTradesTried { date, ref results } => {
+            EventKind::Settlement(SettlementEvent::TradesSettled {
+                date,
+                first_sequence: first,
+                count,
+                ..
+            }) => Self::Range { date, first, count, held: &[] },
+            EventKind::Settlement(SettlementEvent::TradesDelivered {
+                date,
+                first_sequence: first,
+                count,
+                ref held,
+            }) => Self::Range { date, first, count, held },
+            EventKind::Settlement(SettlementEvent::HeldTradesTried { date, ref results }) => {
                 let settled = results.iter().filter(|(_, status)| status.is_settled());
                 Self::Numbers(date, settled.map(|(number, _)| *number).collect())
             }
-            EventKind::ReserveUsed { date, trade, .. } => Self::Numbers(date, vec![trade]),
+            EventKind::Cash(CashEvent::ReserveUsed { date, trade, .. }) => {
+                Self::Numbers(date, vec![trade])
+            }
             _ => return None,
         })
     }
@@ -66,23 +77,31 @@ impl<'a> SettledTrades<'a> {
 #[expect(clippy::wildcard_enum_match_arm, reason = "other events act only through postings")]
 pub(super) fn named_accounts(event: &Event) -> Vec<AccountId> {
     let mut accounts = match event.what {
-        EventKind::AccountOpened { account, .. }
-        | EventKind::AccountClosed { account, .. }
-        | EventKind::AccountRestricted {
+        EventKind::Holder(HolderEvent::AccountOpened { account, .. })
+        | EventKind::Holder(HolderEvent::AccountClosed { account, .. })
+        | EventKind::Holder(HolderEvent::AccountRestricted {
             account,
             scope: Restricted::Trading | Restricted::All,
             ..
+        })
+        | EventKind::Holder(HolderEvent::RestrictionLifted { account, .. })
+        | EventKind::Freeze(FreezeEvent::Frozen {
+            account,
+            target: FreezeTarget::Account { .. },
+            ..
+        })
+        | EventKind::Freeze(FreezeEvent::FreezeLifted { account, .. })
+        | EventKind::Freeze(FreezeEvent::FreezeExpired { account, .. })
+        | EventKind::PreTrade(PreTradeEvent::AllowancesReserved { account, .. })
+        | EventKind::PreTrade(PreTradeEvent::MoneyReserved { account, .. })
+        | EventKind::PreTrade(PreTradeEvent::ReservedAllowancesReleased { account, .. })
+        | EventKind::PreTrade(PreTradeEvent::ReservedMoneyReleased { account, .. }) => {
+            vec![account]
         }
-        | EventKind::RestrictionLifted { account, .. }
-        | EventKind::Frozen { account, target: FreezeTarget::Account { .. }, .. }
-        | EventKind::FreezeLifted { account, .. }
-        | EventKind::FreezeExpired { account, .. }
-        | EventKind::AllowancesReserved { account, .. }
-        | EventKind::MoneyReserved { account, .. }
-        | EventKind::ReservedAllowancesReleased { account, .. }
-        | EventKind::ReservedMoneyReleased { account, .. } => vec![account],
-        EventKind::ReservationsEnded { ref accounts, .. } => accounts.clone(),
-        EventKind::AccountsLoaded { first, count, .. } => {
+        EventKind::PreTrade(PreTradeEvent::ReservationsEnded { ref accounts, .. }) => {
+            accounts.clone()
+        }
+        EventKind::Holder(HolderEvent::AccountsLoaded { first, count, .. }) => {
             (first.0..first.0.saturating_add(count)).map(AccountId).collect()
         }
         _ => Vec::new(),

@@ -2,12 +2,14 @@
 //! and reservations for open orders. `docs/integration/pre-trade.md` describes all three.
 
 mod affected;
+mod events;
 mod feed;
 mod fees;
 mod reservations;
 mod tables;
 mod view;
 
+pub use self::events::PreTradeEvent;
 pub(crate) use self::tables::{PreTradeTables, record};
 use crate::facts::Facts;
 use crate::outflow::Purpose;

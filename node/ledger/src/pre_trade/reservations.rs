@@ -9,7 +9,7 @@
 use std::collections::BTreeSet;
 
 use super::fees::{affordable, with_fee};
-use super::{Asset, PreTradeCommand, ReleaseScope, record};
+use super::{Asset, PreTradeCommand, PreTradeEvent, ReleaseScope, record};
 use crate::amount::format_yuan;
 use crate::cash::positive_amount;
 use crate::holder::account::positive_quantity;
@@ -63,7 +63,12 @@ impl Ledger {
                     );
                     return Err(Rejection::new(Reason::InsufficientHolding, QUANTITY, message));
                 }
-                EventKind::AllowancesReserved { date, account, instrument, quantity }
+                EventKind::PreTrade(PreTradeEvent::AllowancesReserved {
+                    date,
+                    account,
+                    instrument,
+                    quantity,
+                })
             }
             Asset::Money(bank, amount) => {
                 let limit = affordable(balances.cash(bank).available, self.trading_fee(date));
@@ -80,7 +85,7 @@ impl Ledger {
                     );
                     return Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message));
                 }
-                EventKind::MoneyReserved { date, account, bank, amount }
+                EventKind::PreTrade(PreTradeEvent::MoneyReserved { date, account, bank, amount })
             }
         };
 
@@ -118,10 +123,20 @@ impl Ledger {
             self.change_reservation(account, asset, i64::saturating_sub);
             let what = match asset {
                 Asset::TradingAllowances(instrument, quantity) => {
-                    EventKind::ReservedAllowancesReleased { date, account, instrument, quantity }
+                    EventKind::PreTrade(PreTradeEvent::ReservedAllowancesReleased {
+                        date,
+                        account,
+                        instrument,
+                        quantity,
+                    })
                 }
                 Asset::Money(bank, amount) => {
-                    EventKind::ReservedMoneyReleased { date, account, bank, amount }
+                    EventKind::PreTrade(PreTradeEvent::ReservedMoneyReleased {
+                        date,
+                        account,
+                        bank,
+                        amount,
+                    })
                 }
             };
             self.record(what, Vec::new());
@@ -211,7 +226,7 @@ impl Ledger {
         }
         for some in Vec::from_iter(accounts).chunks(ACCOUNTS_PER_EVENT) {
             let accounts = some.to_vec();
-            self.record(EventKind::ReservationsEnded { date, expired, accounts }, Vec::new());
+            self.record(PreTradeEvent::ReservationsEnded { date, expired, accounts }, Vec::new());
         }
     }
 

@@ -6,7 +6,7 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::record;
+use super::{ProofEvent, record};
 use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
 use crate::emissions::IntensityPeriod;
 use crate::encoding::codec::Writer;
@@ -129,7 +129,12 @@ impl Ledger {
             }
             CertificateSubject::Statement { account, figures } => {
                 let (account, (uscc, name)) = (*account, self.code_and_name(*account)?);
-                EventKind::StatementCertified { account, uscc, name, figures: figures.clone() }
+                EventKind::Proof(ProofEvent::StatementCertified {
+                    account,
+                    uscc,
+                    name,
+                    figures: figures.clone(),
+                })
             }
         };
         let mut content = Writer::new();
@@ -165,7 +170,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::UnknownPledge, "pledge_id", message));
         };
         let (pledgor_uscc, pledgor_name) = self.code_and_name(pledge.pledgor)?;
-        Ok(EventKind::PledgeCertified {
+        Ok(EventKind::Proof(ProofEvent::PledgeCertified {
             pledge: PledgeRef { id, pledgor: pledge.pledgor, pledgee: pledge.pledgee },
             version: pledge.version,
             state: pledge.state,
@@ -177,7 +182,7 @@ impl Ledger {
             pledgor_uscc,
             pledgor_name,
             pledgee_name: self.bank_name(pledge.pledgee).unwrap_or_default().to_owned(),
-        })
+        }))
     }
 
     fn year_certificate(
@@ -188,7 +193,7 @@ impl Ledger {
         let standing = self.year_standing(account, year, None)?;
         standing.require_met()?;
         let (uscc, name) = self.code_and_name(account)?;
-        Ok(EventKind::ComplianceCertified {
+        Ok(EventKind::Proof(ProofEvent::ComplianceCertified {
             account,
             uscc,
             name,
@@ -196,7 +201,7 @@ impl Ledger {
             verified: standing.obligation.verified,
             surrendered: standing.surrendered,
             in_time: standing.in_time,
-        })
+        }))
     }
 
     fn cancellation_certificate(
@@ -211,7 +216,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::UnknownCancellation, "cancellation_id", message));
         };
         let (uscc, name) = self.code_and_name(account)?;
-        Ok(EventKind::CancellationCertified {
+        Ok(EventKind::Proof(ProofEvent::CancellationCertified {
             account,
             uscc,
             name,
@@ -221,7 +226,7 @@ impl Ledger {
             beneficiary: it.beneficiary.clone(),
             reason: it.reason.clone(),
             cancelled_at: it.cancelled_at,
-        })
+        }))
     }
 
     fn surrender_certificate(
@@ -241,7 +246,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::NotSurrendered, FIELD, message));
         };
         let (uscc, name) = self.code_and_name(account)?;
-        Ok(EventKind::SurrenderCertified {
+        Ok(EventKind::Proof(ProofEvent::SurrenderCertified {
             account,
             uscc,
             name,
@@ -250,6 +255,6 @@ impl Ledger {
             instrument: it.instrument,
             quantity: it.quantity,
             approved_at,
-        })
+        }))
     }
 }

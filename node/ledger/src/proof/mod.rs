@@ -5,11 +5,13 @@
 //! describes the components that do.
 
 mod certificate;
+mod events;
 mod keys;
 mod policy;
 mod signing;
 mod tables;
 
+pub use self::events::ProofEvent;
 use std::collections::BTreeMap;
 
 pub(crate) use self::tables::{ProofTables, record};

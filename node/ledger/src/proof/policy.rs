@@ -1,7 +1,7 @@
 //! Signing policies, which say whose signatures a log checkpoint needs. Each new policy replaces
 //! the previous one.
 
-use super::record;
+use super::{ProofEvent, record};
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -75,7 +75,7 @@ impl Ledger {
         let row =
             SigningPolicy { origin, text: policy.clone(), handover: String::new(), is_void: false };
         self.put(record::Policy(self.next_event()), row);
-        Ok(self.recorded(EventKind::PolicySet { policy }))
+        Ok(self.recorded(EventKind::Proof(ProofEvent::PolicySet { policy })))
     }
 
     /// Stores the log checkpoint with which the previous policy endorses a new policy. Repeating
@@ -89,7 +89,7 @@ impl Ledger {
         if self.awaited_handovers().any(|(event, _)| event == policy_event) {
             let checkpoint = checkpoint.to_owned();
             self.change(record::Policy(policy_event), |row| row.handover.clone_from(&checkpoint));
-            self.record(EventKind::PolicyHandedOver { policy_event, checkpoint }, Vec::new());
+            self.record(ProofEvent::PolicyHandedOver { policy_event, checkpoint }, Vec::new());
         }
         Ok(Receipt::Done)
     }

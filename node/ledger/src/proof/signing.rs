@@ -3,7 +3,7 @@
 //! TLS authenticates a caller but leaves no evidence. Without a signature, the log holds only the
 //! caller's name as one node reported it.
 
-use super::{ProofCommand, record};
+use super::{ProofCommand, ProofEvent, record};
 use crate::command::Command;
 use crate::emissions::EmissionsCommand;
 use crate::encoding::stored::{stored_numbers, stored_struct};
@@ -131,7 +131,11 @@ impl Ledger {
         let registered_event = self.next_event();
         let row = SigningKey { holder: holder.clone(), registered_event, revoked_event: None };
         self.put(record::SigningKey(key), row);
-        Ok(self.recorded(EventKind::SigningKeyRegistered { holder, key, document }))
+        Ok(self.recorded(EventKind::Proof(ProofEvent::SigningKeyRegistered {
+            holder,
+            key,
+            document,
+        })))
     }
 
     pub(super) fn revoke_key(
@@ -149,7 +153,7 @@ impl Ledger {
         let (holder, document, event) =
             (known.holder.clone(), document.to_owned(), self.next_event());
         self.change(record::SigningKey(key), |row| row.revoked_event = Some(event));
-        Ok(self.recorded(EventKind::SigningKeyRevoked { holder, key, document }))
+        Ok(self.recorded(EventKind::Proof(ProofEvent::SigningKeyRevoked { holder, key, document })))
     }
 
     pub(super) fn demand_signatures(
@@ -165,7 +169,7 @@ impl Ledger {
             None => self.remove(record::Demand(role as u32)),
         }
         let document = document.to_owned();
-        Ok(self.recorded(EventKind::SignaturesDemanded { role, from, document }))
+        Ok(self.recorded(EventKind::Proof(ProofEvent::SignaturesDemanded { role, from, document })))
     }
 
     /// Rejects a request whose required signature is missing, or whose signature is invalid.
@@ -217,7 +221,7 @@ impl Ledger {
             return self.execute_command(entry, &entry.command);
         };
         self.attribute_events(entry);
-        let what = EventKind::RequestSigned {
+        let what = ProofEvent::RequestSigned {
             operation: signed.operation,
             request: signed.request.clone(),
             request_sha256: request.fingerprint,

@@ -1,6 +1,7 @@
 //! Read-only views of the ledger.
 
 pub(crate) mod candles;
+mod events;
 pub(crate) mod lookups;
 pub(crate) mod overview;
 pub(crate) mod publication;
@@ -8,4 +9,5 @@ mod tables;
 pub(crate) mod totals;
 pub(crate) mod views;
 
+pub use self::events::QueryEvent;
 pub(crate) use self::tables::{QueryTables, record};

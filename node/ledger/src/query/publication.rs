@@ -4,10 +4,9 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use super::record;
+use super::{QueryEvent, record};
 use crate::compliance::{ComplianceYear, ObligationTotals, ProvinceCode};
 use crate::encoding::stored::stored_struct;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::parameters::{Percent, Weights};
@@ -148,7 +147,7 @@ impl Ledger {
         text::check_line(&totals.document, "document")?;
 
         self.put(record::EarlierTotals(totals.instrument), totals.clone());
-        self.record(EventKind::EarlierTotalsSet { totals: Box::new(totals.clone()) }, Vec::new());
+        self.record(QueryEvent::EarlierTotalsSet { totals: Box::new(totals.clone()) }, Vec::new());
         Ok(MarketReceipt::EarlierTotals { totals: totals.clone() }.into())
     }
 

@@ -8,6 +8,7 @@ use super::kinds::record;
 use crate::balances::records::{read_cash, read_holding, write_cash, write_holding};
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
+use crate::encoding::trades::{status_from_number, status_number};
 use crate::inclusive::InclusiveReceipt;
 use crate::ledger::Ledger;
 use crate::receipt::{Answer, DaySummary, Receipt, TradeResult};
@@ -16,7 +17,6 @@ use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
 use crate::rejection::{Reason, Rejection};
 use crate::requests::index::RequestKey;
 use crate::settlement::day_records::{read_state, state_number};
-use crate::settlement::trade_records::{status_from_number, status_number};
 use crate::types::{AccountId, BankId, Fen, LedgerTime, ProposalId, Quantity, TradeNumber};
 
 /// A response, with the identity of the request that produced it.

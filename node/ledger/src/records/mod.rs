@@ -5,6 +5,7 @@
 //! updates the digests.
 
 pub(crate) mod answer;
+pub(crate) mod by_account_and_bank;
 mod changes;
 mod dirty;
 mod kinds;

@@ -2,12 +2,11 @@
 
 use super::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
-    RepoId, RepoShortage, RepoState, RepoTerms, record,
+    RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, record,
 };
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::outflow::Blocker;
 use crate::receipt::Receipt;
@@ -48,7 +47,7 @@ impl Ledger {
         };
 
         self.put(record::Repo(id), repo);
-        self.record(EventKind::RepoProposed { repo: id, terms: *terms, expires_at }, Vec::new());
+        self.record(RepoEvent::RepoProposed { repo: id, terms: *terms, expires_at }, Vec::new());
         Ok(Receipt::Repo(Box::new(repo)))
     }
 
@@ -180,7 +179,7 @@ impl Ledger {
         let opened = Repo { state: RepoState::Open, opened_at: Some(self.now()), ..repo };
         self.put(record::Repo(id), opened);
         let RepoTerms { seller, buyer, .. } = repo.terms;
-        self.record(EventKind::RepoOpened { repo: id, seller, buyer }, leg.postings());
+        self.record(RepoEvent::RepoOpened { repo: id, seller, buyer }, leg.postings());
         Ok(Receipt::Repo(Box::new(opened)))
     }
 
@@ -195,7 +194,7 @@ impl Ledger {
         text::check_line(reason, "reason")?;
         let (reason, RepoTerms { seller, buyer, .. }) = (reason.to_owned(), repo.terms);
         let declined = self.close_repo(repo, RepoState::Declined);
-        self.record(EventKind::RepoDeclined { repo: id, seller, buyer, reason }, Vec::new());
+        self.record(RepoEvent::RepoDeclined { repo: id, seller, buyer, reason }, Vec::new());
         Ok(Receipt::Repo(Box::new(declined)))
     }
 

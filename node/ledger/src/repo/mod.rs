@@ -4,6 +4,7 @@
 //! the allowances and may sell them. Nothing is locked.
 
 mod contract;
+mod events;
 mod legs;
 mod payments;
 mod records;
@@ -12,6 +13,7 @@ mod state;
 mod tables;
 mod types;
 
+pub use self::events::RepoEvent;
 pub(crate) use self::tables::{RepoTables, record};
 use crate::calendar::{beijing_day_end, beijing_midnight};
 use crate::facts::{Commitment, Facts};

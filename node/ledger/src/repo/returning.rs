@@ -4,8 +4,7 @@
 //! request, and the ledger makes a last attempt when the grace period ends.
 
 use super::contract::wrong_state;
-use super::{Repo, RepoId, RepoShortage, RepoState, RepoTerms, record};
-use crate::journal::EventKind;
+use super::{Repo, RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -46,7 +45,7 @@ impl Ledger {
         self.post_repo_leg(&leg, &moved);
         let returned = self.close_repo(repo, RepoState::Returned);
         let RepoTerms { seller, buyer, .. } = repo.terms;
-        self.record(EventKind::RepoReturned { repo: repo.id, seller, buyer }, leg.postings());
+        self.record(RepoEvent::RepoReturned { repo: repo.id, seller, buyer }, leg.postings());
         Ok(returned)
     }
 
@@ -61,7 +60,7 @@ impl Ledger {
             let RepoTerms { seller, buyer, .. } = repo.terms;
             if repo.state == RepoState::Proposed {
                 self.close_repo(repo, RepoState::Expired);
-                self.record(EventKind::RepoExpired { repo: id, seller, buyer }, Vec::new());
+                self.record(RepoEvent::RepoExpired { repo: id, seller, buyer }, Vec::new());
                 continue;
             }
             let Err(reason) = self.deliver_return(repo) else { continue };
@@ -69,12 +68,12 @@ impl Ledger {
             if now < repo.terms.deadline() {
                 self.put(record::Repo(id), short);
                 self.record(
-                    EventKind::RepoReturnMissed { repo: id, seller, buyer, reason },
+                    RepoEvent::RepoReturnMissed { repo: id, seller, buyer, reason },
                     Vec::new(),
                 );
             } else {
                 self.close_repo(short, RepoState::Failed);
-                self.record(EventKind::RepoFailed { repo: id, seller, buyer, reason }, Vec::new());
+                self.record(RepoEvent::RepoFailed { repo: id, seller, buyer, reason }, Vec::new());
             }
         }
     }

@@ -1,7 +1,7 @@
 //! The compact encoding of one account's trades in a node's statement index.
 
-use super::trade_records::{status_from_number, status_number};
 use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::trades::{status_from_number, status_number};
 use crate::formats::{kind_from_number, kind_number};
 use crate::query::views::TradeRecord;
 use crate::types::{AccountId, BankId, LedgerTime, Price, Quantity, Trade, TradeNumber};

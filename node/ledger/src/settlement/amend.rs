@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::record;
+use super::{SettlementEvent, record};
 use crate::holder::account::overflow;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -55,7 +54,7 @@ impl Ledger {
             self.put(record::Price(date, code), line);
         }
         let (before, after, reason) = (slot.trade, replacement.copied(), reason.to_owned());
-        self.record(EventKind::TradeAmended { date, before, after, reason }, Vec::new());
+        self.record(SettlementEvent::TradeAmended { date, before, after, reason }, Vec::new());
         self.day_receipt(date)
     }
 

@@ -4,13 +4,13 @@
 //! instrument, applicant and time. A new notice is rejected if a trade could match both it and
 //! another notice.
 
-use super::record;
+use super::{SettlementEvent, record};
 use crate::amount::format_price;
 use crate::calendar::beijing_ms_of_day;
 use crate::compliance::{ProvinceCode, less_of, more_of};
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::holder::account::positive_quantity;
-use crate::journal::{EventKind, Position, Posting};
+use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
@@ -100,7 +100,7 @@ impl Ledger {
 
         self.put(record::Auction(notice.date, number), notice.clone());
         let what =
-            EventKind::AuctionAnnounced { auction: number, notice: Box::new(notice.clone()) };
+            SettlementEvent::AuctionAnnounced { auction: number, notice: Box::new(notice.clone()) };
         self.post_and_record(what, postings);
         Ok(MarketReceipt::Auction { number, notice: notice.clone() }.into())
     }

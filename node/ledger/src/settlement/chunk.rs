@@ -9,11 +9,10 @@ use std::ops::Range;
 
 use smallvec::SmallVec;
 
-use super::record;
+use super::{SettlementEvent, record};
 use crate::entry::Chunk;
 use crate::formats::TradesHasher;
 use crate::holder::account::overflow;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -119,7 +118,7 @@ impl Ledger {
         let trades_sha256 = trades.hasher.clone().map(TradesHasher::finish).unwrap_or_default();
         self.apply_tally(chunk.date, tally, 0);
         self.record(
-            EventKind::TradesAccepted {
+            SettlementEvent::TradesAccepted {
                 date: chunk.date,
                 chunk: chunk.number,
                 first_sequence: u64::from(first).saturating_add(1),

@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use prefetch_index::prefetch_index;
 
-use super::record;
+use super::{SettlementEvent, record};
 use crate::amount::format_yuan;
-use crate::formats::{CashLine, ClearingHasher, GoodsLine};
+use crate::formats::{BankClearing, CashLine, ClearingHasher, GoodsLine};
 use crate::holder::account::place;
-use crate::journal::EventKind;
 use crate::ledger::{Ledger, READ_AHEAD};
-use crate::receipt::{BankClearing, Clearing, Receipt};
+use crate::receipt::{Clearing, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Day;
 use crate::settlement::places::TradesByAccount;
@@ -31,7 +30,7 @@ impl Ledger {
         self.put(record::Clearing(date), clearing.clone());
         self.index_trades(date, by_account);
         let clearing_sha256 = clearing.sha256;
-        self.record(EventKind::DayCleared { date, clearing_sha256 }, Vec::new());
+        self.record(SettlementEvent::DayCleared { date, clearing_sha256 }, Vec::new());
         Ok(Receipt::Clearing(clearing))
     }
 
@@ -46,7 +45,7 @@ impl Ledger {
 
         if agreed {
             self.change(record::Day(date), |day| day.state = DayState::Confirmed);
-            self.record(EventKind::ClearingConfirmed { date }, Vec::new());
+            self.record(SettlementEvent::ClearingConfirmed { date }, Vec::new());
             return self.day_receipt(date);
         }
         // The exchange's hash differs, so the day is disputed and its clearing is discarded. The
@@ -60,7 +59,10 @@ impl Ledger {
         for code in codes {
             self.change(record::Price(date, code), |line| line.settled = false);
         }
-        self.record(EventKind::ClearingDisputed { date, clearing_sha256: *sha256 }, Vec::new());
+        self.record(
+            SettlementEvent::ClearingDisputed { date, clearing_sha256: *sha256 },
+            Vec::new(),
+        );
         self.day_receipt(date)
     }
 

@@ -9,8 +9,9 @@ use super::record;
 use super::statement::Objection;
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
+use crate::formats::BankClearing;
 use crate::query::publication::Volume;
-use crate::receipt::{BankClearing, Clearing};
+use crate::receipt::Clearing;
 use crate::records::{Removable, Table};
 use crate::types::{BankId, Date, DayState, Fen, LedgerTime, Price, Quantity};
 

@@ -5,10 +5,10 @@
 //! borrowed. The parameters define the sources of cover and their order. A trade fails if the
 //! sources cannot cover the whole shortfall.
 
-use super::record;
+use super::{SettlementEvent, record};
 use crate::cash::{ControlAccounts, Credit, into_control_account, out_of_control_account};
 use crate::compliance::{less_of, more_of};
-use crate::journal::{CashControl, EventKind, Position};
+use crate::journal::{CashControl, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
@@ -176,7 +176,7 @@ impl Ledger {
         let lent = cover.lent.map_or(0, |(_, lent)| lent.0);
         let owed = Quantity(self.owed_tonnes(seller, instrument).0.saturating_add(lent));
         self.set_owed_tonnes(seller, instrument, owed);
-        let what = EventKind::TonnesCovered {
+        let what = SettlementEvent::TonnesCovered {
             date,
             trade: trade.number,
             account: seller,
@@ -202,7 +202,7 @@ impl Ledger {
                 out_of_control_account(bank, CashControl::Fees, fees),
                 into_control_account(bank, CashControl::Reserve, fees),
             ];
-            self.record(EventKind::ReserveToppedUp { date, trade: trade.number }, postings);
+            self.record(SettlementEvent::ReserveToppedUp { date, trade: trade.number }, postings);
         }
         match self.use_reserve(date, trade.number, MANDATORY_COVER_DOCUMENT) {
             Ok(_) => TradeStatus::Covered,
@@ -239,7 +239,10 @@ impl Ledger {
             less_of(account, instrument, Position::Registered, quantity),
             more_of(lender, instrument, Position::Registered, quantity),
         ];
-        self.post_and_record(EventKind::TonnesReturned { account, instrument, owed }, postings);
+        self.post_and_record(
+            SettlementEvent::TonnesReturned { account, instrument, owed },
+            postings,
+        );
         self.unlock_proceeds_if_repaid(account, instrument);
         Ok(MarketReceipt::TonnesReturned { owed }.into())
     }

@@ -4,8 +4,7 @@
 //! Delivery runs in steps, and each step states the trade at which it starts. Repeating a step
 //! therefore delivers nothing twice, and a new leader can continue after the last committed step.
 
-use super::record;
-use crate::journal::EventKind;
+use super::{SettlementEvent, record};
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding, Receipt, TradeResult};
@@ -151,7 +150,10 @@ impl Ledger {
             }
         }
         let first_sequence = tried_from.saturating_add(1);
-        self.record(EventKind::TradesDelivered { date, first_sequence, count, held }, Vec::new());
+        self.record(
+            SettlementEvent::TradesDelivered { date, first_sequence, count, held },
+            Vec::new(),
+        );
     }
 
     fn advance_cursor(&mut self, date: Date, end: u64) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::journal::EventKind;
+use super::SettlementEvent;
 use crate::ledger::Ledger;
 use crate::receipt::{Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
@@ -75,7 +75,7 @@ impl Ledger {
             return;
         }
         let results = results.iter().map(|result| (result.number, result.status)).collect();
-        self.record(EventKind::HeldTradesTried { date, results }, Vec::new());
+        self.record(SettlementEvent::HeldTradesTried { date, results }, Vec::new());
     }
 }
 

@@ -1,12 +1,11 @@
 //! The manifest, in which the exchange states the count, totals and hash of a day's trades. Once it
 //! matches, the day accepts no more trades.
 
-use super::record;
+use super::{SettlementEvent, record};
 use crate::Digest;
 use crate::amount::format_yuan;
 use crate::entry::Manifest;
 use crate::formats::TradesHasher;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -44,7 +43,14 @@ impl Ledger {
         let Manifest { trade_count, quantity, amount, trades_sha256 } = *manifest;
         let settled = closes.clone();
         self.record(
-            EventKind::DayClosed { date, trade_count, quantity, amount, trades_sha256, closes },
+            SettlementEvent::DayClosed {
+                date,
+                trade_count,
+                quantity,
+                amount,
+                trades_sha256,
+                closes,
+            },
             Vec::new(),
         );
         if !self.is_strict() {

@@ -11,6 +11,7 @@ pub(crate) mod day_records;
 pub(crate) mod day_store;
 mod default;
 pub(crate) mod delivery;
+mod events;
 pub(crate) mod held;
 pub(crate) mod immediate;
 mod invariants;
@@ -32,4 +33,5 @@ pub(crate) mod trade_records;
 pub(crate) mod trade_requests;
 pub(crate) mod trades;
 
+pub use self::events::SettlementEvent;
 pub(crate) use self::tables::{SettlementTables, record};

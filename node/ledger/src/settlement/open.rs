@@ -1,8 +1,7 @@
 //! Holidays, and the opening of a settlement day.
 
-use super::record;
+use super::{SettlementEvent, record};
 use crate::calendar::{beijing_day_number, day_number, is_weekend};
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -27,7 +26,7 @@ impl Ledger {
             self.put(record::Price(date, code), self.new_price_line(close));
         }
         self.release_pending_in();
-        self.record(EventKind::DayOpened { date, topup_window_ms }, Vec::new());
+        self.record(SettlementEvent::DayOpened { date, topup_window_ms }, Vec::new());
         self.day_receipt(date)
     }
 

@@ -1,10 +1,9 @@
 //! Sets an instrument's previous close by hand when it resumes trading after a break. The day's
 //! price limits are computed from that price.
 
-use super::record;
+use super::{SettlementEvent, record};
 use crate::amount::format_price;
 use crate::calendar::day_after;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -42,7 +41,10 @@ impl Ledger {
 
         self.change(record::Price(date, instrument), |line| line.previous_close = price);
         let document = document.to_owned();
-        self.record(EventKind::PreviousCloseSet { date, instrument, price, document }, Vec::new());
+        self.record(
+            SettlementEvent::PreviousCloseSet { date, instrument, price, document },
+            Vec::new(),
+        );
         self.day_receipt(date)
     }
 

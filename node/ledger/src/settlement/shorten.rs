@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::record;
-use crate::journal::EventKind;
+use super::{SettlementEvent, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -36,7 +35,10 @@ impl Ledger {
 
         self.change(record::Day(date), |day| day.topup_deadline = Some(deadline));
         let (parties, document) = (parties.into_iter().collect(), document.to_owned());
-        self.record(EventKind::TopupsShortened { date, deadline, parties, document }, Vec::new());
+        self.record(
+            SettlementEvent::TopupsShortened { date, deadline, parties, document },
+            Vec::new(),
+        );
         self.day_receipt(date)
     }
 

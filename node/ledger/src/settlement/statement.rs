@@ -1,7 +1,6 @@
 //! The end of a settlement day: statements, objections and finalization.
 
-use super::record;
-use crate::journal::EventKind;
+use super::{SettlementEvent, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -27,7 +26,7 @@ impl Ledger {
         refuse_held(day)?;
         if !day.statements_issued {
             self.change(record::Day(date), |day| day.statements_issued = true);
-            self.record(EventKind::StatementsIssued { date }, Vec::new());
+            self.record(SettlementEvent::StatementsIssued { date }, Vec::new());
         }
         self.day_receipt(date)
     }
@@ -84,7 +83,7 @@ impl Ledger {
         let objection = Objection { text: text.to_owned(), resolution: None };
         self.put(record::Objection(date, account, number), objection);
         self.record(
-            EventKind::ObjectionRaised { date, account, text: text.to_owned() },
+            SettlementEvent::ObjectionRaised { date, account, text: text.to_owned() },
             Vec::new(),
         );
         self.day_receipt(date)
@@ -110,7 +109,7 @@ impl Ledger {
             objection.resolution = Some(resolution.to_owned());
         });
         let resolution = resolution.to_owned();
-        self.record(EventKind::ObjectionResolved { date, account, resolution }, Vec::new());
+        self.record(SettlementEvent::ObjectionResolved { date, account, resolution }, Vec::new());
         self.day_receipt(date)
     }
 
@@ -128,7 +127,7 @@ impl Ledger {
         }
 
         self.change(record::Day(date), |day| day.state = DayState::Final);
-        self.record(EventKind::DayFinal { date }, Vec::new());
+        self.record(SettlementEvent::DayFinal { date }, Vec::new());
         self.watch_pledges_at_margin_prices(date);
         self.day_receipt(date)
     }

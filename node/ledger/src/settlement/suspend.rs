@@ -1,8 +1,7 @@
 //! Two registry officers can suspend and resume a settlement day. A suspension does not reduce the
 //! time for topping up held trades.
 
-use super::record;
-use crate::journal::EventKind;
+use super::{SettlementEvent, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -28,7 +27,7 @@ impl Ledger {
             day.suspended_from = Some(day.state);
             day.state = DayState::Suspended;
         });
-        self.record(EventKind::DaySuspended { date }, Vec::new());
+        self.record(SettlementEvent::DaySuspended { date }, Vec::new());
         self.day_receipt(date)
     }
 
@@ -49,7 +48,7 @@ impl Ledger {
                 day.begin_topups(now);
             }
         });
-        self.record(EventKind::DayResumed { date }, Vec::new());
+        self.record(SettlementEvent::DayResumed { date }, Vec::new());
         self.day_receipt(date)
     }
 }

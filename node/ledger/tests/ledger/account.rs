@@ -1,6 +1,6 @@
 //! Another name or credit code of a holder.
 
-use registry_ledger::journal::{Event, EventKind};
+use registry_ledger::journal::{Event, EventKind, HolderEvent};
 use registry_ledger::{AccountId, AccountKind, Command, Ledger, Loader, Reason, Receipt};
 
 use crate::rejections::Row;
@@ -54,14 +54,14 @@ fn a_holder_has_another_name_and_code_and_its_event_says_what_they_were() {
     world.ledger.seal();
     let events = world.ledger.take_events();
     let last = Event::from_bytes(&events.last().unwrap().bytes).unwrap();
-    let expected = EventKind::AccountChanged {
+    let expected = EventKind::Holder(HolderEvent::AccountChanged {
         account: SELLER,
         uscc: credit_code(70),
         name: "华中碳汇".to_owned(),
         former_uscc: before.uscc,
         former_name: "华中碳汇".to_owned(),
         document: "licence 2".to_owned(),
-    };
+    });
     assert_eq!((last.what, last.postings.len()), (expected, 0));
 }
 

@@ -1,7 +1,7 @@
 //! Money outside trades: withdrawals, fees, suspense, the reserve, reports and
 //! payment instructions.
 
-use registry_ledger::journal::{Event, EventKind, Subject};
+use registry_ledger::journal::{CashEvent, Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, BankId, CashBalance, Command, ControlAccounts, DayState, Fen, Ledger,
     OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, PaymentLine, Reason, Receipt, ReportedBalance,
@@ -495,11 +495,12 @@ fn events_are_golden_and_name_whom_they_are_about() {
     let about = |wanted: fn(&EventKind) -> bool| {
         events.iter().find(|event| wanted(&event.what)).unwrap().subjects()
     };
-    let used = about(|what| matches!(what, EventKind::ReserveUsed { .. }));
+    let used = about(|what| matches!(what, EventKind::Cash(CashEvent::ReserveUsed { .. })));
     assert_eq!(used, [Subject::Account(POOR), Subject::Bank(ICBC), Subject::Day(today())]);
-    let reported = about(|what| matches!(what, EventKind::BalanceReported { .. }));
+    let reported = about(|what| matches!(what, EventKind::Cash(CashEvent::BalanceReported { .. })));
     assert_eq!(reported, [Subject::Bank(ICBC)]);
-    let refused = about(|what| matches!(what, EventKind::WithdrawalRejected { .. }));
+    let refused =
+        about(|what| matches!(what, EventKind::Cash(CashEvent::WithdrawalRejected { .. })));
     assert_eq!(refused, [Subject::Account(BUYER), Subject::Bank(ICBC)]);
     for event in &events {
         let bytes = event.to_bytes();

@@ -1,7 +1,7 @@
 //! A year from allocation to surrender, carry-over, cancellation, and transfers
 //! without a trade.
 
-use registry_ledger::journal::{Event, EventKind, Subject};
+use registry_ledger::journal::{ComplianceEvent, Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand, ComplianceReceipt,
     ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, Price, ProvinceCode,
@@ -789,12 +789,16 @@ fn events_are_golden_and_name_whom_they_are_about() {
     let about = |wanted: fn(&EventKind) -> bool| {
         events.iter().find(|event| wanted(&event.what)).unwrap().subjects()
     };
-    let assigned = about(|what| matches!(what, EventKind::ProvinceAssigned { .. }));
+    let assigned = about(|what| {
+        matches!(what, EventKind::Compliance(ComplianceEvent::ProvinceAssigned { .. }))
+    });
     assert_eq!(assigned, [Subject::Account(OWN)]);
-    let allocated = about(|what| matches!(what, EventKind::Allocated { .. }));
+    let allocated =
+        about(|what| matches!(what, EventKind::Compliance(ComplianceEvent::Allocated { .. })));
     let goods = Subject::Instrument(cea());
     assert_eq!(allocated, [Subject::Account(SELLER), Subject::Account(OWN), goods]);
-    let carried = about(|what| matches!(what, EventKind::CarriedOver { .. }));
+    let carried =
+        about(|what| matches!(what, EventKind::Compliance(ComplianceEvent::CarriedOver { .. })));
     let minted = Subject::Instrument(code("CEA-2025"));
     assert_eq!(carried, [Subject::Account(SELLER), goods, minted]);
     for event in &events {

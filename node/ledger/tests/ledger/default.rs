@@ -1,6 +1,6 @@
 //! Default: what a held trade lacks after its deadline is covered whole or not at all.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{CashEvent, EventKind, SettlementEvent};
 use registry_ledger::{
     AccountId, Command, DayState, Fen, HeldReason, ParameterName as Name, Quantity, Reason,
     Receipt, Trade, TradeNumber, TradeStatus, history,
@@ -221,10 +221,16 @@ fn trades_of_one_call_draw_in_the_order_named_and_events_tell_that_order() {
     let before = tonnes(0, 150).into_iter().chain(money(PRICE - 9, 9));
     let mut it = Checked::new(overdue(before, &[sale(1), sale(2), purchase(3), purchase(4)]));
     let told = it.events_of(fail(&[2, 1, 4, 3])).into_iter().map(|what| match what {
-        EventKind::TonnesCovered { trade, .. } => format!("tonnes {}", trade.0),
-        EventKind::ReserveToppedUp { trade, .. } => format!("fees {}", trade.0),
-        EventKind::ReserveUsed { trade, document, .. } => format!("{document} {}", trade.0),
-        EventKind::HeldTradesTried { results, .. } => {
+        EventKind::Settlement(SettlementEvent::TonnesCovered { trade, .. }) => {
+            format!("tonnes {}", trade.0)
+        }
+        EventKind::Settlement(SettlementEvent::ReserveToppedUp { trade, .. }) => {
+            format!("fees {}", trade.0)
+        }
+        EventKind::Cash(CashEvent::ReserveUsed { trade, document, .. }) => {
+            format!("{document} {}", trade.0)
+        }
+        EventKind::Settlement(SettlementEvent::HeldTradesTried { results, .. }) => {
             let each = results.iter().map(|(number, status)| format!("{} {status:?}", number.0));
             each.collect::<Vec<_>>().join(", ")
         }

@@ -1,6 +1,6 @@
 //! Grams of persons: quotas, accounts, credits, vouchers.
 
-use registry_ledger::journal::{Event, EventKind, Subject};
+use registry_ledger::journal::{Event, EventKind, InclusiveEvent, Subject};
 use registry_ledger::{
     BankId, Command, CreditBatch, CreditLine, Fen, Grams, InclusiveAccountId, InclusiveCommand,
     InclusiveReceipt, Ledger, LedgerTime, OwnerId, PlatformId, PlatformView, Reason, Receipt,
@@ -298,7 +298,9 @@ fn events_are_golden_and_name_whom_they_are_about() {
             assert!(Event::from_bytes(&bytes[..end]).is_err(), "{end} bytes of {event:?}");
         }
     }
-    let issued = events.iter().find(|event| matches!(event.what, EventKind::VoucherIssued { .. }));
+    let issued = events.iter().find(|event| {
+        matches!(event.what, EventKind::Inclusive(InclusiveEvent::VoucherIssued { .. }))
+    });
     assert_eq!(issued.unwrap().subjects(), [Subject::Bank(ICBC), Subject::Platform(PLATFORM)]);
 }
 

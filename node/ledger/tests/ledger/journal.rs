@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use registry_ledger::formats::TradesHasher;
 use registry_ledger::journal::{
-    CashControl, CashPosition, Event, EventKind, GoodsControl, Position, Posting, Tree, leaf_hash,
+    CashControl, CashEvent, CashPosition, Event, EventKind, GoodsControl, InstrumentEvent,
+    Position, Posting, SettlementEvent, Tree, leaf_hash,
 };
 use registry_ledger::{
     AccountId, BankId, CashBalance, Command, Date, DayState, Fen, Holding, InstrumentCode, Ledger,
@@ -54,8 +55,13 @@ impl Replay {
             self.post(*posting);
         }
         match &event.what {
-            EventKind::DayOpened { .. } => self.release(),
-            EventKind::TradesDelivered { date, first_sequence, count, held } => {
+            EventKind::Settlement(SettlementEvent::DayOpened { .. }) => self.release(),
+            EventKind::Settlement(SettlementEvent::TradesDelivered {
+                date,
+                first_sequence,
+                count,
+                held,
+            }) => {
                 for trade in trades(ledger, *date, *first_sequence, *count) {
                     let (sequence, trade, counts) = trade;
                     let held = held.iter().any(|(of, _)| *of == sequence);
@@ -64,7 +70,12 @@ impl Replay {
                     }
                 }
             }
-            EventKind::TradesSettled { date, first_sequence, count, trades_sha256 } => {
+            EventKind::Settlement(SettlementEvent::TradesSettled {
+                date,
+                first_sequence,
+                count,
+                trades_sha256,
+            }) => {
                 let mut hasher = TradesHasher::new(*date);
                 for sequence in *first_sequence..first_sequence + u64::from(*count) {
                     let after = sequence - 1;
@@ -75,7 +86,7 @@ impl Replay {
                 }
                 assert_eq!(hasher.finish(), *trades_sha256);
             }
-            EventKind::HeldTradesTried { date, results } => {
+            EventKind::Settlement(SettlementEvent::HeldTradesTried { date, results }) => {
                 for (number, status) in results {
                     if *status == TradeStatus::Delivered {
                         self.deliver(&ledger.trade(*date, *number).unwrap().trade);
@@ -83,20 +94,20 @@ impl Replay {
                 }
             }
             // Its own postings brought the buyer what it lacked.
-            EventKind::ReserveUsed { date, trade, claim, .. } => {
+            EventKind::Cash(CashEvent::ReserveUsed { date, trade, claim, .. }) => {
                 let trade = ledger.trade(*date, *trade).unwrap();
                 assert_eq!(trade.status, TradeStatus::Covered);
                 self.claims.insert((trade.trade.buyer, trade.trade.buyer_bank), claim.0);
                 self.deliver(&trade.trade);
             }
-            EventKind::ReserveRepaid { claim } => {
+            EventKind::Cash(CashEvent::ReserveRepaid { claim }) => {
                 let debtor = event.postings.iter().find_map(|posting| match posting {
                     Posting::Cash { account, bank, .. } => Some((*account, *bank)),
                     _ => None,
                 });
                 self.claims.insert(debtor.unwrap(), claim.0);
             }
-            EventKind::SecurityTaken { account, bank, claim, .. } => {
+            EventKind::Cash(CashEvent::SecurityTaken { account, bank, claim, .. }) => {
                 self.claims.insert((*account, *bank), claim.0);
             }
             _ => {}
@@ -306,7 +317,9 @@ fn every_change_is_one_event_and_only_changes_are() {
     let activations = " ClusterChanged".repeat(starting_rules() as usize - 1);
     assert_eq!(names.join(" "), LIFE.replace("Founded", &format!("Founded{activations}")));
     let settled = events.iter().find_map(|event| match event.what {
-        EventKind::TradesSettled { first_sequence, count, .. } => Some((first_sequence, count)),
+        EventKind::Settlement(SettlementEvent::TradesSettled { first_sequence, count, .. }) => {
+            Some((first_sequence, count))
+        }
         _ => None,
     });
     assert_eq!(settled, Some((4, 2)));
@@ -314,9 +327,12 @@ fn every_change_is_one_event_and_only_changes_are() {
     let delivered: Vec<_> = events
         .iter()
         .filter_map(|event| match &event.what {
-            EventKind::TradesDelivered { first_sequence, count, held, .. } => {
-                Some((*first_sequence, *count, held.len()))
-            }
+            EventKind::Settlement(SettlementEvent::TradesDelivered {
+                first_sequence,
+                count,
+                held,
+                ..
+            }) => Some((*first_sequence, *count, held.len())),
             _ => None,
         })
         .collect();
@@ -334,7 +350,10 @@ fn every_change_is_one_event_and_only_changes_are() {
 fn events_are_golden() {
     let _rules = pin_rules(1);
     let (world, events) = lived_through();
-    let bytes = events.iter().find(|event| matches!(event.what, EventKind::Issued { .. })).unwrap();
+    let bytes = events
+        .iter()
+        .find(|event| matches!(event.what, EventKind::Instrument(InstrumentEvent::Issued { .. })))
+        .unwrap();
     assert_eq!(hex(&bytes.to_bytes()), GOLDEN_ISSUE);
     assert_eq!(hex(&world.ledger.journal().root()), GOLDEN_ROOT);
 }

@@ -1,6 +1,6 @@
 //! A default ends without a sale: the pledgor pays the claim, or the pledge is released.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, PledgeEvent};
 use registry_ledger::{
     Command, Fen, Pledge, PledgeCommand, PledgeId, PledgeState, Quantity, Reason,
 };
@@ -63,9 +63,22 @@ fn the_last_fen_of_the_claim_gives_all_tonnes_back() {
         assert_eq!(
             happened(&mut world),
             [
-                EventKind::ClaimPaid { pledge: of, amount: Fen(CLAIM - 1), left: Fen(1) },
-                EventKind::ClaimPaid { pledge: of, amount: Fen(1), left: Fen(0) },
-                EventKind::PledgeReleased { pledge: of, quantity, left, document },
+                EventKind::Pledge(PledgeEvent::ClaimPaid {
+                    pledge: of,
+                    amount: Fen(CLAIM - 1),
+                    left: Fen(1)
+                }),
+                EventKind::Pledge(PledgeEvent::ClaimPaid {
+                    pledge: of,
+                    amount: Fen(1),
+                    left: Fen(0)
+                }),
+                EventKind::Pledge(PledgeEvent::PledgeReleased {
+                    pledge: of,
+                    quantity,
+                    left,
+                    document
+                }),
             ]
         );
 

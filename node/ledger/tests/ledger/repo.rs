@@ -1,6 +1,6 @@
 //! Repos: title now, title back on a day, both legs delivered versus payment.
 
-use registry_ledger::journal::{Event, EventKind, Subject};
+use registry_ledger::journal::{Event, EventKind, RepoEvent, Subject};
 use registry_ledger::{
     AccountId, BankId, CashBalance, Command, Date, Fen, InstrumentCode, Ledger, LedgerTime, Price,
     Quantity, Reason, Receipt, Repo, RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
@@ -340,7 +340,9 @@ fn events_are_golden_and_name_whom_they_are_about() {
         }
     }
     assert_eq!(found.into_values().collect::<Vec<_>>(), GOLDEN_EVENTS);
-    let opened = events.iter().find(|event| matches!(event.what, EventKind::RepoOpened { .. }));
+    let opened = events
+        .iter()
+        .find(|event| matches!(event.what, EventKind::Repo(RepoEvent::RepoOpened { .. })));
     let subjects = [
         Subject::Account(SELLER),
         Subject::Account(BUYER),
@@ -350,7 +352,9 @@ fn events_are_golden_and_name_whom_they_are_about() {
         Subject::Repo(RepoId(1)),
     ];
     assert_eq!(opened.unwrap().subjects(), subjects);
-    let declined = events.iter().find(|event| matches!(event.what, EventKind::RepoDeclined { .. }));
+    let declined = events
+        .iter()
+        .find(|event| matches!(event.what, EventKind::Repo(RepoEvent::RepoDeclined { .. })));
     let parties = [Subject::Account(SELLER), Subject::Account(BUYER), Subject::Repo(RepoId(3))];
     assert_eq!(declined.unwrap().subjects(), parties);
 }

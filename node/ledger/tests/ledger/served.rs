@@ -1,7 +1,7 @@
 //! A year since version 7 of the rules: deadlines and arrears, and surrender for a firm that
 //! cannot do it itself.
 
-use registry_ledger::journal::{Event, EventKind, Subject};
+use registry_ledger::journal::{ComplianceEvent, Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, AllocationKind, Command, ComplianceCommand, ComplianceReceipt, EntryFilter,
     HELP_ASKED_LIMIT, Holding, Ledger, ParameterName as Name, Quantity, Reason, Receipt, Scope,
@@ -215,7 +215,7 @@ fn whoever_says_no_the_helper_keeps_its_tonnes_and_both_hear_of_it() {
         let mut world = after(asked(), way);
         assert_eq!((tonnes(&world, HELPER), shortfall(&world)), ((500, 0), 1_000_000));
         let last = Event::from_bytes(&world.ledger.take_events().pop().unwrap().bytes).unwrap();
-        assert!(matches!(last.what, EventKind::HelpDeclined { .. }));
+        assert!(matches!(last.what, EventKind::Compliance(ComplianceEvent::HelpDeclined { .. })));
         assert!(last.subjects().starts_with(&[FIRM, HELPER].map(Subject::Account)));
         world.ok(ask(1_000_000));
         world.ledger.check_invariants().unwrap();

@@ -17,18 +17,18 @@ mod proofs;
 mod revocation;
 mod shared;
 
-pub(crate) use code::Code;
-pub(super) use node::{disk, disk_of};
-pub(super) use precautions::missing_precautions;
 use registry_ledger::LedgerTime;
 use registry_proto::registry as proto;
-pub(super) use shared::share;
 
 use crate::config::Config;
 use crate::raft::{RaftStatus, Replica, now_ms};
 use crate::security::Certificates;
-use crate::services::controls::parameter::today;
+use crate::services::parameters::today;
 use crate::services::quota::Quotas;
+pub(crate) use code::Code;
+pub(super) use node::{disk, disk_of};
+pub(super) use precautions::missing_precautions;
+pub(super) use shared::share;
 
 /// One active alarm.
 #[derive(Clone, Debug, PartialEq, Eq)]

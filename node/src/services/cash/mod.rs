@@ -1,5 +1,6 @@
 //! The cash service: settlement banks and the money held at them.
 
+mod events;
 pub(super) mod flows;
 
 use registry_ledger::Ledger;
@@ -11,8 +12,8 @@ use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status};
 
 use crate::security::{Caller, Role, Scope};
-use crate::services::controls::parameter::today;
 use crate::services::encode;
+use crate::services::parameters::today;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
 

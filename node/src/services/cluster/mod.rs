@@ -1,5 +1,6 @@
 //! The cluster service: node status and operators' administration commands.
 
+mod events;
 pub(super) mod health;
 pub(super) mod recovery;
 
@@ -24,13 +25,12 @@ use tonic::{Request, Response, Status};
 use crate::config::MemberConfig;
 use crate::decode::fields;
 use crate::raft::{Consensus, RaftStatus, Replica, TransferError, Unavailable, time};
-use crate::security::Caller;
 use crate::security::signed::sign;
-use crate::security::signing_keys;
+use crate::security::{Caller, signing_keys};
 use crate::services::alarms::{self, Alarm};
-use crate::services::controls::parameter::today;
 use crate::services::diagnosis::Diagnoser;
 use crate::services::encode::{self, topology};
+use crate::services::parameters::today;
 use crate::services::rpc::gateway::{Gateway, milliseconds, unexpected};
 use crate::services::rpc::status;
 

@@ -12,7 +12,8 @@ use registry_proto::registry::Stamp;
 use registry_proto::registry::carry_over_service_server::CarryOverService;
 use tonic::{Request, Response, Status};
 
-use crate::decode::{carry_over, fields};
+use crate::decode::compliance::carry_over;
+use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::encode::wire_field::OnWire as _;
 use crate::services::query::LiveHistory;

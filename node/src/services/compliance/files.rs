@@ -6,7 +6,8 @@ use registry_proto::registry::compliance_file_service_server::ComplianceFileServ
 use tonic::{Request, Response, Status};
 
 use super::{Reply, report};
-use crate::decode::{compliance_file, fields};
+use crate::decode::compliance::files;
+use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::encode::wire_field::OnWire as _;
 use crate::services::rpc::gateway::Gateway;
@@ -93,7 +94,7 @@ pub(in crate::services) async fn check_before_approval(
     gateway: &Gateway,
     approval: &proto::FileApproval,
 ) -> Result<(), Status> {
-    let (id, province) = (approval.file_id, compliance_file::province_of(approval.header.as_ref()));
+    let (id, province) = (approval.file_id, files::province_of(approval.header.as_ref()));
     let turn = gateway.scheduler.turn(QueryKind::Scan).await;
     let mut needed = Quantity(0);
     for part in 1.. {

@@ -2,6 +2,7 @@
 
 pub(super) mod carry_over;
 pub(super) mod document;
+mod events;
 pub(super) mod files;
 pub(super) mod offset;
 mod report;

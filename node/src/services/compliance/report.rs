@@ -6,9 +6,9 @@ use registry_proto::registry as proto;
 use tonic::Status;
 
 use crate::decode::fields;
-use crate::services::controls::parameter::today;
 use crate::services::emissions::{FIRMS_PER_PAGE, firms};
 use crate::services::encode::wire_field::OnWire as _;
+use crate::services::parameters::today;
 use crate::services::query::LiveHistory;
 use crate::services::rpc::gateway::{Gateway, page_size_of};
 use crate::services::rpc::reading::Basis;

@@ -20,13 +20,13 @@ use tonic::{Request, Response, Status};
 use crate::operations::{self, ProposalAuthority};
 use crate::security::{AccessError, Caller, Role, Scope};
 use crate::services::compliance::{carry_over, files};
-use crate::services::controls::{parameter, reversal};
+use crate::services::controls::reversal;
 use crate::services::encode::{self, obligations, pledges, topology};
 use crate::services::query::publication;
 use crate::services::rpc::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::rpc::writes::Reply as _;
 use crate::services::settlement::auction;
-use crate::services::{holder, inclusive, lock, repo};
+use crate::services::{holder, inclusive, lock, parameters, repo};
 
 /// Maximum number of proposals on one page. The default is `USUAL_PER_PAGE`.
 const MOST_PER_PAGE: u32 = 100;
@@ -109,7 +109,7 @@ impl ControlService for Control {
             Receipt::Inclusive(InclusiveReceipt::Platform(view)) => {
                 Approved::Platform(inclusive::encode_platform(&view))
             }
-            Receipt::Parameter(row) => Approved::Parameter(parameter::row(&row)),
+            Receipt::Parameter(row) => Approved::Parameter(parameters::row(&row)),
             Receipt::ControlAccounts(bank, pots) => Approved::Pots(encode::pots(bank, &pots)),
             Receipt::Market(receipt) => approved_of_market(*receipt)?,
             Receipt::Done => Approved::Topology(self.topology().await?),

@@ -1,5 +1,5 @@
 //! Maker-checker, reversals and dated parameters.
 
+mod events;
 pub(super) mod maker_checker;
-pub(super) mod parameter;
 pub(super) mod reversal;

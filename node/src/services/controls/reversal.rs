@@ -5,7 +5,7 @@ use registry_ledger::{Reason, Rejection, Reversible};
 use registry_proto::registry::Reversal;
 use tonic::Status;
 
-use crate::decode::correction;
+use crate::decode::controls;
 use crate::services::compliance::carry_over::present;
 use crate::services::query::LiveHistory;
 use crate::services::rpc::gateway::Gateway;
@@ -21,7 +21,7 @@ pub(in crate::services) async fn check_original(
 ) -> Result<(), Status> {
     let (_, end) = present(gateway, Basis::Quorum).await?;
     let compare = move |source: &LiveHistory| {
-        let (event, claimed) = correction::reversed(&reversal)?;
+        let (event, claimed) = controls::reversed(&reversal)?;
         if event <= end.event && Reversible::of(&source.event(event)?) == Some(claimed) {
             return Ok(());
         }

@@ -6,8 +6,8 @@ use registry_ledger::{
 };
 use registry_proto::registry as proto;
 
-use crate::services::controls::parameter::today;
 use crate::services::encode::digest;
+use crate::services::parameters::today;
 
 pub(in crate::services) fn allocation(entry: &Allocation) -> proto::Allocation {
     proto::Allocation {

@@ -8,9 +8,9 @@ use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
 use crate::security::Caller;
-use crate::services::controls::parameter::today;
 use crate::services::encode::obligations::obligation;
 use crate::services::encode::wire_field::OnWire as _;
+use crate::services::parameters::today;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::page::Page;
 use crate::services::rpc::writes::writes;

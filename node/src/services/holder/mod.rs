@@ -3,6 +3,7 @@
 
 pub(super) mod account;
 pub(super) mod consent;
+mod events;
 pub(super) mod find_accounts;
 
 use registry_ledger::amount::format_yuan;

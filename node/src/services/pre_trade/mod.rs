@@ -2,6 +2,7 @@
 
 mod cursor;
 mod encode;
+mod events;
 mod watch;
 
 use futures::stream::BoxStream;

@@ -1,6 +1,7 @@
 //! The proof service: proof certificates, log checkpoints, tiles, signing policies and
 //! participants' keys.
 
+mod events;
 mod statement;
 mod tree;
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use registry_ledger::history::Source as _;
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{ClusterEvent, EventKind};
 use registry_ledger::{Ledger, Reason, Rejection};
 use registry_proof::merkle::leaf_hash;
 use registry_proof::{Certificate, SignedCheckpoint, TILE_WIDTH, Tile, TiledTree, Tiles as _};
@@ -118,7 +118,7 @@ fn first_public_leaf(history: &LiveHistory, size: u64) -> Result<u64, HistoryErr
     }
     for number in 1..=unsalted {
         let event = history.event(number)?;
-        let is_of_founding = matches!(event.what, EventKind::Founded { .. })
+        let is_of_founding = matches!(event.what, EventKind::Cluster(ClusterEvent::Founded { .. }))
             || event.actor.starts_with("registry/founding/");
         if !is_of_founding {
             return Ok(unsalted.next_multiple_of(TILE_WIDTH.into()));

@@ -1,9 +1,8 @@
 //! Converts histories, balances and overviews to proto messages.
 
-use crate::services::cash::flows::claim;
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::history::{About, AccountBalances, AccountEntry, TradeStep};
-use registry_ledger::journal::{Event, EventKind, Posting};
+use registry_ledger::journal::{Event, EventKind, Posting, RepoEvent};
 use registry_ledger::{
     AccountOverview, BankId, Candle, Fen, HoldingValue, InstrumentTotals, Ledger, LedgerTime,
 };
@@ -11,6 +10,7 @@ use registry_proto::registry as proto;
 use registry_proto::registry::posting::Line;
 use registry_proto::registry::statement_entry::About as Shown;
 
+use crate::services::cash::flows::claim;
 use crate::services::encode::{self, events};
 
 /// Encodes balances. If `bank` is set, only the cash at that bank is included.
@@ -56,9 +56,10 @@ pub(super) fn entry(entry: &AccountEntry, bank: Option<BankId>) -> Option<proto:
 fn about(entry: &AccountEntry, bank: Option<BankId>) -> Option<Shown> {
     Some(match &entry.about {
         // A bank must not learn its customer's counterparty.
-        About::Event(EventKind::RepoOpened { .. } | EventKind::RepoReturned { .. })
-            if bank.is_some() =>
-        {
+        About::Event(
+            EventKind::Repo(RepoEvent::RepoOpened { .. })
+            | EventKind::Repo(RepoEvent::RepoReturned { .. }),
+        ) if bank.is_some() => {
             return None;
         }
         About::Event(what) => {

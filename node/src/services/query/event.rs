@@ -4,7 +4,7 @@ use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
 use registry_ledger::history::{self, Edge, End, Moment, Source as _};
-use registry_ledger::journal::{Event, EventKind, Posting, Subject};
+use registry_ledger::journal::{Event, EventKind, FreezeEvent, Posting, RepoEvent, Subject};
 use registry_ledger::{
     AccountId, BankId, CorruptRecord, Ledger, PlatformId, PledgeId, PledgeRef, Reason, Rejection,
     RepoId, TradeNumber,
@@ -406,9 +406,9 @@ fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, Co
 
 /// Removes the pledges to other banks from the list of pledges that a court freeze affects.
 fn hide_other_pledges(event: &mut Event, own: BankId) {
-    if let EventKind::Frozen { stayed, .. }
-    | EventKind::FreezeLifted { stayed, .. }
-    | EventKind::FreezeExpired { stayed, .. } = &mut event.what
+    if let EventKind::Freeze(FreezeEvent::Frozen { stayed, .. })
+    | EventKind::Freeze(FreezeEvent::FreezeLifted { stayed, .. })
+    | EventKind::Freeze(FreezeEvent::FreezeExpired { stayed, .. }) = &mut event.what
     {
         stayed.retain(|pledge| pledge.pledgee == own);
     }
@@ -423,8 +423,8 @@ fn hide_other_parties(event: &mut Event, own: BankId) {
                 if *account == party && *bank == own)
         })
     };
-    if let EventKind::RepoOpened { seller, buyer, .. }
-    | EventKind::RepoReturned { seller, buyer, .. } = &mut event.what
+    if let EventKind::Repo(RepoEvent::RepoOpened { seller, buyer, .. })
+    | EventKind::Repo(RepoEvent::RepoReturned { seller, buyer, .. }) = &mut event.what
     {
         for party in [seller, buyer] {
             if !paid_there(*party) {

@@ -5,6 +5,7 @@ mod cursor;
 mod encode_history;
 mod encumbered;
 pub(super) mod event;
+mod events;
 pub(super) mod indexer;
 pub(super) mod price;
 pub(super) mod publication;

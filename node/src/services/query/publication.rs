@@ -12,9 +12,9 @@ use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
 use crate::security::Caller;
-use crate::services::controls::parameter::today;
 use crate::services::encode::wire_field::OnWire as _;
 use crate::services::holder::public_name;
+use crate::services::parameters::today;
 use crate::services::rpc::gateway::{Gateway, page_size};
 
 pub(in crate::services) struct Publications(pub(in crate::services) Gateway);

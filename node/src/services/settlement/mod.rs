@@ -3,6 +3,7 @@
 
 pub(super) mod auction;
 pub(super) mod deliver_day;
+mod events;
 pub(super) mod settle_trades;
 mod statement;
 pub(super) mod submit_trades;

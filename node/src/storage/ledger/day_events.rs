@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 use registry_ledger::Date;
-use registry_ledger::journal::{Event, EventKind, Subject};
+use registry_ledger::journal::{Event, EventKind, SettlementEvent, Subject};
 
 /// The cache is emptied when it has this many events. They take about 15 MiB.
 const EVENTS_LIMIT: usize = 32_768;
@@ -31,14 +31,25 @@ impl DayEvents {
     /// Caches the event if it opened a day, or accepted or delivered a range of trades.
     pub(crate) fn offer(&self, event: &Event) {
         let (opened, range) = match event.what {
-            EventKind::DayOpened { date, .. } => (Some(date), None),
-            EventKind::TradesAccepted { date, first_sequence, count, .. }
-            | EventKind::TradesSettled { date, first_sequence, count, .. } => {
-                (None, Some((Subject::PlacesTaken(date, first_sequence), count)))
-            }
-            EventKind::TradesDelivered { date, first_sequence, count, ref held }
-                if held.len() <= LIST_LIMIT =>
-            {
+            EventKind::Settlement(SettlementEvent::DayOpened { date, .. }) => (Some(date), None),
+            EventKind::Settlement(SettlementEvent::TradesAccepted {
+                date,
+                first_sequence,
+                count,
+                ..
+            })
+            | EventKind::Settlement(SettlementEvent::TradesSettled {
+                date,
+                first_sequence,
+                count,
+                ..
+            }) => (None, Some((Subject::PlacesTaken(date, first_sequence), count))),
+            EventKind::Settlement(SettlementEvent::TradesDelivered {
+                date,
+                first_sequence,
+                count,
+                ref held,
+            }) if held.len() <= LIST_LIMIT => {
                 (None, Some((Subject::PlacesTried(date, first_sequence), count)))
             }
             _ => return,
@@ -106,13 +117,24 @@ mod tests {
     }
 
     fn delivery(ordinal: u64, date: Date, first_sequence: u64, count: u32) -> Event {
-        event(ordinal, EventKind::TradesDelivered { date, first_sequence, count, held: Vec::new() })
+        event(
+            ordinal,
+            EventKind::Settlement(SettlementEvent::TradesDelivered {
+                date,
+                first_sequence,
+                count,
+                held: Vec::new(),
+            }),
+        )
     }
 
     #[test]
     fn a_cached_range_covers_only_its_own_trades() {
         let cache = DayEvents::default();
-        cache.offer(&event(5, EventKind::DayOpened { date: day(2), topup_window_ms: 1 }));
+        cache.offer(&event(
+            5,
+            EventKind::Settlement(SettlementEvent::DayOpened { date: day(2), topup_window_ms: 1 }),
+        ));
         cache.offer(&delivery(7, day(2), 11, 10));
         let tried = |date, sequence| cache.covering(Subject::PlacesTried(date, sequence));
         assert_eq!([10, 11, 20, 21].map(|it| tried(day(2), it)), [None, Some(7), Some(7), None]);

@@ -2,9 +2,10 @@
 //! the difference from what the firm was given before.
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
-use crate::compliance::{AllocationKind, ComplianceYear, QUANTITY, minus, plus, record};
+use crate::compliance::{
+    AllocationKind, ComplianceEvent, ComplianceYear, QUANTITY, minus, plus, record,
+};
 use crate::emissions::{AllocationPlan, sector_emissions};
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::rejection::{Reason, Rejection};
@@ -186,7 +187,7 @@ impl Ledger {
             let (quantity, document) = (row.quantity, document.clone());
             self.put(record::FinalAllocation(account, instrument), quantity);
             self.record(
-                EventKind::AllocationFinalized { account, instrument, quantity, document },
+                ComplianceEvent::AllocationFinalized { account, instrument, quantity, document },
                 Vec::new(),
             );
         }

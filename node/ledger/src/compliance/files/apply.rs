@@ -5,9 +5,8 @@
 //! will do.
 
 use super::{ComplianceStep, FileHeader, FileState, FirmRow, RowResult};
-use crate::compliance::{Deduction, record};
+use crate::compliance::{ComplianceEvent, Deduction, record};
 use crate::emissions::AllocationPlan;
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, LedgerTime, Quantity};
@@ -50,7 +49,7 @@ impl Ledger {
         };
         let plan = self.allocation_plan(file.header.year);
 
-        self.record(EventKind::FilePartStarted { file: id, part }, Vec::new());
+        self.record(ComplianceEvent::FilePartStarted { file: id, part }, Vec::new());
         let mut apply =
             |row| self.apply_row(&file.header, row, &plan).unwrap_or_else(RowResult::refused);
         let results: Vec<RowResult> = rows.iter().map(&mut apply).collect();
@@ -65,7 +64,7 @@ impl Ledger {
         }
         self.put(file.key(), file);
         self.change(record::FilePart(id, part), |stored| stored.results = results);
-        self.record(EventKind::FilePartApplied { file: id, part, refused }, Vec::new());
+        self.record(ComplianceEvent::FilePartApplied { file: id, part, refused }, Vec::new());
     }
 
     /// Returns the result that a row would have now.

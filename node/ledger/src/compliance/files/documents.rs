@@ -2,7 +2,7 @@
 //! seen, and is refused if the books have changed since.
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
-use crate::compliance::{QUANTITY, SurrenderState, record};
+use crate::compliance::{ComplianceEvent, QUANTITY, SurrenderState, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -40,10 +40,22 @@ impl Ledger {
         let standing = self.year_standing(account, year, None)?;
         let (obligation, in_time) = (standing.obligation.verified, standing.in_time);
         let what = if header.step == ComplianceStep::Certificates {
-            EventKind::ComplianceCertificateIssued { account, year, obligation, in_time, document }
+            EventKind::Compliance(ComplianceEvent::ComplianceCertificateIssued {
+                account,
+                year,
+                obligation,
+                in_time,
+                document,
+            })
         } else {
             let deadline = self.surrender_terms(year).deadline;
-            EventKind::ComplianceNoticeIssued { account, year, obligation, deadline, document }
+            EventKind::Compliance(ComplianceEvent::ComplianceNoticeIssued {
+                account,
+                year,
+                obligation,
+                deadline,
+                document,
+            })
         };
 
         let key = record::IssuedDocument(account, year.into(), header.step as u32);

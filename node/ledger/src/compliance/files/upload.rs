@@ -6,7 +6,7 @@ use super::{
     ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileHeader, FilePart, FileState, FirmRow,
     OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT,
 };
-use crate::compliance::{ProvinceCode, QUANTITY, record};
+use crate::compliance::{ComplianceEvent, ProvinceCode, QUANTITY, record};
 use crate::emissions::INSTALLATIONS_LIMIT;
 use crate::encoding::codec::Writer;
 use crate::encoding::stored::Stored as _;
@@ -68,7 +68,10 @@ impl Ledger {
             begun_at: self.now(),
         };
         self.put(file.key(), file);
-        Ok(self.record_decision(EventKind::FileBegun { header: header.clone() }, Vec::new()))
+        Ok(self.record_decision(
+            EventKind::Compliance(ComplianceEvent::FileBegun { header: header.clone() }),
+            Vec::new(),
+        ))
     }
 
     pub(super) fn upload_part(
@@ -114,7 +117,7 @@ impl Ledger {
         }
         self.put(file.key(), file);
         self.put(record::FilePart(id, part), FilePart { rows: rows.clone(), results: Vec::new() });
-        self.record(EventKind::FilePartUploaded { file: id, part, rows }, Vec::new());
+        self.record(ComplianceEvent::FilePartUploaded { file: id, part, rows }, Vec::new());
         Ok(receipt(id))
     }
 
@@ -132,7 +135,7 @@ impl Ledger {
 
         self.remove(key);
         (1..=parts).for_each(|part| self.remove(record::FilePart(id, part)));
-        self.record(EventKind::FileDiscarded { file: id }, Vec::new());
+        self.record(ComplianceEvent::FileDiscarded { file: id }, Vec::new());
         Ok(receipt(id))
     }
 
@@ -158,7 +161,10 @@ impl Ledger {
 
         self.change(file.key(), |file| file.state = FileState::Applying);
         self.put(record::ApplyingFile(self.next_event()), (header.province, id));
-        Ok(self.record_decision(EventKind::FileApproved { file: id }, Vec::new()))
+        Ok(self.record_decision(
+            EventKind::Compliance(ComplianceEvent::FileApproved { file: id }),
+            Vec::new(),
+        ))
     }
 }
 

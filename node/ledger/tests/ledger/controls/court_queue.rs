@@ -1,6 +1,6 @@
 //! Courts queue behind each other for allowances and for money.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, FreezeEvent};
 use registry_ledger::{
     Command, Fen, FreezeCommand, FreezeId, FreezeTarget, FreezeTerms, Quantity, Reason,
 };
@@ -68,7 +68,10 @@ fn a_second_court_can_queue_from_version_13_on() {
         assert_needs_version_13(defendant().after([impose(tonnes(700))]), queue(tonnes(500)));
     let events = it.events_of(queue(tonnes(1)));
     let (freeze, quantity, amount) = (FreezeId(3), Quantity(1), Fen(0));
-    assert_eq!(events[1..], [EventKind::FreezeQueued { freeze, account: POOR, quantity, amount }]);
+    assert_eq!(
+        events[1..],
+        [EventKind::Freeze(FreezeEvent::FreezeQueued { freeze, account: POOR, quantity, amount })]
+    );
 }
 
 #[test]
@@ -90,8 +93,9 @@ fn an_order_without_a_queue_or_beyond_all_that_the_account_has_is_rejected() {
 fn released_assets_go_to_the_queued_courts_in_order() {
     for target in [tonnes, money] {
         let mut it = three_courts(target);
-        let advanced =
-            [2, 3].map(|id| EventKind::FreezeAdvanced { freeze: FreezeId(id), account: POOR });
+        let advanced = [2, 3].map(|id| {
+            EventKind::Freeze(FreezeEvent::FreezeAdvanced { freeze: FreezeId(id), account: POOR })
+        });
         assert_eq!(it.events_of(lift(1))[1..], advanced);
         assert_eq!(ranks(&it), [None, Some((500, 0)), Some((500, 400))]);
         it.play(lift(2));

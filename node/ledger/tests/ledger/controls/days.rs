@@ -1,6 +1,6 @@
 //! One officer can neither lose a trading day nor stop the market, and two can shorten a window.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, SettlementEvent};
 use registry_ledger::{
     Command, ControlsCommand, DayState, LedgerTime, Reason, SOLO_TOPUP_WINDOW_LIMIT_MS,
     TOPUP_NOTICE_MS,
@@ -52,8 +52,12 @@ fn a_shortened_window_leaves_the_parties_thirty_minutes() {
         let mut it = Checked::new(held());
         let now = it.world.now.0;
         let (deadline, parties) = (LedgerTime(now + left_ms), vec![BUYER, POOR]);
-        let notice =
-            EventKind::TopupsShortened { date: today(), deadline, parties, document: document() };
+        let notice = EventKind::Settlement(SettlementEvent::TopupsShortened {
+            date: today(),
+            deadline,
+            parties,
+            document: document(),
+        });
         assert_eq!(it.events_of(shorten_to(now + requested_ms)), [notice]);
         let mut it = it.later(left_ms);
         assert_rejected(&mut it, OFFICER, fail(&[1]), (Reason::TopupOpen, "date"));

@@ -1,6 +1,6 @@
 //! A freeze ends after its last day, unless its court renews it.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, FreezeEvent};
 use registry_ledger::{Command, FreezeCommand, FreezeId, FreezeTarget, PledgeId, Reason, calendar};
 
 use super::court_queue::{defendant, impose_with, positions, queue, ranks, tonnes};
@@ -50,8 +50,13 @@ fn a_freeze_ends_at_the_midnight_after_its_last_day() {
 fn freezes_expire_in_the_order_of_their_last_days_and_numbers() {
     let orders = ["2021-12-21", "2021-12-20", "2021-12-20"].map(|day| until(tonnes(1), day));
     let mut it = Checked::new(version_13(defendant())).after(orders).on("2021-12-22");
-    let expired =
-        |id| EventKind::FreezeExpired { freeze: FreezeId(id), account: POOR, stayed: vec![] };
+    let expired = |id| {
+        EventKind::Freeze(FreezeEvent::FreezeExpired {
+            freeze: FreezeId(id),
+            account: POOR,
+            stayed: vec![],
+        })
+    };
     assert_eq!(it.events_of(Command::ExpireDue), [2, 3, 1].map(expired));
 }
 

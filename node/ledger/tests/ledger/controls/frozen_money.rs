@@ -2,7 +2,7 @@
 //! account holds a withdrawal.
 
 use registry_ledger::history::Source as _;
-use registry_ledger::journal::{EventKind, Subject};
+use registry_ledger::journal::{EventKind, FreezeEvent, Subject};
 use registry_ledger::{BankId, Command, Fen, FreezeCommand, FreezeId, FreezeTarget, Reason};
 
 use super::banks::difference;
@@ -123,16 +123,18 @@ fn notices(it: &mut Checked, command: Command) -> [Vec<EventKind>; 2] {
 fn each_bank_learns_of_its_held_withdrawal_from_version_13_on() {
     let _rules = pin_rules(12);
     let [old, new] = versions_12_and_13(withdrawing()).map(|mut it| notices(&mut it, freeze(POOR)));
-    let held =
-        |(withdrawal, bank)| vec![EventKind::WithdrawalHeld { withdrawal, account: POOR, bank }];
+    let held = |(withdrawal, bank)| {
+        vec![EventKind::Freeze(FreezeEvent::WithdrawalHeld { withdrawal, account: POOR, bank })]
+    };
     assert_eq!(old, [[], []]);
     assert_eq!(new, [(1, ICBC), (3, ABC)].map(held));
 }
 
 #[test]
 fn a_withdrawal_resumes_only_when_the_last_freeze_of_the_account_ends() {
-    let resumed =
-        |(withdrawal, bank)| vec![EventKind::WithdrawalResumed { withdrawal, account: POOR, bank }];
+    let resumed = |(withdrawal, bank)| {
+        vec![EventKind::Freeze(FreezeEvent::WithdrawalResumed { withdrawal, account: POOR, bank })]
+    };
     for end in [lift(2), Command::ExpireDue] {
         let mut it = Checked::new(version_13(withdrawing())).after([freeze(POOR)]);
         let second = until(FreezeTarget::Account { account: POOR }, "2021-12-16");

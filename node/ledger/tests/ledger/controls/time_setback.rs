@@ -1,7 +1,7 @@
 //! Two officers set ledger time back, and no booking is lost.
 
 use registry_ledger::history::{self, Edge, Moment};
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{ControlsEvent, EventKind};
 use registry_ledger::{
     ANSWER_RETENTION_MS, Command, ControlsCommand, DayState, Entry, Fen, LedgerTime,
     ObligationStatus, PledgeId, Reason, Request, Restricted, YEAR_FROM_FILES,
@@ -45,7 +45,10 @@ fn ahead() -> Checked {
 fn a_setback_keeps_the_bookings_and_records_the_wrong_time() {
     let mut it = ahead();
     let now = it.world.now;
-    let event = EventKind::TimeSetBack { from: LedgerTime(now.0 + JUMP_MS), document: document() };
+    let event = EventKind::Controls(ControlsEvent::TimeSetBack {
+        from: LedgerTime(now.0 + JUMP_MS),
+        document: document(),
+    });
     assert_eq!(it.events_of(set_back(now.0)), [event]);
     assert_eq!((it.world.ledger.ledger_time(), available(&it.world, POOR)), (now, 7));
 }

@@ -1,7 +1,7 @@
 //! Merger, division and succession: who decides, who answers for what is owed, what is published.
 
 use registry_ledger::TransferCause::{Court, Division, Merger, Succession as Inherited};
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{ComplianceEvent, EventKind, HolderEvent};
 use registry_ledger::{Command, Quantity, Reason, Reorganisation, Succession};
 
 use super::{
@@ -111,16 +111,25 @@ fn all_but_a_courts_transfer_is_published_behind_its_event() {
     let mut world = firms();
     happened(&mut world);
     world.ok(transfer(Court, [SELLER, BUYER], None, None));
-    assert!(matches!(happened(&mut world)[..], [EventKind::Transferred { .. }]));
+    assert!(matches!(
+        happened(&mut world)[..],
+        [EventKind::Compliance(ComplianceEvent::Transferred { .. })]
+    ));
     assert_eq!(published(&world, 0), []);
 
     world.ok(merger());
     let (from, to, province, liable) = (SELLER, BUYER, Some(hubei()), Some(BUYER));
     let events = happened(&mut world);
-    assert!(matches!(events[0], EventKind::Transferred { .. }));
+    assert!(matches!(events[0], EventKind::Compliance(ComplianceEvent::Transferred { .. })));
     assert_eq!(
         events[1..],
-        [EventKind::Reorganised { reorganisation: 1, from, to, province, liable }]
+        [EventKind::Holder(HolderEvent::Reorganised {
+            reorganisation: 1,
+            from,
+            to,
+            province,
+            liable
+        })]
     );
     let first = Reorganisation {
         number: 1,

@@ -1,6 +1,6 @@
 //! An insurer pays the bank's claim, and receives what the pledge brings afterwards.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, PledgeEvent};
 use registry_ledger::{
     Command, Fen, FreezeTarget, PledgeCommand, PledgeId, PledgeState, Quantity, Reason, Trade,
 };
@@ -37,8 +37,11 @@ fn sell(number: u64, tonnes: i64) -> Command {
 fn the_insurer_pays_the_bank_and_the_collateral_stays_pledged() {
     let mut it = Checked::new(insured());
     let (before, pledgor) = (pledge(&it.world, DEFAULTED), it.world.ledger.account(SELLER));
-    let paid =
-        EventKind::ClaimTakenOver { pledge: before.to_ref(), insurer: FUND, amount: Fen(CLAIM) };
+    let paid = EventKind::Pledge(PledgeEvent::ClaimTakenOver {
+        pledge: before.to_ref(),
+        insurer: FUND,
+        amount: Fen(CLAIM),
+    });
     assert_eq!(events_as(&mut it, "firm/5-a", take_over(FUND, DEFAULTED, CLAIM)), [paid]);
     assert_eq!((available(&it.world, FUND), proceeds(&it.world)), (0, CLAIM));
     assert_eq!((pledge(&it.world, DEFAULTED), it.world.ledger.account(SELLER)), (before, pledgor));
@@ -69,8 +72,11 @@ fn the_insurer_pays_exactly_what_is_outstanding() {
 fn later_sales_repay_the_insurer_and_the_surplus_goes_to_the_pledgor() {
     let mut it = Checked::new(taken_over()).after([enforce()]);
     let (of, money) = (pledge(&it.world, DEFAULTED).to_ref(), available(&it.world, SELLER));
-    let forwarded =
-        EventKind::ProceedsForwarded { pledge: of, insurer: FUND, amount: Fen(1_291_800) };
+    let forwarded = EventKind::Pledge(PledgeEvent::ProceedsForwarded {
+        pledge: of,
+        insurer: FUND,
+        amount: Fen(1_291_800),
+    });
     assert_eq!(it.events_of(sell(1, 300)).last(), Some(&forwarded));
     // 488 t bring 21,013.28 yuan for a claim of 21,000.
     it.play(sell(2, 188));
@@ -87,9 +93,9 @@ fn the_pledgor_repays_the_insurer_and_gets_the_collateral_back() {
     assert!(matches!(
         events[..],
         [
-            EventKind::ClaimPaid { .. },
-            EventKind::ProceedsForwarded { amount: Fen(CLAIM), .. },
-            EventKind::PledgeReleased { .. }
+            EventKind::Pledge(PledgeEvent::ClaimPaid { .. }),
+            EventKind::Pledge(PledgeEvent::ProceedsForwarded { amount: Fen(CLAIM), .. }),
+            EventKind::Pledge(PledgeEvent::PledgeReleased { .. })
         ]
     ));
     assert_eq!((available(&it.world, FUND), proceeds(&it.world)), (CLAIM, CLAIM));
@@ -127,7 +133,10 @@ fn a_waiver_releases_all_collateral_once() {
     let mut it = Checked::new(taken_over());
     let registered = holding(&it.world, SELLER, cea()).registered.0;
     let events = events_as(&mut it, INSURER, waive(FUND, DEFAULTED));
-    assert!(matches!(events[..], [EventKind::PledgeReleased { left: Quantity(0), .. }]));
+    assert!(matches!(
+        events[..],
+        [EventKind::Pledge(PledgeEvent::PledgeReleased { left: Quantity(0), .. })]
+    ));
     assert_eq!(holding(&it.world, SELLER, cea()).registered, Quantity(registered + 1_000));
     assert_eq!((available(&it.world, FUND), proceeds(&it.world)), (0, CLAIM));
     let expected = (Reason::PledgeNotActive, "pledge_id");

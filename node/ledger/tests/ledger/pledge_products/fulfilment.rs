@@ -1,6 +1,6 @@
 //! An undertaking becomes an ordinary offer after its vintage is allocated.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, PledgeEvent};
 use registry_ledger::{
     Command, ComplianceStep, DayState, Fen, FirmRow, FreePosition, LedgerTime, PledgeCommand,
     PledgeId, PledgeState, PledgeTerms, Price, Quantity, Reason, UndertakingTerms, calendar,
@@ -23,8 +23,8 @@ pub(super) fn postponements(world: &mut World) -> Vec<String> {
     happened(world);
     ok_as(world, "node/11", Command::ExpireDue);
     let reason = |event| match event {
-        EventKind::UndertakingPostponed { reason, .. } => Some(reason),
-        EventKind::UndertakingFulfilled { .. } => panic!("an offer was made"),
+        EventKind::Pledge(PledgeEvent::UndertakingPostponed { reason, .. }) => Some(reason),
+        EventKind::Pledge(PledgeEvent::UndertakingFulfilled { .. }) => panic!("an offer was made"),
         _ => None,
     };
     happened(world).into_iter().filter_map(reason).collect()
@@ -36,14 +36,17 @@ fn an_allocation_turns_the_undertaking_into_an_offer_at_the_last_close() {
     let mut it = Checked::new(world).after([allocate(EMPTY, 1_500)]);
     assert_eq!(it.world.ledger.next_due(), Some(it.world.now));
     let events = it.events_of(Command::ExpireDue);
-    let fulfilled = EventKind::UndertakingFulfilled {
+    let fulfilled = EventKind::Pledge(PledgeEvent::UndertakingFulfilled {
         undertaking: id,
         account: EMPTY,
         bank: ICBC,
         pledge: OFFER,
-    };
+    });
     assert_eq!(events[0], fulfilled);
-    assert!(matches!(events[1], EventKind::PledgeProposed { pledge: OFFER, .. }));
+    assert!(matches!(
+        events[1],
+        EventKind::Pledge(PledgeEvent::PledgeProposed { pledge: OFFER, .. })
+    ));
 
     let offer = pledge(&it.world, OFFER);
     let expected = PledgeTerms {
@@ -110,7 +113,11 @@ fn a_rejected_offer_leaves_one_event_and_is_tried_again_a_day_later() {
     let (world, id) = undertaken(terms());
     let mut it = Checked::new(world).after([allocate(EMPTY, 999)]);
     let reason = Reason::InsufficientHolding.code().to_owned();
-    let postponed = EventKind::UndertakingPostponed { undertaking: id, account: EMPTY, reason };
+    let postponed = EventKind::Pledge(PledgeEvent::UndertakingPostponed {
+        undertaking: id,
+        account: EMPTY,
+        reason,
+    });
     assert_eq!(it.events_of(Command::ExpireDue), [postponed]);
     assert_eq!(it.world.ledger.next_due(), Some(LedgerTime(it.world.now.0 + DAY_MS)));
 
@@ -191,7 +198,11 @@ fn an_undertaking_whose_loan_has_matured_ends_without_an_offer() {
     }
     for world in [world, postponed, allocated_too_late] {
         let mut it = Checked::new(world.on("2021-12-21"));
-        let ended = EventKind::UndertakingEnded { undertaking: id, account: EMPTY, bank: ICBC };
+        let ended = EventKind::Pledge(PledgeEvent::UndertakingEnded {
+            undertaking: id,
+            account: EMPTY,
+            bank: ICBC,
+        });
         assert_eq!(it.events_of(Command::ExpireDue), [ended]);
         assert_eq!((open_undertakings(&it.world), it.world.ledger.next_due()), (vec![], None));
     }

@@ -1,6 +1,6 @@
 //! Naming and removing the insurer of a pledge.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, PledgeEvent};
 use registry_ledger::{AccountId, Command, Fen, Insurance, PledgeId, PledgeProductCommand, Reason};
 
 use super::{
@@ -24,13 +24,17 @@ fn the_pledgor_names_an_insurer_and_the_pledgee_removes_it() {
     let mut it = Checked::new(market());
     let before = pledge(&it.world, ACTIVE);
     let (of, policy) = (before.to_ref(), "P-1".to_owned());
-    let named = EventKind::InsurerNamed { pledge: of, insurer: FUND, policy: policy.clone() };
+    let named = EventKind::Pledge(PledgeEvent::InsurerNamed {
+        pledge: of,
+        insurer: FUND,
+        policy: policy.clone(),
+    });
     assert_eq!(events_as(&mut it, "firm/1-a", name_insurer(ACTIVE, FUND)), [named]);
     assert_eq!(insured_by(&it.world, FUND), [(ACTIVE, Insurance { policy, paid: None })]);
     assert_eq!(insured_by(&it.world, SELLER), []);
     assert_eq!(pledge(&it.world, ACTIVE), before);
 
-    let removed = EventKind::InsurerRemoved { pledge: of, insurer: FUND };
+    let removed = EventKind::Pledge(PledgeEvent::InsurerRemoved { pledge: of, insurer: FUND });
     assert_eq!(events_as(&mut it, PLEDGEE, remove_insurer(ACTIVE)), [removed]);
     assert_eq!(insured_by(&it.world, FUND), []);
     it.outcome(PLEDGOR, name_insurer(ACTIVE, FUND)).unwrap();

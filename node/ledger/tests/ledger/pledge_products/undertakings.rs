@@ -1,6 +1,6 @@
 //! Making and ending an undertaking.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, PledgeEvent};
 use registry_ledger::{
     AccountId, BankId, ComplianceStep, Fen, Quantity, Reason, UNDERTAKINGS_LIMIT, UndertakingTerms,
 };
@@ -19,7 +19,10 @@ use crate::world::{ICBC, SELLER, date, open_account};
 fn an_undertaking_is_listed_and_ties_up_nothing() {
     let mut it = Checked::new(market());
     let (before, id) = (it.world.ledger.accounts_after(0, 99), it.world.ledger.next_event());
-    let made = EventKind::UndertakingMade { account: SELLER, terms: Box::new(terms()) };
+    let made = EventKind::Pledge(PledgeEvent::UndertakingMade {
+        account: SELLER,
+        terms: Box::new(terms()),
+    });
     assert_eq!(events_as(&mut it, "firm/1-a", undertake(SELLER, terms())), [made]);
 
     // The firm has enough allowances already, but the undertaking waits for an allocation.
@@ -131,7 +134,11 @@ fn the_firm_or_its_bank_ends_an_undertaking_once() {
     for party in [BORROWER, "firm/6-a", PLEDGEE] {
         let (world, id) = undertaken(terms());
         let mut it = Checked::new(world);
-        let ended = EventKind::UndertakingEnded { undertaking: id, account: EMPTY, bank: ICBC };
+        let ended = EventKind::Pledge(PledgeEvent::UndertakingEnded {
+            undertaking: id,
+            account: EMPTY,
+            bank: ICBC,
+        });
         assert_eq!(events_as(&mut it, party, end_undertaking(EMPTY, id)), [ended]);
         assert_eq!(open_undertakings(&it.world), []);
         let expected = (Reason::UnknownUndertaking, "undertaking_id");

@@ -1,6 +1,6 @@
 //! A snapshot of many accounts comes in bounded pages, while commands change the accounts.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, PreTradeEvent};
 use registry_ledger::{AccountId, FeedPosition, PreTradeFeed, Reason, ReleaseScope};
 
 use super::subscriber::Subscriber;
@@ -44,7 +44,7 @@ fn the_end_of_many_reservations_is_split_into_events_that_the_feed_follows() {
     subscriber.catch_up(&mut world.ledger);
     world.ok(release(ReleaseScope::AllAccounts));
     let sizes = happened(&mut world.clone()).into_iter().map(|what| match what {
-        EventKind::ReservationsEnded { accounts, .. } => accounts.len(),
+        EventKind::PreTrade(PreTradeEvent::ReservationsEnded { accounts, .. }) => accounts.len(),
         other => panic!("{other:?}"),
     });
     assert_eq!(sizes.collect::<Vec<_>>(), [1_000, 1_000, 500]);

@@ -1,6 +1,6 @@
 //! How reservations are made, used, released and expired.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, PreTradeEvent};
 use registry_ledger::{
     AccountId, Asset, BankId, Command, DayState, Fen, MarketReceipt, ParameterName, Percent,
     PreTradeCommand, Price, Quantity, Reason, ReleaseScope, Restricted, Trade,
@@ -151,7 +151,11 @@ fn reservations_last_until_the_last_trade_is_delivered() {
     assert_eq!(reserved(&it, SELLER), [tonnes(500)]);
 
     let accounts = vec![SELLER, BUYER];
-    let ended = EventKind::ReservationsEnded { date: today(), expired: true, accounts };
+    let ended = EventKind::PreTrade(PreTradeEvent::ReservationsEnded {
+        date: today(),
+        expired: true,
+        accounts,
+    });
     assert_eq!(it.events_of(deliver(2, 1)).last(), Some(&ended));
     assert_eq!(it.events_of(deliver(1, 2)), []);
     it.after([withdraw(BUYER, ICBC, Fen(MONEY.0 - 2 * VALUE))]).check_history();

@@ -1,6 +1,6 @@
 //! A certificate says how things stand at its own place in the log.
 
-use registry_ledger::journal::EventKind;
+use registry_ledger::journal::{EventKind, ProofEvent};
 use registry_ledger::{PledgeState, Quantity, Reason};
 
 use super::{complied, event_of, of_cancellation, of_pledge, of_surrender, of_year, pledged};
@@ -10,7 +10,15 @@ use crate::world::{SELLER, cea, credit_code};
 
 fn standing(world: &mut Checked) -> (PledgeState, i64, u32) {
     match world.events_of(of_pledge(1)).as_slice() {
-        [EventKind::PledgeCertified { state, quantity, version, pledgor_uscc, .. }] => {
+        [
+            EventKind::Proof(ProofEvent::PledgeCertified {
+                state,
+                quantity,
+                version,
+                pledgor_uscc,
+                ..
+            }),
+        ] => {
             assert_eq!(*pledgor_uscc, credit_code(1));
             (*state, quantity.0, *version)
         }
@@ -50,17 +58,23 @@ fn a_firm_does_not_learn_of_the_pledges_of_others() {
 fn what_was_retired_is_certified_with_its_number() {
     let mut world = Checked::new(complied());
     let year = world.events_of(of_year(2020));
-    let [EventKind::ComplianceCertified { verified, surrendered, .. }] = year.as_slice() else {
+    let [EventKind::Proof(ProofEvent::ComplianceCertified { verified, surrendered, .. })] =
+        year.as_slice()
+    else {
         panic!("{year:?}");
     };
     assert_eq!((*verified, surrendered.as_slice()), (Quantity(300), &[(cea(), Quantity(300))][..]));
     assert!(matches!(
         world.events_of(of_surrender(SELLER, 1)).as_slice(),
-        [EventKind::SurrenderCertified { surrender: 1, quantity: Quantity(300), .. }]
+        [EventKind::Proof(ProofEvent::SurrenderCertified {
+            surrender: 1,
+            quantity: Quantity(300),
+            ..
+        })]
     ));
     assert!(matches!(
         world.events_of(of_cancellation(SELLER, 1)).as_slice(),
-        [EventKind::CancellationCertified { cancellation: 1, quantity: Quantity(40), beneficiary, .. }]
+        [EventKind::Proof(ProofEvent::CancellationCertified { cancellation: 1, quantity: Quantity(40), beneficiary, .. })]
             if beneficiary == "第九届军运会"
     ));
 }

@@ -1,6 +1,6 @@
 //! Who must sign what, and which key counts where in the log.
 
-use registry_ledger::journal::{Event, EventKind};
+use registry_ledger::journal::{Event, EventKind, PledgeEvent, ProofEvent};
 use registry_ledger::{Command, Reason, Receipt, Request, Signed, SigningRole};
 
 use super::{KEY, demand, pledged, register, revoke};
@@ -43,8 +43,14 @@ fn the_signature_is_the_event_before_what_it_caused_and_is_written_once() {
     let mut world = with_key();
     let mut ask = || send(&mut world, (PLEDGEE, "a"), signed(KEY, Some("test")), release(3, None));
     let events = ask().unwrap();
-    assert!(matches!(events[0], EventKind::RequestSigned { key: KEY, .. }), "{events:?}");
-    assert!(matches!(events[1], EventKind::PledgeReleased { .. }), "{events:?}");
+    assert!(
+        matches!(events[0], EventKind::Proof(ProofEvent::RequestSigned { key: KEY, .. })),
+        "{events:?}"
+    );
+    assert!(
+        matches!(events[1], EventKind::Pledge(PledgeEvent::PledgeReleased { .. })),
+        "{events:?}"
+    );
     assert_eq!(ask(), Ok(vec![]));
 }
 

@@ -1,6 +1,6 @@
 //! Version 3: a return can be taken back, and a city that is out promotes learners.
 
-use registry_ledger::journal::{Event, EventKind};
+use registry_ledger::journal::{ClusterEvent, Event, EventKind};
 use registry_ledger::{
     ClusterChange, ClusterCommand, Command, Entry, Reason, Receipt, Rejection, Request, Standing,
     Topology,
@@ -201,7 +201,9 @@ fn a_return_that_is_taken_back_keeps_the_city_needed_until_the_leader_confirms()
     let sealed = world.ledger.take_events();
     let told =
         sealed.iter().filter_map(|event| match Event::from_bytes(&event.bytes).unwrap().what {
-            EventKind::ClusterChanged { change, city, note, .. } => Some((change, city, note)),
+            EventKind::Cluster(ClusterEvent::ClusterChanged { change, city, note, .. }) => {
+                Some((change, city, note))
+            }
             _ => None,
         });
     let left = (ClusterChange::CityLeft, "shanghai".to_owned(), "change 9".to_owned());

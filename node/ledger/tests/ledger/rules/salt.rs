@@ -1,6 +1,6 @@
 //! Version 5: whoever may not see an event cannot guess it from its leaf.
 
-use registry_ledger::journal::{Event, EventKind};
+use registry_ledger::journal::{ClusterEvent, Event, EventKind};
 use registry_ledger::{Command, Entry, Ledger, ProposalId, Quantity};
 
 use super::{CHECKER, MAKER, activate, activation, from_every_position};
@@ -47,7 +47,11 @@ fn events_have_a_salt_from_the_one_on_that_puts_the_fifth_version_in_force() {
     let events = events(live);
     let salted: Vec<_> = events.iter().map(|event| event.salt.is_some()).collect();
     assert_eq!(salted, [false, true, true, true, true]);
-    assert!(matches!(events[1].what, EventKind::ClusterChanged { .. }), "{:?}", events[1]);
+    assert!(
+        matches!(events[1].what, EventKind::Cluster(ClusterEvent::ClusterChanged { .. })),
+        "{:?}",
+        events[1]
+    );
     let mut salts: Vec<_> = events.iter().filter_map(|event| event.salt).collect();
     salts.dedup();
     assert_eq!(salts.len(), 4, "one for each event, also within an entry");

@@ -1,7 +1,7 @@
 //! Certificates of intensity and of reduction measures.
 
 use registry_ledger::ComplianceStep::VerifiedEmissions;
-use registry_ledger::journal::{Event, EventKind};
+use registry_ledger::journal::{Event, EventKind, ProofEvent};
 use registry_ledger::{
     CertificateSubject, ClassIntensity, Command, EmissionsCommand, Installation, Intensity,
     IntensityPeriod, Measure, ProofCommand, Reason,
@@ -67,7 +67,8 @@ fn certificate(world: &World, actor: &str, about: CertificateSubject) -> Result<
 }
 
 fn only_class(world: &World, about: CertificateSubject) -> ClassIntensity {
-    let Ok(EventKind::IntensityCertified { classes, .. }) = certificate(world, "firm/1", about)
+    let Ok(EventKind::Proof(ProofEvent::IntensityCertified { classes, .. })) =
+        certificate(world, "firm/1", about)
     else {
         panic!("not certified")
     };
@@ -139,7 +140,7 @@ fn a_measure_certifies_only_verified_years_and_creates_no_allowances() {
             CertificateSubject::Measure { account: FIRM, measure, year: year(of) },
         )
     };
-    let Ok(EventKind::MeasureCertified { base_intensity, intensity, .. }) =
+    let Ok(EventKind::Proof(ProofEvent::MeasureCertified { base_intensity, intensity, .. })) =
         certify("firm/1", measure, 2025)
     else {
         panic!("not certified")

@@ -4,7 +4,7 @@ use registry_ledger::ComplianceStep::{
     Certificates, Deductions, Emitters, Notices, PreAllocation, SurrenderDecisions,
     VerifiedEmissions,
 };
-use registry_ledger::journal::{Event, EventKind};
+use registry_ledger::journal::{ComplianceEvent, Event, EventKind};
 use registry_ledger::{
     AccountId, Command, EmissionsCommand, EmissionsFlag, FileCommand, FileHeader, FileState,
     FirmRow, Installation, Measure, OPEN_FILES_LIMIT, Quantity, Reason, Receipt, Sector,
@@ -283,7 +283,11 @@ fn notices_decisions_and_certificates_follow_the_books() {
         let what = Event::from_bytes(bytes).unwrap().what;
         matches!(
             what,
-            EventKind::ComplianceCertificateIssued { account: FIRM, in_time: Quantity(900), .. }
+            EventKind::Compliance(ComplianceEvent::ComplianceCertificateIssued {
+                account: FIRM,
+                in_time: Quantity(900),
+                ..
+            })
         )
     };
     assert!(world.ledger.take_events().iter().any(|it| is_certificate(&it.bytes)));

@@ -4,10 +4,12 @@ use registry_ledger::{
     Command, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId, Quantity, Reason,
     Rejection, Reversible, TradeNumber, amount,
 };
+use registry_proto::registry as proto;
+use registry_proto::registry::ReversalKind;
 use registry_proto::registry::officer_order::Order;
-use registry_proto::registry::{self as proto, ReversalKind};
 
-use super::{carry_over, cash, compliance, fields, instrument, pledge, settlement};
+use super::compliance::{self, carry_over};
+use super::{cash, fields, instrument, pledge, settlement};
 
 type Decoded = Result<Command, Rejection>;
 

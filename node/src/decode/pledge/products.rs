@@ -4,7 +4,7 @@ use registry_ledger::amount::parse_yuan;
 use registry_ledger::{Command, PledgeId, PledgeProductCommand, Rejection, UndertakingTerms};
 use registry_proto::registry as proto;
 
-use super::{cash, fields};
+use crate::decode::{cash, fields};
 
 type Decoded = Result<Command, Rejection>;
 

@@ -1,5 +1,9 @@
 //! Decodes the steps of a settlement day.
 
+pub(crate) mod chunk;
+pub(crate) mod trade;
+pub(crate) mod trading;
+
 use registry_ledger::{
     Command, DELIVERY_STEP_LIMIT, Date, Fen, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, Manifest, Quantity,
     Reason, Rejection, TOPUP_WINDOW_LIMIT_MS, Trade, TradeNumber, amount,
@@ -12,7 +16,7 @@ use registry_proto::registry::{
 use registry_proto::storage::DeliverTrades;
 
 use super::wire::{plain_bytes, plain_text};
-use super::{CanonicalTrades, fields, trade};
+use super::{CanonicalTrades, fields};
 
 /// Default top-up window: two hours.
 pub(crate) const DEFAULT_TOPUP_WINDOW_MS: i64 = 7_200_000;

@@ -1,14 +1,18 @@
 //! Decodes account restrictions, limits and closure, and a firm's own maker-checker orders.
 
+pub(crate) mod account;
+
 use registry_ledger::{
     Authority, Command, DailyTotals, HolderCommand, Quantity, Reason, Rejection, Restricted, amount,
 };
+use registry_proto::registry as proto;
 use registry_proto::registry::firm_order::Order;
 use registry_proto::registry::{
-    self as proto, AccountClosure, AccountLimits, AccountRestriction, FirmOrder, RestrictionLifting,
+    AccountClosure, AccountLimits, AccountRestriction, FirmOrder, RestrictionLifting,
 };
 
-use super::{cash, compliance, fields, lock, pledge, pledge_product, repo};
+use super::pledge::{self, products};
+use super::{cash, compliance, fields, lock, repo};
 
 type Decoded = Result<Command, Rejection>;
 
@@ -90,13 +94,11 @@ pub(crate) fn order(message: &FirmOrder) -> Decoded {
         Order::RepoAcceptance(it) => ("repo_acceptance", &it.request_id, repo::accept(it)),
         Order::ClaimPayment(it) => ("claim_payment", &it.request_id, pledge::pay_claim(it)),
         Order::Lock(it) => ("lock", &it.request_id, lock::offer(it)),
-        Order::Undertaking(it) => {
-            ("undertaking", &it.request_id, pledge_product::make_undertaking(it))
-        }
+        Order::Undertaking(it) => ("undertaking", &it.request_id, products::make_undertaking(it)),
         Order::ClaimTakeover(it) => {
-            ("claim_takeover", &it.request_id, pledge_product::take_over_claim(it))
+            ("claim_takeover", &it.request_id, products::take_over_claim(it))
         }
-        Order::ClaimWaiver(it) => ("claim_waiver", &it.request_id, pledge_product::waive_claim(it)),
+        Order::ClaimWaiver(it) => ("claim_waiver", &it.request_id, products::waive_claim(it)),
     };
     let command = fields::ordered(name, request_id, command)?;
     Ok(Command::Holder(HolderCommand::Order { account, command }))

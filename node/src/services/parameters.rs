@@ -9,12 +9,13 @@ use registry_proto::registry::parameter_service_server::ParameterService;
 use registry_proto::registry::{ListParametersReply, ListParametersRequest, Parameter};
 use tonic::{Request, Response, Status};
 
+use super::encode::events::events;
+use super::encode::wire_field::OnWire as _;
+use super::query::price::known_instrument;
+use super::rpc::gateway::Gateway;
 use crate::decode::fields;
 use crate::raft::now_ms;
 use crate::security::Caller;
-use crate::services::encode::wire_field::OnWire as _;
-use crate::services::query::price::known_instrument;
-use crate::services::rpc::gateway::Gateway;
 
 pub(in crate::services) struct Parameters(pub(in crate::services) Gateway);
 
@@ -96,6 +97,16 @@ fn named(name: ParameterName, scope: Scope) -> Parameter {
         year: scope.year().on_wire(),
         ..Parameter::default()
     }
+}
+
+events! {
+    ParametersEvent;
+
+    HolidaysSet { dates: dates };
+    ParameterSet {
+        parameter_id: parameter, name: name, instrument: instrument, year: year, value: value,
+        valid_from_date: valid_from, document: document
+    };
 }
 
 #[cfg(test)]

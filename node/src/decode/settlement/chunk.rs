@@ -7,9 +7,11 @@
 
 use registry_ledger::{Chunk, Date, Reason, Rejection, TRADES_PER_CHUNK_LIMIT, Trade};
 
-use super::fields;
 use super::trade::{self, CanonicalTrades, TradeFields};
-use super::wire::{delimited, next_key, number, plain_bytes, plain_number, plain_text, skip, text};
+use crate::decode::fields;
+use crate::decode::wire::{
+    delimited, next_key, number, plain_bytes, plain_number, plain_text, skip, text,
+};
 
 /// Decodes a chunk from the bytes that the exchange sent and the log stores. Also returns whether
 /// the bytes are known to be in canonical form.

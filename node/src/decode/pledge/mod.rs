@@ -1,12 +1,15 @@
 //! Decodes pledge commands.
 
+pub(crate) mod products;
+
 use registry_ledger::{
     Command, PledgeCommand, PledgeId, PledgeOffer, PledgeTerms, Reason, Rejection,
     SubstitutionOffer, amount,
 };
 use registry_proto::registry as proto;
 
-use super::{fields, trade};
+use super::fields;
+use super::settlement::trade;
 
 type Decoded = Result<Command, Rejection>;
 

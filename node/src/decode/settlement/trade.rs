@@ -6,8 +6,8 @@ use registry_ledger::{
 };
 use registry_proto::registry;
 
-use super::fields;
-use super::wire::{plain_bytes, plain_number};
+use crate::decode::fields;
+use crate::decode::wire::{plain_bytes, plain_number};
 
 /// The date and number of a chunk of trades, decoded without the trades.
 #[derive(Clone, PartialEq, prost::Message)]

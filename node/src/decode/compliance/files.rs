@@ -6,7 +6,7 @@ use registry_ledger::{
 };
 use registry_proto::registry as proto;
 
-use super::{emissions, fields, proof};
+use crate::decode::{emissions, fields, proof};
 
 type Decoded = Result<Command, Rejection>;
 

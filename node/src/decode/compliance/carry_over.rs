@@ -3,12 +3,12 @@
 use registry_ledger::{
     CARRY_OVERS_PER_ORDER, CarryOverCommand, CarryOverFigures, Command, Quantity, Rejection, Sector,
 };
+use registry_proto::registry as proto;
 use registry_proto::registry::{
-    self as proto, ApplyCarryOverRequest, CarryOverLimits, CarryOverProcessing,
-    DeclineCarryOverRequest,
+    ApplyCarryOverRequest, CarryOverLimits, CarryOverProcessing, DeclineCarryOverRequest,
 };
 
-use super::fields;
+use crate::decode::fields;
 
 type Decoded = Result<Command, Rejection>;
 
@@ -42,7 +42,7 @@ pub(crate) fn limits(order: &CarryOverLimits) -> Decoded {
     }))
 }
 
-pub(super) fn sector(sector: i32, field: &str) -> Result<Sector, Rejection> {
+pub(in crate::decode) fn sector(sector: i32, field: &str) -> Result<Sector, Rejection> {
     match proto::Sector::try_from(sector) {
         Ok(proto::Sector::Power) => Ok(Sector::Power),
         Ok(proto::Sector::Steel) => Ok(Sector::Steel),

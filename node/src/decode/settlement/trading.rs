@@ -5,11 +5,10 @@ use registry_ledger::{
     AuctionNotice, AuctionSide, Command, EarlierTotals, Hours, Quantity, Reason, Rejection, Volume,
     Volumes, amount,
 };
-use registry_proto::registry::{
-    self as proto, AnnounceAuctionRequest, AuthorityAuction, PreviousClose,
-};
+use registry_proto::registry as proto;
+use registry_proto::registry::{AnnounceAuctionRequest, AuthorityAuction, PreviousClose};
 
-use super::fields;
+use crate::decode::fields;
 
 type Decoded = Result<Command, Rejection>;
 

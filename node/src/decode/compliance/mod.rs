@@ -1,5 +1,9 @@
 //! Decodes annual compliance commands, both direct and maker-checker.
 
+pub(crate) mod carry_over;
+pub(crate) mod files;
+pub(crate) mod offset;
+
 use registry_ledger::{
     AllocationKind, Command, ComplianceCommand, InstrumentCode, OffsetCommand, Quantity, Reason,
     Rejection, Succession, TransferCause,

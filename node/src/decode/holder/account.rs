@@ -5,11 +5,12 @@ use registry_ledger::{
     Command, OPENING_ACCOUNTS_LIMIT, OpeningBooks, OpeningHolding, Quantity, Rejection, amount,
     uscc,
 };
+use registry_proto::registry as proto;
 use registry_proto::registry::{
-    self as proto, AccountChange, BookLoading, MoveHoldingRequest, OpenAccountRequest,
+    AccountChange, BookLoading, MoveHoldingRequest, OpenAccountRequest,
 };
 
-use super::fields;
+use crate::decode::fields;
 
 pub(crate) fn open_account(message: &OpenAccountRequest) -> Result<Command, Rejection> {
     uscc::check(&message.uscc)?;

@@ -1,11 +1,12 @@
 //! Decodes offset (CCER) commands: items and responses from the bridge, and releases by firms.
 
 use registry_ledger::{Command, OffsetCommand, OffsetItem, Rejection};
+use registry_proto::registry as proto;
 use registry_proto::registry::{
-    self as proto, AnswerInstructionRequest, ReceiveOffsetRequest, ReleaseOffsetRequest,
+    AnswerInstructionRequest, ReceiveOffsetRequest, ReleaseOffsetRequest,
 };
 
-use super::fields;
+use crate::decode::fields;
 
 pub(crate) fn receive(message: &ReceiveOffsetRequest) -> Result<Command, Rejection> {
     let Some(message) = &message.item else { return fields::missing("item") };

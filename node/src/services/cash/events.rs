@@ -1,0 +1,38 @@
+//! Converts the events of the topic `cash` to proto messages.
+
+use crate::services::encode::events::events;
+
+events! {
+    CashEvent;
+
+    CoverSecured {
+        date: date, trade_number: trade, account_id: account, bank_id: bank, repay_by_date: repay_by
+    };
+    SecurityReleased { account_id: account, bank_id: bank };
+    SecurityTaken { account_id: account, bank_id: bank, claim_yuan: claim, document: document };
+    ProceedsLocked {
+        date: date, trade_number: trade, account_id: account, bank_id: bank, instrument: instrument,
+        repay_by_date: repay_by
+    };
+    ProceedsUnlocked { account_id: account, bank_id: bank, instrument: instrument };
+    LockedProceedsTaken {
+        account_id: account, bank_id: bank, instrument: instrument, owed_tco2e: owed,
+        document: document
+    };
+    BankOpened { bank_id: bank, name: name };
+    Deposited {};
+    WithdrawalRequested { withdrawal_id: withdrawal };
+    WithdrawalConfirmed { withdrawal_id: withdrawal };
+    WithdrawalRejected { withdrawal_id: withdrawal, reason: reason };
+    FeeCharged { document: document };
+    SuspenseDeposited { reference: reference };
+    SuspenseAllocated { document: document };
+    SuspenseReturned { document: document };
+    ReserveFunded { document: document };
+    ReserveUsed { date: date, trade_number: trade, claim_yuan: claim, document: document };
+    ReserveRepaid { claim_yuan: claim };
+    BalanceReported { bank_id: bank, as_of_date: as_of, balance_yuan: balance };
+    PaymentReferenced { bank_id: bank, bank_reference: reference };
+    PaidOut { document: document };
+    TradingFeesCharged { account_id: account, through_date: through, fee_yuan: fee };
+}

@@ -1,0 +1,17 @@
+//! Converts the events of the topic `controls` to proto messages.
+
+use crate::services::encode::events::events;
+
+events! {
+    ControlsEvent;
+
+    Reversed { reversed_event: event, document: document };
+    PersonRegistered { person: person, identities: identities, document: document };
+    TimeSetBack { from_time_ms: from, document: document };
+    TradeReversed { date: date, trade_number: trade, document: document };
+    Proposed { proposal_id: proposal, content_sha256: content_sha256, expires_at_ms: expires_at };
+    Approved { proposal_id: proposal, maker: maker };
+    Declined { proposal_id: proposal, reason: reason };
+    ProposalWithdrawn { proposal_id: proposal };
+    ProposalExpired { proposal_id: proposal };
+}

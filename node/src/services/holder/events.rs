@@ -1,0 +1,29 @@
+//! Converts the events of the topic `holder` to proto messages.
+
+use crate::services::encode::events::events;
+
+events! {
+    HolderEvent;
+
+    AccountOpened { account_id: account, uscc: uscc, name: name, kind: kind };
+    AccountChanged {
+        account_id: account, uscc: uscc, name: name, former_uscc: former_uscc,
+        former_name: former_name, document: document
+    };
+    AccountRestricted {
+        account_id: account, by_exchange: by, scope: scope, reason: reason, document: document
+    };
+    RestrictionLifted { account_id: account, restriction_id: restriction, document: document };
+    LimitsSet { account_id: account, limits: limits, document: document };
+    AccountClosed { account_id: account, successor_account_id: successor, document: document };
+    Reorganised {
+        reorganisation_id: reorganisation, from_account_id: from, to_account_id: to,
+        province: province, liable_account_id: liable
+    };
+    AccountsLoaded {
+        first_account_id: first, account_count: count, accounts_sha256: accounts_sha256,
+        document: document
+    };
+    HoldingMoved {};
+    ConsentSet { account_id: account, bank_id: bank, until_date: until };
+}

@@ -1,0 +1,17 @@
+//! Converts the events of the topic `pre_trade` to proto messages.
+
+use crate::services::encode::events::events;
+
+events! {
+    PreTradeEvent;
+
+    AllowancesReserved {
+        date: date, account_id: account, instrument: instrument, quantity_tco2e: quantity
+    };
+    MoneyReserved { date: date, account_id: account, bank_id: bank, amount_yuan: amount };
+    ReservedAllowancesReleased {
+        date: date, account_id: account, instrument: instrument, quantity_tco2e: quantity
+    };
+    ReservedMoneyReleased { date: date, account_id: account, bank_id: bank, amount_yuan: amount };
+    ReservationsEnded { date: date, expired: expired, account_ids: accounts };
+}
