@@ -39,7 +39,16 @@ pub(crate) fn generate(services: &[Service]) -> String {
         .flat_map(|method| [&method.input_type, &method.output_type])
         .collect();
     let encodings = messages.iter().map(|name| format!("crate::unary::wire_message!({name});\n"));
-    encodings.chain(services.iter().map(generate_service)).collect()
+    let paths = services.iter().flat_map(|of| of.methods.iter().map(|method| path(of, method)));
+    let paths = format!(
+        "/// The path of every RPC.\npub const PATHS: &[&str] = &{:?};\n",
+        paths.collect::<Vec<_>>()
+    );
+    encodings.chain(services.iter().map(generate_service)).chain([paths]).collect()
+}
+
+fn path(service: &Service, method: &Method) -> String {
+    format!("/{}.{}/{}", service.package, service.proto_name, method.proto_name)
 }
 
 fn is_unary(method: &Method) -> bool {
@@ -50,8 +59,8 @@ fn generate_service(service: &Service) -> String {
     let (name, module) = (&service.name, service.name.to_snake_case());
     let (mut constants, mut routes) = (String::new(), String::new());
     for method in &service.methods {
-        let Method { name, proto_name, input_type, output_type, .. } = method;
-        let path = format!("/{}.{}/{proto_name}", service.package, service.proto_name);
+        let Method { name, input_type, output_type, .. } = method;
+        let path = path(service, method);
         if is_unary(method) {
             constants += &format!(
                 "pub const {name}: Method<registry::{input_type}, registry::{output_type}> =

@@ -11,8 +11,8 @@ use registry_client::{ClientError, Holder, ReadClient, RejectedError};
 use registry_support::errors::{Malformed, Usage};
 use registry_support::text::narrow;
 
+use crate::advice;
 use crate::global::Global;
-use crate::later;
 
 /// The length of a credit code. No account number is this long.
 const CODE_LENGTH: usize = 18;
@@ -182,7 +182,7 @@ async fn find(
     reads.find_accounts(request).await.map_err(|error| {
         let advice = "the node runs an older release and cannot look up accounts by credit code: give \
              the account number, or use an upgraded node (--endpoints)";
-        later::explained(error, global, later::ACCOUNTS, advice)
+        advice::for_older_node(error, global, advice)
     })
 }
 

@@ -1,8 +1,11 @@
 //! Advice that tells the user how to respond to an error.
 
 use registry_client::{CERTIFICATE_ENDED, ClientError};
-use registry_presentation::{pages, reasons};
+use registry_presentation::reasons;
+use registry_support::errors::Advice;
 
+use crate::global::Global;
+use crate::operations;
 use crate::task::Task;
 
 /// The kind of command and the caller's role, which together select the advice.
@@ -25,10 +28,6 @@ pub enum RejectionPoint {
     ByTheLog,
 }
 
-/// The message with which a node denies a call. The node's source builds it from two pieces, so the
-/// test that collects texts for translation finds the complete sentence only here.
-const DENIED: &str = "{role} may not call {rpc}";
-
 /// The advice that is printed when an import is interrupted or a write's outcome is unknown.
 pub(crate) const RESUME_IMPORT: &str = "run the same import again, which books only the missing \
     payments. Do not book them by hand";
@@ -39,6 +38,9 @@ pub(crate) const RESUME_FILE: &str = "run the same command again: it continues w
 /// Returns one sentence of advice for a failed call.
 pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
     match error {
+        _ if operations::is_from_older_node(error, &asked.role) => {
+            "the node runs an older release: use an upgraded node (--endpoints)".to_owned()
+        }
         ClientError::Rejected(rejected)
             if rejected.reason == "POSITION_AHEAD" && rejected.field == "after_event" =>
         {
@@ -62,10 +64,8 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
             };
             for_reason(&rejected.reason, refused, asked).to_owned()
         }
-        ClientError::Denied { message, .. } => {
-            let between = DENIED.trim_start_matches("{role}").trim_end_matches("{rpc}");
-            let rpc = message.split_once(between).map(|(_, rpc)| rpc);
-            if let Some(roles) = rpc.and_then(pages::roles_of) {
+        ClientError::Denied { .. } => {
+            if let Some(roles) = operations::roles_of_denied_call(error) {
                 let roles = roles.join(", ");
                 return format!(
                     "only these roles may do this: {roles}; use --as to choose an identity with \
@@ -104,6 +104,15 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
              --as, --identity, or --ca, --cert and --key"
                 .to_owned()
         }
+    }
+}
+
+/// Attaches `advice` to an error if it shows that the node runs an older release, in place of the
+/// general advice to use an upgraded node.
+pub fn for_older_node(error: ClientError, global: &Global, advice: &str) -> anyhow::Error {
+    match operations::is_from_older_node(&error, &global.role().unwrap_or_default()) {
+        true => anyhow::Error::from(error).context(Advice(advice.to_owned())),
+        false => error.into(),
     }
 }
 

@@ -8,8 +8,8 @@ use registry_client::{ClientError, RejectedError};
 use registry_support::date::Day;
 use registry_support::errors::{Malformed, Usage};
 
+use crate::advice;
 use crate::global::Global;
-use crate::later;
 
 /// The settlement day for a query: the latest day or a given date.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,7 +79,7 @@ async fn last_two(global: &Global) -> Result<Vec<proto::Day>> {
     let reply = reply.map_err(|error| {
         let advice = "the node runs an older release and cannot report the latest day: give --date, or \
              use an upgraded node (--endpoints)";
-        later::explained(error, global, later::DAYS, advice)
+        advice::for_older_node(error, global, advice)
     })?;
     Ok(reply.days)
 }

@@ -17,6 +17,13 @@ pub async fn account(named: Option<&AccountArg>, global: &Global) -> Result<u64>
     Ok(global.holder()?.as_ref().and_then(own_account).ok_or_else(refused)?)
 }
 
+/// Makes `--account` mandatory, for a command of officers that shares its flags with a firm's
+/// command.
+#[must_use]
+pub fn of_another(flag: clap::Arg) -> clap::Arg {
+    flag.required(true).help("Number of the account, as `account list` shows it").long_help(None)
+}
+
 /// Returns the given account, or else the caller's own account. If the caller has no account
 /// either, returns 0, which means all accounts.
 pub async fn account_or_all(named: Option<&AccountArg>, global: &Global) -> Result<u64> {

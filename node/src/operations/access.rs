@@ -1,8 +1,8 @@
 //! Defines which role may call which RPC.
 //!
 //! Writes declare their roles in the table of operations (`table.rs`), and all other RPCs are
-//! listed here. An RPC that is in neither file is denied. `docs/reference/access.md` shows the
-//! complete table.
+//! listed here. The node does not compile if an RPC is in neither file. The table in
+//! `docs/reference/access.md` and the roles that the command line knows are generated from both.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -195,6 +195,26 @@ const OTHER_CALLS: &[Rule] = &[
     peer("peer.v1.RaftService/IsMember"),
     peer("peer.v1.RaftService/GetRevocationLists"),
 ];
+
+// The compiler's message names the RPC that has no rule.
+const _: () = {
+    let mut paths = registry_proto::methods::PATHS;
+    while let [path, other_paths @ ..] = paths {
+        let (_, rpc) = path.split_at(1);
+        assert!(has_rule(table::CALLS, rpc) || has_rule(OTHER_CALLS, rpc), "{}", rpc);
+        paths = other_paths;
+    }
+};
+
+const fn has_rule(mut rules: &[Rule], rpc: &str) -> bool {
+    while let [rule, other_rules @ ..] = rules {
+        if rule.rpc.len() == rpc.len() && rule.rpc.eq_ignore_ascii_case(rpc) {
+            return true;
+        }
+        rules = other_rules;
+    }
+    false
+}
 
 /// The access rule of every RPC that the node serves.
 pub(crate) static RULES: LazyLock<Vec<Rule>> =

@@ -1,6 +1,6 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use prost::Message;
 
@@ -354,31 +354,6 @@ fn a_province_acts_for_itself_only() {
             assert!(*role != Role::Province || *scope == Scope::Own, "{}", rule.rpc);
         }
     }
-}
-
-/// `docs/reference/access.md` has one table row per RPC and one column per role.
-#[test]
-fn the_documented_table_is_the_enforced_one() {
-    let doc = include_str!("../../../docs/reference/access.md");
-    let mut documented = BTreeMap::new();
-    for line in doc.lines().filter(|line| line.starts_with("| `")) {
-        let cells: Vec<&str> = line.trim_matches('|').split('|').map(str::trim).collect();
-        assert_eq!(cells.len(), 1 + Role::ALL.len(), "{line}");
-        documented.insert(cells[0].trim_matches('`').to_owned(), cells[1..].join(" | "));
-    }
-    let enforced: BTreeMap<String, String> = RULES
-        .iter()
-        .map(|rule| {
-            let cell = |role: Role| match rule.allowed.iter().find(|(a, _)| *a == role) {
-                Some((_, Scope::All)) => "yes",
-                Some((_, Scope::Own)) => "own",
-                Some((_, Scope::Names)) => "names",
-                None => "–",
-            };
-            (rule.rpc.to_owned(), Role::ALL.map(cell).join(" | "))
-        })
-        .collect();
-    assert_eq!(documented, enforced);
 }
 
 /// Auditors rely on that page to know what one person can do.

@@ -9,6 +9,8 @@
 
 pub(crate) mod access;
 mod control;
+#[cfg(test)]
+mod reference_tests;
 mod request;
 mod rows;
 mod signature;
@@ -20,8 +22,8 @@ use registry_ledger::{Command, Entry, LedgerTime, Reason, Rejection, Request};
 use registry_proto::storage::log_command::Command as Wire;
 use registry_proto::storage::{LogBatch, LogCommand};
 
-use crate::decode::{chunk, fields, settlement};
-
+use crate::decode::fields;
+use crate::decode::settlement::{self, chunk};
 pub(crate) use control::{ProposalAuthority, content};
 pub(crate) use table::{account_named, caller, takes_long};
 

@@ -7,7 +7,8 @@ use registry_proto::storage::{AdmitNode, Approve, CertifyStatement};
 use sha2::{Digest as _, Sha256};
 
 use super::control;
-use crate::decode::{canonical, chunk, cluster, fields, proof, settlement};
+use crate::decode::settlement::{self, chunk};
+use crate::decode::{canonical, cluster, fields, proof};
 
 type DecodedRequest = Result<(Request, Command), Rejection>;
 

@@ -126,6 +126,12 @@ macro_rules! controlled {
             $(Operation { tag: $tag, since: since!($($since)?) },)+
         ];
 
+        /// The name of each such command, and the roles that may propose it.
+        #[cfg(test)]
+        pub(super) const PROPOSERS: &[(&str, &[&str])] = &[
+            $((stringify!($name), proposers!($($operators)? $($whom)?)),)+
+        ];
+
         pub(super) fn decode_content(content: &Content) -> Result<Command, Rejection> {
             match content {
                 $(Content::$name(message) => $decoder(message),)+
@@ -191,6 +197,16 @@ macro_rules! party {
     };
 }
 
+#[cfg(test)]
+macro_rules! proposers {
+    (operators) => {
+        &["operator"]
+    };
+    ($($party:ident)?) => {
+        &["registry" $(, stringify!($party))?]
+    };
+}
+
 macro_rules! since {
     () => {
         FIRST_RULES
@@ -219,4 +235,6 @@ macro_rules! decoded {
     };
 }
 
+#[cfg(test)]
+pub(super) use proposers;
 pub(super) use {caller_of, controlled, decoded, operations, party, rpc, since};

@@ -6,12 +6,17 @@ use registry_proto::storage::log_command::Command as Wire;
 use tonic::Extensions;
 
 use super::request::request;
+#[cfg(test)]
+use super::rows::proposers;
 use super::rows::{Operation, caller_of, controlled, decoded, operations, party, rpc, since};
 use super::{control, request as asked};
+use crate::decode::compliance::{self, carry_over, files, offset};
+use crate::decode::holder::{self, account};
+use crate::decode::pledge::{self, products};
+use crate::decode::settlement::{self, trading};
 use crate::decode::{
-    account, carry_over, cash, cluster, compliance, compliance_file, correction, emissions, freeze,
-    holder, inclusive, instrument, lock, offset, parameter, pledge, pledge_product, pre_trade,
-    proof, repo, settlement, trading,
+    cash, cluster, controls, emissions, freeze, inclusive, instrument, lock, parameters, pre_trade,
+    proof, repo,
 };
 use crate::security::policy::{
     BANK, BANK_OWN, BRIDGE, CLEARING_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR,
@@ -200,11 +205,11 @@ operations! {
             of account |asked| asked.account_id, takes long, since 15;
     }
     ComplianceFileService {
-        161 BeginFile: compliance_file::begin, by &[REGISTRY, PROVINCE_OWN],
-            of province |asked| compliance_file::province_of(asked.header.as_ref()), since 15;
-        162 UploadFilePart: compliance_file::upload, by &[REGISTRY, PROVINCE_OWN],
+        161 BeginFile: files::begin, by &[REGISTRY, PROVINCE_OWN],
+            of province |asked| files::province_of(asked.header.as_ref()), since 15;
+        162 UploadFilePart: files::upload, by &[REGISTRY, PROVINCE_OWN],
             of province |asked| asked.province, takes long, since 15;
-        163 DiscardFile: compliance_file::discard, by &[REGISTRY, PROVINCE_OWN],
+        163 DiscardFile: files::discard, by &[REGISTRY, PROVINCE_OWN],
             of province |asked| asked.province, takes long, since 15;
     }
     // The ledger checks that the caller is a party to the undertaking or the pledge.
@@ -213,14 +218,14 @@ operations! {
             of account |asked| asked.account_id, since 15;
         171 RecordMeasure: emissions::measure, by &[FIRM_OWN],
             of account |asked| asked.account_id, since 15;
-        172 MakeUndertaking: pledge_product::make_undertaking, by &[FIRM_OWN],
+        172 MakeUndertaking: products::make_undertaking, by &[FIRM_OWN],
             of account |asked| asked.account_id, since 15;
-        173 EndUndertaking: pledge_product::end_undertaking, by &[BANK, FIRM_OWN],
+        173 EndUndertaking: products::end_undertaking, by &[BANK, FIRM_OWN],
             of account |asked| asked.account_id, since 15;
-        174 SetInsurer: pledge_product::set_insurer, by &[BANK, FIRM], since 15;
-        175 TakeOverClaim: pledge_product::take_over_claim, by &[FIRM_OWN],
+        174 SetInsurer: products::set_insurer, by &[BANK, FIRM], since 15;
+        175 TakeOverClaim: products::take_over_claim, by &[FIRM_OWN],
             of account |asked| asked.account_id, since 15;
-        176 WaiveClaim: pledge_product::waive_claim, by &[FIRM_OWN],
+        176 WaiveClaim: products::waive_claim, by &[FIRM_OWN],
             of account |asked| asked.account_id, since 15;
     }
     ClusterService {
@@ -245,7 +250,7 @@ controlled! {
     10 FreezeLifting: freeze::lifting;
     11 FreezeExecution: freeze::execution;
     12 AccountChange: account::change, about account |change| change.account_id, since 6;
-    13 ParameterChange: parameter::change, since 7;
+    13 ParameterChange: parameters::change, since 7;
     14 AccountRestriction: holder::restriction, of exchange |order| order.by_exchange,
         about account |order| order.account_id, since 8;
     15 RestrictionLifting: holder::lifting, of exchange |order| order.by_exchange,
@@ -277,21 +282,21 @@ controlled! {
     61 SigningKeyRegistration: proof::registration, since 11;
     62 SigningKeyRevocation: proof::revocation, since 11;
     63 SignatureDemand: proof::demand, since 11;
-    70 OfficerOrder: correction::order, since 12;
-    71 Reversal: correction::reversal, about account |order| order.account_id, since 12;
-    72 ExcessReturn: correction::excess_return, since 12;
-    73 SecurityTaking: correction::security_taking,
+    70 OfficerOrder: controls::order, since 12;
+    71 Reversal: controls::reversal, about account |order| order.account_id, since 12;
+    72 ExcessReturn: controls::excess_return, since 12;
+    73 SecurityTaking: controls::security_taking,
         about account |order| order.account_id, since 12;
-    74 TopupShortening: correction::topup_shortening, since 12;
-    75 MaxSecuredAmount: correction::max_secured_amount, since 12;
-    76 AccountSectors: correction::sectors, about account |order| order.account_id, since 12;
-    77 PersonRegistration: correction::person, since 12;
+    74 TopupShortening: controls::topup_shortening, since 12;
+    75 MaxSecuredAmount: controls::max_secured_amount, since 12;
+    76 AccountSectors: controls::sectors, about account |order| order.account_id, since 12;
+    77 PersonRegistration: controls::person, since 12;
     78 FreezeRenewal: freeze::renewal, since 13;
     79 FrozenMoneyPayment: freeze::payment, since 13;
-    80 TradeReversal: correction::trade_reversal, since 13;
-    81 PendingRecall: correction::pending_recall, about account |order| order.account_id, since 13;
-    82 FileApproval: compliance_file::approval,
-        of province |order| compliance_file::province_of(order.header.as_ref()), since 15;
+    80 TradeReversal: controls::trade_reversal, since 13;
+    81 PendingRecall: controls::pending_recall, about account |order| order.account_id, since 13;
+    82 FileApproval: files::approval,
+        of province |order| files::province_of(order.header.as_ref()), since 15;
     83 Factor: emissions::factor, since 15;
-    84 TimeSetback: correction::time_setback, since 16;
+    84 TimeSetback: controls::time_setback, since 16;
 }

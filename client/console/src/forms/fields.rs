@@ -36,7 +36,7 @@ pub(super) enum Kind {
 pub(super) struct Field {
     pub(super) input: &'static Input,
     pub kind: Kind,
-    argument: Arg,
+    pub(super) argument: Arg,
 }
 
 /// Returns the fields of a role's form, in their order.

@@ -64,5 +64,5 @@ impl Forms {
 
 /// Returns whether the role has at least one form.
 pub(super) fn exist_for(role: &str) -> bool {
-    catalogue::all().any(|operation| operation.roles.contains(&role))
+    catalogue::all().any(|operation| operation.is_for(role))
 }

@@ -123,7 +123,7 @@ impl Call {
     fn operations(&self) -> Result<Response> {
         let role = self.site.holder.role.as_str();
         let groups = GROUPS.iter().filter_map(|(title, operations)| {
-            let own = operations.iter().filter(|operation| operation.roles.contains(&role));
+            let own = operations.iter().filter(|operation| operation.is_for(role));
             let own: Vec<Value> = own
                 .map(|of| json!({ "command": of.command, "title": wording::text(of.title) }))
                 .collect();

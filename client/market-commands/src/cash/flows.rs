@@ -14,7 +14,7 @@ use registry_client::proto::{
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::{later, own};
+use registry_command_context::own;
 use registry_presentation::output::{self, Format, Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -30,9 +30,9 @@ use crate::holder::order::{self, SecondPerson};
 /// An account and an amount at one of its banks.
 #[derive(Debug, Args)]
 pub struct AccountMoney {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     #[command(flatten)]
     money: BankMoney,
 }
@@ -95,6 +95,7 @@ pub struct Withdrawals {
 }
 
 #[derive(Debug, Args)]
+#[command(mut_arg("account", own::of_another))]
 pub struct Fee {
     #[command(flatten)]
     money: AccountMoney,
@@ -129,9 +130,9 @@ enum OwnMoney {
 
 #[derive(Debug, Args)]
 pub struct ReturnTonnes {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     #[command(flatten)]
     tonnes: Tonnes,
 }
@@ -161,6 +162,7 @@ pub struct SuspenseDeposit {
 }
 
 #[derive(Debug, Args)]
+#[command(mut_arg("account", own::of_another))]
 pub struct Allocate {
     #[command(flatten)]
     money: AccountMoney,
@@ -296,7 +298,7 @@ impl Withdraw {
         let AccountMoney { account, money } = &self.from;
         let request = RequestWithdrawalRequest {
             request_id: self.second.request_id(global),
-            account_id: account.number(global).await?,
+            account_id: own::account(account.as_ref(), global).await?,
             bank_id: money.bank,
             amount_yuan: money.amount.clone(),
         };
@@ -310,7 +312,7 @@ impl Withdraw {
 
 impl AccountMoney {
     async fn repay(&self, global: &Global) -> Result<Page> {
-        let account_id = self.account.number(global).await?;
+        let account_id = own::account(self.account.as_ref(), global).await?;
         let request = RepayReserveRequest {
             request_id: global.write_id(),
             account_id,
@@ -405,7 +407,7 @@ impl Withdrawals {
 impl Fee {
     pub(crate) async fn charge(&self, global: &Global) -> Result<Page> {
         let AccountMoney { account, money } = &self.money;
-        let account_id = account.number(global).await?;
+        let account_id = own::account(account.as_ref(), global).await?;
         let request = ChargeFeeRequest {
             request_id: global.write_id(),
             account_id,
@@ -438,15 +440,14 @@ impl PayOut {
 
 impl ReturnTonnes {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
-        let account_id = self.account.number(global).await?;
+        let account_id = own::account(self.account.as_ref(), global).await?;
         let request = ReturnTonnesRequest {
             request_id: global.write_id(),
             account_id,
             instrument: self.tonnes.instrument.clone(),
             quantity_tco2e: self.tonnes.quantity,
         };
-        let reply = global.firm()?.return_tonnes(request).await;
-        let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
+        let reply = global.firm()?.return_tonnes(request).await?;
         let record = Record::default()
             .with("account_id", account_id)
             .with("instrument", self.tonnes.instrument.as_str())
@@ -458,7 +459,7 @@ impl ReturnTonnes {
 impl Allocate {
     async fn run(&self, global: &Global) -> Result<Page> {
         let AccountMoney { account, money } = &self.money;
-        let account_id = account.number(global).await?;
+        let account_id = own::account(account.as_ref(), global).await?;
         let request = AllocateSuspenseRequest {
             request_id: global.write_id(),
             bank_id: money.bank,

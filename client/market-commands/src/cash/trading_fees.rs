@@ -9,7 +9,7 @@ use registry_client::ClientError;
 use registry_client::proto::{ChargeTradingFeesRequest, ListDaysRequest, TradeStatus};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::{day_arg, exit, later};
+use registry_command_context::{day_arg, exit};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -46,8 +46,7 @@ impl TradingFees {
         }
         let account_id = self.account.clone().unwrap_or_default().number(global).await?;
         let request = self.request(global, account_id, self.bank.unwrap_or_default());
-        let reply = global.registry()?.charge_trading_fees(request).await;
-        let reply = reply.map_err(later::call_of(global, &["registry"]))?;
+        let reply = global.registry()?.charge_trading_fees(request).await?;
         let record = Record::default()
             .with("account_id", account_id)
             .with("fee_yuan", reply.fee_yuan)
@@ -81,7 +80,7 @@ impl TradingFees {
                     unpaid.push(line.with_words("reason", why.reason, why.message));
                 }
                 Err(error @ (ClientError::Rejected(_) | ClientError::Denied { .. })) => {
-                    return Err(later::upgraded(error, global, &["registry"]));
+                    return Err(anyhow::Error::from(error));
                 }
                 Err(error) => return Err(Error::from(error).context(Advice(AGAIN.to_owned()))),
             }

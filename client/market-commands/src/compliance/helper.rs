@@ -7,7 +7,7 @@ use registry_client::proto::firm_order::Order;
 use registry_client::proto::{AskHelpRequest, DeclineHelpRequest, GiveHelpRequest, Surrender};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::{confirmation, later};
+use registry_command_context::{confirmation, own};
 use registry_presentation::output::Page;
 
 use super::Tonnes;
@@ -17,9 +17,9 @@ use crate::holder::order::{self, SecondPerson};
 
 #[derive(Debug, Args)]
 pub struct AskHelp {
-    /// Account of the firm that has the obligation.
+    /// Account of the firm that has the obligation. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Number of the account that is asked to provide the allowances. That account's holder can
     /// look up the number with `whoami`.
     #[arg(long)]
@@ -33,9 +33,10 @@ pub struct AskHelp {
 
 #[derive(Debug, Args)]
 pub struct GiveHelp {
-    /// Your own account, which provides the allowances.
+    /// Your own account, which provides the allowances. Default: the account in your TLS
+    /// certificate.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Number of the request for help, as `compliance surrenders` shows it.
     #[arg(long)]
     surrender: u64,
@@ -45,10 +46,11 @@ pub struct GiveHelp {
 
 #[derive(Debug, Args)]
 pub struct DeclineHelp {
-    /// Number of your own account. The firm that was asked for help declines the request, and the
-    /// firm that asked withdraws it.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
+    ///
+    /// The firm that was asked for help declines the request, and the firm that asked withdraws it.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Number of the request for help, as `compliance surrenders` shows it.
     #[arg(long)]
     surrender: u64,
@@ -63,17 +65,13 @@ impl AskHelp {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = AskHelpRequest {
             request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             helper_account_id: self.helper.number(global).await?,
             year: self.year,
             instrument: self.tonnes.instrument.clone(),
             quantity_tco2e: self.tonnes.quantity,
         };
-        let reply = global
-            .firm()?
-            .ask_help(request)
-            .await
-            .map_err(later::call_of(global, later::HOLDERS))?;
+        let reply = global.firm()?.ask_help(request).await?;
         let Surrender { surrender_id: id, helper_account_id: helper, .. } =
             reply.surrender.clone().unwrap_or_default();
         Ok(surrender_page(&reply).with_headline(format!(
@@ -86,7 +84,7 @@ impl AskHelp {
 
 impl GiveHelp {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
-        let (account_id, id) = (self.account.number(global).await?, self.surrender);
+        let (account_id, id) = (own::account(self.account.as_ref(), global).await?, self.surrender);
         let request_id = self.second.request_id(global);
         let request = GiveHelpRequest { request_id, account_id, surrender_id: id };
         if self.second.propose {
@@ -97,8 +95,7 @@ impl GiveHelp {
         {
             confirmation::ask(global, &effects, &quantity.to_string())?;
         }
-        let reply =
-            global.firm()?.give_help(request).await.map_err(later::call_of(global, &["firm"]))?;
+        let reply = global.firm()?.give_help(request).await?;
         let province = reply.surrender.as_ref().map_or(0, |given| given.province);
         Ok(surrender_page(&reply).with_headline(format!(
             "help given: the allowances are set aside until province {province} decides with \
@@ -111,15 +108,11 @@ impl DeclineHelp {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = DeclineHelpRequest {
             request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             surrender_id: self.surrender,
             reason: self.reason.clone(),
         };
-        let reply = global
-            .firm()?
-            .decline_help(request)
-            .await
-            .map_err(later::call_of(global, later::HOLDERS))?;
+        let reply = global.firm()?.decline_help(request).await?;
         let account = reply.surrender.as_ref().map_or(0, |declined| declined.account_id);
         Ok(surrender_page(&reply).with_headline(format!(
             "the request for help is declined, and no allowances have moved; account {account} \

@@ -24,9 +24,9 @@ use registry_client::proto::{
     EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest, TransferCause,
 };
 use registry_command_context::account_arg::AccountArg;
-use registry_command_context::confirmation;
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
+use registry_command_context::{confirmation, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -317,9 +317,9 @@ pub struct CarryOver {
 
 #[derive(Debug, Args)]
 pub struct Cancel {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     #[command(flatten)]
     tonnes: Tonnes,
     /// Beneficiary of the cancellation, which is public.
@@ -560,7 +560,7 @@ impl CarryOver {
 
 impl Cancel {
     async fn run(&self, global: &Global) -> Result<Page> {
-        let account_id = self.account.number(global).await?;
+        let account_id = own::account(self.account.as_ref(), global).await?;
         let request = CancelUnitsRequest {
             request_id: self.second.request_id(global),
             account_id,

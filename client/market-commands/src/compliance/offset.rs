@@ -9,15 +9,12 @@ use registry_client::proto::{
 use registry_client::{ClientError, RejectedError};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
+use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
-use registry_command_context::{later, own};
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 
 use super::offset_view;
-
-/// The roles that may list offsets.
-const READERS: &[&str] = &["registry", "auditor", "firm", "province", "bridge"];
 
 /// Offsets (CCER 抵销).
 #[derive(Debug, Subcommand)]
@@ -59,9 +56,9 @@ pub struct Instructions {
 
 #[derive(Debug, Args)]
 pub struct Release {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Number of the offset, as `offset list` shows it.
     #[arg(long)]
     offset: u64,
@@ -89,8 +86,7 @@ impl List {
             page_size: self.paging.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_offsets(request).await;
-        let reply = reply.map_err(later::call_of(global, READERS))?;
+        let reply = global.reads()?.list_offsets(request).await?;
         let list = Page::default().list("offsets", &reply.offsets, offset_view::offset);
         Ok(paged(list, reply.next_after_id, reply.stamp))
     }
@@ -104,8 +100,7 @@ impl Instructions {
             page_size: self.paging.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_offset_instructions(request).await;
-        let reply = reply.map_err(later::call_of(global, &["registry", "auditor", "bridge"]))?;
+        let reply = global.reads()?.list_offset_instructions(request).await?;
         let list =
             Page::default().list("instructions", &reply.instructions, offset_view::instruction);
         Ok(paged(list, reply.next_after_id, reply.stamp))
@@ -116,12 +111,11 @@ impl Release {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = ReleaseOffsetRequest {
             request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             offset_id: self.offset,
             quantity_tco2e: self.quantity,
         };
-        let reply = global.firm()?.release_offset(request).await;
-        let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
+        let reply = global.firm()?.release_offset(request).await?;
         let told = "release requested: the firm can use these CCER again once the CCER registry has \
              unfrozen them";
         Ok(Page::default()
@@ -139,8 +133,7 @@ impl Release {
 pub(crate) async fn require(global: &Global, account_id: u64, offset_id: u64) -> Result<()> {
     let after_id = offset_id.saturating_sub(1);
     let request = ListOffsetsRequest { account_id, after_id, page_size: 1, ..Default::default() };
-    let reply = global.reads()?.list_offsets(request).await;
-    let reply = reply.map_err(later::call_of(global, READERS))?;
+    let reply = global.reads()?.list_offsets(request).await?;
     if reply.offsets.first().is_some_and(|found| found.offset_id == offset_id) {
         return Ok(());
     }

@@ -11,9 +11,9 @@ use registry_client::proto::{
     SurrenderReply, SurrenderState,
 };
 use registry_command_context::account_arg::AccountArg;
-use registry_command_context::confirmation;
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
+use registry_command_context::{confirmation, own};
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 
@@ -24,9 +24,9 @@ use crate::holder::order::{self, SecondPerson};
 
 #[derive(Debug, Args)]
 pub struct Apply {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Year of the emissions that the surrender covers, such as 2024.
     #[arg(long)]
     year: u32,
@@ -89,7 +89,7 @@ impl Apply {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ApplySurrenderRequest {
             request_id: self.second.request_id(global),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             year: self.year,
             instrument: self.instrument.as_deref().unwrap_or("CCER").to_owned(),
             quantity_tco2e: self.quantity,

@@ -15,7 +15,7 @@ use registry_client::{ClientError, ReadClient, hex};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::{Global, Origin};
 use registry_command_context::notes::REPORTER;
-use registry_command_context::{confirmation, exit, later, own, preview};
+use registry_command_context::{confirmation, exit, own, preview};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_presentation::words::grouped;
@@ -136,8 +136,7 @@ impl Declare {
                 ..Default::default()
             }),
         );
-        let (firms, factors, (declarations, stamp)) =
-            found.map_err(later::call_of(global, &["firm"]))?;
+        let (firms, factors, (declarations, stamp)) = found?;
         let installations: Vec<_> =
             firms.emitters.into_iter().flat_map(|firm| firm.installations).collect();
         let factors = Factors::new(year, &factors.factors)?;

@@ -5,7 +5,6 @@ use clap::Args;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{Factor, ListFactorsRequest};
 use registry_command_context::global::Global;
-use registry_command_context::later;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::message::columns;
 use registry_presentation::views::stamp;
@@ -56,8 +55,7 @@ impl Factors {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let year = self.year.or_current();
         let request = ListFactorsRequest { year, consistency: global.consistency() };
-        let reply = global.reads()?.list_factors(request).await;
-        let mut reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
+        let mut reply = global.reads()?.list_factors(request).await?;
         reply.factors.retain(|factor| factor.name.contains(self.name.trim()));
         let line = |factor: &Factor| {
             let years = columns(factor, &["value", "first_year", "last_year", "source"]);

@@ -8,7 +8,7 @@ use clap::Args;
 use registry_client::proto::{ListFirmsRequest, ShortfallRisk};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::{files, later, own};
+use registry_command_context::{files, own};
 use registry_presentation::language;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
@@ -50,8 +50,7 @@ impl Forecast {
             consistency: global.consistency(),
             ..Default::default()
         };
-        let reply = global.reads()?.list_forecasts(request).await;
-        let reply = reply.map_err(later::call_of(global, later::OBLIGATIONS))?;
+        let reply = global.reads()?.list_forecasts(request).await?;
         // The account 0 would select all firms.
         let found = reply
             .forecasts
@@ -73,8 +72,7 @@ impl AtRisk {
             consistency: global.consistency(),
             ..Default::default()
         };
-        let found = global.reads()?.all_forecasts(request).await;
-        let (mut firms, at) = found.map_err(later::call_of(global, later::OBLIGATIONS))?;
+        let (mut firms, at) = global.reads()?.all_forecasts(request).await?;
         let count = |risk| firms.iter().filter(|firm| firm.risk() == risk).count();
         let mut summary = Record::default()
             .with("year", year)

@@ -5,15 +5,15 @@ use clap::{Args, Subcommand};
 use registry_client::proto::{ListConsentsRequest, SetIntensityConsentRequest};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
+use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
-use registry_command_context::{later, own};
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 use registry_support::errors::Usage;
 
 use crate::compliance;
-use crate::green_finance::{FIRM, READERS, client};
+use crate::green_finance::client;
 use crate::pledge::products_view::INTENSITY_NOTICE;
 
 /// Intensity consents that firms give to banks.
@@ -100,8 +100,7 @@ impl Parties {
             bank_id: self.bank,
             until_date: until.to_owned(),
         };
-        let reply = client(global)?.set_intensity_consent(request).await;
-        let reply = reply.map_err(later::call_of(global, FIRM))?;
+        let reply = client(global)?.set_intensity_consent(request).await?;
         let consent = compliance::view::consent(&reply.consent.unwrap_or_default());
         Ok(Page::default().one(consent).stamp(stamp(reply.stamp)))
     }
@@ -116,8 +115,7 @@ impl List {
             page_size: self.paging.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_intensity_consents(request).await;
-        let reply = reply.map_err(later::call_of(global, READERS))?;
+        let reply = global.reads()?.list_intensity_consents(request).await?;
         let list = Page::default().list("consents", &reply.consents, compliance::view::consent);
         Ok(paged(list, reply.next_after_account_id, reply.stamp))
     }

@@ -5,12 +5,12 @@ use clap::{Args, Subcommand};
 use registry_client::proto::{ListMeasuresRequest, Measure, RecordMeasureRequest, RecordedMeasure};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::{later, own};
+use registry_command_context::own;
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 
-use crate::green_finance::{FIRM, client};
+use crate::green_finance::client;
 use crate::pledge::products_view::{self, MEASURE_NOTICE};
 
 /// Reduction measures.
@@ -80,8 +80,7 @@ impl NewMeasure {
             account_id: own::account(self.account.as_ref(), global).await?,
             measure: measure.clone(),
         };
-        let reply = client(global)?.record_measure(request).await;
-        let reply = reply.map_err(later::call_of(global, FIRM))?;
+        let reply = client(global)?.record_measure(request).await?;
         let recorded = RecordedMeasure { measure_id: reply.event, measure };
         let headline = "the measure is recorded: once the base year and a later year are verified, \
                         `certificate measure` certifies the change in intensity";
@@ -99,8 +98,7 @@ impl List {
             province: own::province_filter(0, global)?,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_measures(request).await;
-        let reply = reply.map_err(later::call_of(global, later::OBLIGATIONS))?;
+        let reply = global.reads()?.list_measures(request).await?;
         Ok(Page::default()
             .list("measures", &reply.measures, products_view::measure)
             .stamp(stamp(reply.stamp)))

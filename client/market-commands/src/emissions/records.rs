@@ -6,7 +6,7 @@ use registry_client::emissions::in_force;
 use registry_client::proto::{Declaration, ListDeclarationsRequest, ListFirmsRequest};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::{later, own};
+use registry_command_context::own;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::message::columns;
 use registry_presentation::views::stamp;
@@ -50,8 +50,7 @@ impl Declarations {
             page_size: 1_000,
             consistency: global.consistency(),
         };
-        let found = global.reads()?.all_declarations(request).await;
-        let (mut declarations, at) = found.map_err(later::call_of(global, later::OBLIGATIONS))?;
+        let (mut declarations, at) = global.reads()?.all_declarations(request).await?;
         if !self.all {
             declarations = in_force(&declarations).into_iter().cloned().collect();
         }
@@ -75,8 +74,7 @@ impl Installations {
             consistency: global.consistency(),
             ..Default::default()
         };
-        let found = global.reads()?.all_emitters(request).await;
-        let (firms, at) = found.map_err(later::call_of(global, later::OBLIGATIONS))?;
+        let (firms, at) = global.reads()?.all_emitters(request).await?;
         let page = Page::default()
             .many("installations", firms.iter().flat_map(view::installations).collect())
             .many("deductions", firms.iter().flat_map(view::deductions).collect());

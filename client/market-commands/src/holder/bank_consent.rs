@@ -7,8 +7,8 @@ use registry_client::proto::{
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
+use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
-use registry_command_context::{later, own};
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -35,9 +35,9 @@ pub enum ConsentCommand {
 
 #[derive(Debug, Args)]
 pub struct Parties {
-    /// Number of your own account, as `whoami` shows it.
+    /// Number of your own account. Default: the account in your TLS certificate.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
     bank: u32,
@@ -99,12 +99,11 @@ impl Parties {
     async fn set(&self, global: &Global, until: &str) -> Result<Page> {
         let request = SetConsentRequest {
             request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             bank_id: self.bank,
             until_date: until.to_owned(),
         };
-        let reply = global.firm()?.set_consent(request).await;
-        let reply = reply.map_err(later::call_of(global, &["firm"]))?;
+        let reply = global.firm()?.set_consent(request).await?;
         let consent = compliance::view::consent(&reply.consent.unwrap_or_default());
         Ok(Page::default().one(consent).stamp(stamp(reply.stamp)))
     }
@@ -120,9 +119,7 @@ impl List {
             page_size: self.paging.page_size,
             consistency: global.consistency(),
         };
-        let readers = &["registry", "auditor", "firm", "bank"];
-        let reply = global.reads()?.list_consents(request).await;
-        let reply = reply.map_err(later::call_of(global, readers))?;
+        let reply = global.reads()?.list_consents(request).await?;
         let list = Page::default().list("consents", &reply.consents, compliance::view::consent);
         Ok(paged(list, reply.next_after_account_id, reply.stamp))
     }
@@ -134,8 +131,7 @@ impl Show {
             account_id: self.account.number(global).await?,
             bank_id: own::bank(self.bank, global)?,
         };
-        let reply = global.reads()?.get_consented_obligations(request).await;
-        let reply = reply.map_err(later::call_of(global, &["bank"]))?;
+        let reply = global.reads()?.get_consented_obligations(request).await?;
         Ok(Page::default()
             .one(compliance::view::consent(&reply.consent.unwrap_or_default()))
             .list("obligations", &reply.obligations, compliance::view::obligation)

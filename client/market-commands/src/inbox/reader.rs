@@ -6,7 +6,7 @@ use registry_client::sample::BEIJING;
 use registry_client::{ClientError, Holder, ReadClient};
 use registry_command_context::account_arg::own_account;
 use registry_command_context::global::Global;
-use registry_command_context::later::is_unknown_call;
+use registry_command_context::operations::is_unknown_call;
 use registry_support::clock::now_ms;
 use time::Date;
 use time::macros::format_description;

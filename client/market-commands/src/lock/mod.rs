@@ -4,25 +4,22 @@ pub(crate) mod view;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use registry_client::ClearingClient;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     AcceptLockRequest, ListLocksRequest, LockReply, LockState, OfferLockRequest,
     ReleaseLockRequest, TakeLockRequest, WithdrawLockRequest,
 };
-use registry_client::{ClearingClient, ClientError};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::paging::{Paging, paged};
-use registry_command_context::{confirmation, later, own};
+use registry_command_context::{confirmation, own};
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 use registry_presentation::words::grouped;
 
 use crate::compliance::Tonnes;
 use crate::holder::order::{self, SecondPerson};
-
-const HOLDER: &[&str] = &["firm"];
-const HOUSE: &[&str] = &["clearing"];
 
 /// Locks for a clearing house.
 #[derive(Debug, Subcommand)]
@@ -46,9 +43,9 @@ pub enum LockCommand {
 
 #[derive(Debug, Args)]
 pub struct Offer {
-    /// Number of your own account, as `whoami` shows it.
+    /// Number of your own account. Default: the account in your TLS certificate.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Number of the clearing house's account.
     #[arg(long)]
     house: AccountArg,
@@ -115,12 +112,12 @@ impl LockCommand {
             Self::Withdraw(which) => {
                 let account_id = which.caller(global).await?;
                 let request = WithdrawLockRequest { request_id, account_id, lock_id: which.lock };
-                page(global.firm()?.withdraw_lock(request).await, global, later::HOLDERS)
+                Ok(page(global.firm()?.withdraw_lock(request).await?))
             }
             Self::Accept(which) => {
                 let (house_account_id, lock_id) = (which.caller(global).await?, which.lock);
                 let request = AcceptLockRequest { request_id, house_account_id, lock_id };
-                page(house(global)?.accept_lock(request).await, global, HOUSE)
+                Ok(page(house(global)?.accept_lock(request).await?))
             }
             Self::Release(part) => {
                 let request = ReleaseLockRequest {
@@ -129,7 +126,7 @@ impl LockCommand {
                     lock_id: part.which.lock,
                     quantity_tco2e: part.quantity,
                 };
-                page(house(global)?.release_lock(request).await, global, HOUSE)
+                Ok(page(house(global)?.release_lock(request).await?))
             }
             Self::Take(take) => take.run(global).await,
             Self::List(list) => list.run(global).await,
@@ -147,7 +144,7 @@ impl Offer {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = OfferLockRequest {
             request_id: self.second.request_id(global),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             house_account_id: self.house.number(global).await?,
             instrument: self.tonnes.instrument.clone(),
             quantity_tco2e: self.tonnes.quantity,
@@ -156,7 +153,7 @@ impl Offer {
         if self.second.propose {
             return order::propose(global, request.account_id, Order::Lock(request)).await;
         }
-        page(global.firm()?.offer_lock(request).await, global, HOLDER)
+        Ok(page(global.firm()?.offer_lock(request).await?))
     }
 }
 
@@ -178,7 +175,7 @@ impl Take {
             to_account_id: self.to.unwrap_or_default(),
             document: self.document.clone(),
         };
-        page(house(global)?.take_lock(request).await, global, HOUSE)
+        Ok(page(house(global)?.take_lock(request).await?))
     }
 }
 
@@ -190,9 +187,7 @@ impl List {
             page_size: self.paging.page_size,
             consistency: global.consistency(),
         };
-        let readers = &["registry", "auditor", "firm", "clearing"];
-        let reply = global.reads()?.list_locks(request).await;
-        let reply = reply.map_err(later::call_of(global, readers))?;
+        let reply = global.reads()?.list_locks(request).await?;
         let list = Page::default().list("locks", &reply.locks, view::lock);
         Ok(paged(list, reply.next_after_id, reply.stamp))
     }
@@ -202,12 +197,11 @@ fn house(global: &Global) -> Result<ClearingClient> {
     Ok(ClearingClient::new(global.connector()?))
 }
 
-fn page(reply: Result<LockReply, ClientError>, global: &Global, roles: &[&str]) -> Result<Page> {
-    let reply = reply.map_err(later::call_of(global, roles))?;
+fn page(reply: LockReply) -> Page {
     let step = reply.lock.unwrap_or_default();
     let page = Page::default().one(view::lock(&step)).stamp(stamp(reply.stamp));
-    Ok(match step.state() {
+    match step.state() {
         LockState::Offered => page.with_headline(view::OFFERED.to_owned()),
         _ => page,
-    })
+    }
 }

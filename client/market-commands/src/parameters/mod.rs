@@ -10,7 +10,6 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ListParametersRequest, ParameterChange, ParameterName};
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
-use registry_command_context::later;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -270,8 +269,7 @@ impl List {
             year: self.year,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_parameters(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        let reply = global.reads()?.list_parameters(request).await?;
         let page = Page::default().one(Record::default().with("date", reply.date));
         let page = page.list("parameters", &reply.in_force, view::parameter);
         let page = match self.all {

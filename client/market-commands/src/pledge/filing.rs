@@ -5,17 +5,14 @@ use anyhow::Result;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use registry_client::proto::{FindPledgesRequest, VerifyPledgeReply};
+use registry_command_context::exit;
 use registry_command_context::global::Global;
-use registry_command_context::{exit, later};
 use registry_presentation::output::Page;
 use registry_presentation::views::{next, stamp};
 use registry_support::errors::Alarm;
 use registry_support::text::narrow;
 
 use super::view;
-
-/// The roles that may search for pledges.
-const FINDERS: &[&str] = &["registry", "exchange", "auditor", "bank", "firm"];
 
 #[derive(Debug, Args)]
 pub struct Find {
@@ -38,8 +35,7 @@ impl Find {
             page_size: self.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.find_pledges(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, FINDERS))?;
+        let reply = global.reads()?.find_pledges(request).await?;
         Ok(Page::default()
             .list("pledges", &reply.pledges, view::step)
             .one(next("next_after_pledge_id", reply.next_after_pledge_id))

@@ -10,7 +10,7 @@ use registry_client::proto::{
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::paging::{Paging, paged};
-use registry_command_context::{confirmation, later, own};
+use registry_command_context::{confirmation, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::errors::Usage;
@@ -18,7 +18,7 @@ use registry_support::errors::Usage;
 use super::products_view::{self, INSURANCE_NOTICE};
 use crate::cash::bank::in_yuan;
 use crate::controls::effect;
-use crate::green_finance::{FIRM, client, with_two_decimals};
+use crate::green_finance::{client, with_two_decimals};
 use crate::holder::order::{self, SecondPerson};
 
 const CLAIM_TAKEN_OVER: &str = "the bank is paid, and the claim is the insurer's: later \
@@ -137,8 +137,7 @@ impl Name {
             insurer_account_id,
             insurance_policy: self.insurance_policy.clone(),
         };
-        let reply = client(global)?.set_insurer(request).await;
-        let reply = reply.map_err(later::call_of(global, FIRM))?;
+        let reply = client(global)?.set_insurer(request).await?;
         let details = Record::default()
             .with("insurer_account_id", insurer_account_id)
             .with("insurance_policy", self.insurance_policy.as_str());
@@ -152,8 +151,7 @@ impl Remove {
     async fn run(&self, global: &Global) -> Result<Page> {
         let (request_id, pledge_id) = (global.write_id(), self.pledge);
         let request = SetInsurerRequest { request_id, pledge_id, ..Default::default() };
-        let reply = client(global)?.set_insurer(request).await;
-        let reply = reply.map_err(later::call_of(global, &["bank"]))?;
+        let reply = client(global)?.set_insurer(request).await?;
         let headline = "the insurer is removed: it can no longer read this pledge";
         Ok(recorded(headline, pledge_id, Record::default(), reply))
     }
@@ -167,8 +165,7 @@ impl Pledges {
             page_size: self.paging.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_insured_pledges(request).await;
-        let reply = reply.map_err(later::call_of(global, &["registry", "auditor", "firm"]))?;
+        let reply = global.reads()?.list_insured_pledges(request).await?;
         let list = Page::default().list("pledges", &reply.pledges, products_view::insured_pledge);
         Ok(paged(list, reply.next_after_pledge_id, reply.stamp))
     }
@@ -190,9 +187,10 @@ impl TakeOver {
             let effects = effect::claim_taken_over(&global.reads()?, &request).await?;
             confirmation::ask(global, &effects, &self.amount)?;
         }
-        let reply = client(global)?.take_over_claim(request).await.map_err(|error| {
-            later::upgraded(in_yuan(error, "--amount", &self.amount), global, FIRM)
-        })?;
+        let reply = client(global)?
+            .take_over_claim(request)
+            .await
+            .map_err(|error| anyhow::Error::from(in_yuan(error, "--amount", &self.amount)))?;
         let details = Record::default().with("paid_yuan", with_two_decimals(&self.amount));
         Ok(recorded(CLAIM_TAKEN_OVER, *pledge, details, reply))
     }
@@ -212,8 +210,7 @@ impl Claim {
             let effects = effect::claim_waived(&global.reads()?, &request).await?;
             confirmation::ask(global, &effects, &self.pledge.to_string())?;
         }
-        let reply = client(global)?.waive_claim(request).await;
-        let reply = reply.map_err(later::call_of(global, FIRM))?;
+        let reply = client(global)?.waive_claim(request).await?;
         Ok(recorded(CLAIM_WAIVED, self.pledge, Record::default(), reply))
     }
 }

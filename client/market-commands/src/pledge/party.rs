@@ -14,7 +14,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::duration::{self, Period};
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
-use registry_command_context::{confirmation, files, later};
+use registry_command_context::{confirmation, files, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -74,9 +74,9 @@ pub(super) struct Tonnes {
 
 #[derive(Debug, Args)]
 pub struct Propose {
-    /// Number of your own account, as `whoami` shows it.
+    /// Number of your own account. Default: the account in your TLS certificate.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Code of the bank that lends, three digits, as `bank list` shows it.
     #[arg(long)]
     bank: u32,
@@ -205,7 +205,7 @@ impl Propose {
         let Self { tonnes, lines, .. } = self;
         let request = ProposePledgeRequest {
             request_id: self.second.request_id(global),
-            pledgor_account: self.account.number(global).await?,
+            pledgor_account: own::account(self.account.as_ref(), global).await?,
             pledgee_bank: self.bank,
             instrument: tonnes.instrument.clone(),
             quantity_tco2e: tonnes.quantity,
@@ -298,9 +298,11 @@ impl Pay {
         if self.second.propose {
             return order::propose_own(global, Order::ClaimPayment(request)).await;
         }
-        let reply = global.firm()?.pay_claim(request).await.map_err(|error| {
-            later::upgraded(in_yuan(error, "--amount", &self.amount), global, &["firm"])
-        })?;
+        let reply = global
+            .firm()?
+            .pay_claim(request)
+            .await
+            .map_err(|error| anyhow::Error::from(in_yuan(error, "--amount", &self.amount)))?;
         let headline = match reply.pledge.unwrap_or_default().status() {
             PledgeStatus::Released => "paid in full: the allowances are free again",
             _ => "paid in part: the allowances stay pledged until the claim is paid in full",

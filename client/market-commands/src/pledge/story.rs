@@ -7,7 +7,7 @@ use registry_client::proto::event_filter::About;
 use registry_client::proto::{Event, EventFilter, ListEventsRequest};
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
-use registry_command_context::later;
+use registry_command_context::operations;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_presentation::words::BEIJING_TIME;
@@ -30,7 +30,7 @@ impl Story {
         let (pledge, (page, at)) = (self.pledge.id(), verify.look(global).await?);
         let page = match steps(global, pledge).await {
             Ok(steps) => page.told("steps", steps).note(BEIJING_TIME.to_owned()),
-            Err(error) if later::is_unknown_call(&error) => page.note(
+            Err(error) if operations::is_unknown_call(&error) => page.note(
                 "this pledge's history is not shown: only its parties, the registry and \
                  auditors may see it, and nodes of an older release do not show it to the \
                  parties"

@@ -11,14 +11,14 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::duration::Period;
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
+use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
-use registry_command_context::{later, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 
 use super::products_view::{self, UNDERTAKEN, UNDERTAKING_NOTICE};
-use crate::green_finance::{FIRM, READERS, client, with_two_decimals};
+use crate::green_finance::{client, with_two_decimals};
 use crate::holder::order::{self, SecondPerson};
 
 /// Undertakings to pledge.
@@ -145,8 +145,7 @@ impl Make {
         if self.second.propose {
             return order::propose(global, account_id, Order::Undertaking(request)).await;
         }
-        let reply = client(global)?.make_undertaking(request).await;
-        let reply = reply.map_err(later::call_of(global, FIRM))?;
+        let reply = client(global)?.make_undertaking(request).await?;
         let made = Undertaking { undertaking_id: reply.event, account_id, terms };
         Ok(Page::default()
             .with_headline(UNDERTAKEN.to_owned())
@@ -161,8 +160,7 @@ impl End {
         let undertaking_id = self.undertaking;
         let request =
             EndUndertakingRequest { request_id: global.write_id(), account_id, undertaking_id };
-        let reply = client(global)?.end_undertaking(request).await;
-        let reply = reply.map_err(later::call_of(global, &["firm", "bank"]))?;
+        let reply = client(global)?.end_undertaking(request).await?;
         let record = Record::default()
             .with("undertaking_id", undertaking_id)
             .with("account_id", account_id)
@@ -181,8 +179,7 @@ impl List {
             page_size: self.paging.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_undertakings(request).await;
-        let reply = reply.map_err(later::call_of(global, READERS))?;
+        let reply = global.reads()?.list_undertakings(request).await?;
         let list =
             Page::default().list("undertakings", &reply.undertakings, products_view::undertaking);
         Ok(paged(list, reply.next_after_account_id, reply.stamp))

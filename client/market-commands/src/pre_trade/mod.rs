@@ -14,7 +14,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::day_arg::DaySelector;
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
-use registry_command_context::{later, own};
+use registry_command_context::own;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 
@@ -107,8 +107,7 @@ impl Show {
         }
         let request = GetPreTradeRequest { account_id, consistency: global.consistency() };
         let reply = global.reads()?.get_pre_trade(request).await;
-        let reply =
-            reply.map_err(later::call_of(global, &["exchange", "registry", "auditor", "firm"]))?;
+        let reply = reply?;
         let page = view::page(&reply.market.unwrap_or_default(), reply.account.as_slice());
         Ok(page.stamp(stamp(reply.stamp)))
     }
@@ -123,7 +122,7 @@ async fn show_all(global: &Global) -> Result<Page> {
         last_stamp = reply.stamp.map(|it| Stamp { stale: false, stale_ms: 0, ..it });
         if book.is_consistent { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
-    watch.await.map_err(later::call_of(global, &["exchange", "registry", "auditor"]))?;
+    watch.await?;
     let accounts: Vec<_> = book.accounts.into_values().collect();
     Ok(view::page(&book.market, &accounts).stamp(stamp(last_stamp)))
 }
@@ -139,7 +138,7 @@ impl Reserve {
             bank_id: self.asset.bank.unwrap_or_default(),
             amount_yuan: self.asset.amount.clone().unwrap_or_default(),
         };
-        global.exchange()?.reserve(request).await.map_err(later::call_of(global, &["exchange"]))
+        Ok(global.exchange()?.reserve(request).await?)
     }
 }
 
@@ -159,7 +158,6 @@ impl Release {
             amount_yuan: self.asset.amount.clone().unwrap_or_default(),
             all_accounts: self.all_accounts,
         };
-        let reply = global.exchange()?.release_reservations(request).await;
-        reply.map_err(later::call_of(global, &["exchange", "registry"]))
+        Ok(global.exchange()?.release_reservations(request).await?)
     }
 }

@@ -16,7 +16,7 @@ use registry_client::proto::{
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::exit::UNAVAILABLE;
 use registry_command_context::global::Global;
-use registry_command_context::{files, later, own};
+use registry_command_context::{files, own};
 use registry_presentation::output::{Page, Record};
 use registry_support::date::Day;
 use registry_support::errors::Alarm;
@@ -25,8 +25,6 @@ use registry_support::text::read_text;
 
 use super::claim::Claim;
 use super::{client, paper, text, verify};
-
-const INTENSITY_READERS: &[&str] = &["registry", "firm", "bank"];
 
 /// Proof certificates that anybody can verify.
 #[derive(Debug, Subcommand)]
@@ -227,7 +225,7 @@ impl CertificateCommand {
                     let request = CertifyIntensityRequest { request_id, account_id, period };
                     proofs.certify_intensity(request).await
                 };
-                of.holder.save_as(global, INTENSITY_READERS, certify).await
+                of.holder.save(global, certify).await
             }
             Self::Measure(of) => {
                 let (measure_id, year) = (of.measure, of.year);
@@ -236,7 +234,7 @@ impl CertificateCommand {
                         CertifyMeasureRequest { request_id, account_id, measure_id, year };
                     proofs.certify_measure(request).await
                 };
-                of.holder.save_as(global, INTENSITY_READERS, certify).await
+                of.holder.save(global, certify).await
             }
             Self::Renew(renew) => renew.run(global).await,
         }
@@ -250,21 +248,10 @@ impl Holder {
         global: &Global,
         certify: impl AsyncFnOnce(&ProofClient, u64) -> Result<CertifyReply, ClientError>,
     ) -> Result<Page> {
-        self.save_as(global, later::HOLDERS, certify).await
-    }
-
-    /// Works like [`Self::save`], for a proof certificate that `roles` may request.
-    async fn save_as(
-        &self,
-        global: &Global,
-        roles: &[&str],
-        certify: impl AsyncFnOnce(&ProofClient, u64) -> Result<CertifyReply, ClientError>,
-    ) -> Result<Page> {
         self.files.check()?;
         let account_id = own::account(self.account.as_ref(), global).await?;
         let proofs = client(global)?;
-        let written = certify(&proofs, account_id).await;
-        let written = written.map_err(later::call_of(global, roles))?;
+        let written = certify(&proofs, account_id).await?;
         self.files.save_written(&proofs, written).await
     }
 }
@@ -274,8 +261,7 @@ impl OfPledge {
         self.files.check()?;
         let proofs = client(global)?;
         let asked = CertifyPledgeRequest { request_id: global.write_id(), pledge_id: self.pledge };
-        let may = later::call_of(global, &["registry", "exchange", "bank", "firm"]);
-        self.files.save_written(&proofs, proofs.certify_pledge(asked).await.map_err(may)?).await
+        self.files.save_written(&proofs, proofs.certify_pledge(asked).await?).await
     }
 }
 

@@ -10,8 +10,8 @@ use registry_client::hex;
 use registry_client::proof::{Policy, draft_policy};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{GetStatusReply, ListPoliciesRequest, PolicyChange, SigningPolicy};
+use registry_command_context::files;
 use registry_command_context::global::Global;
-use registry_command_context::{files, later};
 use registry_presentation::output::{self, Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::errors::Usage;
@@ -139,8 +139,8 @@ impl Draft {
             );
         }
         let mut text = draft_policy(&self.origin, &nodes)?;
-        let policies = client(global)?.list_policies(ListPoliciesRequest::default()).await;
-        let policies = policies.map_err(later::call_of(global, later::PUBLIC))?.policies;
+        let policies =
+            client(global)?.list_policies(ListPoliciesRequest::default()).await?.policies;
         if let Some(before) = policies.last() {
             text = format!("{FOLLOWS}{}\n{text}", before.event);
         }
@@ -208,8 +208,7 @@ fn check_satisfiable(policy: &Policy, nodes: &[GetStatusReply]) -> Result<(), Us
 impl Show {
     async fn run(&self, global: &Global) -> Result<Page> {
         let asked = ListPoliciesRequest { consistency: global.consistency() };
-        let reply = client(global)?.list_policies(asked).await;
-        let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
+        let reply = client(global)?.list_policies(asked).await?;
         let row = |it: &SigningPolicy| {
             Record::default()
                 .with("event", it.event)

@@ -14,7 +14,6 @@ use registry_client::proof::{
 use registry_client::proto::{GetCheckpointRequest, GetProofRequest, ListPoliciesRequest};
 use registry_command_context::exit::UNAVAILABLE;
 use registry_command_context::global::Global;
-use registry_command_context::later;
 use registry_presentation::output::{Page, Record};
 use registry_support::errors::{Alarm, Usage};
 use registry_support::output_file::{self, Audience};
@@ -57,9 +56,8 @@ fn not_yet(text: String) -> Alarm {
 
 /// Returns the newest log checkpoint, and the index of the first Merkle tree leaf whose hash may be
 /// published.
-async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoint, u64)> {
-    let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await;
-    let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
+async fn newest(nodes: &ProofClient) -> Result<(SignedCheckpoint, u64)> {
+    let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await?;
     if !reply.lacking.is_empty() {
         bail!(not_yet(format!(
             "the newest log checkpoint cannot be verified yet: {}",
@@ -130,7 +128,7 @@ impl Publish {
         // Ask the witnesses before writing the tiles. Writing is slow, and meanwhile the other
         // city's publisher could send the witnesses a newer checkpoint.
         let (mut signed, first, published, lacking) = loop {
-            let (mut signed, first) = newest(&nodes, global).await?;
+            let (mut signed, first) = newest(&nodes).await?;
             let published = self.published_before(&source, &signed.checkpoint).await?;
             let before = published.as_ref().map_or(0, |it| it.checkpoint.size);
             let lacking = witnessed(outside, &mut signed, &source, before).await;

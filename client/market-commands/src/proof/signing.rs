@@ -8,7 +8,6 @@ use registry_client::proto::{
     ListSigningKeysRequest, SignatureDemand, SigningKeyRegistration, SigningKeyRevocation,
 };
 use registry_command_context::global::Global;
-use registry_command_context::later;
 use registry_presentation::output::Page;
 use registry_presentation::views::message::columns;
 use registry_presentation::views::stamp;
@@ -159,8 +158,7 @@ async fn list(global: &Global) -> Result<Page> {
     loop {
         let consistency = global.consistency();
         let asked = ListSigningKeysRequest { after_public_key, page_size: 1_000, consistency };
-        let may = later::call_of(global, later::DAYS);
-        let reply = proofs.list_signing_keys(asked).await.map_err(may)?;
+        let reply = proofs.list_signing_keys(asked).await?;
         keys.extend(reply.keys);
         after_public_key = reply.next_after_public_key;
         if after_public_key.is_empty() {

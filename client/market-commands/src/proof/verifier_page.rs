@@ -10,8 +10,8 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use data_encoding::BASE64;
 use registry_client::proto::ListPoliciesRequest;
+use registry_command_context::files;
 use registry_command_context::global::Global;
-use registry_command_context::{files, later};
 use registry_presentation::language::{self, Language};
 use registry_presentation::output::{Page, Record};
 use registry_support::output_file::{self, Audience};
@@ -61,8 +61,7 @@ impl VerifierPage {
 /// Returns the policy in force, as `journal policy hash` would read it from a file. The
 /// read is always confirmed by a quorum, because the page cannot show that its policy may be stale.
 pub async fn policy_in_force(global: &Global) -> Result<Option<String>> {
-    let reply = client(global)?.list_policies(ListPoliciesRequest::default()).await;
-    let policies = reply.map_err(later::call_of(global, later::PUBLIC))?.policies;
+    let policies = client(global)?.list_policies(ListPoliciesRequest::default()).await?.policies;
     let in_force = policies.last().filter(|last| !last.ended);
     Ok(in_force.map(|it| text::normalized(&decode_text(it.policy.as_bytes()))))
 }

@@ -7,10 +7,10 @@ use registry_client::proto::{
     DailyPrice, GetDailyPriceRequest, GetPriceBoardRequest, ListDailyPricesRequest, PreviousClose,
     Stamp,
 };
+use registry_command_context::advice;
 use registry_command_context::day_arg::{self, DaySelector};
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
-use registry_command_context::later;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -124,7 +124,7 @@ impl Show {
         let reply = global.reads()?.get_price_board(request).await.map_err(|error| {
             let advice = "the node that responded runs an older release: give both --instrument and \
                  --date, or query an upgraded node (--endpoints)";
-            later::explained(error, global, later::PRICES, advice)
+            advice::for_older_node(error, global, advice)
         })?;
         Ok(match (&self.instrument, &reply.prices[..]) {
             (Some(_), [price]) => one(price, reply.stamp),

@@ -8,7 +8,6 @@ use registry_client::proto::{
 };
 use registry_command_context::day_arg::{self, DaySelector};
 use registry_command_context::global::Global;
-use registry_command_context::later;
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -99,8 +98,7 @@ impl Report {
             DaySelector::Named(day) => day.to_string(),
         };
         let request = GetDailyReportRequest { date, consistency: global.consistency() };
-        let reply = global.reads()?.get_daily_report(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        let reply = global.reads()?.get_daily_report(request).await?;
         Ok(publication_view::report(&reply).stamp(stamp(reply.stamp)))
     }
 }
@@ -114,8 +112,7 @@ impl Index {
             page_size: self.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_composite_index(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        let reply = global.reads()?.list_composite_index(request).await?;
         Ok(publication_view::index(&reply).stamp(stamp(reply.stamp)))
     }
 }
@@ -129,8 +126,7 @@ impl Status {
             page_size: self.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_surrender_status(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        let reply = global.reads()?.list_surrender_status(request).await?;
         Ok(publication_view::status(self.year, &reply).stamp(stamp(reply.stamp)))
     }
 }
@@ -139,8 +135,7 @@ impl Summary {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request =
             GetComplianceSummaryRequest { year: self.year, consistency: global.consistency() };
-        let reply = global.reads()?.get_compliance_summary(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        let reply = global.reads()?.get_compliance_summary(request).await?;
         Ok(publication_view::summary(self.year, &reply).stamp(stamp(reply.stamp)))
     }
 }

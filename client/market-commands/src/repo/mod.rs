@@ -49,9 +49,10 @@ pub enum RepoCommand {
 
 #[derive(Debug, Args)]
 pub struct Propose {
-    /// Number of your own account, which sells now and buys back.
+    /// Your own account, which sells now and buys back. Default: the account in your TLS
+    /// certificate.
     #[arg(long)]
-    seller: AccountArg,
+    seller: Option<AccountArg>,
     /// Number of the account that buys now and sells back later.
     #[arg(long)]
     buyer: AccountArg,
@@ -108,9 +109,9 @@ pub(crate) struct Party {
     /// Number of the repo, as `repo list` shows it.
     #[arg(long)]
     repo: u64,
-    /// Number of your own account, as `whoami` shows it.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
 }
 
 #[derive(Debug, Args)]
@@ -129,7 +130,8 @@ pub struct Return {
     /// Number of the repo, as `repo list` shows it.
     #[arg(long)]
     repo: u64,
-    /// Number of your own account. The exchange and the registry omit it.
+    /// Number of the account. Default for a firm: its own account. The exchange and the registry
+    /// omit it.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
 }
@@ -176,7 +178,7 @@ impl RepoCommand {
                 let request = DeclineRepoRequest {
                     request_id: global.write_id(),
                     repo_id: decline.party.repo,
-                    account_id: decline.party.account.number(global).await?,
+                    account_id: own::account(decline.party.account.as_ref(), global).await?,
                     reason: decline.reason.clone(),
                 };
                 Ok(page(&global.repos()?.decline_repo(request).await?))
@@ -185,7 +187,7 @@ impl RepoCommand {
                 let request = ReturnRepoRequest {
                     request_id: global.write_id(),
                     repo_id: asked.repo,
-                    account_id: asked.account.number(global).await?,
+                    account_id: own::account_filter(&asked.account, global).await?,
                 };
                 Ok(page(&global.repos()?.return_repo(request).await?))
             }
@@ -198,7 +200,7 @@ impl Propose {
     async fn run(&self, global: &Global) -> Result<Page> {
         let grace_ms = duration::GRACE.ms(self.grace, self.grace_ms);
         let terms = RepoTerms {
-            seller_account: self.seller.number(global).await?,
+            seller_account: own::account(self.seller.as_ref(), global).await?,
             buyer_account: self.buyer.number(global).await?,
             seller_bank: self.seller_bank,
             buyer_bank: self.buyer_bank,
@@ -232,7 +234,7 @@ impl Accept {
         let request = AcceptRepoRequest {
             request_id: self.second.request_id(global),
             repo_id: self.party.repo,
-            account_id: self.party.account.number(global).await?,
+            account_id: own::account(self.party.account.as_ref(), global).await?,
         };
         if preview::is_wanted(global) {
             let (account_id, after_repo_id) =

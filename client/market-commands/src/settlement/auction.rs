@@ -8,7 +8,6 @@ use registry_client::proto::{
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::later;
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -114,8 +113,7 @@ impl Announce {
             return control::propose(global, Command::AuthorityAuction(order)).await;
         }
         let request = AnnounceAuctionRequest { request_id: global.write_id(), notice };
-        let reply = global.exchange()?.announce_auction(request).await;
-        let reply = reply.map_err(later::call_of(global, &["exchange"]))?;
+        let reply = global.exchange()?.announce_auction(request).await?;
         let auction = market_view::auction(&reply.auction.unwrap_or_default());
         Ok(Page::default().one(auction).stamp(stamp(reply.stamp)))
     }
@@ -125,8 +123,7 @@ impl List {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request =
             ListAuctionsRequest { date: self.date.to_string(), consistency: global.consistency() };
-        let reply = global.reads()?.list_auctions(request).await;
-        let reply = reply.map_err(later::call_of(global, &["registry", "exchange", "auditor"]))?;
+        let reply = global.reads()?.list_auctions(request).await?;
         let page = Page::default().list("auctions", &reply.auctions, market_view::auction);
         Ok(page.stamp(stamp(reply.stamp)))
     }

@@ -2,7 +2,7 @@
 
 use registry_client::health::{Sickness, fitness};
 use registry_client::proto::{Alarm, GetStatusReply};
-use registry_command_context::later::is_unknown_call;
+use registry_command_context::operations::is_unknown_call;
 use registry_presentation::output::Record;
 use serde_json::Value;
 

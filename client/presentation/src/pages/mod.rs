@@ -135,19 +135,6 @@ fn of_alarm(code: &str) -> Option<Page> {
     RUNBOOKS.iter().find(|page| page.name == name).copied()
 }
 
-/// Returns the roles that the access table allows to make a call.
-pub fn roles_of(rpc: &str) -> Option<Vec<&'static str>> {
-    let table = Page::find("access")?.markdown;
-    let cells = |begin: &str| {
-        let row = table.lines().find(|line| line.starts_with(begin))?;
-        Some(row.split('|').skip(2).map(str::trim))
-    };
-    let row = cells("| RPC ")?.zip(cells(&format!("| `{rpc}`"))?);
-    Some(
-        row.filter(|(_, may)| may.starts_with(char::is_alphabetic)).map(|(role, _)| role).collect(),
-    )
-}
-
 /// Returns the text of a table cell or a sentence without Markdown links.
 pub fn sentence(markdown: &str) -> String {
     plain(markdown)

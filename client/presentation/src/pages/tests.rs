@@ -74,11 +74,3 @@ fn no_page_that_is_printed_names_a_file_of_the_repository() {
         }
     }
 }
-
-#[test]
-fn a_call_has_the_roles_of_its_row() {
-    assert_eq!(roles_of("registry.v1.BackupService/BeginBackup"), Some(vec!["operator"]));
-    let own = roles_of("registry.v1.AccountService/GetAccount");
-    assert_eq!(own, Some(vec!["registry", "firm", "auditor"]));
-    assert_eq!(roles_of("registry.v1.AccountService/Get"), None);
-}

@@ -2,6 +2,7 @@
 //! lines.
 
 mod examples;
+mod groups;
 mod line;
 mod meant;
 #[cfg(test)]
@@ -26,52 +27,6 @@ pub(crate) use refusal::Refusal;
 
 /// The maximum width of help in columns, even on a wider terminal.
 const WIDTH: usize = 100;
-
-/// The order in which help lists the command groups: business commands first, then commands for
-/// infrastructure.
-const ORDER: [&str; 41] = [
-    "console",
-    "inbox",
-    "account",
-    "query",
-    "price",
-    "publish",
-    "day",
-    "auction",
-    "pre-trade",
-    "cash",
-    "bank",
-    "pledge",
-    "undertaking",
-    "insurer",
-    "freeze",
-    "lock",
-    "instrument",
-    "compliance",
-    "year",
-    "emissions",
-    "offset",
-    "carry-over",
-    "consent",
-    "intensity-consent",
-    "measure",
-    "parameter",
-    "repo",
-    "inclusive",
-    "control",
-    "events",
-    "journal",
-    "audit",
-    "exceptions",
-    "whoami",
-    "cluster",
-    "doctor",
-    "support-bundle",
-    "failover",
-    "backup",
-    "bridge",
-    "drill",
-];
 
 /// The command groups that run their `show` subcommand if no subcommand is given.
 const SHOW_ALONE: [&str; 2] = ["day", "price"];
@@ -105,11 +60,16 @@ fn command_in(language: Language) -> Command {
 
 /// Builds the command tree. Without a language for its help, the tree is only good for parsing.
 fn tree(scope: Scope<'_>, help: Option<Language>) -> Command {
-    let command = Cli::command().mut_subcommands(|group| {
-        let place = ORDER.iter().position(|name| *name == group.get_name());
-        group.display_order(place.unwrap_or(ORDER.len()))
+    let command = Cli::command().mut_subcommands(|command| {
+        let place = groups::place_of(command.get_name());
+        command.display_order(place)
     });
-    without_repeated_globals(complete(command.max_term_width(WIDTH), &[], scope, help), scope)
+    let command = complete(command.max_term_width(WIDTH), &[], scope, help);
+    let command = without_repeated_globals(command, scope);
+    match help {
+        Some(language) => groups::with_grouped_help(command, language),
+        None => command,
+    }
 }
 
 /// Hides the global flags from the help of every subcommand, so that only the root's help lists

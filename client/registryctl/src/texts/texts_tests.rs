@@ -54,6 +54,8 @@ const NOT_HEARD: &[&str] = &[
     "/encoding",
     "/codec",
     "/records",
+    "_records",
+    "/account_trades",
     "/consensus_types",
     "/storage",
     "/config",

@@ -5,7 +5,7 @@ use registry_proto::registry as proto;
 use registry_proto::storage::log_command::Command as Wire;
 
 use super::rejected::expect;
-use crate::decode::parameter;
+use crate::decode::parameters;
 
 #[test]
 fn a_parameters_change() {
@@ -16,7 +16,7 @@ fn a_parameters_change() {
         document: "notice".into(),
         ..Default::default()
     };
-    parameter::change(&good).unwrap();
+    parameters::change(&good).unwrap();
     let rows: [(Change, Reason, &str); 9] = [
         (|m| m.name = 0, Reason::FieldMissing, "name"),
         (|m| m.name = 99, Reason::Malformed, "name"),
@@ -31,7 +31,7 @@ fn a_parameters_change() {
     for (change, reason, field) in rows {
         let mut message = good.clone();
         change(&mut message);
-        let refused = parameter::change(&message).unwrap_err();
+        let refused = parameters::change(&message).unwrap_err();
         assert_eq!((refused.reason, refused.field.as_str()), (reason, field), "{message:?}");
     }
 }

@@ -2,10 +2,10 @@
 
 use super::UnderStrict::SecondOfficer;
 use super::input::{
-    ACCOUNT, ANY_BANK, DOCUMENT, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, POSITION, QUANTITY,
-    REASON, input, lookup,
+    ACCOUNT, ANY_BANK, DOCUMENT, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, PARTY, POSITION,
+    QUANTITY, REASON, input, lookup,
 };
-use super::{EXCHANGE, FIRM, Input, OFFICER, Operation, Unit, form};
+use super::{Input, OFFICER, Operation, Unit, form};
 
 const CREDIT_CODE: Input = input("uscc", "Unified social credit code");
 const NAME: Input = input("name", "Legal name");
@@ -15,28 +15,28 @@ const BY_EXCHANGE: Input =
 const CONSENTS: &str = "consent list --page-size=1000";
 
 pub(super) const OPERATIONS: &[Operation] = &[
-    form("account move", &[FIRM, OFFICER], "Move allowances between positions")
-        .inputs(&[ACCOUNT, HOLDING, POSITION, QUANTITY])
+    form("account move", "MoveHolding", "Move allowances between positions")
+        .inputs(&[PARTY, HOLDING, POSITION, QUANTITY])
         .effect("{quantity} of {instrument} move to the account's other position immediately. Sales use the trading position, and surrenders use the registered position."),
-    form("consent give", &[FIRM], "Let a bank see your compliance figures")
-        .inputs(&[ACCOUNT, ANY_BANK, input("until", "Last day of the consent")])
+    form("consent give", "SetConsent", "Let a bank see your compliance figures")
+        .inputs(&[PARTY, ANY_BANK, input("until", "Last day of the consent")])
         .effect("{bank} can see your emissions, surrenders and shortfall until {until}."),
-    form("consent end", &[FIRM], "End a bank's access to your compliance figures")
-        .inputs(&[ACCOUNT, ANY_BANK.chosen(lookup(CONSENTS, "consents", "bank_id").of_banks().details(&["until_date"]))])
+    form("consent end", "SetConsent", "End a bank's access to your compliance figures")
+        .inputs(&[PARTY, ANY_BANK.chosen(lookup(CONSENTS, "consents", "bank_id").of_banks().details(&["until_date"]))])
         .effect("Your consent to {bank} ends immediately."),
-    form("account open", &[OFFICER], "Open an account")
+    form("account open", "OpenAccount", "Open an account")
         .inputs(&[CREDIT_CODE, NAME, input("kind", "Type of holder").required()])
         .effect("An empty account is opened for {name}."),
-    form("account change", &[OFFICER], "Change a holder's name or credit code")
+    form("account change", "AccountChange", "Change a holder's name or credit code")
         .inputs(&[ACCOUNT, NAME.hint(UNCHANGED), CREDIT_CODE.hint(UNCHANGED), DOCUMENT])
         .effect("The details of {account} change once a second officer approves."),
-    form("compliance assign-province", &[OFFICER], "Assign an account to a province")
+    form("compliance assign-province", "AssignProvince", "Assign an account to a province")
         .inputs(&[ACCOUNT, OWN_PROVINCE, DOCUMENT])
         .under_strict(SecondOfficer).effect("Province {province} can then allocate allowances to {account} and decide its surrenders."),
-    form("account sectors", &[OFFICER], "Record an emitter's sectors")
+    form("account sectors", "AccountSectors", "Record an emitter's sectors")
         .inputs(&[ACCOUNT, input("sectors", "Sectors").hint("One or more of power, steel, cement and aluminium, separated by commas."), DOCUMENT])
         .effect("These sectors replace the recorded sectors of {account} once a second officer approves."),
-    form("account limits", &[OFFICER], "Set the daily limits of a firm's representatives")
+    form("account limits", "AccountLimits", "Set the daily limits of a firm's representatives")
         .inputs(&[
             ACCOUNT,
             QUANTITY.named("tonnes", "Daily limit for allowances"),
@@ -45,10 +45,10 @@ pub(super) const OPERATIONS: &[Operation] = &[
             DOCUMENT,
         ])
         .effect("The limits of {account} change once a second officer approves. Above them, the firm needs two representatives."),
-    form("account restrict", &[OFFICER, EXCHANGE], "Restrict the use of an account")
+    form("account restrict", "AccountRestriction", "Restrict the use of an account")
         .inputs(&[ACCOUNT, input("scope", "Scope"), BY_EXCHANGE, REASON, DOCUMENT])
         .effect("The use of {account} is restricted once an officer approves."),
-    form("account lift", &[OFFICER, EXCHANGE], "Lift a restriction")
+    form("account lift", "RestrictionLifting", "Lift a restriction")
         .inputs(&[
             ACCOUNT,
             input("restriction", "Restriction").hint("The exchange cannot list restrictions, so it must ask the registry for the number.").chosen(lookup(OVERVIEW, "restrictions", "restriction_id").details(&["scope", "reason"])),
@@ -56,16 +56,16 @@ pub(super) const OPERATIONS: &[Operation] = &[
             DOCUMENT,
         ])
         .effect("Restriction {restriction} on {account} ends once an officer approves."),
-    form("account close", &[OFFICER], "Close an account")
+    form("account close", "AccountClosure", "Close an account")
         .inputs(&[ACCOUNT, input("successor", "Legal successor's account"), DOCUMENT])
         .effect("{account} is closed permanently once a second officer approves."),
-    form("instrument register", &[OFFICER], "Register an instrument")
+    form("instrument register", "RegisterInstrument", "Register an instrument")
         .inputs(&[input("instrument", "Instrument"), input("reference-price", "First reference price").unit(Unit::YuanPerTonne)])
         .under_strict(SecondOfficer).effect("{instrument} can then be issued and traded."),
-    form("instrument usable-until", &[OFFICER], "Set an instrument's last usable day")
+    form("instrument usable-until", "SetUsableUntil", "Set an instrument's last usable day")
         .inputs(&[INSTRUMENT, input("date", "Last usable day").hint("Leave it empty to remove the limit.")])
         .under_strict(SecondOfficer).effect("After its last usable day, {instrument} cannot be carried over, and can be surrendered only for arrears. Without a day, it has no such limit."),
-    form("instrument issue", &[OFFICER], "Issue allowances")
+    form("instrument issue", "Issuance", "Issue allowances")
         .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} are created for {account} once a second officer approves."),
 ];

@@ -2,10 +2,10 @@
 
 use super::UnderStrict::SecondOfficer;
 use super::input::{
-    ACCOUNT, DOCUMENT, EVIDENCE, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, QUANTITY, REASON,
-    SECOND_PERSON, YEAR, input, lookup,
+    ACCOUNT, DOCUMENT, EVIDENCE, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, PARTY, QUANTITY,
+    REASON, SECOND_PERSON, YEAR, input, lookup,
 };
-use super::{FIRM, Input, Lookup, OFFICER, Operation, PROVINCE, Source, form};
+use super::{Input, Lookup, Operation, PROVINCE, Source, form};
 
 const OBLIGATION: &str = "compliance obligation --account={account} --year={year}";
 /// A year for which the form's account has an obligation.
@@ -33,32 +33,32 @@ const OFFSET: Input = input("offset", "Offset").chosen(
 const TARGET: Input = INSTRUMENT.named("to", "Carry over to");
 
 pub(super) const OPERATIONS: &[Operation] = &[
-    form("compliance apply", &[FIRM, OFFICER], "Surrender allowances or offsets")
-        .inputs(&[ACCOUNT, YEAR_OWED, HOLDING, OFFSET.hint("Choose either an instrument or an offset."), QUANTITY, SECOND_PERSON])
+    form("compliance apply", "ApplySurrender", "Surrender allowances or offsets")
+        .inputs(&[PARTY, YEAR_OWED, HOLDING, OFFSET.hint("Choose either an instrument or an offset."), QUANTITY, SECOND_PERSON])
         .effect("{quantity} are set aside to cover the emissions of {year}. They are surrendered permanently when the province approves. An offset also needs the confirmation of the CCER registry.")
         .showing(&[OBLIGATION]),
-    form("offset release", &[FIRM, OFFICER], "Release an unused offset")
-        .inputs(&[ACCOUNT, OFFSET, QUANTITY])
+    form("offset release", "ReleaseOffset", "Release an unused offset")
+        .inputs(&[PARTY, OFFSET, QUANTITY])
         .effect("{quantity} of offset {offset} are released to the CCER registry, and can no longer be surrendered here."),
-    form("compliance ask-help", &[FIRM, OFFICER], "Ask another holder to surrender for you")
-        .inputs(&[ACCOUNT, input("helper", "The other holder's account number"), YEAR_OWED, INSTRUMENT, QUANTITY])
+    form("compliance ask-help", "AskHelp", "Ask another holder to surrender for you")
+        .inputs(&[PARTY, input("helper", "The other holder's account number"), YEAR_OWED, INSTRUMENT, QUANTITY])
         .effect("{helper} is asked to provide {quantity} of {instrument} for the obligation of {account} for {year}."),
-    form("compliance give-help", &[FIRM], "Surrender for another firm")
-        .inputs(&[ACCOUNT, HELP_REQUEST.chosen(Lookup { account_in: Some("helper_account_id"), ..SURRENDERS.only("state", &["ASKED"]) }), SECOND_PERSON])
+    form("compliance give-help", "GiveHelp", "Surrender for another firm")
+        .inputs(&[PARTY, HELP_REQUEST.chosen(Lookup { account_in: Some("helper_account_id"), ..SURRENDERS.only("state", &["ASKED"]) }), SECOND_PERSON])
         .effect("Your own allowances are set aside for the other firm's application {surrender}. You lose them when its province approves."),
-    form("compliance decline-help", &[FIRM, OFFICER], "Decline or withdraw a request to surrender")
-        .inputs(&[ACCOUNT, HELP_REQUEST, REASON])
+    form("compliance decline-help", "DeclineHelp", "Decline or withdraw a request to surrender")
+        .inputs(&[PARTY, HELP_REQUEST, REASON])
         .effect("The request for help with application {surrender} ends."),
-    form("compliance cancel", &[FIRM, OFFICER], "Cancel allowances voluntarily")
-        .inputs(&[ACCOUNT, HOLDING, QUANTITY, input("beneficiary", "Beneficiary"), REASON, SECOND_PERSON])
+    form("compliance cancel", "CancelUnits", "Cancel allowances voluntarily")
+        .inputs(&[PARTY, HOLDING, QUANTITY, input("beneficiary", "Beneficiary"), REASON, SECOND_PERSON])
         .effect("{quantity} of {instrument} are cancelled permanently, and the cancellation is published. It does not count towards any obligation."),
-    form("carry-over apply", &[FIRM, OFFICER], "Apply to carry allowances over")
-        .inputs(&[ACCOUNT, HOLDING.named("from", "Carry over from"), TARGET, QUANTITY])
+    form("carry-over apply", "ApplyCarryOver", "Apply to carry allowances over")
+        .inputs(&[PARTY, HOLDING.named("from", "Carry over from"), TARGET, QUANTITY])
         .effect("{quantity} of {from} are set aside. They become {to} when the registry processes the application.")
         .showing(&["carry-over limit --account={account} --to={to}"]),
-    form("carry-over decline", &[FIRM, OFFICER], "Withdraw or decline a carry-over")
+    form("carry-over decline", "DeclineCarryOver", "Withdraw or decline a carry-over")
         .inputs(&[
-            ACCOUNT,
+            PARTY,
             input("application", "Application").chosen(
                 lookup("carry-over applications --account={account} --page-size=1000", "applications", "application_id")
                     .details(&["from_instrument", "to_instrument", "quantity_tco2e"])
@@ -67,23 +67,23 @@ pub(super) const OPERATIONS: &[Operation] = &[
             REASON,
         ])
         .under_strict(SecondOfficer).effect("Application {application} ends, and its allowances are free again."),
-    form("compliance record-emissions", &[PROVINCE, OFFICER], "Record verified emissions")
+    form("compliance record-emissions", "RecordEmissions", "Record verified emissions")
         .inputs(&[OWN_PROVINCE.only_for(&[PROVINCE]), ACCOUNT, YEAR, QUANTITY.named("tonnes", "Verified emissions"), EVIDENCE.named("file", "Verification report")])
         .under_strict(SecondOfficer).effect("{account} must then surrender {tonnes} for {year}. Only two registry officers can correct this figure."),
-    form("compliance allocate", &[PROVINCE, OFFICER], "Allocate allowances")
+    form("compliance allocate", "Allocation", "Allocate allowances")
         .inputs(&[OWN_PROVINCE, ACCOUNT, input("kind", "Kind of allocation"), INSTRUMENT, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} move from the province's account to {account} once a registry officer approves.")
         .showing(&["compliance province --province={province}"]),
-    form("compliance approve", &[PROVINCE], "Approve a surrender")
+    form("compliance approve", "ApproveSurrender", "Approve a surrender")
         .inputs(&[OWN_PROVINCE, SURRENDER])
         .effect("The allowances of application {surrender} are surrendered. An offset counts only once the CCER registry has confirmed it. The approval cannot be undone."),
-    form("compliance decline", &[PROVINCE], "Decline a surrender")
+    form("compliance decline", "DeclineSurrender", "Decline a surrender")
         .inputs(&[OWN_PROVINCE, SURRENDER, REASON])
         .effect("The allowances of application {surrender} return to their holder."),
-    form("compliance entrust", &[PROVINCE, OFFICER], "Surrender a firm's withheld allocation")
+    form("compliance entrust", "EntrustedSurrender", "Surrender a firm's withheld allocation")
         .inputs(&[OWN_PROVINCE, ACCOUNT, YEAR, INSTRUMENT, QUANTITY, DOCUMENT])
         .effect("Once a registry officer approves, {quantity} of {instrument} leave the province's account. They are surrendered up to what {account} owes for {year}, and the firm receives the rest."),
-    form("compliance transfer", &[PROVINCE, OFFICER], "Transfer allowances without a trade")
+    form("compliance transfer", "NonTradeTransfer", "Transfer allowances without a trade")
         .inputs(&[
             input("cause", "Cause"),
             input("from", "From account"),
@@ -96,17 +96,17 @@ pub(super) const OPERATIONS: &[Operation] = &[
             EVIDENCE,
         ])
         .effect("The allowances pass from {from} to {to} once a registry officer approves."),
-    form("compliance pending-recall", &[OFFICER], "Record allowances that are still to be recalled")
+    form("compliance pending-recall", "PendingRecall", "Record allowances that are still to be recalled")
         .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY.allowing_zero().hint("Enter 0 to cancel the pending recall."), DOCUMENT])
         .effect("The pending recall of {instrument} from {account} is set to {quantity} once a second officer approves. While a recall is pending, the firm cannot move allowances to its trading position, pledge them, lock them or give them away."),
-    form("compliance recall", &[OFFICER], "Recall allowances")
+    form("compliance recall", "Recall", "Recall allowances")
         .inputs(&[ACCOUNT, HOLDING, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} are recalled from {account} once a second officer approves."),
-    form("carry-over fix-limits", &[OFFICER], "Set carry-over limits from a file")
+    form("carry-over fix-limits", "CarryOverLimits", "Set carry-over limits from a file")
         .inputs(&[input("file", "File of the firms"), TARGET, DOCUMENT])
         .effect("The firms' limits for carrying over to {to} are set once a second officer approves.")
         .template("carry-over"),
-    form("carry-over process", &[OFFICER], "Process carry-over applications")
+    form("carry-over process", "CarryOverProcessing", "Process carry-over applications")
         .inputs(&[
             input("applications", "Application numbers").hint("All pending applications. Remove those that you do not want to process.").from(Source::AllOf(lookup("carry-over applications --page-size=1000", "applications", "application_id").only("state", &["PENDING"]))).required(), DOCUMENT,
         ])

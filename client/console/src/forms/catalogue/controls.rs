@@ -7,7 +7,7 @@ use super::input::{
 };
 use super::pledges::PLEDGE;
 use super::settlement::{DAY, TRADE};
-use super::{EXCHANGE, FIRM, Input, Lookup, OFFICER, Operation, PROVINCE, form};
+use super::{Input, Lookup, Operation, form};
 
 const SHOW: &str = "control show --proposal={proposal}";
 const OPEN_PROPOSALS: Lookup =
@@ -16,19 +16,19 @@ const PROPOSAL: Input = input("proposal", "Proposal")
     .chosen(OPEN_PROPOSALS.only("next_command", &["registryctl control approve *"]));
 
 pub(super) const PROPOSALS: &[Operation] = &[
-    form("control approve", &[FIRM, OFFICER], "Approve a proposal")
+    form("control approve", "Approve", "Approve a proposal")
         .inputs(&[PROPOSAL, input("sha256", "").known(lookup(SHOW, "", "content_sha256"))])
         .effect("Proposal {proposal} is executed immediately, exactly as it is shown below."),
-    form("control decline", &[FIRM, OFFICER], "Decline a proposal")
+    form("control decline", "Decline", "Decline a proposal")
         .inputs(&[PROPOSAL.chosen(OPEN_PROPOSALS), REASON])
         .effect("Proposal {proposal} ends without effect.")
         .showing(&[SHOW]),
-    form("control withdraw", &[FIRM, OFFICER, PROVINCE, EXCHANGE], "Withdraw your proposal")
+    form("control withdraw", "Withdraw", "Withdraw your proposal")
         .inputs(&[PROPOSAL
             .chosen(OPEN_PROPOSALS.only("next_command", &["registryctl control withdraw *"]))])
         .effect("Proposal {proposal} ends without effect.")
         .showing(&[SHOW]),
-    form("control person", &[OFFICER], "Record the identities of one person")
+    form("control person", "PersonRegistration", "Record the identities of one person")
         .inputs(&[
             input("person", "Staff number or other identifier"),
             input("identities", "All of the person's identities").hint("Such as registry/officer-1, separated by commas. Leave it empty to delete the person's record."),
@@ -47,7 +47,7 @@ const FREEZE: Input = input("freeze", "Freeze").chosen(
 const LAST_DAY: Input = input("until", "Last day of the freeze");
 
 pub(super) const COURT_ORDERS: &[Operation] = &[
-    form("freeze impose", &[OFFICER], "Enter a court freeze")
+    form("freeze impose", "FreezeOrder", "Enter a court freeze")
         .inputs(&[
             input("court", "Court"),
             DOCUMENT,
@@ -61,16 +61,16 @@ pub(super) const COURT_ORDERS: &[Operation] = &[
             input("queue", "Wait behind an earlier freeze of the same assets"),
         ])
         .effect("The freeze by {court} takes effect only when a second officer approves, so find one immediately."),
-    form("freeze renew", &[OFFICER], "Renew a freeze")
+    form("freeze renew", "FreezeRenewal", "Renew a freeze")
         .inputs(&[FREEZE, LAST_DAY, DOCUMENT])
         .effect("Freeze {freeze} lasts until {until} once a second officer approves."),
-    form("freeze lift", &[OFFICER], "Lift a freeze")
+    form("freeze lift", "FreezeLifting", "Lift a freeze")
         .inputs(&[FREEZE, DOCUMENT])
         .effect("Freeze {freeze} ends once a second officer approves."),
-    form("freeze execute", &[OFFICER], "Transfer frozen allowances")
+    form("freeze execute", "FreezeExecution", "Transfer frozen allowances")
         .inputs(&[FREEZE, input("to", "To account"), QUANTITY, DOCUMENT, EVIDENCE])
         .effect("{quantity} of freeze {freeze} pass to {to} once a second officer approves."),
-    form("freeze pay", &[OFFICER], "Pay out frozen money")
+    form("freeze pay", "FrozenMoneyPayment", "Pay out frozen money")
         .inputs(&[FREEZE, AMOUNT, input("payee", "Payee"), DOCUMENT, EVIDENCE])
         .effect("{amount} of freeze {freeze} are paid to {payee} once a second officer approves."),
 ];
@@ -79,13 +79,13 @@ const EVENT: Input = input("event", "Event number")
     .hint("The number of the wrong entry, as the events page shows it.");
 
 pub(super) const CORRECTIONS: &[Operation] = &[
-    form("cash reverse", &[OFFICER], "Reverse a deposit, a fee or an issuance")
+    form("cash reverse", "Reversal", "Reverse a deposit, a fee or an issuance")
         .inputs(&[EVENT, DOCUMENT])
         .effect("Event {event} is reversed in full once a second officer approves."),
-    form("day reverse-trade", &[OFFICER], "Reverse a delivered trade")
+    form("day reverse-trade", "TradeReversal", "Reverse a delivered trade")
         .inputs(&[DAY, TRADE, DOCUMENT])
         .effect("The buyer of trade {trade} of {date} returns the allowances, and the seller returns the money, once a second officer approves."),
-    form("compliance correct-emissions", &[OFFICER], "Correct recorded emissions")
+    form("compliance correct-emissions", "EmissionsCorrection", "Correct recorded emissions")
         .inputs(&[
             ACCOUNT_FILTER, input("corrects", "Entry to correct").chosen(
                 lookup("compliance emissions --account={account} --page-size=1000", "emissions", "emissions_id").details(&["account_id", "year", "verified_tco2e"]),
@@ -95,10 +95,10 @@ pub(super) const CORRECTIONS: &[Operation] = &[
             EVIDENCE,
         ])
         .effect("{tonnes} replace the figure of entry {corrects} once a second officer approves."),
-    form("compliance return-excess", &[OFFICER], "Return an excess surrender")
+    form("compliance return-excess", "ExcessReturn", "Return an excess surrender")
         .inputs(&[ACCOUNT_FILTER, APPROVED_SURRENDER, QUANTITY, DOCUMENT])
         .effect("{quantity} of surrender {surrender} are returned once a second officer approves."),
-    form("parameter set", &[OFFICER], "Change a parameter")
+    form("parameter set", "ParameterChange", "Change a parameter")
         .inputs(&[
             input("name", "Parameter"),
             input("value", "New value"),

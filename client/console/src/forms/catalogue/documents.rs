@@ -5,10 +5,9 @@ use super::input::{ACCOUNT, ANY_BANK, OWN_PROVINCE, YEAR, input, lookup};
 use super::pledges::PLEDGE;
 use super::settlement::DAY;
 use super::{
-    AUDITOR, BANK, EXCHANGE, FIRM, Input, OFFICER, Operation, PRINTABLE, PROVINCE, Source, form,
+    AUDITOR, BANK, CLEARING_HOUSE, EXCHANGE, Input, Operation, PRINTABLE, PROVINCE, Source, form,
 };
 
-const EVERYBODY: &[&str] = &[FIRM, BANK, PROVINCE, OFFICER, EXCHANGE, AUDITOR];
 const FIRST_DAY: Input = input("from-date", "First day");
 const LAST_DAY: Input = input("to-date", "Last day");
 
@@ -21,16 +20,16 @@ pub(super) const PRINTED: Input = output("html", PRINTABLE);
 const ISSUES: &str = "The nodes of both cities sign a proof certificate, which you can save and print. The journal records its issue, and no balance changes.";
 
 pub(super) const OPERATIONS: &[Operation] = &[
-    form("pledge certificate", &[FIRM, BANK, OFFICER], "Issue a pledge certificate")
+    form("pledge certificate", "CertifyPledge", "Issue a pledge certificate").except(&[EXCHANGE])
         .inputs(&[PLEDGE.chosen(lookup("pledge list --page-size=1000", "pledges", "pledge_id").details(&["status", "instrument", "quantity_tco2e"])), PROOF, PRINTED])
         .effect(ISSUES),
-    form("certificate compliance", &[FIRM, OFFICER], "Issue a certificate of compliance")
+    form("certificate compliance", "CertifyCompliance", "Issue a certificate of compliance")
         .inputs(&[ACCOUNT, YEAR_OWED, PROOF, PRINTED])
         .effect(ISSUES),
-    form("certificate surrender", &[FIRM, OFFICER], "Issue a surrender certificate")
+    form("certificate surrender", "CertifySurrender", "Issue a surrender certificate")
         .inputs(&[ACCOUNT, APPROVED_SURRENDER, PROOF, PRINTED])
         .effect(ISSUES),
-    form("certificate cancellation", &[FIRM, OFFICER], "Issue a cancellation certificate")
+    form("certificate cancellation", "CertifyCancellation", "Issue a cancellation certificate")
         .inputs(&[
             ACCOUNT,
             input("cancellation", "Cancellation").chosen(
@@ -40,21 +39,21 @@ pub(super) const OPERATIONS: &[Operation] = &[
             PRINTED,
         ])
         .effect(ISSUES),
-    form("certificate statement", &[FIRM, OFFICER], "Issue a certified statement")
+    form("certificate statement", "CertifyStatement", "Issue a certified statement")
         .inputs(&[ACCOUNT, FIRST_DAY, LAST_DAY, PROOF, PRINTED])
         .effect(ISSUES),
-    form("certificate renew", EVERYBODY, "Have a certificate signed with the current keys")
+    form("certificate renew", "GetProof", "Have a certificate signed with the current keys").except(&[CLEARING_HOUSE])
         .inputs(&[input("file", "Certificate file"), PROOF, PRINTED]),
-    form("compliance notice", &[FIRM, PROVINCE, OFFICER, AUDITOR], "Save a compliance notice")
+    form("compliance notice", "GetComplianceDocument", "Save a compliance notice")
         .inputs(&[OWN_PROVINCE.only_for(&[PROVINCE]), ACCOUNT.required(), YEAR, output("out", "notice.txt")]),
-    form("verify", EVERYBODY, "Verify a certificate").inputs(&[
+    form("verify", "ListPolicies", "Verify a certificate").except(&[CLEARING_HOUSE]).inputs(&[
         input("file", "Certificate file"),
         input("policy", "").from(Source::Policy),
         input("peer-ca", "CA file of the nodes").hint("Only for a notice or a certificate that a single node signed. Get this file from the registry."),
     ]),
-    form("journal policy page", EVERYBODY, "Save the offline verifier").inputs(&[output("out", "verifier.html")]),
-    form("query statement", &[FIRM, BANK, OFFICER, AUDITOR], "Save an account statement")
+    form("journal policy page", "ListPolicies", "Save the offline verifier").except(&[CLEARING_HOUSE]).inputs(&[output("out", "verifier.html")]),
+    form("query statement", "GetPeriodStatement", "Save an account statement")
         .inputs(&[ACCOUNT.required(), ANY_BANK.only_for(&[BANK]), FIRST_DAY, LAST_DAY, output("out", "statement.xlsx")]),
-    form("cash instructions", &[BANK, OFFICER], "Save a day's payment instructions")
+    form("cash instructions", "GetPaymentInstructions", "Save a day's payment instructions").except(&[AUDITOR])
         .inputs(&[ANY_BANK, DAY, output("out", "payments.xlsx")]),
 ];

@@ -1,10 +1,10 @@
 //! The forms for monthly declarations and factors.
 
 use super::input::{ACCOUNT, YEAR, input};
-use super::{FIRM, OFFICER, Operation, form};
+use super::{Operation, form};
 
 pub(super) const OPERATIONS: &[Operation] = &[
-    form("emissions declare", &[FIRM], "Declare monthly emissions")
+    form("emissions declare", "DeclareEmissions", "Declare monthly emissions")
         .inputs(&[
             ACCOUNT,
             YEAR,
@@ -14,7 +14,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         ])
         .effect("The new and corrected months of {year} are recorded permanently under your signature. No obligation changes.")
         .template("emissions"),
-    form("emissions set-factor", &[OFFICER], "Set an emission factor or a benchmark")
+    form("emissions set-factor", "Factor", "Set an emission factor or a benchmark")
         .inputs(&[
             input("name", "Name of the factor").hint("The Emissions page lists the names."),
             input("value", "Value of the factor").hint("Write a share as 0.99, not as 99."),

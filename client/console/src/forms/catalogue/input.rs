@@ -155,6 +155,8 @@ pub(super) const INSTRUMENTS: Lookup = lookup("query instruments", "instruments"
 pub(super) const BANKS: Lookup = Lookup { name: "name", ..lookup("bank list", "banks", "bank_id") };
 
 pub(super) const ACCOUNT: Input = input("account", "Account").own_for(FIRM);
+/// The account for which a command acts. A firm may omit the flag, but an officer must fill it in.
+pub(super) const PARTY: Input = ACCOUNT.required();
 pub(super) const ACCOUNT_FILTER: Input = ACCOUNT.from(Source::Filter).required();
 pub(super) const ANY_BANK: Input =
     input("bank", "Settlement bank").chosen(BANKS).own_for(super::BANK);

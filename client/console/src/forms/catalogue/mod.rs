@@ -21,6 +21,8 @@ mod year;
 
 use std::collections::BTreeSet;
 
+use registry_command_context::operations;
+
 pub(super) use self::input::{Input, Lookup, Source, Unit};
 
 const FIRM: &str = "firm";
@@ -30,6 +32,8 @@ const OFFICER: &str = "registry";
 const EXCHANGE: &str = "exchange";
 const AUDITOR: &str = "auditor";
 const CLEARING_HOUSE: &str = "clearing";
+/// The roles that have forms.
+const ROLES: [&str; 7] = [FIRM, BANK, PROVINCE, OFFICER, EXCHANGE, AUDITOR, CLEARING_HOUSE];
 
 /// The name of the output file that the console can show for printing.
 pub(super) const PRINTABLE: &str = "certificate.html";
@@ -38,8 +42,12 @@ pub(super) const PRINTABLE: &str = "certificate.html";
 pub(super) struct Operation {
     /// The words of the command, such as `pledge propose`.
     pub command: &'static str,
-    /// The roles that see the form. The nodes decide what a role may do.
-    pub(super) roles: &'static [&'static str],
+    /// The operation that the command performs, and an alternative if it has one. A role sees the
+    /// form if it may perform either. See `operations::roles_of` for the names.
+    performs: (&'static str, Option<&'static str>),
+    /// The roles that do not see the form although they may perform its operation, for example
+    /// because they have a form of their own.
+    except: &'static [&'static str],
     pub(super) title: &'static str,
     /// The fields, in the order in which the form shows them. A lookup may use only earlier fields.
     pub(super) inputs: &'static [Input],
@@ -64,14 +72,11 @@ pub(super) enum UnderStrict {
 }
 
 /// Starts the description of an operation.
-const fn form(
-    command: &'static str,
-    roles: &'static [&'static str],
-    title: &'static str,
-) -> Operation {
+const fn form(command: &'static str, operation: &'static str, title: &'static str) -> Operation {
     Operation {
         command,
-        roles,
+        performs: (operation, None),
+        except: &[],
         title,
         inputs: &[],
         effect: "",
@@ -82,6 +87,14 @@ const fn form(
 }
 
 impl Operation {
+    const fn or_performs(self, operation: &'static str) -> Self {
+        Self { performs: (self.performs.0, Some(operation)), ..self }
+    }
+
+    const fn except(self, except: &'static [&'static str]) -> Self {
+        Self { except, ..self }
+    }
+
     const fn inputs(self, inputs: &'static [Input]) -> Self {
         Self { inputs, ..self }
     }
@@ -100,6 +113,19 @@ impl Operation {
 
     const fn under_strict(self, under_strict: UnderStrict) -> Self {
         Self { under_strict, ..self }
+    }
+
+    /// Returns the roles that may perform the form's operation, which may repeat.
+    fn permitted_roles(&self) -> impl Iterator<Item = &'static str> {
+        let names = [self.performs.0].into_iter().chain(self.performs.1);
+        names.filter_map(operations::roles_of).flatten().copied()
+    }
+
+    /// Returns whether a role sees the form. The nodes decide what the role may do.
+    pub(super) fn is_for(&self, role: &str) -> bool {
+        ROLES.contains(&role)
+            && !self.except.contains(&role)
+            && self.permitted_roles().any(|it| it == role)
     }
 
     pub(super) fn is_read(&self) -> bool {
@@ -148,7 +174,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Operation> {
 
 /// Returns the operation with these command words, if the role has its form.
 pub(super) fn find(command: &str, role: &str) -> Option<&'static Operation> {
-    all().find(|operation| operation.command == command && operation.roles.contains(&role))
+    all().find(|operation| operation.command == command && operation.is_for(role))
 }
 
 /// Returns every text of the catalogue that needs a translation.

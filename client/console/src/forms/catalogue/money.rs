@@ -2,11 +2,11 @@
 
 use super::UnderStrict::{BankOnly, SecondOfficer};
 use super::input::{
-    ACCOUNT, ACCOUNTS_BANK, AMOUNT, ANY_BANK, DOCUMENT, INSTRUMENT, QUANTITY, REASON,
+    ACCOUNT, ACCOUNTS_BANK, AMOUNT, ANY_BANK, DOCUMENT, INSTRUMENT, PARTY, QUANTITY, REASON,
     SECOND_PERSON, input, lookup,
 };
 use super::settlement::FINAL_DAY;
-use super::{BANK, FIRM, Input, OFFICER, Operation, form};
+use super::{Input, Operation, form};
 
 /// The forms require it, because it keeps two persons from booking the same payment.
 const BANK_REFERENCE: Input = input("bank-reference", "Bank reference")
@@ -22,16 +22,16 @@ const WITHDRAWAL: Input = input("withdrawal", "Withdrawal").chosen(
 );
 
 pub(super) const OPERATIONS: &[Operation] = &[
-    form("cash withdraw", &[FIRM, OFFICER], "Withdraw money")
-        .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT, SECOND_PERSON])
+    form("cash withdraw", "RequestWithdrawal", "Withdraw money")
+        .inputs(&[PARTY, ACCOUNTS_BANK, AMOUNT, SECOND_PERSON])
         .effect("{amount} of {account} are set aside, and {bank} is asked to pay them out."),
-    form("cash confirm-withdrawal", &[BANK], "Confirm that a withdrawal was paid")
+    form("cash confirm-withdrawal", "ConfirmWithdrawal", "Confirm that a withdrawal was paid")
         .inputs(&[ANY_BANK, WITHDRAWAL])
         .effect("Withdrawal {withdrawal} is recorded as paid, and the money leaves the registry's books. This cannot be undone."),
-    form("cash reject-withdrawal", &[BANK], "Reject a withdrawal")
+    form("cash reject-withdrawal", "RejectWithdrawal", "Reject a withdrawal")
         .inputs(&[ANY_BANK, WITHDRAWAL, REASON])
         .effect("The money of withdrawal {withdrawal} becomes available to the account again."),
-    form("bank import", &[BANK, OFFICER], "Import a bank statement")
+    form("bank import", "Deposit", "Import a bank statement")
         .inputs(&[
             ANY_BANK,
             input("files", "Statements").hint("One or more files: CSV, xlsx or camt XML."),
@@ -40,40 +40,40 @@ pub(super) const OPERATIONS: &[Operation] = &[
         ])
         .under_strict(BankOnly).effect("The incoming payments in the statements are booked at {bank}. A payment that is already booked is not booked again.")
         .template("bank-statement"),
-    form("cash deposit", &[BANK, OFFICER], "Book a deposit")
+    form("cash deposit", "Deposit", "Book a deposit")
         .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE])
         .under_strict(BankOnly).effect("{amount} at {bank} are credited to {account}."),
-    form("cash suspense deposit", &[BANK, OFFICER], "Book money whose owner is unknown")
+    form("cash suspense deposit", "DepositToSuspense", "Book money whose owner is unknown")
         .inputs(&[ANY_BANK, AMOUNT, input("reference", "Sender or remittance text"), BANK_REFERENCE])
         .under_strict(BankOnly).effect("{amount} at {bank} are held in suspense until their owner is known."),
-    form("cash suspense allocate", &[OFFICER], "Allocate money in suspense")
+    form("cash suspense allocate", "AllocateSuspense", "Allocate money in suspense")
         .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
         .under_strict(SecondOfficer).effect("{amount} at {bank} move from suspense to {account}."),
-    form("cash suspense return", &[OFFICER], "Return money in suspense")
+    form("cash suspense return", "ReturnSuspense", "Return money in suspense")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
         .under_strict(SecondOfficer).effect("{amount} in suspense at {bank} are recorded as returned to their sender."),
-    form("cash report", &[BANK, OFFICER], "Report a bank's balance")
+    form("cash report", "ReportBalance", "Report a bank's balance")
         .inputs(&[ANY_BANK, input("date", "Date"), AMOUNT.named("balance", "Balance at the end of that day")])
         .effect("The balance of {balance} on {date} is recorded for {bank}, and compared with the registry's books."),
-    form("cash fee", &[OFFICER], "Charge a fee")
+    form("cash fee", "ChargeFee", "Charge a fee")
         .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT, DOCUMENT])
         .under_strict(SecondOfficer).effect("{account} pays a fee of {amount} at {bank}."),
-    form("cash charge-trading-fees", &[OFFICER], "Charge an account's trading fees")
+    form("cash charge-trading-fees", "ChargeTradingFees", "Charge an account's trading fees")
         .inputs(&[ACCOUNT.required(), ACCOUNTS_BANK.required(), FINAL_DAY.named("through", "Last day to charge")])
         .effect("{account} pays at {bank} the trading fees of all days through {through} that it has not paid for. No day is charged twice."),
-    form("cash payout", &[OFFICER], "Pay out fees or money of the reserve")
+    form("cash payout", "Payout", "Pay out fees or money of the reserve")
         .inputs(&[input("from", "Source"), ANY_BANK, AMOUNT, DOCUMENT])
         .effect("{amount} at {bank} leave the market once a second officer approves."),
-    form("bank open", &[OFFICER], "Admit a settlement bank")
+    form("bank open", "OpenBank", "Admit a settlement bank")
         .inputs(&[input("bank", "Bank code").hint("The first three digits of the bank's interbank code."), input("name", "Name of the bank")])
         .under_strict(SecondOfficer).effect("Accounts can then hold money at {name}, under the code {bank}."),
-    form("cash reserve fund", &[BANK, OFFICER], "Pay into the reserve")
+    form("cash reserve fund", "FundReserve", "Pay into the reserve")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
         .under_strict(BankOnly).effect("{amount} are credited to the settlement risk reserve at {bank}."),
-    form("cash reserve repay", &[FIRM, OFFICER], "Repay money to the reserve")
-        .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT])
+    form("cash reserve repay", "RepayReserve", "Repay money to the reserve")
+        .inputs(&[PARTY, ACCOUNTS_BANK, AMOUNT])
         .effect("{account} pays {amount} towards its debt to the reserve at {bank}."),
-    form("cash return-tonnes", &[FIRM, OFFICER], "Return allowances to the reserve")
-        .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY])
+    form("cash return-tonnes", "ReturnTonnes", "Return allowances to the reserve")
+        .inputs(&[PARTY, INSTRUMENT, QUANTITY])
         .effect("{account} returns {quantity} of {instrument} to the reserve."),
 ];

@@ -70,7 +70,7 @@ fn examples(fields: &[Field]) -> Arguments {
 
 fn each_form(check: impl Fn(&Operation, &[Field])) {
     for operation in all() {
-        for role in operation.roles {
+        for role in ROLES.iter().filter(|role| operation.is_for(role)) {
             check(operation, &fields::of(operation, role).expect(operation.command));
         }
     }
@@ -173,4 +173,38 @@ fn no_form_asks_for_milliseconds_or_basis_points_and_operators_have_none() {
         assert_eq!(input.flag.ends_with("-bp"), input.unit == Unit::PerCent, "{}", input.flag);
     }
     assert!(!super::super::exist_for("operator"));
+}
+
+#[test]
+fn a_form_names_declared_operations_and_excepts_only_roles_that_may_perform_them() {
+    for form in all() {
+        for name in [form.performs.0].into_iter().chain(form.performs.1) {
+            assert!(operations::roles_of(name).is_some(), "{}: {name}", form.command);
+        }
+        for role in form.except {
+            assert!(form.permitted_roles().any(|it| it == *role), "{}: {role}", form.command);
+        }
+    }
+    let roles = |command| ROLES.into_iter().filter(move |role| find(command, role).is_some());
+    assert!(roles("lock withdraw").eq([FIRM, OFFICER]));
+    assert!(roles("auction announce").eq([PROVINCE, EXCHANGE]));
+}
+
+#[test]
+fn a_firm_never_has_to_name_its_own_account_on_the_command_line() {
+    let mut checked = 0;
+    for form in all().filter(|form| form.is_for(FIRM)) {
+        for field in fields::of(form, FIRM).expect(form.command) {
+            if field.input.own_for == Some(FIRM) {
+                assert!(
+                    !field.argument.is_required_set(),
+                    "{} --{}",
+                    form.command,
+                    field.input.flag
+                );
+                checked += 1;
+            }
+        }
+    }
+    assert!(checked > 30, "{checked} flags");
 }

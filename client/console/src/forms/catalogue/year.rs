@@ -1,10 +1,7 @@
 //! The forms for compliance files and the yearly report.
 
 use super::input::{DOCUMENT, OWN_PROVINCE, input, lookup};
-use super::{AUDITOR, Input, Lookup, OFFICER, Operation, PROVINCE, Source, form};
-
-const WRITERS: &[&str] = &[PROVINCE, OFFICER];
-const READERS: &[&str] = &[PROVINCE, OFFICER, AUDITOR];
+use super::{Input, Lookup, Operation, Source, form};
 
 const FILES: Lookup = lookup("year list --province={province}", "compliance_files", "file_id")
     .details(&["step", "year", "document", "state"]);
@@ -19,9 +16,9 @@ const fn output(name: &'static str) -> Input {
 }
 
 pub(super) const OPERATIONS: &[Operation] = &[
-    form("year prepare", WRITERS, "Download a step's workbook to fill in")
+    form("year prepare", "BeginFile", "Download a step's workbook to fill in")
         .inputs(&[OF_PROVINCE, STEP, YEAR, output("prepared.xlsx")]),
-    form("year submit", WRITERS, "Submit a step of the year from a file")
+    form("year submit", "BeginFile", "Submit a step of the year from a file")
         .inputs(&[
             OF_PROVINCE,
             STEP,
@@ -36,14 +33,14 @@ pub(super) const OPERATIONS: &[Operation] = &[
             RESULTS,
         ])
         .effect("The rows for {year} are uploaded and checked. Unless you only check them or they need attention, they are then proposed. Nothing is booked before a registry officer approves."),
-    form("year show", READERS, "Show a compliance file and save its results")
+    form("year show", "GetFile", "Show a compliance file and save its results")
         .inputs(&[OF_PROVINCE, FILE, RESULTS]),
-    form("year discard", WRITERS, "Discard a compliance file")
+    form("year discard", "DiscardFile", "Discard a compliance file")
         .inputs(&[OF_PROVINCE, FILE.chosen(FILES.only("state", &["UPLOADING", "UPLOADED"]))])
         .effect("File {file} is removed, and can no longer be approved."),
-    form("year documents", READERS, "Save all notices or certificates of a file")
+    form("year documents", "GetFile", "Save all notices or certificates of a file")
         .inputs(&[OF_PROVINCE, FILE.chosen(FILES.only("step", &["NOTICES", "CERTIFICATES"])), output("documents.zip")]),
-    form("year report", READERS, "Save the compliance report").inputs(&[
+    form("year report", "GetComplianceReport", "Save the compliance report").inputs(&[
         OWN_PROVINCE.hint("The two-digit division code, such as 42 for Hubei. Without it, the report covers all provinces."),
         YEAR,
         input("as-of", "As of the end of").hint("Leave it empty for the current figures."),

@@ -11,12 +11,12 @@ use registry_client::proto::{
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
-use registry_command_context::{exit, files, later, own, preview, proposals};
+use registry_command_context::{exit, files, own, preview, proposals};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::errors::{Alarm, Place, Usage};
 
-use super::{MAX_ITEMS_PER_PROPOSAL, READERS, file, view};
+use super::{MAX_ITEMS_PER_PROPOSAL, file, view};
 
 #[derive(Debug, Args)]
 pub struct Limit {
@@ -72,7 +72,7 @@ impl Limit {
 async fn standing(global: &Global, account_id: u64, to: &str) -> Result<GetCarryOverLimitReply> {
     let (to_instrument, consistency) = (to.to_owned(), global.consistency());
     let request = GetCarryOverLimitRequest { account_id, to_instrument, consistency };
-    global.reads()?.get_carry_over_limit(request).await.map_err(later::call_of(global, READERS))
+    Ok(global.reads()?.get_carry_over_limit(request).await?)
 }
 
 /// Returns the reason code and the explanation if a firm may not carry allowances over.

@@ -17,7 +17,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::paging::{Paging, paged};
-use registry_command_context::{later, own, proposals};
+use registry_command_context::{own, proposals};
 use registry_presentation::output::Page;
 use registry_presentation::views::stamp;
 use registry_presentation::words::moment;
@@ -30,9 +30,6 @@ use crate::controls::officer_order::propose_if_needed;
 
 /// Maximum number of firms or applications in one proposal.
 const MAX_ITEMS_PER_PROPOSAL: usize = 500;
-/// The roles that may read limits and applications.
-const READERS: &[&str] = &["registry", "auditor", "firm"];
-
 /// Carry-over (结转): a firm applies to exchange allowances of an old vintage for a later vintage.
 #[derive(Debug, Subcommand)]
 pub enum CarryOverCommand {
@@ -69,9 +66,9 @@ pub enum CarryOverCommand {
 
 #[derive(Debug, Args)]
 pub struct Apply {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Instrument to carry over from, such as CEA24.
     #[arg(long, value_parser = instrument)]
     from: String,
@@ -85,9 +82,9 @@ pub struct Apply {
 
 #[derive(Debug, Args)]
 pub struct Decline {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Number of the application, as `carry-over applications` shows it.
     #[arg(long)]
     application: u64,
@@ -144,13 +141,13 @@ impl Apply {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = ApplyCarryOverRequest {
             request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             from_instrument: self.from.clone(),
             to_instrument: self.to.clone(),
             quantity_tco2e: self.quantity,
         };
         let reply = global.firm()?.apply_carry_over(request).await;
-        Ok(page(reply.map_err(later::call_of(global, later::HOLDERS))?))
+        Ok(page(reply?))
     }
 }
 
@@ -158,7 +155,7 @@ impl Decline {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = DeclineCarryOverRequest {
             request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             application_id: self.application,
             reason: self.reason.clone(),
         };
@@ -168,7 +165,7 @@ impl Decline {
         {
             return Ok(page);
         }
-        Ok(page(reply.map_err(later::call_of(global, later::HOLDERS))?))
+        Ok(page(reply?))
     }
 }
 
@@ -216,8 +213,7 @@ async fn waiting(global: &Global, day: &str) -> Result<Vec<u64>> {
     loop {
         let request =
             ListCarryOverApplicationsRequest { after_id, page_size: 1_000, ..Default::default() };
-        let reply = reads.list_carry_over_applications(request).await;
-        let reply = reply.map_err(later::call_of(global, READERS))?;
+        let reply = reads.list_carry_over_applications(request).await?;
         for application in &reply.applications {
             let made = moment(application.applied_at_ms);
             let is_in_time = made.split(' ').next().is_some_and(|made| made <= day);
@@ -240,8 +236,7 @@ impl Applications {
             page_size: self.paging.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_carry_over_applications(request).await;
-        let reply = reply.map_err(later::call_of(global, READERS))?;
+        let reply = global.reads()?.list_carry_over_applications(request).await?;
         let list = Page::default().list("applications", &reply.applications, view::application);
         Ok(paged(list, reply.next_after_id, reply.stamp))
     }

@@ -21,7 +21,7 @@ use registry_client::proto::{
 use registry_client::signed::PeerAuthority;
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::{later, own};
+use registry_command_context::own;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::message::columns;
 use registry_presentation::views::stamp;
@@ -72,8 +72,7 @@ impl Save {
             province: own::province_filter(self.province, global)?,
             kind: kind.into(),
         };
-        let reply = global.reads()?.get_compliance_document(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, later::OBLIGATIONS))?;
+        let reply = global.reads()?.get_compliance_document(request).await?;
         let document = reply.document.unwrap_or_default();
         let (said, text) = signed_text(&document, kind.into())?;
         registry_command_context::files::write_new(&self.out, &text)?;

@@ -6,8 +6,8 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::proto::{FindAccountsReply, FindAccountsRequest, GetAccountRequest};
 use registry_command_context::account_arg::AccountArg;
+use registry_command_context::advice;
 use registry_command_context::global::Global;
-use registry_command_context::later;
 use registry_presentation::output::{Page, Record, word};
 use registry_presentation::views::stamp;
 
@@ -55,7 +55,7 @@ impl Find {
             let reply = reads.find_accounts(request).await.map_err(|error| {
                 let advice = "the node that responded runs an older release that cannot search accounts: \
                      use `account list`, or query an upgraded node (--endpoints)";
-                later::explained(error, global, later::ACCOUNTS, advice)
+                advice::for_older_node(error, global, advice)
             })?;
             found.stamp = found.stamp.or(reply.stamp);
             found.accounts.extend(reply.accounts);

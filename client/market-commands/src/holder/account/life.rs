@@ -9,7 +9,6 @@ use registry_client::proto::{
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
-use registry_command_context::later;
 use registry_presentation::output::Page;
 use registry_presentation::views::{next, stamp};
 
@@ -178,8 +177,7 @@ impl Reorganisations {
             page_size: self.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_reorganisations(request).await;
-        let reply = reply.map_err(|error| later::upgraded(error, global, later::PUBLIC))?;
+        let reply = global.reads()?.list_reorganisations(request).await?;
         Ok(Page::default()
             .list("reorganisations", &reply.reorganisations, view::reorganisation)
             .one(next("next_after_id", reply.next_after_id))

@@ -171,9 +171,9 @@ pub struct List {
 
 #[derive(Debug, Args)]
 pub struct Move {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
@@ -293,7 +293,7 @@ impl Move {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = MoveHoldingRequest {
             request_id: global.write_id(),
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             instrument: self.instrument.clone(),
             from: self.from.to_proto(),
             quantity_tco2e: self.quantity,

@@ -3,8 +3,8 @@
 use anyhow::Result;
 use clap::Args;
 use registry_client::proto::ListDaysRequest;
+use registry_command_context::advice;
 use registry_command_context::global::Global;
-use registry_command_context::later;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
@@ -31,7 +31,7 @@ impl List {
         let reply = global.reads()?.list_days(request).await.map_err(|error| {
             let advice = "the node that responded runs an older release that cannot list days: use `day \
                  show --date` for a single day, or query an upgraded node (--endpoints)";
-            later::explained(error, global, later::DAYS, advice)
+            advice::for_older_node(error, global, advice)
         })?;
         Ok(Page::default()
             .many("days", reply.days.iter().map(view::line).collect())

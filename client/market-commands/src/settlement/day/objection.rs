@@ -5,6 +5,7 @@ use clap::{Args, Subcommand};
 use registry_client::proto::{RaiseObjectionRequest, ResolveObjectionRequest};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
+use registry_command_context::own;
 use registry_presentation::output::Page;
 use registry_support::date::Day;
 
@@ -18,6 +19,7 @@ pub enum ObjectionCommand {
     /// The day cannot be finalized until the registry has responded with `day objection resolve`.
     Raise(ObjectionArgs),
     /// Resolve an objection, so that the day can be finalized (registry).
+    #[command(mut_arg("account", own::of_another))]
     Resolve(ObjectionArgs),
 }
 
@@ -26,9 +28,9 @@ pub struct ObjectionArgs {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Text of the objection or of its answer.
     ///
     /// At most 1000 letters or 333 Chinese characters.
@@ -44,7 +46,7 @@ impl ObjectionCommand {
                 let request = RaiseObjectionRequest {
                     request_id: global.write_id(),
                     date: letter.date.to_string(),
-                    account_id: letter.account.number(global).await?,
+                    account_id: own::account(letter.account.as_ref(), global).await?,
                     text: letter.text.clone(),
                 };
                 registry.raise_objection(request).await?
@@ -53,7 +55,7 @@ impl ObjectionCommand {
                 let request = ResolveObjectionRequest {
                     request_id: global.write_id(),
                     date: letter.date.to_string(),
-                    account_id: letter.account.number(global).await?,
+                    account_id: own::account(letter.account.as_ref(), global).await?,
                     resolution: letter.text.clone(),
                 };
                 registry.resolve_objection(request).await?

@@ -1,12 +1,9 @@
-//! Financial products that build on emissions and pledges. Their proof certificates are in `proof`.
+//! Helpers for `GreenFinanceService`, whose calls belong to the topics `emissions` and `pledge`.
 
 use anyhow::Result;
 use registry_client::GreenFinanceClient;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_command_context::global::Global;
-
-pub(crate) const FIRM: &[&str] = &["firm"];
-pub(crate) const READERS: &[&str] = &["registry", "auditor", "firm", "bank"];
 
 pub(crate) fn client(global: &Global) -> Result<GreenFinanceClient> {
     Ok(GreenFinanceClient::new(global.connector()?))
