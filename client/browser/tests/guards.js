@@ -1,4 +1,4 @@
-// Each rule of the header of src/console/guard.rs, by its refusal.
+// Each rule of the header of client/console/src/guard.rs, by its refusal.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';

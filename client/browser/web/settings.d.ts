@@ -1,4 +1,4 @@
-// The module that the console makes when it starts: src/console/assets.rs.
+// The module that the console makes when it starts: client/console/src/assets.rs.
 declare const settings: {
   sentences: Record<string, string | undefined>;
   fields: Record<string, string | undefined>;
