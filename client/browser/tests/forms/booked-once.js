@@ -97,6 +97,8 @@ export function bookedOnce() {
     relay.isDeaf = true;
     await confirmButton(page).click();
     await until('the booking', () => booked('24.00'));
+    // Until the page has learnt that the request was confirmed, it would only say that it waits for the console.
+    await page.locator('.verdict[data-state="unknown"]').waitFor();
     page.site.child.kill('SIGKILL');
     await once(page.site.child, 'close');
     await sees(page, '.verdict', '结果未知');
