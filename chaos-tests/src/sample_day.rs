@@ -97,12 +97,6 @@ impl SampleDay {
         &self.trades
     }
 
-    /// What the trades that are held at first will need.
-    #[must_use]
-    pub fn expected_top_ups(&self) -> &[TopUp] {
-        &self.top_ups
-    }
-
     /// Admits banks, instrument and firms, with what they hold.
     ///
     /// # Errors

@@ -132,7 +132,7 @@ fn change(path: &Path, by: impl FnOnce(&mut Vec<u8>)) -> anyhow::Result<Vec<u8>>
 }
 
 /// Changes one bit in the middle; an empty file gets a byte.
-fn flip(bytes: &mut Vec<u8>) {
+pub(crate) fn flip(bytes: &mut Vec<u8>) {
     let middle = bytes.len() / 2;
     match bytes.get_mut(middle) {
         Some(byte) => *byte ^= 1,

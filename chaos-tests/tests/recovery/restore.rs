@@ -16,12 +16,13 @@ use registry_chaos_tests::proving::set_policy;
 use registry_chaos_tests::scratch;
 use registry_client::backup::{BackupClient, FollowOptions, follow};
 use registry_client::proof::ProofClient;
-use registry_client::proto::GetCheckpointRequest;
 use registry_client::proto::{
-    BackupManifest, Consistency, DepositReply, DepositRequest, SignedDocument,
+    BackupManifest, Consistency, DepositReply, DepositRequest, GetCheckpointRequest, SignedDocument,
 };
 use registry_client::{ClientError, Identity, ReadClient, RegistryClient, hex, pki};
 use serde_json::Value;
+
+use crate::backup::flip;
 
 const DATE: &str = "2021-12-16";
 const RTT: Duration = Duration::from_millis(2);
@@ -189,15 +190,6 @@ impl Restoring<'_> {
         self.refused(outcome, reason);
         fs::write(file, before)?;
         Ok(())
-    }
-}
-
-/// Changes one bit in the middle; an empty file gets a byte.
-fn flip(bytes: &mut Vec<u8>) {
-    let middle = bytes.len() / 2;
-    match bytes.get_mut(middle) {
-        Some(byte) => *byte ^= 1,
-        None => bytes.push(0),
     }
 }
 

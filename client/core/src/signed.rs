@@ -221,7 +221,8 @@ fn fits(
 }
 
 /// Builds the bytes that are signed: domain separator, time and content. See `docs/formats.md`.
-fn signed_bytes(purpose: &str, signed_at_ms: i64, content: &[u8]) -> Vec<u8> {
+#[must_use]
+pub fn signed_bytes(purpose: &str, signed_at_ms: i64, content: &[u8]) -> Vec<u8> {
     let mut bytes = format!("twin-city-registry/{purpose}/v1\n").into_bytes();
     bytes.extend(signed_at_ms.to_be_bytes());
     bytes.extend(content);

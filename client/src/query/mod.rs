@@ -3,6 +3,7 @@
 pub(crate) mod events;
 pub(crate) mod pre_trade;
 pub(crate) mod statement;
+mod stream;
 pub(crate) mod verify;
 pub(crate) mod watch;
 #[cfg(test)]

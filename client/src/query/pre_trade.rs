@@ -10,9 +10,8 @@ use registry_proto::registry::pre_trade_service_client::PreTradeServiceClient;
 use registry_proto::registry::{
     PreTradeAccount, PreTradeMarket, WatchPreTradeReply, WatchPreTradeRequest,
 };
-use tokio::time::timeout;
-use tonic::Status;
 
+use super::stream::{self, Ended};
 use crate::error::ClientError;
 use crate::transport::connect::{Connector, Route};
 use crate::transport::leader::{Attempts, Call};
@@ -54,38 +53,21 @@ pub(crate) async fn watch(
     mut cursor: String,
     mut on_reply: impl FnMut(&WatchPreTradeReply) -> ControlFlow<()>,
 ) -> Result<(), ClientError> {
-    let stall = connector.stream_stall_timeout();
     let mut attempts = Attempts::new(connector, Call::read("watch_pre_trade"), Route::Any);
     loop {
         let attempt = attempts.next().await?;
         let mut client = PreTradeServiceClient::new(attempt.channel.clone());
         let request = attempt.stream(WatchPreTradeRequest { cursor: cursor.clone() });
-        // The status that ended the stream, or `None` if the node fell silent.
-        let status = match timeout(stall, Box::pin(client.watch_pre_trade(request))).await {
-            Ok(Ok(opened)) => {
-                let mut replies = connector.accept_stream(opened);
-                loop {
-                    let reply = match timeout(stall, replies.message()).await {
-                        Ok(Ok(Some(reply))) => reply,
-                        Ok(Ok(None)) => {
-                            break Some(Status::unavailable("the node ended the stream"));
-                        }
-                        Ok(Err(status)) => break Some(status),
-                        Err(_) => break None,
-                    };
-                    cursor.clone_from(&reply.cursor);
-                    if on_reply(&reply).is_break() {
-                        return Ok(());
-                    }
-                    attempts.progressed(None);
-                }
-            }
-            Ok(Err(status)) => Some(status),
-            Err(_) => None,
-        };
-        match status {
-            Some(status) => attempts.failed(&attempt, &status)?,
-            None => attempts.silent(&attempt),
+        let opening = Box::pin(client.watch_pre_trade(request));
+        let stream = stream::read(connector, opening, |reply| {
+            cursor.clone_from(&reply.cursor);
+            attempts.progressed(None);
+            on_reply(reply)
+        });
+        match Box::pin(stream).await {
+            Ended::ByHandler(()) => return Ok(()),
+            Ended::ByStatus(status) => attempts.failed(&attempt, &status)?,
+            Ended::Silent | Ended::Idle => attempts.silent(&attempt),
         }
     }
 }

@@ -16,6 +16,7 @@ use registry_proto::registry::{
 };
 use tonic::{Response, Status, Streaming};
 
+use super::stream::{self, Ended};
 use crate::error::ClientError;
 use crate::query::events::in_order;
 use crate::transport::connect::{Connector, Route};
@@ -30,16 +31,6 @@ pub struct WatchReport {
     pub through_event: u64,
     /// Number of times the stream was reopened.
     pub resumptions: u32,
-}
-
-enum Ended {
-    ByCaller,
-    ByStatus(Status),
-    /// The node did not open the stream in time.
-    Silent,
-    /// The open stream delivered nothing within the stall timeout.
-    Idle,
-    Protocol(String),
 }
 
 /// The stream of events to watch.
@@ -81,14 +72,16 @@ pub(crate) async fn watch(
     let mut attempts = Attempts::new(connector, Call::read("watch_events"), Route::Any);
     loop {
         let attempt = attempts.next().await?;
-        let watched = watched.clone();
-        let stream = run_stream(connector, &attempt, watched, &mut report, |reply| {
+        let opening = Box::pin(watched.clone().open(&attempt, report.through_event));
+        let stream = stream::read(connector, opening, |reply| {
+            if let Err(message) = report.take(reply, matches!(watched, Watched::Events(None))) {
+                return ControlFlow::Break(Err(ClientError::Protocol(message)));
+            }
             attempts.progressed(None);
-            on_reply(reply)
+            on_reply(reply).map_break(Ok)
         });
         match Box::pin(stream).await {
-            Ended::ByCaller => return Ok(report),
-            Ended::Protocol(message) => return Err(ClientError::Protocol(message)),
+            Ended::ByHandler(result) => return result.map(|()| report),
             Ended::ByStatus(status) => attempts.failed(&attempt, &status)?,
             Ended::Silent => attempts.silent(&attempt),
             Ended::Idle => {
@@ -97,39 +90,6 @@ pub(crate) async fn watch(
             }
         }
         report.resumptions += 1;
-    }
-}
-
-async fn run_stream(
-    connector: &Connector,
-    attempt: &Attempt,
-    watched: Watched,
-    report: &mut WatchReport,
-    mut on_reply: impl FnMut(&WatchEventsReply) -> ControlFlow<()>,
-) -> Ended {
-    let stall = connector.stream_stall_timeout();
-    let all = matches!(watched, Watched::Events(None));
-    let opening = watched.open(attempt, report.through_event);
-    let mut replies = match tokio::time::timeout(stall, Box::pin(opening)).await {
-        Ok(Ok(opened)) => connector.accept_stream(opened),
-        Ok(Err(status)) => return Ended::ByStatus(status),
-        Err(_) => return Ended::Silent,
-    };
-    loop {
-        let reply = match tokio::time::timeout(stall, replies.message()).await {
-            Ok(Ok(Some(reply))) => reply,
-            Ok(Ok(None)) => {
-                return Ended::ByStatus(Status::unavailable("the node ended the stream"));
-            }
-            Ok(Err(status)) => return Ended::ByStatus(status),
-            Err(_) => return Ended::Idle,
-        };
-        if let Err(message) = report.take(&reply, all) {
-            return Ended::Protocol(message);
-        }
-        if on_reply(&reply).is_break() {
-            return Ended::ByCaller;
-        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Signs documents with the key of this node's peer certificate. `registry-client` verifies them.
 
+use registry_core::signed::signed_bytes;
 use registry_proto::registry::SignedDocument;
 use rustls::crypto::ring::sign::any_supported_type;
 use rustls::pki_types::PrivateKeyDer;
@@ -65,14 +66,6 @@ pub(crate) fn sign(
         signature: signature.into(),
         certificates: pair.cert.iter().map(|der| der.to_vec().into()).collect(),
     })
-}
-
-/// Returns the bytes to sign: the domain separator, the time and the content. See docs/formats.md.
-fn signed_bytes(purpose: &str, signed_at_ms: i64, content: &[u8]) -> Vec<u8> {
-    let mut bytes = format!("twin-city-registry/{purpose}/v1\n").into_bytes();
-    bytes.extend(signed_at_ms.to_be_bytes());
-    bytes.extend(content);
-    bytes
 }
 
 #[cfg(test)]

@@ -118,7 +118,8 @@ impl BackupStore {
     }
 }
 
-fn remove_if_there(path: &Path) -> Result<(), StorageError> {
+/// Removes a folder with its content, unless it does not exist.
+pub(super) fn remove_if_there(path: &Path) -> Result<(), StorageError> {
     match fs::remove_dir_all(path) {
         Err(e) if e.kind() != ErrorKind::NotFound => Err(io_error("remove", path, e)),
         _ => Ok(()),

@@ -5,7 +5,6 @@
 //! Raft log from the marker that survived.
 
 use std::fs;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -17,10 +16,10 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
 
 use super::journal::{Journal, SharedDb};
-use super::records;
-use super::records::{LedgerWrite, OpenedLedger, flush, load_with, open_database, write};
+use super::records::{self, LedgerWrite, OpenedLedger, flush, load_with, open_database, write};
 use super::spill::{SpillQueue, UnnamedFile};
 use super::stored_days::StoredDays;
+use crate::storage::backup_store::remove_if_there;
 use crate::storage::{StorageError, StorageThreads, io_error, repair, sync_folder};
 
 /// Maximum queued writes. When the queue is full, changes accumulate in the caller.
@@ -348,12 +347,5 @@ fn sync_parent(folder: &Path) -> Result<(), StorageError> {
     match folder.parent() {
         Some(parent) => sync_folder(parent),
         None => Ok(()),
-    }
-}
-
-fn remove_if_there(path: &Path) -> Result<(), StorageError> {
-    match fs::remove_dir_all(path) {
-        Err(e) if e.kind() != ErrorKind::NotFound => Err(io_error("remove", path, e)),
-        _ => Ok(()),
     }
 }
