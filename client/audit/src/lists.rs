@@ -8,7 +8,6 @@
 //! was saved, only the row number is compared.
 
 mod compliance;
-mod locks;
 mod movements;
 mod offsets;
 
@@ -143,7 +142,7 @@ impl Row for Cancellation {
 pub(crate) struct Rows<T>(BTreeMap<u64, T>);
 
 impl<T: Row> Rows<T> {
-    fn add(&mut self, row: T) {
+    pub(crate) fn add(&mut self, row: T) {
         self.0.insert(row.number(), row);
     }
 
@@ -151,7 +150,7 @@ impl<T: Row> Rows<T> {
         self.0.get(&number)
     }
 
-    fn change(&mut self, number: u64, change: impl FnOnce(&mut T)) {
+    pub(crate) fn change(&mut self, number: u64, change: impl FnOnce(&mut T)) {
         if let Some(row) = self.0.get_mut(&number) {
             change(row);
         }
@@ -185,7 +184,7 @@ impl Lists {
         self.note_application(event);
         self.note_movement(event, compliance);
         self.note_offset(event);
-        self.note_lock(event);
+        self.locks.note(event);
         self.note_consent(event);
         self.note_parameter(event);
     }

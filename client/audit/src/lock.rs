@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use registry_proto::registry as proto;
+
 use crate::books::Books;
 use crate::compliance::goods::passed;
 use crate::controls::actors::{by_firm, is_of_firm, is_officer};
@@ -12,6 +14,7 @@ use crate::journal::code::{HolderKind, Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
 use crate::journal::terms::LockParties;
+use crate::lists::Rows;
 use crate::postings::check_net_postings;
 use crate::state::stored_books::kept;
 
@@ -143,4 +146,43 @@ impl Lock {
 
 fn by_house(event: &Event, parties: LockParties) -> CheckResult {
     same("actor", &format!("clearing/{}", parties.house), &event.actor)
+}
+
+impl Rows<proto::Lock> {
+    /// Updates the rows with which the audit compares the list of locks on a node.
+    pub(crate) fn note(&mut self, event: &Event) {
+        match event.what {
+            EventKind::LockOffered { parties, instrument, tonnes, ref reference } => {
+                self.add(proto::Lock {
+                    lock_id: parties.lock,
+                    account_id: parties.holder,
+                    house_account_id: parties.house,
+                    instrument: instrument.to_string(),
+                    quantity_tco2e: tonnes,
+                    taken_tco2e: 0,
+                    state: proto::LockState::Offered.into(),
+                    reference: reference.clone(),
+                    offered_at_ms: event.ledger_time_ms,
+                });
+            }
+            EventKind::LockAccepted { parties } => {
+                self.change(parties.lock, |row| row.set_state(proto::LockState::Locked));
+            }
+            EventKind::LockReleased { parties, left } => {
+                self.change(parties.lock, |row| leave(row, left));
+            }
+            EventKind::LockTaken { parties, left, .. } => self.change(parties.lock, |row| {
+                row.taken_tco2e += row.quantity_tco2e - left;
+                leave(row, left);
+            }),
+            _ => {}
+        }
+    }
+}
+
+fn leave(lock: &mut proto::Lock, tonnes: i64) {
+    lock.quantity_tco2e = tonnes;
+    if tonnes == 0 {
+        lock.set_state(proto::LockState::Ended);
+    }
 }
