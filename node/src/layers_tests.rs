@@ -86,9 +86,12 @@ fn a_node_is_made_without_the_client_library() {
 
 /// The folders that have a module for each topic, with their modules that belong to no topic.
 const TOPIC_FOLDERS: [(&str, &str); 4] = [
-    ("node/src/decode", "canonical fields wire"),
+    ("node/src/decode", "canonical fields messages wire"),
     // `green_finance` implements a public gRPC service whose calls belong to two topics.
-    ("node/src/services", "alarms backup diagnosis encode green_finance metrics quota rpc"),
+    (
+        "node/src/services",
+        "alarms backup diagnosis encode green_finance messages metrics quota rpc",
+    ),
     (
         "client/audit/src",
         "auditor books exceptions finding journal lists live postings refusals state",

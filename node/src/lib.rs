@@ -25,6 +25,8 @@ pub mod fuzz;
 mod layers_tests;
 #[doc(hidden)]
 pub mod measure;
+#[cfg(test)]
+mod messages_tests;
 mod operations;
 mod raft;
 mod restore;

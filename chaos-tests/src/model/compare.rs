@@ -30,7 +30,7 @@ impl fmt::Display for Difference {
 #[must_use]
 pub fn without_sentence(mut answer: Answer) -> Answer {
     if let Err(rejection) = &mut answer.outcome {
-        rejection.message.clear();
+        rejection.message = super::messages::text("");
     }
     if let Ok(registry_ledger::Receipt::Market(receipt)) = &mut answer.outcome
         && let registry_ledger::MarketReceipt::Recorded { event } = &mut **receipt

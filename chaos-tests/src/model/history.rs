@@ -77,7 +77,7 @@ impl Source for Played {
     }
 
     fn damaged(&self, what: String) -> Rejection {
-        Rejection::new(registry_ledger::Reason::Malformed, "", what)
+        Rejection::new(registry_ledger::Reason::Malformed, "", super::messages::text(what))
     }
 }
 

@@ -262,7 +262,8 @@ impl Model {
             term: entry.term,
             log_index: entry.log_index,
             ledger_time: self.now,
-            outcome: outcome.map_err(|(reason, field)| Rejection::new(reason, field, "")),
+            outcome: outcome
+                .map_err(|(reason, field)| Rejection::new(reason, field, messages::text(""))),
         }
     }
 
@@ -540,4 +541,12 @@ fn check_text(text: &str, max_bytes: usize, field: &str) -> Result<(), Refused> 
 /// A letter may have lines and tabs.
 fn check_letter(text: &str, field: &str) -> Result<(), Refused> {
     check_text(&text.replace(['\n', '\t'], " "), 1_000, field)
+}
+
+/// The model predicts a rejection's reason and field, but not its message.
+mod messages {
+    registry_ledger::messages! {
+        "model";
+        text(text: Text) = "{text}";
+    }
 }

@@ -244,7 +244,11 @@ pub(crate) fn for_reason(
             "compare the file with the accepted trades: `day trades`; trades that were settled \
              immediately are not part of the manifest"
         }
-        "UNKNOWN_TRADE" => "list the day's trades: `day trades`",
+        "UNKNOWN_TRADE" => asked.either(
+            DAYS,
+            "list the day's trades: `day trades`",
+            "check the trade's number and date",
+        ),
         "TRADE_NOT_HELD" => "see which trades are held: `day held`",
         "TOPUP_OPEN" => "wait for the top-up deadline that `day show` shows",
         "TOPUP_DEADLINE" => {
@@ -315,7 +319,11 @@ pub(crate) fn for_reason(
         "EMISSIONS_RECORDED" | "UNKNOWN_EMISSIONS" | "EMISSIONS_SUPERSEDED" => {
             "list the recorded emissions: `compliance emissions`"
         }
-        "NO_OBLIGATION" => "the emissions must be verified first: `compliance record-emissions`",
+        "NO_OBLIGATION" => asked.either(
+            &["registry", "province"],
+            "the emissions must be verified first: `compliance record-emissions`",
+            "check the year, or ask the province to record the verified emissions",
+        ),
         "OVER_SURRENDER" | "CCER_SHARE" => {
             "check the remaining obligation: `compliance obligation`"
         }
@@ -564,6 +572,8 @@ mod tests {
             ("CASH_SHORT", Task::SettleTrade, "exchange", "new request id", "retry-held"),
             ("CASH_SHORT", Task::Write, "registry", "retry-held", "new request id"),
             ("UNKNOWN_TRADE", Task::Write, "exchange", "`day trades`", "day held"),
+            ("UNKNOWN_TRADE", Task::Read, "firm", "number and date", "day trades"),
+            ("NO_OBLIGATION", Task::Read, "firm", "ask the province", "record-emissions"),
             ("MANIFEST_MISMATCH", Task::Write, "exchange", "`day trades`", "day show"),
             ("UNKNOWN_DAY", Task::Prices, "firm", "no settlement day", "day open"),
             ("UNKNOWN_DAY", Task::Submit, "exchange", "registry", "`day open`"),

@@ -3,14 +3,14 @@
 use std::borrow::Cow;
 use std::process::ExitCode;
 
-use registry_client::ClientError;
 use registry_client::backup::BackupError;
 use registry_client::journal::{AuditError, Finding, StateError, kind_name};
 use registry_client::recovery::PlanError;
 use registry_client::recovery_report::ReportError;
 use registry_client::sealed_override::OverrideError;
 use registry_client::workflow::WorkflowError;
-use registry_presentation::language::{say, translate};
+use registry_client::{ClientError, RejectedError};
+use registry_presentation::language::{self, Language, messages, say, translate};
 use registry_presentation::output::{self, Format};
 use registry_presentation::words::with_readable_times;
 use registry_support::errors::{Advice, Alarm, Coded, Place, Usage};
@@ -66,12 +66,16 @@ pub fn report(error: &anyhow::Error, format: Format, asked: &AdviceContext) -> E
 
 /// Returns the error's message as people read it.
 pub fn message(error: &anyhow::Error) -> String {
-    joined_causes(error, say)
+    joined_causes(error, say, worded_rejection(error))
 }
 
 /// Joins the error and its causes, without the location, advice and outcome, and passes each
-/// through `word`. A cause that an outer error already quotes is not repeated.
-fn joined_causes(error: &anyhow::Error, word: fn(&str) -> Cow<'_, str>) -> String {
+/// through `word`. `rejection` replaces one cause. A cause that an outer error already quotes is not repeated.
+fn joined_causes(
+    error: &anyhow::Error,
+    word: fn(&str) -> Cow<'_, str>,
+    rejection: Option<(String, String)>,
+) -> String {
     let place = error.downcast_ref::<Place>().map(|place| place.0.as_str());
     let advice = error.downcast_ref::<Advice>().map(|advice| advice.0.as_str());
     let outcome = error.downcast_ref::<RequestOutcome>().map(|outcome| outcome.text.as_str());
@@ -82,8 +86,27 @@ fn joined_causes(error: &anyhow::Error, word: fn(&str) -> Cow<'_, str>) -> Strin
             told.push(part);
         }
     }
-    let told: Vec<_> = told.iter().map(|part| word(part)).collect();
-    told.join(": ")
+    let told = told.iter().map(|part| match &rejection {
+        Some((sent, worded)) if sent == part => Cow::Borrowed(worded.as_str()),
+        _ => word(part),
+    });
+    told.collect::<Vec<_>>().join(": ")
+}
+
+/// Returns a rejection as the node sent it and as people read it, if the node sent the id of its
+/// message.
+fn worded_rejection(error: &anyhow::Error) -> Option<(String, String)> {
+    let Some(ClientError::Rejected(rejected)) = client_error(error) else { return None };
+    let message = messages::say(language::chosen(), &rejected.metadata)?;
+    let worded = RejectedError { message, ..*rejected.clone() };
+    Some((rejected.to_string(), worded.to_string()))
+}
+
+/// Replaces a rejection's message. The node's id and arguments are removed, because they no longer
+/// describe the message.
+pub fn replace_message(rejected: &mut RejectedError, message: String) {
+    rejected.message = message;
+    rejected.metadata.retain(|key, _| !messages::is_message_key(key));
 }
 
 /// Returns the message prefixed with its reason code, unless it already contains the code.
@@ -113,9 +136,8 @@ pub fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
     }
     if let Some(ClientError::Rejected(rejected)) = client_error(error) {
         for (key, value) in &rejected.metadata {
-            // Skip the key `field`, because the first line of the error already names the invalid
-            // field.
-            if key != "field" {
+            // The first line of the error already shows the field and the message.
+            if key != "field" && !messages::is_message_key(key) {
                 lines.push(format!("  {}", output::line(key, value)));
             }
         }
@@ -125,10 +147,12 @@ pub fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
 
 /// Formats an error as one JSON object.
 pub fn as_json(error: &anyhow::Error, asked: &AdviceContext) -> Value {
+    // Programs get the node's own sentence. Only the console asks for JSON in Chinese.
+    let rejection = worded_rejection(error).filter(|_| language::chosen() == Language::Zh);
     let mut object = json!({
         "reason": reason(error),
         "field": "",
-        "message": joined_causes(error, translate),
+        "message": joined_causes(error, translate, rejection),
         "code": Value::Null,
         "exit_code": code(error),
         "hint": hint(error, asked),

@@ -189,3 +189,30 @@ fn an_error_shows_a_timestamp_as_beijing_time_in_both_languages() {
     assert!(!chinese.contains("毫秒") && !chinese.contains("时间戳"), "{chinese}");
     assert_eq!(as_json(&error, &asked)["message"], error.to_string());
 }
+
+#[test]
+fn a_rejection_is_translated_by_its_id_whatever_its_wording() {
+    use registry_presentation::language::{Language, reading};
+
+    let metadata = [("message_id", "pledge.unknown_pledge"), ("arg_pledge", "3"), ("term", "2")];
+    let error =
+        anyhow::Error::from(ClientError::Rejected(Box::new(registry_client::RejectedError {
+            reason: "UNKNOWN_PLEDGE".to_owned(),
+            field: "pledge_id".to_owned(),
+            message: "the wording of a later release".to_owned(),
+            code: Code::NotFound,
+            metadata: metadata.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
+        })));
+    let asked = AdviceContext { task: crate::task::Task::Read, role: String::new() };
+    let shown = reading(Language::Zh, || for_people(&error, &asked));
+    assert!(shown.contains("UNKNOWN_PLEDGE (pledge_id): 质押 3 不存在"), "{shown}");
+    assert!(!shown.contains("pledge.unknown_pledge") && !shown.contains("arg_"), "{shown}");
+    assert_eq!(as_json(&error, &asked)["metadata"]["arg_pledge"], "3");
+    assert!(as_json(&error, &asked)["message"].to_string().contains("a later release"));
+    assert!(for_people(&error, &asked).contains("no pledge 3"));
+
+    let Ok(ClientError::Rejected(mut rejected)) = error.downcast() else { unreachable!() };
+    replace_message(&mut rejected, "the file has another pledge".to_owned());
+    let shown = for_people(&ClientError::Rejected(rejected).into(), &asked);
+    assert!(shown.contains("the file has another pledge"), "{shown}");
+}

@@ -9,11 +9,16 @@ use crate::global::Global;
 
 /// Returns the given account, or else the caller's own account.
 pub async fn account(named: Option<&AccountArg>, global: &Global) -> Result<u64> {
+    account_in("--account", named, global).await
+}
+
+/// Returns the account that was given with `flag`, or else the caller's own account.
+pub async fn account_in(flag: &str, named: Option<&AccountArg>, global: &Global) -> Result<u64> {
     if let Some(named) = named {
         return named.number(global).await;
     }
     let refused =
-        || Usage("give --account: only a firm can omit it, to mean its own account".to_owned());
+        || Usage(format!("give {flag}: only a firm can omit it, to mean its own account"));
     Ok(global.holder()?.as_ref().and_then(own_account).ok_or_else(refused)?)
 }
 

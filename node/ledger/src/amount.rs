@@ -47,7 +47,7 @@ pub fn format_price(price: Price) -> String {
 
 fn parse_fen(text: &str, field: &str, too_fine: Reason) -> Result<i64, Rejection> {
     if text.is_empty() {
-        return Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is empty")));
+        return Err(Rejection::new(Reason::FieldMissing, field, messages::empty(field)));
     }
     let unsigned = text.strip_prefix('-').unwrap_or(text);
     let (whole, fraction) = match unsigned.split_once('.') {
@@ -56,26 +56,13 @@ fn parse_fen(text: &str, field: &str, too_fine: Reason) -> Result<i64, Rejection
     };
     let digits = |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());
     if !digits(whole) || fraction.is_some_and(|part| !digits(part)) {
-        return Err(Rejection::new(
-            Reason::NotADecimal,
-            field,
-            format!("{field} must be digits 0-9 with at most one point, e.g. 1234.50"),
-        ));
+        return Err(Rejection::new(Reason::NotADecimal, field, messages::not_a_decimal(field)));
     }
     if fraction.is_some_and(|part| part.len() > DECIMALS as usize) {
-        return Err(Rejection::new(
-            too_fine,
-            field,
-            format!("{field} has more than {DECIMALS} decimals"),
-        ));
+        return Err(Rejection::new(too_fine, field, messages::too_many_decimals(field, DECIMALS)));
     }
-    let out_of_range = || {
-        Rejection::new(
-            Reason::OutOfRange,
-            field,
-            format!("{field} is larger than {}", format_yuan(Fen(i64::MAX))),
-        )
-    };
+    let out_of_range =
+        || Rejection::new(Reason::OutOfRange, field, messages::too_large(field, Fen(i64::MAX)));
     if text.len() > TEXT_LIMIT {
         return Err(out_of_range());
     }
@@ -102,6 +89,18 @@ fn short_fen(whole: &str, fraction: &str) -> Option<i64> {
     digits.try_fold(0_i64, |sum, digit| {
         sum.checked_mul(10)?.checked_add(digit.checked_sub(b'0')?.into())
     })
+}
+
+pub(crate) mod messages {
+    crate::messages! {
+        "amount";
+        empty(field: Text) = "{field} is empty";
+        not_a_decimal(field: Text) =
+            "{field} must be digits 0-9 with at most one point, e.g. 1234.50";
+        too_many_decimals(field: Text, decimals: Integer) =
+            "{field} has more than {decimals} decimals";
+        too_large(field: Text, limit: Yuan) = "{field} is larger than {limit}";
+    }
 }
 
 #[cfg(test)]

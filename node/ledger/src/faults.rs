@@ -12,6 +12,7 @@ use std::fmt;
 
 use crate::journal::Position;
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::FAULTS_ARE_REPORTED;
@@ -75,7 +76,7 @@ impl Ledger {
         if let Err(rejection) = outcome
             && rejection.reason == Reason::InconsistentState
         {
-            self.faults.inconsistency.get_or_insert_with(|| rejection.message.clone());
+            self.faults.inconsistency.get_or_insert_with(|| rejection.to_string());
         }
     }
 
@@ -83,7 +84,7 @@ impl Ledger {
     /// `claim` names the surrender, freeze or other record that reserved it, for the error message.
     pub(crate) fn require_reserved(
         &self,
-        claim: fmt::Arguments<'_>,
+        claim: impl FnOnce() -> Message,
         (account, instrument): (AccountId, InstrumentCode),
         position: Position,
         quantity: Quantity,
@@ -91,13 +92,9 @@ impl Ledger {
         let mut held =
             self.balances_at(account).map(|it| it.holding(instrument)).unwrap_or_default();
         let held = *held.position_mut(position);
-        self.require_consistent(
-            held >= quantity,
-            format_args!(
-                "{claim} reserves {} t of {instrument}, but account {} has only {} t in that position",
-                quantity.0, account.0, held.0
-            ),
-        )
+        self.require_consistent(held >= quantity, || {
+            messages::reservation_missing(claim(), quantity.0, instrument, account.0, held.0)
+        })
     }
 
     /// Rejects the command with `INCONSISTENT_STATE` unless `holds` is true. Callers use this to
@@ -105,11 +102,23 @@ impl Ledger {
     pub(crate) fn require_consistent(
         &self,
         holds: bool,
-        otherwise: fmt::Arguments<'_>,
+        otherwise: impl FnOnce() -> Message,
     ) -> Result<(), Rejection> {
         if holds || self.rules_version() < FAULTS_ARE_REPORTED {
             return Ok(());
         }
-        Err(Rejection::new(Reason::InconsistentState, "", otherwise.to_string()))
+        Err(Rejection::new(Reason::InconsistentState, "", otherwise()))
+    }
+}
+
+pub(crate) mod messages {
+    crate::messages! {
+        "faults";
+        reservation_missing(
+            claim: Phrase, quantity: Integer, instrument: Instrument, account: Integer,
+            held: Integer
+        ) =
+            "{claim} reserves {quantity} t of {instrument}, but account {account} has only {held} \
+             t in that position";
     }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::amount::format_price;
 use crate::claims::{ClaimCheck, Claimant};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
@@ -86,11 +85,7 @@ impl Ledger {
         field: &str,
     ) -> Result<&Instrument, Rejection> {
         self.instrument.instruments.get(&instrument).ok_or_else(|| {
-            Rejection::new(
-                Reason::WrongInstrument,
-                field,
-                format!("{instrument} is not registered"),
-            )
+            Rejection::new(Reason::WrongInstrument, field, messages::not_registered(instrument))
         })
     }
 
@@ -103,21 +98,18 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::NotPositive,
                 "reference_price_yuan",
-                format!(
-                    "reference_price_yuan is {}, it must be at least 0.01",
-                    format_price(reference_price)
-                ),
+                messages::price_not_positive(reference_price),
             ));
         }
         if self.instrument.instruments.contains_key(&instrument) {
             return Err(Rejection::new(
                 Reason::InstrumentExists,
                 "instrument",
-                format!("{instrument} is registered already"),
+                messages::already_registered(instrument),
             ));
         }
         if instrument.vintage() == Some(2019) && self.rules_version() >= RULES_V9 {
-            let message = "allowances of 2019 and 2020 are one instrument; take CEA-2020";
+            let message = messages::vintage_2019();
             return Err(Rejection::new(Reason::NotIssuedHere, "instrument", message));
         }
 
@@ -226,5 +218,16 @@ impl Stored for Instrument {
             last_close: Price(reader.i64()?),
             last_close_date: reader.option(Reader::date)?,
         })
+    }
+}
+
+pub(crate) mod messages {
+    crate::messages! {
+        "instrument";
+        not_registered(instrument: Instrument) = "{instrument} is not registered";
+        price_not_positive(reference_price: Yuan) =
+            "reference_price_yuan is {reference_price}, it must be at least 0.01";
+        already_registered(instrument: Instrument) = "{instrument} is already registered";
+        vintage_2019() = "allowances of 2019 and 2020 are one instrument; use CEA-2020";
     }
 }

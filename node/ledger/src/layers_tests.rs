@@ -8,7 +8,8 @@ use std::fs;
 use std::path::Path;
 
 /// Types and encodings. They use only each other.
-const BASE: &str = "amount calendar collections encoding formats rejection types uscc validation";
+const BASE: &str =
+    "amount calendar collections encoding formats message rejection types uscc validation";
 /// The topics that every other topic may use.
 const FOUNDATION: &str = "balances cluster holder instrument parameters";
 /// The modules that combine all topics or serve all of them. They may use every module, and every

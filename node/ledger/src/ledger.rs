@@ -163,6 +163,7 @@ impl Ledger {
     }
 
     fn answer(&self, entry: &Entry, outcome: Result<Receipt, Rejection>) -> Answer {
+        let outcome = outcome.map_err(|rejection| self.in_stored_form(rejection));
         Answer { term: entry.term, log_index: entry.log_index, ledger_time: self.now(), outcome }
     }
 }

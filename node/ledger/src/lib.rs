@@ -53,6 +53,7 @@ mod layers_tests;
 mod ledger;
 mod lock;
 mod market_receipt;
+mod message;
 mod outflow;
 mod parameters;
 #[cfg(feature = "planted")]
@@ -137,6 +138,7 @@ pub use invariants::{BrokenInvariant, InvariantReport};
 pub use ledger::Ledger;
 pub use lock::{Lock, LockCommand, LockState};
 pub use market_receipt::MarketReceipt;
+pub use message::{Argument, Message, Template, kinds};
 pub use parameters::{
     CarryOverTerms, Controls, Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent,
     PriceLimits, Scope, Scoped, Setting, Source, Sources, SurrenderTerms, Value, Vintages, Weights,
@@ -165,7 +167,7 @@ pub use query::views::{
     AccountView, BankView, DailyPrice, InstrumentView, Statement, StatusFilter, TradeRecord,
 };
 pub use receipt::{Answer, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult};
-pub use records::{Changes, Loader, Sealed, is_dense};
+pub use records::{Changes, Loader, Sealed, is_dense, templates};
 pub use rejection::{Reason, Rejection};
 pub use repo::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,

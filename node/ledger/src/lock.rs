@@ -208,7 +208,7 @@ impl Ledger {
         self.registered(account, instrument, quantity)?;
         self.check_outflow(Outflow::new(account, Purpose::LockOffer), "account_id")?;
         if self.known_account(house, HOUSE)?.kind != AccountKind::Institution || house == account {
-            let message = format!("account {} is no other institution's", house.0);
+            let message = messages::not_an_institution(house.0);
             return Err(Rejection::new(Reason::AccountKind, HOUSE, message));
         }
         text::check_line(reference, "reference")?;
@@ -278,7 +278,7 @@ impl Ledger {
         let after = lock.less(quantity)?;
         self.known_balances(to, TO)?;
         if to == account {
-            let message = format!("account {} would give to itself", account.0);
+            let message = messages::self_transfer(account.0);
             return Err(Rejection::new(Reason::SelfTransfer, TO, message));
         }
         self.check_outflow(Outflow::new(account, Purpose::LockTaking), LOCK)?;
@@ -303,18 +303,18 @@ impl Ledger {
         states: &[LockState],
     ) -> Result<Lock, Rejection> {
         let Some(lock) = self.lock.locks.get(number).filter(|lock| is_own(lock)) else {
-            let message = format!("no lock {number} of yours");
+            let message = messages::unknown_lock(number);
             return Err(Rejection::new(Reason::UnknownLock, LOCK, message));
         };
         let message = match lock.state {
             state if states.contains(&state) => {
-                let (claim, of) = (format_args!("lock {number}"), (lock.account, lock.instrument));
+                let (claim, of) = (|| messages::claim(number), (lock.account, lock.instrument));
                 self.require_reserved(claim, of, Position::PendingOut, lock.quantity)?;
                 return Ok(lock.clone());
             }
-            LockState::Offered => format!("lock {number} is not accepted yet"),
-            LockState::Locked => format!("lock {number} is accepted; its house alone releases it"),
-            LockState::Ended => format!("lock {number} holds nothing any more"),
+            LockState::Offered => messages::not_accepted(number),
+            LockState::Locked => messages::already_accepted(number),
+            LockState::Ended => messages::emptied(number),
         };
         Err(Rejection::new(Reason::LockState, LOCK, message))
     }
@@ -331,10 +331,7 @@ impl Lock {
     fn less(&self, quantity: Quantity) -> Result<Self, Rejection> {
         positive_quantity(quantity, QUANTITY)?;
         let Some(left) = self.quantity.checked_sub(quantity).filter(|left| left.0 >= 0) else {
-            let message = format!(
-                "lock {} holds {} t, {} t were asked",
-                self.number, self.quantity.0, quantity.0
-            );
+            let message = messages::quantity_exceeded(self.number, self.quantity.0, quantity.0);
             return Err(Rejection::new(Reason::InsufficientHolding, QUANTITY, message));
         };
         let state = if left.0 == 0 { LockState::Ended } else { self.state };
@@ -377,5 +374,22 @@ impl Table<record::Lock> for Book<Lock> {
         }
         Self::put(self, number, lock);
         Ok(())
+    }
+}
+
+pub(crate) mod messages {
+    crate::messages! {
+        "lock";
+        not_an_institution(account: Integer) =
+            "account {account} must belong to an institution other than the holder";
+        self_transfer(account: Integer) = "account {account} cannot transfer to itself";
+        unknown_lock(lock: Integer) = "you have no lock {lock}";
+        claim(lock: Integer) = "lock {lock}";
+        not_accepted(lock: Integer) = "lock {lock} is not accepted yet";
+        already_accepted(lock: Integer) =
+            "lock {lock} has been accepted, so only its clearing house can release it";
+        emptied(lock: Integer) = "lock {lock} has no allowances left";
+        quantity_exceeded(lock: Integer, held: Integer, quantity: Integer) =
+            "lock {lock} holds {held} t, but {quantity} t were requested";
     }
 }

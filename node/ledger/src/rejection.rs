@@ -1,6 +1,7 @@
 //! Rejections and their reasons. The reason codes are stable, and `docs/reference/errors.md` lists
 //! them all.
 
+use crate::message::Message;
 use crate::types::{HeldReason, TradeNumber};
 
 impl HeldReason {
@@ -26,19 +27,19 @@ pub struct Rejection {
     /// The request field at fault, e.g. `chunk.trades[17].price_yuan`. Empty if no single field is
     /// at fault.
     pub field: String,
-    /// A human-readable message. It states the request, the reason for refusing it, and the remedy.
-    pub message: String,
+    /// The explanation for people. It states the request, the reason for refusing it, and the remedy.
+    pub message: Message,
 }
 
 impl Rejection {
-    /// Creates a rejection of `field` with a human-readable message.
-    pub fn new(reason: Reason, field: impl Into<String>, message: impl Into<String>) -> Self {
-        Self { reason, field: field.into(), message: message.into() }
+    /// Creates a rejection of `field`.
+    pub fn new(reason: Reason, field: impl Into<String>, message: Message) -> Self {
+        Self { reason, field: field.into(), message }
     }
 
     /// Prefixes the message with a trade's number, to identify the trade in a batch.
     pub(crate) fn of_trade(self, number: TradeNumber) -> Self {
-        Self { message: format!("trade {}: {}", number.0, self.message), ..self }
+        Self { message: messages::in_trade(number.0, self.message), ..self }
     }
 
     /// Prefixes the field's name with the name of the enclosing field.
@@ -496,4 +497,11 @@ reasons! {
     NotInsured = 322, "NOT_INSURED";
     /// The insurer has taken over the pledge's claim.
     ClaimTakenOver = 323, "CLAIM_TAKEN_OVER";
+}
+
+pub(crate) mod messages {
+    crate::messages! {
+        "rejection";
+        in_trade(trade: Integer, cause: Phrase) = "trade {trade}: {cause}";
+    }
 }

@@ -30,7 +30,7 @@
 //!    `rules/`. They must differ only as the change intends. A log that spans the activation must
 //!    give the same state no matter at which entry a node restarts.
 //! 6. **Docs.** Add any new reason to `docs/reference/errors.md`, and a section for the version to
-//!    `docs/internals/decisions/0010-changing-a-rule.md`. Describe the effect on callers in
+//!    `docs/operation/rules-versions.md`. Describe the effect on callers in
 //!    `client/command-context/src/proposals/cluster/rules.rs`.
 //!
 //! To rehearse an upgrade, run `registry-node --rules-up-to N`. The node then behaves like a
@@ -251,6 +251,10 @@ pub const YEAR_FROM_FILES: u32 = 15;
 /// Version 16 is not released yet, so its rules may still change.
 pub const TIME_CAN_BE_SET_BACK: u32 = 16;
 
+/// Since version 16, a stored rejection has the id and the arguments of its message. Before, it had
+/// the English sentence, which could therefore never be corrected.
+pub(crate) const MESSAGES_HAVE_IDS: u32 = 16;
+
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.
     ///
@@ -264,8 +268,7 @@ impl Ledger {
         if self.rules_version() >= version {
             return Ok(());
         }
-        let message =
-            format!("this needs version {version} of the rules; have two officers put it in force");
+        let message = messages::later_rules_needed(version);
         Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
     }
 
@@ -294,10 +297,7 @@ impl Ledger {
         match self.usable_until(instrument).filter(|until| day_number(*until) < today) {
             None => Ok(()),
             Some(until) => {
-                let message = format!(
-                    "{instrument} could be used until {until}, which is over in Beijing; use a \
-                     later vintage"
-                );
+                let message = messages::vintage_expired(instrument, until);
                 Err(Rejection::new(Reason::VintageExpiring, field, message))
             }
         }
@@ -316,5 +316,17 @@ impl Command {
             return None;
         };
         Some(*rules_version)
+    }
+}
+
+pub(crate) mod messages {
+    crate::messages! {
+        "rules";
+        later_rules_needed(version: Integer) =
+            "this operation needs version {version} of the rules; two officers must activate that \
+             version first";
+        vintage_expired(instrument: Instrument, until: Day) =
+            "{instrument} could be used until {until}, which has passed in Beijing; use a later \
+             vintage";
     }
 }

@@ -18,33 +18,24 @@ pub const LENGTH: usize = 18;
 /// `BAD_CHARACTER` or `CHECK_CHARACTER`. The rejection names the field `uscc`.
 pub fn check(code: &str) -> Result<[u8; LENGTH], Rejection> {
     const FIELD: &str = "uscc";
-    let refuse = |reason, message: String| Err(Rejection::new(reason, FIELD, message));
+    let refuse = |reason, message| Err(Rejection::new(reason, FIELD, message));
     let count = code.chars().count();
     if count == 0 {
-        return refuse(Reason::FieldMissing, "uscc is empty".to_owned());
+        return refuse(Reason::FieldMissing, messages::empty());
     }
     if count != LENGTH {
         let reason = if count > LENGTH { Reason::TooLong } else { Reason::OutOfRange };
-        return refuse(reason, format!("uscc has {count} characters, a credit code has {LENGTH}"));
+        return refuse(reason, messages::wrong_length(count, LENGTH));
     }
     let Ok(bytes) = <[u8; LENGTH]>::try_from(code.as_bytes()) else {
-        return refuse(Reason::BadCharacter, "uscc has a character outside ASCII".to_owned());
+        return refuse(Reason::BadCharacter, messages::not_ascii());
     };
     if let Some(bad) = bytes.iter().find(|byte| !ALPHABET.contains(byte)) {
-        return refuse(
-            Reason::BadCharacter,
-            format!(
-                "uscc has {:?}; a credit code has digits and capitals without I, O, S, V, Z",
-                char::from(*bad)
-            ),
-        );
+        return refuse(Reason::BadCharacter, messages::bad_character(char::from(*bad)));
     }
     let expected = check_character(&code[..LENGTH - 1]);
     if expected != code.chars().next_back() {
-        return refuse(
-            Reason::CheckCharacter,
-            format!("uscc {code} has a wrong check character; a digit may be mistyped"),
-        );
+        return refuse(Reason::CheckCharacter, messages::wrong_check_character(code));
     }
     Ok(bytes)
 }
@@ -64,6 +55,20 @@ pub fn check_character(first_17: &str) -> Option<char> {
     // The check character's value is 31 minus the remainder, or 0 if the remainder is 0.
     let place = 31_u32.checked_sub(sum % 31)? % 31;
     ALPHABET.get(usize::try_from(place).ok()?).map(|byte| char::from(*byte))
+}
+
+pub(crate) mod messages {
+    crate::messages! {
+        "uscc";
+        empty() = "uscc is empty";
+        wrong_length(count: Integer, length: Integer) =
+            "uscc has {count} characters, a credit code has {length}";
+        not_ascii() = "uscc has a character outside ASCII";
+        bad_character(character: Quoted) =
+            "uscc has {character}; a credit code has digits and capitals without I, O, S, V, Z";
+        wrong_check_character(uscc: Text) =
+            "uscc {uscc} has a wrong check character; a digit may be mistyped";
+    }
 }
 
 #[cfg(test)]

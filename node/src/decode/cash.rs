@@ -10,7 +10,7 @@ use registry_proto::registry::{
     ReserveUse, ReturnSuspenseRequest, ReturnTonnesRequest,
 };
 
-use super::fields;
+use super::{fields, messages};
 
 pub(crate) fn open_bank(message: &OpenBankRequest) -> Result<Command, Rejection> {
     const FIELD: &str = "bank_id";
@@ -22,7 +22,7 @@ pub(crate) fn open_bank(message: &OpenBankRequest) -> Result<Command, Rejection>
         .filter(|id| (100..=999).contains(id))
         .map(BankId)
         .ok_or_else(|| {
-            let message = format!("bank_id = {}: category codes are 100 to 999", message.bank_id);
+            let message = messages::bank_id_out_of_range(message.bank_id);
             Rejection::new(Reason::OutOfRange, FIELD, message)
         })?;
     Ok(Command::OpenBank { bank, name: fields::text(&message.name, "name", fields::LINE_BYTES)? })
@@ -125,7 +125,7 @@ pub(crate) fn report_balance(message: &ReportBalanceRequest) -> Result<Command, 
     const BALANCE: &str = "balance_yuan";
     let balance = amount::parse_yuan(&message.balance_yuan, BALANCE)?;
     if balance.0 < 0 {
-        let message = format!("{BALANCE} is {}: must not be less than 0", message.balance_yuan);
+        let message = messages::figure_negative(BALANCE, &message.balance_yuan);
         return Err(Rejection::new(Reason::OutOfRange, BALANCE, message));
     }
     let bank = fields::bank(message.bank_id, "bank_id")?;

@@ -9,7 +9,7 @@ use registry_proto::registry::ReversalKind;
 use registry_proto::registry::officer_order::Order;
 
 use super::compliance::{self, carry_over};
-use super::{cash, fields, instrument, pledge, settlement};
+use super::{cash, fields, instrument, messages, pledge, settlement};
 
 type Decoded = Result<Command, Rejection>;
 
@@ -61,7 +61,7 @@ pub(crate) fn reversed(message: &proto::Reversal) -> Result<(u64, Reversible), R
     };
     let has_money = message.bank_id != 0 || !message.amount_yuan.is_empty();
     if has_money && (message.quantity_tco2e != 0 || !message.instrument.is_empty()) {
-        let message = "a reversal is of money or of allowances, not of both";
+        let message = messages::reversal_of_both();
         return Err(Rejection::new(Reason::Malformed, "kind", message));
     }
     let original = match ReversalKind::try_from(message.kind) {

@@ -8,6 +8,8 @@ use registry_ledger::{
 };
 use registry_proto::registry;
 
+use super::messages;
+
 /// Maximum length of a name, document reference or reason, in bytes.
 pub(crate) const LINE_BYTES: usize = 200;
 /// Maximum length of an objection or resolution, in bytes.
@@ -27,7 +29,7 @@ pub(crate) fn request_id(id: &str) -> Result<String, Rejection> {
         return too_long(FIELD, id.len(), REQUEST_ID_BYTES, "bytes");
     }
     if !registry_ledger::is_request_id(id) {
-        let message = "request_id may only have A-Z, a-z, 0-9 and . _ : -";
+        let message = messages::invalid_request_id();
         return Err(Rejection::new(Reason::BadCharacter, FIELD, message));
     }
     Ok(id.to_owned())
@@ -39,7 +41,7 @@ pub(crate) fn date(text: &str, field: &str) -> Result<Date, Rejection> {
         return missing(field);
     }
     Date::parse(text).ok_or_else(|| {
-        let message = format!("{field} must be a calendar day as YYYY-MM-DD");
+        let message = messages::invalid_date(field);
         Rejection::new(Reason::BadDate, field, message)
     })
 }
@@ -55,7 +57,7 @@ pub(crate) fn instrument(code: &str, field: &str) -> Result<InstrumentCode, Reje
         return missing(field);
     }
     InstrumentCode::parse(code).ok_or_else(|| {
-        let message = format!("{field} is no instrument; write CEA- and the vintage year, or CCER");
+        let message = messages::invalid_instrument(field);
         Rejection::new(Reason::WrongInstrument, field, message)
     })
 }
@@ -66,7 +68,7 @@ pub(crate) fn account(id: u64, field: &str) -> Result<AccountId, Rejection> {
         return missing(field);
     }
     u32::try_from(id).map(AccountId).map_err(|_| {
-        Rejection::new(Reason::UnknownAccount, field, format!("{field} = {id}: no such account"))
+        Rejection::new(Reason::UnknownAccount, field, messages::unknown_account(field, id))
     })
 }
 
@@ -80,9 +82,9 @@ pub(crate) fn bank(id: u32, field: &str) -> Result<BankId, Rejection> {
     if id == 0 {
         return missing(field);
     }
-    u16::try_from(id).map(BankId).map_err(|_| {
-        Rejection::new(Reason::UnknownBank, field, format!("{field} = {id}: no such bank"))
-    })
+    u16::try_from(id)
+        .map(BankId)
+        .map_err(|_| Rejection::new(Reason::UnknownBank, field, messages::unknown_bank(field, id)))
 }
 
 /// Validates a province's administrative division code.
@@ -91,7 +93,7 @@ pub(crate) fn province(code: u32, field: &str) -> Result<ProvinceCode, Rejection
         return missing(field);
     }
     ProvinceCode::from_code(code).ok_or_else(|| {
-        let message = format!("{field} = {code}: no such province; give two digits, e.g. 42");
+        let message = messages::unknown_province(field, code);
         Rejection::new(Reason::UnknownProvince, field, message)
     })
 }
@@ -102,7 +104,7 @@ pub(crate) fn year(year: u32, field: &str) -> Result<ComplianceYear, Rejection> 
         return missing(field);
     }
     ComplianceYear::from_year(year).ok_or_else(|| {
-        let message = format!("{field} = {year}: must be 2019 to 2099");
+        let message = messages::year_out_of_range(field, year);
         Rejection::new(Reason::OutOfRange, field, message)
     })
 }
@@ -126,7 +128,7 @@ pub(crate) fn text(text: &str, field: &str, limit: usize) -> Result<String, Reje
     }
     let letter = limit == LETTER_BYTES;
     if text.chars().any(|c| c.is_control() && !(letter && matches!(c, '\n' | '\t'))) {
-        let message = format!("{field} has a control character");
+        let message = messages::control_character(field);
         return Err(Rejection::new(Reason::BadCharacter, field, message));
     }
     Ok(text.to_owned())
@@ -196,7 +198,7 @@ pub(crate) fn time_to_live_ms(asked_ms: i64) -> i64 {
 
 /// Validates a storage id, the random 16-byte id of a data folder.
 pub(crate) fn storage_id(bytes: &[u8], field: &str) -> Result<[u8; 16], Rejection> {
-    let malformed = |_| Rejection::new(Reason::Malformed, field, "a storage id has 16 bytes");
+    let malformed = |_| Rejection::new(Reason::Malformed, field, messages::invalid_storage_id());
     bytes.try_into().map_err(malformed)
 }
 
@@ -206,7 +208,7 @@ pub(crate) fn sha256(bytes: &[u8], field: &str) -> Result<[u8; 32], Rejection> {
         return missing(field);
     }
     <[u8; 32]>::try_from(bytes).map_err(|_| {
-        let message = format!("{field} has {} bytes, a SHA-256 has 32", bytes.len());
+        let message = messages::invalid_sha256(field, bytes.len());
         Rejection::new(Reason::Malformed, field, message)
     })
 }
@@ -236,12 +238,12 @@ pub(crate) fn position(position: i32, field: &str) -> Result<FreePosition, Rejec
 
 /// Rejects an absent or empty field.
 pub(crate) fn missing<T>(field: &str) -> Result<T, Rejection> {
-    Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is missing")))
+    Err(Rejection::new(Reason::FieldMissing, field, messages::missing(field)))
 }
 
 /// Rejects a value of zero or less.
 pub(crate) fn not_positive<T>(field: &str, value: i64) -> Result<T, Rejection> {
-    let message = format!("{field} = {value}: must be greater than 0");
+    let message = messages::not_positive(field, value);
     Err(Rejection::new(Reason::NotPositive, field, message))
 }
 
@@ -252,13 +254,13 @@ pub(crate) fn too_long<T>(
     limit: usize,
     unit: &str,
 ) -> Result<T, Rejection> {
-    let message = format!("{field} has {length} {unit}, at most {limit} are allowed");
+    let message = messages::too_many(field, length, unit, limit);
     Err(Rejection::new(Reason::TooLong, field, message))
 }
 
 /// Rejects a number that is not a value of the field's enum.
 pub(crate) fn unknown_value<T>(field: &str, value: i32) -> Result<T, Rejection> {
-    let message = format!("{field} = {value}: this version knows no such value");
+    let message = messages::unknown_value(field, value);
     Err(Rejection::new(Reason::Malformed, field, message))
 }
 
@@ -277,7 +279,7 @@ pub(crate) fn ordered<C>(
     command: Result<C, Rejection>,
 ) -> Result<Box<C>, Rejection> {
     if !request_id.is_empty() {
-        let message = "an order has no request id of its own; the proposal has one";
+        let message = messages::order_has_request_id();
         return Err(Rejection::new(Reason::Malformed, format!("{name}.request_id"), message));
     }
     command.map(Box::new).map_err(|refused| inside(name, refused))

@@ -10,7 +10,7 @@ use registry_proto::registry::{
     RedeemVoucherRequest,
 };
 
-use super::fields;
+use super::{fields, messages};
 
 /// Default validity of a voucher: 90 days.
 pub(crate) const DEFAULT_VALID_FOR_MS: i64 = 90 * 86_400_000;
@@ -91,7 +91,7 @@ pub(crate) fn platform(name: &str) -> Result<String, Rejection> {
         return fields::too_long(FIELD, name.len(), PLATFORM_NAME_LIMIT, "bytes");
     }
     if !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-') {
-        let message = format!("{FIELD} may only have A-Z, a-z, 0-9 and -, as in its certificate");
+        let message = messages::invalid_platform_name(FIELD);
         return Err(Rejection::new(Reason::BadCharacter, FIELD, message));
     }
     Ok(name)
@@ -104,7 +104,7 @@ pub(crate) fn owner(id: &[u8]) -> Result<OwnerId, Rejection> {
         return fields::missing(FIELD);
     }
     <[u8; 16]>::try_from(id).map(OwnerId).map_err(|_| {
-        let message = format!("{FIELD} has {} bytes, it must have 16", id.len());
+        let message = messages::invalid_owner_id(FIELD, id.len());
         Rejection::new(Reason::Malformed, FIELD, message)
     })
 }

@@ -3,7 +3,7 @@
 use registry_ledger::{Command, InstrumentCode, Reason, Rejection, amount};
 use registry_proto::registry::{Issuance, RegisterInstrumentRequest};
 
-use super::fields;
+use super::{fields, messages};
 
 pub(crate) fn register(message: &RegisterInstrumentRequest) -> Result<Command, Rejection> {
     const INSTRUMENT: &str = "instrument";
@@ -14,7 +14,7 @@ pub(crate) fn register(message: &RegisterInstrumentRequest) -> Result<Command, R
     // A bad code is `Malformed`. It is not reported as an unknown instrument, because this request
     // creates the instrument.
     let instrument = InstrumentCode::parse(&message.instrument).ok_or_else(|| {
-        let message = "instrument must be CEA- and a vintage year of 2019 to 2099, or CCER";
+        let message = messages::invalid_parameter_instrument();
         Rejection::new(Reason::Malformed, INSTRUMENT, message)
     })?;
     let reference_price = amount::parse_price(&message.reference_price_yuan, PRICE)?;

@@ -13,6 +13,7 @@ pub(crate) mod holder;
 pub(crate) mod inclusive;
 pub(crate) mod instrument;
 pub(crate) mod lock;
+pub(crate) mod messages;
 pub(crate) mod parameters;
 pub(crate) mod pledge;
 pub(crate) mod pre_trade;

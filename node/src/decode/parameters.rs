@@ -4,7 +4,7 @@ use prost::Message as _;
 use registry_ledger::{Command, ParameterName, Reason, Rejection, Scope, Setting};
 use registry_proto::registry::ParameterChange;
 
-use super::fields;
+use super::{fields, messages};
 
 const VALUE_BYTES: usize = 1_000;
 
@@ -19,7 +19,7 @@ pub(crate) fn change(message: &ParameterChange) -> Result<Command, Rejection> {
         ("", year) => Scope::Year(fields::year(year, "year")?),
         (code, 0) => Scope::Instrument(fields::instrument(code, "instrument")?),
         _ => {
-            let message = "a row is for an instrument or for a year; leave one of them out";
+            let message = messages::instrument_and_year();
             return Err(Rejection::new(Reason::Malformed, "year", message));
         }
     };

@@ -3,7 +3,7 @@
 use registry_ledger::{Asset, Command, PreTradeCommand, Reason, Rejection, ReleaseScope};
 use registry_proto::registry::{ReleaseReservationsRequest, ReserveRequest};
 
-use super::{cash, fields};
+use super::{cash, fields, messages};
 
 pub(crate) fn reserve(message: &ReserveRequest) -> Result<Command, Rejection> {
     let date = fields::date(&message.date, "date")?;
@@ -25,7 +25,7 @@ pub(crate) fn release(message: &ReleaseReservationsRequest) -> Result<Command, R
     } else if message.account_id == 0 && asset.is_none() {
         ReleaseScope::AllAccounts
     } else {
-        let text = "all_accounts releases every reservation, so give no account and no amount";
+        let text = messages::release_all_with_amount();
         return Err(Rejection::new(Reason::Malformed, "all_accounts", text));
     };
     Ok(Command::PreTrade(PreTradeCommand::Release { date, scope }))
@@ -48,7 +48,7 @@ fn asset(
             Ok(Some(Asset::Money(fields::bank(bank, "bank_id")?, cash::positive(yuan)?)))
         }
         (true, true) => {
-            let text = "give either instrument and quantity_tco2e, or bank_id and amount_yuan";
+            let text = messages::allowances_or_money();
             Err(Rejection::new(Reason::Malformed, "bank_id", text))
         }
     }

@@ -9,7 +9,7 @@ use registry_proof::{Policy, PublicKey};
 use registry_proto::registry as proto;
 use registry_proto::storage::{CertifyStatement, HandOverPolicy};
 
-use super::fields;
+use super::{fields, messages};
 
 type Decoded = Result<Command, Rejection>;
 
@@ -79,7 +79,7 @@ pub(crate) fn statement(message: &CertifyStatement) -> Decoded {
 
 pub(crate) fn policy(message: &proto::PolicyChange) -> Decoded {
     let policy: Policy = message.policy.parse().map_err(|why| {
-        Rejection::new(Reason::Malformed, "policy", format!("the text is no policy: {why}"))
+        Rejection::new(Reason::Malformed, "policy", messages::invalid_policy(why))
     })?;
     let (origin, text) = (policy.origin().to_owned(), message.policy.clone());
     Ok(Command::Proof(ProofCommand::SetPolicy { origin, text }))
@@ -92,12 +92,12 @@ pub(crate) fn hand_over(message: &HandOverPolicy) -> Decoded {
 }
 
 pub(crate) fn public_key(text: &str, field: &str) -> Result<[u8; 32], Rejection> {
-    let key: PublicKey = text
-        .parse()
-        .map_err(|why| Rejection::new(Reason::Malformed, field, format!("{field}: {why}")))?;
+    let key: PublicKey = text.parse().map_err(|why| {
+        Rejection::new(Reason::Malformed, field, messages::invalid_field(field, why))
+    })?;
     // A retry is recognised by the text of its request, so each key must have only one spelling.
     if key.to_string() != text {
-        let message = format!("{field} must be in lower case, without blanks");
+        let message = messages::not_lower_case(field);
         return Err(Rejection::new(Reason::Malformed, field, message));
     }
     Ok(key.0)
@@ -110,8 +110,7 @@ pub(crate) fn registration(message: &proto::SigningKeyRegistration) -> Decoded {
         HOLDERS.contains(&role) && !name.is_empty() && name.bytes().all(is_plain)
     });
     if !is_holder {
-        let text = "holder must be the role and the name of a certificate, such as bank/102, of \
-                    an officer, the exchange, a bank, a firm or an operator";
+        let text = messages::invalid_key_holder();
         return Err(Rejection::new(Reason::Malformed, "holder", text));
     }
     Ok(Command::Proof(ProofCommand::RegisterKey {
@@ -130,7 +129,7 @@ pub(crate) fn revocation(message: &proto::SigningKeyRevocation) -> Decoded {
 
 pub(crate) fn demand(message: &proto::SignatureDemand) -> Decoded {
     let Some(role) = SigningRole::ALL.into_iter().find(|role| role.name() == message.role) else {
-        let text = "role must be registry, exchange, bank or firm";
+        let text = messages::invalid_signing_role();
         return Err(Rejection::new(Reason::Malformed, "role", text));
     };
     Ok(Command::Proof(ProofCommand::Demand {

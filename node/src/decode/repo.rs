@@ -3,11 +3,12 @@
 use registry_ledger::{
     AccountId, Command, Quantity, Reason, Rejection, RepoCommand, RepoId, RepoTerms, amount,
 };
+use registry_proto::registry as proto;
 use registry_proto::registry::{
-    self as proto, AcceptRepoRequest, DeclineRepoRequest, ProposeRepoRequest, ReturnRepoRequest,
+    AcceptRepoRequest, DeclineRepoRequest, ProposeRepoRequest, ReturnRepoRequest,
 };
 
-use super::fields;
+use super::{fields, messages};
 
 /// Default grace period: one day, which covers the whole return date.
 pub(crate) const DEFAULT_GRACE_MS: i64 = 86_400_000;
@@ -23,7 +24,7 @@ fn terms(terms: &proto::RepoTerms) -> Result<RepoTerms, Rejection> {
     let price = |text: &str, field| {
         let price = amount::parse_price(text, field)?;
         if price.0 <= 0 {
-            let message = format!("{field} = {text}: must be greater than 0");
+            let message = messages::not_positive(field, text);
             return Err(Rejection::new(Reason::NotPositive, field, message));
         }
         Ok(price)

@@ -8,7 +8,7 @@ use registry_proto::registry::{
 };
 use registry_proto::storage::{Approve, ExpireDue};
 
-use super::table;
+use super::{messages, table};
 use crate::decode::fields;
 use crate::security::Party;
 
@@ -56,26 +56,19 @@ fn controlled(content: &[u8]) -> Result<Command, Rejection> {
         return fields::missing(FIELD);
     }
     let decoded = ControlledCommand::decode(content).map_err(|error| {
-        let message =
-            format!("the proposal's content is not a valid ControlledCommand message: {error}");
+        let message = messages::content_invalid(error);
         Rejection::new(Reason::Malformed, FIELD, message)
     })?;
     // The checker approves the hash of these bytes, so they must contain nothing that is hidden
     // from the checker.
     if decoded.encode_to_vec() != content {
-        let message = "the proposal's content has fields that this release does not know, or is not \
-             encoded canonically: write the fields in the order of their numbers, and omit \
-             default values";
+        let message = messages::content_not_canonical();
         return Err(Rejection::new(Reason::Malformed, FIELD, message));
     }
     match &decoded.command {
         Some(content) => table::decode_content(content),
         // An unknown command decodes as `None`.
-        None => Err(Rejection::new(
-            Reason::Malformed,
-            FIELD,
-            "the proposal's content has no command that this release knows",
-        )),
+        None => Err(Rejection::new(Reason::Malformed, FIELD, messages::content_unknown())),
     }
 }
 

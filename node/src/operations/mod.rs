@@ -9,6 +9,7 @@
 
 pub(crate) mod access;
 mod control;
+pub(crate) mod messages;
 #[cfg(test)]
 mod reference_tests;
 mod request;
@@ -69,7 +70,7 @@ pub(crate) fn decode_command(
 }
 
 fn wire_of(command: &LogCommand) -> Result<&Wire, Rejection> {
-    let empty = || Rejection::new(Reason::FieldMissing, "command", "the command is empty");
+    let empty = || Rejection::new(Reason::FieldMissing, "command", messages::command_empty());
     command.command.as_ref().ok_or_else(empty)
 }
 

@@ -7,7 +7,7 @@ use registry_proof::request::RequestSignature;
 use registry_proto::storage::Signature;
 use registry_proto::storage::log_command::Command as Wire;
 
-use super::table;
+use super::{messages, table};
 
 const FIELD: &str = "signature";
 
@@ -27,18 +27,11 @@ pub(super) fn read(
         Wire::DeclareDefault(request) => request.encode_to_vec(),
         Wire::DeclareEmissions(request) => request.encode_to_vec(),
         _ => {
-            return Err(malformed(
-                "this call does not accept a signature; send the request unsigned",
-            ));
+            return Err(malformed(messages::signature_not_accepted()));
         }
     };
     let read = RequestSignature::from_bytes(&signature.key_and_signature);
-    Ok((
-        read.ok_or_else(|| {
-            malformed("the public key and the signature must have 96 bytes together")
-        })?,
-        request,
-    ))
+    Ok((read.ok_or_else(|| malformed(messages::invalid_signature()))?, request))
 }
 
 /// Verifies the signature and attaches the result to the request for the ledger.

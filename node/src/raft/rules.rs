@@ -12,6 +12,7 @@ use registry_proto::storage::{LogBatch, LogCommand};
 
 use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
+use crate::operations::messages;
 use crate::operations::since::{UnsupportedContent, check_in_force, check_known};
 
 /// The advice that is appended to each error about unsupported rules.
@@ -134,22 +135,13 @@ pub(super) fn check_proposal(
     // Activating rules that this leader does not support would stop it, and every node on the same
     // release.
     if let Some(version) = decoded.rules_to_activate().filter(|version| *version > known) {
-        let message = format!(
-            "the leader's release supports the rules up to version {known}, not {version}; \
-             upgrade every node first (`registryctl runbook rolling-upgrade`)"
-        );
+        let message = messages::rules_not_supported(known, version);
         return refused("rules_version", message);
     }
     match check_in_force(command, in_force) {
         Err(UnsupportedContent::Later { name, since }) => {
             let next = in_force.saturating_add(1);
-            let message = format!(
-                "{name} requires version {since} of the rules, and version {in_force} is in \
-                 force: this attempt was not applied. Once every node supports version {since}, \
-                 two registry officers must activate the versions one at a time, starting with \
-                 `registryctl cluster rules activate --to {next}` (`registryctl runbook \
-                 rolling-upgrade`)"
-            );
+            let message = messages::later_rules_needed(&name, since, in_force, next);
             refused(&name, message)
         }
         // This binary decoded the command, so the command has no unknown fields.

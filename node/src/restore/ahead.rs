@@ -8,17 +8,14 @@ use registry_proto::registry::BackupManifest;
 
 use super::archive::ArchivedEntries;
 use super::folder::{RestoreError, RestorePlan, damaged};
+use super::messages;
 use crate::consensus_types::wire;
 
 pub(super) fn look(plan: &RestorePlan<'_>, manifest: &BackupManifest) -> Result<(), RestoreError> {
     // Only the source cluster's current id is checked here. The ledger later checks its former ids
     // too.
     if manifest.cluster_id == plan.cluster_id {
-        let message = format!(
-            "{} is the cluster that the backup was taken from, and its nodes may still be \
-             running: give the new cluster an id that was never used",
-            plan.cluster_id
-        );
+        let message = messages::same_cluster_id(plan.cluster_id);
         let refused = Rejection::new(Reason::AlreadyBootstrapped, "cluster_id", message);
         return Err(RestoreError::Refused(refused));
     }

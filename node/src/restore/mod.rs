@@ -11,6 +11,7 @@ mod archive;
 mod backup;
 mod folder;
 mod log;
+pub(crate) mod messages;
 mod place;
 mod replay;
 

@@ -18,6 +18,7 @@ mod holder;
 mod inclusive;
 mod instrument;
 mod lock;
+pub(crate) mod messages;
 pub(crate) mod metrics;
 pub(crate) mod parameters;
 mod pledge;

@@ -14,6 +14,7 @@ use registry_proto::registry::verify_pledges_reply::Outcome;
 use registry_proto::registry::{VerifyPledgeReply, VerifyPledgeRequest};
 use tonic::{Request, Response, Status, Streaming};
 
+use super::messages;
 use crate::decode::fields;
 use crate::security::{Caller, Role};
 use crate::services::encode::events::events;
@@ -204,7 +205,7 @@ async fn verify(
 ) -> Result<VerifyPledgeReply, Status> {
     let id = PledgeId(message.pledge_id);
     let unknown = || {
-        let message = format!("pledge {} does not exist", id.0);
+        let message = messages::unknown_pledge(id.0);
         Rejection::new(Reason::UnknownPledge, "pledge_id", message)
     };
     let found = |ledger: &Ledger| {

@@ -21,7 +21,7 @@ pub(super) fn run(bytes: &[u8]) {
     let again = LogCommand::decode(encoded).expect("what was just encoded");
     assert_eq!(decoded, fuzz::command(&again), "decided otherwise the second time");
     if let Err(rejection) = &decoded {
-        assert!(!rejection.field.is_empty() && !rejection.message.is_empty(), "{rejection:?}");
+        assert!(!rejection.field.is_empty() && !rejection.to_string().is_empty(), "{rejection:?}");
         assert!(OF_THE_CLIENT.contains(&fuzz::status_code(rejection)), "{rejection:?}");
     }
     if let Some(Wire::SubmitTrades(message)) = &command.command

@@ -7,6 +7,7 @@ use registry_client::ClientError;
 use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{DepositRequest, ListBanksRequest, OpenBankRequest};
 use registry_command_context::account_arg::AccountArg;
+use registry_command_context::exit::replace_message;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
@@ -139,7 +140,7 @@ pub enum CashCommand {
 
 #[derive(Debug, Args)]
 pub struct Deposit {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it.
     #[arg(long)]
     account: AccountArg,
     /// Code of the settlement bank, three digits, as `bank list` shows it.
@@ -242,7 +243,7 @@ pub(crate) fn in_yuan(mut error: ClientError, flag: &str, text: &str) -> ClientE
         && rejected.reason == "NOT_POSITIVE"
         && rejected.field.ends_with("_yuan")
     {
-        rejected.message = format!("{flag} {text}: must be greater than 0 yuan");
+        replace_message(rejected, format!("{flag} {text}: must be greater than 0 yuan"));
     }
     error
 }

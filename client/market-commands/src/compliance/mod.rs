@@ -196,7 +196,7 @@ pub(crate) struct Hashed {
 
 #[derive(Debug, Args)]
 pub struct AssignProvince {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it.
     #[arg(long)]
     account: AccountArg,
     /// Province code: the first two digits of its administrative division code, such as 42 for
@@ -254,7 +254,7 @@ pub struct Recall {
 
 #[derive(Debug, Args)]
 pub struct RecordEmissions {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it.
     #[arg(long)]
     account: AccountArg,
     /// Year of the emissions, such as 2024.
@@ -290,7 +290,7 @@ pub struct CorrectEmissions {
 
 #[derive(Debug, Args)]
 pub struct CarryOver {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it.
     #[arg(long)]
     account: AccountArg,
     /// Instrument to carry over from, such as CEA-2024.

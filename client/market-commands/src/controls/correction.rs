@@ -54,7 +54,7 @@ pub struct ReverseTrade {
 
 #[derive(Debug, Args)]
 pub struct ClaimRecall {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it.
     #[arg(long)]
     account: AccountArg,
     /// Instrument to recall, such as CEA-2025.
@@ -121,7 +121,7 @@ pub struct MaxSecured {
 
 #[derive(Debug, Args)]
 pub struct Sectors {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it.
     #[arg(long)]
     account: AccountArg,
     /// All of the firm's sectors, separated by commas: power, steel, cement, aluminium.

@@ -2,7 +2,7 @@
 //!
 //! This module signs the vectors, runs `verify` on them, and compares its verdicts and displayed
 //! facts with `client/browser/verifier/tests/vectors.json`. The browser tests compare the page with the
-//! same file. `WRITE_VECTORS=1 make test ARGS="--bin registryctl vectors"` rewrites the file.
+//! same file. `WRITE_VECTORS=1 make test ARGS=vectors` rewrites the file.
 
 use std::path::Path;
 

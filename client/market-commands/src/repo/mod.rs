@@ -200,7 +200,7 @@ impl Propose {
     async fn run(&self, global: &Global) -> Result<Page> {
         let grace_ms = duration::GRACE.ms(self.grace, self.grace_ms);
         let terms = RepoTerms {
-            seller_account: own::account(self.seller.as_ref(), global).await?,
+            seller_account: own::account_in("--seller", self.seller.as_ref(), global).await?,
             buyer_account: self.buyer.number(global).await?,
             seller_bank: self.seller_bank,
             buyer_bank: self.buyer_bank,

@@ -8,8 +8,8 @@ use polib::catalog::Catalog;
 use polib::po_file::{self, POParseError, POParseOptions};
 
 use super::index::Index;
-use super::system;
 use super::template::{ENDS, Template};
+use super::{messages, system};
 
 /// The Chinese catalogues of sentences. There is one each for help, this program, the client
 /// library, the nodes, `bank import` and the exceptions report.
@@ -32,7 +32,7 @@ pub const FIELDS: &str = include_str!("../../zh/fields.po");
 /// The catalogue for the console's pages. The pages substitute the arguments themselves, in the
 /// browser.
 pub const PAGES: &str = include_str!("../../zh/console.po");
-/// Plain English for sentences that are also JSON or CSV values, or that the ledger stores.
+/// Plain English for sentences that are also JSON or CSV values.
 pub const RELEASED: &str = include_str!("../../en/released.po");
 
 /// The catalogue for the texts that describe the console's forms.
@@ -46,14 +46,29 @@ const DEPTH: usize = 6;
 static CHINESE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue {
     fields: entries(FIELDS).into_iter().collect(),
     translates_system_errors: true,
-    ..Catalogue::load(&SENTENCES.map(|(_, file)| file))
+    words: messages::chinese_words(),
+    ..Catalogue::load(chinese_sentences())
 });
-static PLAIN_ENGLISH: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::load(&[RELEASED]));
+static PLAIN_ENGLISH: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::load(reworded_sentences()));
+
+/// Returns every English sentence or template with its Chinese.
+pub fn chinese_sentences() -> Vec<(String, String)> {
+    let files = SENTENCES.into_iter().flat_map(|(_, file)| entries(file));
+    files.chain(messages::chinese_by_sentence()).collect()
+}
+
+/// Returns every sentence or template that people read in other words, with those words.
+pub fn reworded_sentences() -> Vec<(String, String)> {
+    [entries(RELEASED), messages::english_by_sentence()].concat()
+}
 
 #[derive(Default)]
 struct Catalogue {
     whole: HashMap<String, String>,
     templates: Index,
+    /// Single words, which are translated only where a template expects a phrase. Elsewhere they
+    /// could be values that a user typed.
+    words: HashMap<String, String>,
     fields: HashMap<String, String>,
     translates_system_errors: bool,
 }
@@ -76,19 +91,17 @@ pub fn entries(text: &str) -> Vec<(String, String)> {
 }
 
 impl Catalogue {
-    fn load(files: &[&str]) -> Self {
+    fn load(entries: Vec<(String, String)>) -> Self {
         let (mut whole, mut templates) = (HashMap::new(), Vec::new());
         let has_braces = |text: &str| text.contains('{') || text.contains('}');
-        for file in files {
-            for (en, zh) in entries(file) {
-                if !has_braces(&en) && !has_braces(&zh) {
-                    whole.insert(en, zh);
-                    continue;
-                }
-                match (Template::parse(&en), Template::parse(&zh)) {
-                    (Some(en), Some(zh)) if en.has_arguments() => templates.push((en, zh)),
-                    _ => drop(whole.insert(unescaped(&en), unescaped(&zh))),
-                }
+        for (en, zh) in entries {
+            if !has_braces(&en) && !has_braces(&zh) {
+                whole.insert(en, zh);
+                continue;
+            }
+            match (Template::parse(&en), Template::parse(&zh)) {
+                (Some(en), Some(zh)) if en.has_arguments() => templates.push((en, zh)),
+                _ => drop(whole.insert(unescaped(&en), unescaped(&zh))),
             }
         }
         Self { whole, templates: Index::new(templates), ..Self::default() }
@@ -172,7 +185,10 @@ impl Catalogue {
             let arguments = en.matched(text)?;
             let is_meant = en.admits(zh, &arguments, |text| inner(text).is_some());
             is_meant.then(|| {
-                zh.filled(&arguments, |text| inner(text).unwrap_or_else(|| text.to_owned()))
+                zh.filled(&arguments, |text| {
+                    let word = || self.words.get(text).cloned();
+                    inner(text).or_else(word).unwrap_or_else(|| text.to_owned())
+                })
             })
         })
     }

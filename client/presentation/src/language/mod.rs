@@ -1,15 +1,18 @@
 //! Selects the user's language, and translates English texts into Chinese.
 //!
-//! All messages are English until they are printed. They are then looked up in the catalogue in
-//! `zh/*.po`, which maps each English text, with its arguments in braces, to the Chinese. This also
-//! translates messages from the client library and from nodes of any release. A text that is not in
-//! the catalogue is shown in English. JSON output is always English.
+//! A node sends a rejection's message as an id with arguments, which [`messages`] translates.
 //!
-//! Some English sentences cannot change, because they are JSON or CSV values or are stored in the
-//! ledger. `en/released.po` maps them to the plain English that people read.
+//! Other texts are English until they are printed. They are then looked up in the catalogue in
+//! `zh/*.po`, which maps each English text, with its arguments in braces, to the Chinese. This also
+//! translates messages from the client library and from nodes of older releases. A text that is not
+//! in the catalogue is shown in English. JSON output is always English.
+//!
+//! Some English sentences cannot change, because they are JSON or CSV values. `en/released.po` maps
+//! them to the plain English that people read.
 
 pub mod catalogue;
 mod index;
+pub mod messages;
 #[cfg(test)]
 mod pages_tests;
 mod system;

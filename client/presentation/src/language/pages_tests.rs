@@ -4,7 +4,7 @@
 //! sections, commands, tables and links, and that it was looked at after the English page
 //! last changed: its last line has a hash of every English section. When one of them
 //! changed, bring the Chinese section up to date, then have the hashes written anew:
-//! `WRITE_PAGES=1 make test ARGS="--bin registryctl pages"`.
+//! `WRITE_PAGES=1 make test ARGS=pages`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

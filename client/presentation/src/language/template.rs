@@ -86,6 +86,13 @@ impl Template {
         })
     }
 
+    /// Returns whether the argument is itself translated.
+    pub(super) fn translates(&self, name: &str) -> bool {
+        self.0
+            .iter()
+            .any(|part| matches!(part, Part::Argument(of) if of.name == name && of.is_text))
+    }
+
     pub(super) fn has_arguments(&self) -> bool {
         self.0.iter().any(|part| part.name().is_some())
     }
@@ -113,15 +120,10 @@ impl Template {
         arguments: &[(&str, &str)],
         is_known: impl Fn(&str) -> bool,
     ) -> bool {
-        let is_text = |name: &str| {
-            let is_it =
-                |part: &Part| matches!(part, Part::Argument(of) if of.name == name && of.is_text);
-            zh.0.iter().any(is_it)
-        };
         // The text matched to a placeholder may contain "; " or ": " only if that text is itself
         // translated. Otherwise the template has wrongly matched across two sentences.
         let ends = |value: &str| ENDS.iter().any(|end| value.contains(end));
-        if arguments.iter().any(|(name, value)| ends(value) && !is_text(name)) {
+        if arguments.iter().any(|(name, value)| ends(value) && !zh.translates(name)) {
             return false;
         }
         if self.own_bytes().max(zh.own_bytes()) > WEAK || self.has_sure_beginning(arguments) {
@@ -132,7 +134,9 @@ impl Template {
             true => !value.contains(' ') && !is_word(value),
             false => !is_prose(value),
         };
-        arguments.iter().all(|(name, value)| is_value(value) || (is_text(name) && is_known(value)))
+        arguments
+            .iter()
+            .all(|(name, value)| is_value(value) || (zh.translates(name) && is_known(value)))
     }
 
     /// Returns whether the start of this template is distinctive enough to make a false match

@@ -7,10 +7,10 @@ use super::WIDTH;
 
 /// The headings, each with its commands, in the order of the help.
 const GROUPS: &[(&str, &[&str])] = &[
-    ("Start here", &["console", "inbox", "whoami", "context", "explain"]),
+    ("Start here", &["console", "inbox", "whoami", "context", "template", "explain"]),
     (
         "Accounts and money (firms, banks, officers)",
-        &["account", "query", "cash", "bank", "instrument"],
+        &["account", "query", "events", "cash", "bank", "instrument"],
     ),
     (
         "Trading and settlement (the exchange, officers)",
@@ -22,12 +22,12 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "The compliance year (firms, provinces, officers)",
-        &["compliance", "year", "emissions", "measure", "offset", "carry-over", "template"],
+        &["compliance", "year", "emissions", "measure", "offset", "carry-over"],
     ),
     ("Personal carbon credits (platforms, banks)", &["inclusive"]),
     (
         "Approvals and supervision (officers, auditors)",
-        &["control", "freeze", "parameter", "signing", "events", "exceptions", "audit"],
+        &["control", "freeze", "parameter", "signing", "exceptions", "audit"],
     ),
     ("Public data and proofs (everybody)", &["publish", "certificate", "verify", "journal"]),
     (

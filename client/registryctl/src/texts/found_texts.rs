@@ -6,9 +6,10 @@ use std::path::Path;
 
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 
-/// The macros whose string arguments are meant for developers or logs, and are therefore not
-/// translated.
-const UNTRANSLATED_MACROS: [&str; 21] = [
+/// The macros whose string arguments are meant for developers or logs, or are translated by
+/// their id.
+const UNTRANSLATED_MACROS: [&str; 22] = [
+    "messages",
     "assert",
     "assert_eq",
     "assert_ne",

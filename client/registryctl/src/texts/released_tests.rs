@@ -7,14 +7,15 @@ use registry_command_context::exit;
 use registry_command_context::task::Task;
 use registry_presentation::language::catalogue::{self, OLDER_NODES, RELEASED, SENTENCES};
 use registry_presentation::language::template::Template;
-use registry_presentation::language::{Language, say};
+use registry_presentation::language::{Language, messages, say};
 use registry_presentation::output::Record;
 
 /// Returns the sentences of the current sources. Another test keeps the Chinese catalogues in step
 /// with the sources.
 fn current_sentences() -> BTreeSet<String> {
     let current = SENTENCES.into_iter().filter(|(name, _)| *name != OLDER_NODES);
-    current.flat_map(|(_, file)| catalogue::entries(file)).map(|(source, _)| source).collect()
+    let current = current.flat_map(|(_, file)| catalogue::entries(file));
+    current.chain(messages::chinese_by_sentence()).map(|(source, _)| source).collect()
 }
 
 /// Fills each placeholder with a value that shows the placeholder's name.
@@ -41,7 +42,7 @@ fn every_reworded_sentence_is_in_the_sources_and_keeps_its_placeholders() {
 #[test]
 fn every_reworded_sentence_is_found_and_is_reworded_only_once() {
     let mut wrong = Vec::new();
-    for (released, plain) in catalogue::entries(RELEASED) {
+    for (released, plain) in catalogue::reworded_sentences() {
         let [released, plain] = [&released, &plain].map(|text| example(text).expect(text));
         let shown = [&released, &plain].map(|text| Language::En.say(text).into_owned());
         wrong.extend(shown.into_iter().filter(|shown| *shown != plain));
@@ -51,7 +52,7 @@ fn every_reworded_sentence_is_found_and_is_reworded_only_once() {
 
 #[test]
 fn other_sentences_are_not_reworded() {
-    let reworded = catalogue::entries(RELEASED).into_iter().map(|(released, _)| released);
+    let reworded = catalogue::reworded_sentences().into_iter().map(|(released, _)| released);
     let reworded: BTreeSet<String> = reworded.collect();
     let current = current_sentences();
     let others = current.difference(&reworded).filter_map(|text| example(text));

@@ -1,6 +1,6 @@
 //! Whatever a person may read has a Chinese text.
 //!
-//! `WRITE_TEXTS=1 make test ARGS="--bin registryctl texts"` adds an empty entry to `zh/*.po`
+//! `WRITE_TEXTS=1 make test ARGS=texts::` adds an empty entry to `zh/*.po`
 //! for each new text, and removes unused entries. Then translate the empty entries.
 
 use std::collections::BTreeSet;
@@ -11,9 +11,9 @@ use polib::message::Message;
 use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
-use registry_presentation::language::Language;
 use registry_presentation::language::catalogue::{self, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER};
 use registry_presentation::language::template::Template;
+use registry_presentation::language::{Language, messages};
 
 use super::found_texts::{self, Found};
 use crate::help;
@@ -140,13 +140,17 @@ fn catalog(text: &str) -> Catalog {
     catalogue::read(text).expect("a catalogue as gettext has it")
 }
 
+fn chinese_catalog() -> Catalog {
+    let mut metadata = CatalogMetadata::new();
+    metadata.language = "zh_CN".to_owned();
+    Catalog::new(metadata)
+}
+
 /// The file with what is told, and nothing else; by where it is told.
 fn written(found: &Found, before: &Catalog) -> Catalog {
     let mut texts: Vec<(&String, &String)> = found.iter().collect();
     texts.sort_by_key(|(text, source)| (*source, *text));
-    let mut metadata = CatalogMetadata::new();
-    metadata.language = "zh_CN".to_owned();
-    let mut after = Catalog::new(metadata);
+    let mut after = chinese_catalog();
     for (text, source) in texts {
         let zh = before.find_message(None, text, None).and_then(|found| found.msgstr().ok());
         let mut message = Message::build_singular();
@@ -192,6 +196,33 @@ fn whatever_is_told_has_a_chinese_text() {
     assert_translated(&files);
 }
 
+/// A node's test keeps `proto/messages.txt` in step with the declarations.
+#[test]
+fn every_declared_message_has_a_chinese_template() {
+    let declared = std::fs::read_to_string(root().join("proto/messages.txt")).expect("the list");
+    let before = catalog(messages::CHINESE);
+    let mut after = chinese_catalog();
+    let mut missing = Vec::new();
+    for line in declared.lines().filter(|line| !line.starts_with('#')) {
+        let (signature, english) = line.split_once(" = ").expect(line);
+        let (id, _) = signature.split_once('(').expect(line);
+        let entry = before.messages().find(|entry| entry.msgctxt() == Some(id));
+        let chinese = entry.and_then(|entry| entry.msgstr().ok()).unwrap_or_default();
+        if chinese.is_empty() || entry.is_some_and(|entry| entry.msgid() != english) {
+            missing.push(id);
+        }
+        let mut message = Message::build_singular();
+        message.with_msgctxt(id.to_owned()).with_msgid(english.to_owned());
+        after.append_or_update(message.with_msgstr(chinese.to_owned()).done());
+    }
+    if std::env::var_os("WRITE_TEXTS").is_some() {
+        let path = root().join("client/presentation/zh/messages.po");
+        po_file::write_to_file(&after, &path).expect("writable");
+    }
+    assert_eq!(missing, [""; 0], "note them with WRITE_TEXTS=1 and translate them");
+    assert_eq!(before.count(), after.count(), "remove unused entries with WRITE_TEXTS=1");
+}
+
 #[test]
 fn whatever_a_page_of_the_console_says_has_a_chinese_text() {
     let mut found = Found::new();
@@ -219,9 +250,11 @@ fn whatever_a_page_for_offline_verification_says_has_a_chinese_text() {
 
 #[test]
 fn both_languages_have_the_same_arguments() {
-    for (file, text) in
-        SENTENCES.into_iter().chain([("console.po", PAGES), ("verifier.po", VERIFIER)])
-    {
+    for (file, text) in SENTENCES.into_iter().chain([
+        ("console.po", PAGES),
+        ("verifier.po", VERIFIER),
+        ("messages.po", messages::CHINESE),
+    ]) {
         for (en, zh) in catalogue::entries(text) {
             let (Some(of_en), Some(of_zh)) = (Template::parse(&en), Template::parse(&zh)) else {
                 assert_eq!(Template::parse(&zh), None, "{file}: {zh}");
@@ -367,7 +400,7 @@ fn every_cluster_change_has_a_chinese_name() {
 fn every_text_is_found_again_with_long_arguments() {
     const LONG: &str = "/home/clerk/2021/december/books-of-2021-12-16.csv";
     let mut lost = Vec::new();
-    for (en, _) in SENTENCES.into_iter().flat_map(|(_, text)| catalogue::entries(text)) {
+    for (en, _) in catalogue::chinese_sentences() {
         let Some(template) = Template::parse(&en) else { continue };
         let arguments: Vec<_> = template.arguments().into_iter().map(|name| (name, LONG)).collect();
         if catalogue::sentence(&template.filled(&arguments, str::to_owned)).is_none() {

@@ -1,6 +1,6 @@
 //! Settlement banks and the money they report.
 
-use super::{CashEvent, record};
+use super::{CashEvent, messages, record};
 use crate::cash::{OwnMoney, positive_amount};
 use crate::encoding::codec::Problem;
 use crate::holder::account::overflow;
@@ -133,7 +133,7 @@ impl Ledger {
     /// Returns the bank, or a rejection that names `field`.
     pub(crate) fn known_bank(&self, bank: BankId, field: &str) -> Result<&Bank, Rejection> {
         self.cash.banks.get(bank).ok_or_else(|| {
-            Rejection::new(Reason::UnknownBank, field, format!("no settlement bank {}", bank.0))
+            Rejection::new(Reason::UnknownBank, field, messages::unknown_bank(bank.0))
         })
     }
 
@@ -142,7 +142,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::OutOfRange,
                 "bank_id",
-                format!("bank_id is {}, interbank codes are 100 to 999", bank.0),
+                messages::bank_id_out_of_range(bank.0),
             ));
         }
         text::check_line(name, "name")?;
@@ -150,7 +150,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::BankExists,
                 "bank_id",
-                format!("bank {} is admitted already as {}", bank.0, existing.books.name),
+                messages::bank_exists(bank.0, &existing.books.name),
             ));
         }
 

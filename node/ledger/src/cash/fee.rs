@@ -3,10 +3,9 @@
 use std::ops::Bound;
 
 use super::{
-    AMOUNT, CashEvent, ControlAccounts, cash_debit_posting, into_control_account, minus,
+    AMOUNT, CashEvent, ControlAccounts, cash_debit_posting, into_control_account, messages, minus,
     out_of_control_account, plus, positive_amount, record,
 };
-use crate::amount::format_yuan;
 use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
@@ -58,8 +57,7 @@ impl Ledger {
             .map_err(|refused| Rejection { field: THROUGH.to_owned(), ..refused })?;
         let charged = self.cash.fees_charged.get(&account).copied();
         if let Some(charged) = charged.filter(|charged| *charged >= through) {
-            let message =
-                format!("account {} has paid for its trades through {charged}", account.0);
+            let message = messages::trades_paid_through(account.0, charged);
             return Err(Rejection::new(Reason::FeesCharged, THROUGH, message));
         }
         let fee = self.trading_fees(account, charged, through).ok_or_else(|| overflow(THROUGH))?;
@@ -136,12 +134,7 @@ impl Ledger {
             false => (CashControl::Fees, &mut controls.fees),
         };
         if *there < amount {
-            let message = format!(
-                "that control account at bank {} has {} yuan, {} were asked",
-                bank.0,
-                format_yuan(*there),
-                format_yuan(amount)
-            );
+            let message = messages::control_account_short(bank.0, *there, amount);
             return Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message));
         }
         *there = minus(*there, amount)?;

@@ -85,7 +85,7 @@ impl Ledger {
         let day = self.known_day(date)?;
         let state = day.underlying_state();
         if !matches!(state, DayState::Delivered | DayState::Final) {
-            return day.wrong_state(Reason::DayState, "DELIVERED");
+            return day.not_in_state(Reason::DayState, DayState::Delivered);
         }
         let (delivered, held) = (day.delivered, day.held);
         Ok(PaymentDay { date, bank, trades: day.last_sequence(), delivered, held })

@@ -4,8 +4,8 @@
 //! seller's `pending_out` position until the allowances are returned.
 
 use super::{
-    CashEvent, ControlAccounts, cash_debit_posting, into_control_account, minus, plus, record,
-    release_money, reserve_money,
+    CashEvent, ControlAccounts, cash_debit_posting, into_control_account, messages, minus, plus,
+    record, release_money, reserve_money,
 };
 use crate::calendar::days_after;
 use crate::encoding::stored::stored_struct;
@@ -115,10 +115,7 @@ impl Ledger {
         self.require_rules(SELLERS_GIVE_SECURITY)?;
         text::check_line(document, "document")?;
         let Some(&locked) = self.cash.locked_proceeds.get(&(account, instrument, bank)) else {
-            let message = format!(
-                "account {} has no locked proceeds of {instrument} at bank {}",
-                account.0, bank.0
-            );
+            let message = messages::no_locked_proceeds(account.0, instrument, bank.0);
             return Err(Rejection::new(Reason::UnknownClaim, ACCOUNT, message));
         };
         self.require_overdue(account, locked.repay_by)?;

@@ -8,6 +8,7 @@ pub(crate) mod fee;
 mod instructions;
 mod invariants;
 mod locked_proceeds;
+pub(crate) mod messages;
 mod payment;
 mod records;
 mod report;
@@ -19,7 +20,6 @@ mod withdrawal;
 
 pub use self::events::CashEvent;
 pub(crate) use self::tables::{CashTables, record};
-use crate::amount::format_yuan;
 use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
@@ -161,13 +161,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::InsufficientCash,
                 AMOUNT,
-                format!(
-                    "account {} has {} yuan available at bank {}, {} were asked",
-                    account.0,
-                    format_yuan(balance.available),
-                    bank.0,
-                    format_yuan(amount)
-                ),
+                messages::available_short(account.0, balance.available, bank.0, amount),
             ));
         }
         Ok(balance)
@@ -192,11 +186,7 @@ pub(crate) fn positive_amount(amount: Fen) -> Result<(), Rejection> {
     if amount.0 > 0 {
         return Ok(());
     }
-    Err(Rejection::new(
-        Reason::NotPositive,
-        AMOUNT,
-        format!("{AMOUNT} is {}, it must be at least 0.01", format_yuan(amount)),
-    ))
+    Err(Rejection::new(Reason::NotPositive, AMOUNT, messages::amount_not_positive(AMOUNT, amount)))
 }
 
 /// Adds two amounts of money. An overflow cannot happen in practice, because all money in the

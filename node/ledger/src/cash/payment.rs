@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest as _, Sha256};
 
-use super::{AMOUNT, CashEvent, minus, record};
-use crate::amount::format_yuan;
+use super::{AMOUNT, CashEvent, messages, minus, record};
 use crate::calendar::beijing_date;
 use crate::command::Command;
 use crate::encoding::codec::{Problem, Reader, Writer};
@@ -39,10 +38,7 @@ impl BankReference {
         let compared = text::comparable(written);
         text::check_line(&compared, FIELD)?;
         if compared.len() > BANK_REFERENCE_LIMIT {
-            let message = format!(
-                "{FIELD} has {} bytes without spaces, at most {BANK_REFERENCE_LIMIT} are allowed",
-                compared.len()
-            );
+            let message = messages::reference_too_long(FIELD, compared.len(), BANK_REFERENCE_LIMIT);
             return Err(Rejection::new(Reason::TooLong, FIELD, message));
         }
         Ok(Self(compared))
@@ -167,7 +163,7 @@ impl Ledger {
                 (*bank, self.less_in_suspense(*bank, reference, *amount)?)
             }
             _ => {
-                let message = format!("{FIELD} has no place here: this command books no payment");
+                let message = messages::reference_not_used(FIELD);
                 return Err(Rejection::new(Reason::Malformed, FIELD, message));
             }
         };
@@ -191,17 +187,13 @@ impl Ledger {
             return Ok(Payment { event: self.next_event(), booked_at: self.now(), booked_as });
         };
         let what = match before.booked_as {
-            BookedAs::Account { account } => format!("for account {}", account.0),
-            BookedAs::Suspense { .. } => "as money in suspense".to_owned(),
-            BookedAs::Reserve {} => "into the reserve".to_owned(),
+            BookedAs::Account { account } => messages::booked_for_account(account.0),
+            BookedAs::Suspense { .. } => messages::booked_in_suspense(),
+            BookedAs::Reserve {} => messages::booked_into_reserve(),
         };
         let date = beijing_date(before.booked_at).map_or_else(String::new, |date| date.to_string());
-        let message = format!(
-            "payment {} of bank {} was booked already, on {date} {what}: see event {}",
-            reference.as_str(),
-            bank.0,
-            before.event
-        );
+        let message =
+            messages::payment_already_booked(reference.as_str(), bank.0, date, what, before.event);
         Err(Rejection::new(Reason::PaymentBooked, FIELD, message))
     }
 
@@ -216,21 +208,11 @@ impl Ledger {
         let payment = self.payment(bank, reference);
         let Some(Payment { event, booked_at, booked_as: BookedAs::Suspense { left } }) = payment
         else {
-            let message = format!(
-                "bank {} has no payment {} in suspense; see what came in under another reference",
-                bank.0,
-                reference.as_str()
-            );
+            let message = messages::payment_not_in_suspense(bank.0, reference.as_str());
             return Err(Rejection::new(Reason::UnknownPayment, FIELD, message));
         };
         if left < amount {
-            let message = format!(
-                "payment {} of bank {} has {} yuan left in suspense, {} were asked",
-                reference.as_str(),
-                bank.0,
-                format_yuan(left),
-                format_yuan(amount)
-            );
+            let message = messages::payment_short(reference.as_str(), bank.0, left, amount);
             return Err(Rejection::new(Reason::SuspenseShort, AMOUNT, message));
         }
         let booked_as = BookedAs::Suspense { left: minus(left, amount)? };

@@ -1,7 +1,6 @@
 //! Banks' balance reports, and their comparison with the expected balance.
 
-use super::{CashEvent, ReportedBalance, record};
-use crate::amount::format_yuan;
+use super::{CashEvent, ReportedBalance, messages, record};
 use crate::calendar::beijing_midnight;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -21,22 +20,18 @@ impl Ledger {
         let bank = self.known_bank(id, "bank_id")?;
         let expected = self.bank_balance_on(id, as_of);
         if balance.0 < 0 {
-            let message =
-                format!("balance_yuan is {}, it must not be less than 0", format_yuan(balance));
+            let message = messages::balance_negative(balance);
             return Err(Rejection::new(Reason::OutOfRange, "balance_yuan", message));
         }
         if beijing_midnight(as_of) > self.now() {
-            let message = format!("{as_of} has not begun in Beijing; report a day that has");
+            let message = messages::report_in_future(as_of);
             return Err(Rejection::new(Reason::FutureDay, "as_of_date", message));
         }
         // After ledger time was set back, the last report can be for a day in the future. Such a
         // report must not block the reports until that day.
         let is_newer = |last: &ReportedBalance| last.as_of > as_of && last.as_of <= self.today();
         if let Some(last) = bank.own.reported.filter(is_newer) {
-            let message = format!(
-                "bank {} reported its balance of {} already, {as_of} is earlier",
-                id.0, last.as_of
-            );
+            let message = messages::report_older(id.0, last.as_of, as_of);
             return Err(Rejection::new(Reason::ReportOlder, "as_of_date", message));
         }
 

@@ -5,12 +5,12 @@
 
 use super::{
     AMOUNT, CashEvent, ControlAccounts, Credit, cash_credit_posting, cash_debit_posting,
-    into_control_account, minus, out_of_control_account, plus, record,
+    into_control_account, messages, minus, out_of_control_account, plus, record,
 };
-use crate::amount::format_yuan;
 use crate::cash::bank::from_outside;
 use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::outflow::Purpose;
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
@@ -105,21 +105,14 @@ impl Ledger {
         let before = self.available_cash(Purpose::ReserveRepayment, account, bank, amount)?;
         let claim = self.claim(account, bank);
         if claim == Fen(0) {
-            let message =
-                format!("account {} owes the reserve nothing at bank {}", account.0, bank.0);
+            let message = messages::no_reserve_debt(account.0, bank.0);
             return Err(Rejection::new(Reason::UnknownClaim, "account_id", message));
         }
         if claim < amount {
             return Err(Rejection::new(
                 Reason::ClaimExceeded,
                 AMOUNT,
-                format!(
-                    "account {} owes the reserve {} yuan at bank {}, {} were to be paid back",
-                    account.0,
-                    format_yuan(claim),
-                    bank.0,
-                    format_yuan(amount)
-                ),
+                messages::repayment_exceeds_debt(account.0, claim, bank.0, amount),
             ));
         }
         let balance = CashBalance { available: minus(before.available, amount)?, ..before };
@@ -160,29 +153,28 @@ impl Ledger {
     /// unless it is held because the buyer is short of money.
     fn held_for_cash(&self, date: Date, number: TradeNumber) -> Result<(u32, Trade), Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Delivered)?;
-        let refuse = |reason, problem: &str| {
-            let message = format!("trade {} {problem} {date}", number.0);
-            Err(Rejection::new(reason, "trade_number", message))
+        let refuse = |reason, message: fn(u64, Date) -> Message| {
+            Err(Rejection::new(reason, "trade_number", message(number.0, date)))
         };
         let place = day.place_of(number);
         match place.and_then(|place| Some((place, day.slot(place)?))) {
-            None => refuse(Reason::UnknownTrade, "is not of"),
+            None => refuse(Reason::UnknownTrade, messages::unknown_trade),
             Some((place, slot)) => match slot.status {
                 TradeStatus::Held(HeldReason::CashShort) => Ok((place, slot.trade)),
                 TradeStatus::Held(HeldReason::GoodsShort) => {
-                    refuse(Reason::GoodsShort, "is held for goods, which no money replaces, on")
+                    refuse(Reason::GoodsShort, messages::held_for_allowances)
                 }
                 TradeStatus::Held(HeldReason::Pledged) => {
-                    refuse(Reason::Pledged, "is held for tonnes that are pledged on")
+                    refuse(Reason::Pledged, messages::held_for_pledge)
                 }
                 TradeStatus::Held(HeldReason::AccountFrozen) => {
-                    refuse(Reason::AccountFrozen, "is held because of a court's freeze on")
+                    refuse(Reason::AccountFrozen, messages::held_for_freeze)
                 }
                 TradeStatus::Accepted
                 | TradeStatus::Delivered
                 | TradeStatus::Failed(_)
                 | TradeStatus::Voided
-                | TradeStatus::Covered => refuse(Reason::TradeNotHeld, "is not held on"),
+                | TradeStatus::Covered => refuse(Reason::TradeNotHeld, messages::trade_not_held),
             },
         }
     }
@@ -196,25 +188,16 @@ impl Ledger {
         let control_accounts = self.known_bank(bank, FIELD)?.own.control_accounts;
         let shortfall = minus(trade.amount().unwrap_or_default(), available)?;
         if shortfall.0 <= 0 {
-            let message = format!(
-                "account {} has {} yuan at bank {}, enough for trade {}; try the trade again \
-                 instead",
-                buyer.0,
-                format_yuan(available),
-                bank.0,
-                number.0
-            );
+            let message = messages::reserve_not_needed(buyer.0, available, bank.0, number.0);
             return Err(Rejection::new(Reason::ReserveNotNeeded, FIELD, message));
         }
         if control_accounts.reserve < shortfall {
-            let message = format!(
-                "account {} lacks {} yuan for trade {}, the reserve at bank {} has {}; fund it \
-                 first",
+            let message = messages::reserve_exhausted(
                 buyer.0,
-                format_yuan(shortfall),
+                shortfall,
                 number.0,
                 bank.0,
-                format_yuan(control_accounts.reserve)
+                control_accounts.reserve,
             );
             return Err(Rejection::new(Reason::ReserveExhausted, FIELD, message));
         }
@@ -237,14 +220,17 @@ impl Ledger {
 /// Builds the rejection for a trade that cannot be delivered even with the reserve's money.
 fn cannot(trade: &Trade, short: HeldReason) -> Rejection {
     let message = match short {
-        HeldReason::AccountFrozen => format!(
-            "trade {}: a court froze account {} or {}, or the tonnes",
-            trade.number.0, trade.seller.0, trade.buyer.0
-        ),
-        HeldReason::GoodsShort | HeldReason::CashShort | HeldReason::Pledged => format!(
-            "trade {}: account {} has less than {} t of {} to trade",
-            trade.number.0, trade.seller.0, trade.quantity.0, trade.instrument
-        ),
+        HeldReason::AccountFrozen => {
+            messages::cover_frozen(trade.number.0, trade.seller.0, trade.buyer.0)
+        }
+        HeldReason::GoodsShort | HeldReason::CashShort | HeldReason::Pledged => {
+            messages::cover_lacks_allowances(
+                trade.number.0,
+                trade.seller.0,
+                trade.quantity.0,
+                trade.instrument,
+            )
+        }
     };
     Rejection::new(short.reason(), "trade_number", message)
 }

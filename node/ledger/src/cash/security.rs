@@ -3,8 +3,7 @@
 //! When the reserve pays for a buyer, the purchased allowances stay in the buyer's `pledged`
 //! position until the buyer has repaid the debt.
 
-use super::{CashEvent, minus, record};
-use crate::amount::{format_price, format_yuan};
+use super::{CashEvent, messages, minus, record};
 use crate::calendar::days_after;
 use crate::compliance::{less_of, more_of};
 use crate::encoding::stored::stored_struct;
@@ -75,13 +74,8 @@ impl Ledger {
         let is_in_band =
             is_in_band || crate::planted::is_disabled(crate::planted::Fix::CoverKeepsToBand);
         if !is_in_band {
-            let message = format!(
-                "the reserve covers only prices from {} to {} yuan, and trade {} is at {} yuan",
-                format_price(lowest),
-                format_price(highest),
-                trade.number.0,
-                format_price(trade.price)
-            );
+            let message =
+                messages::cover_price_outside_band(lowest, highest, trade.number.0, trade.price);
             return Err(Rejection::new(Reason::CoverLimit, FIELD, message));
         }
         #[cfg(feature = "planted")]
@@ -90,11 +84,7 @@ impl Ledger {
         }
         let limit = self.cover_limit();
         if self.debt_to_reserve(debtor).saturating_add(value) > limit.0.into() {
-            let message = format!(
-                "account {} would owe the reserve more than the limit of {} yuan",
-                debtor.0,
-                format_yuan(limit)
-            );
+            let message = messages::cover_exceeds_limit(debtor.0, limit);
             return Err(Rejection::new(Reason::CoverLimit, FIELD, message));
         }
         Ok(())
@@ -163,7 +153,7 @@ impl Ledger {
         if self.today() > repay_by {
             return Ok(());
         }
-        let message = format!("account {} can repay the reserve until {repay_by}", account.0);
+        let message = messages::repayment_period_open(account.0, repay_by);
         Err(Rejection::new(Reason::CurePeriodOpen, "account_id", message))
     }
 
@@ -180,7 +170,7 @@ impl Ledger {
         const ACCOUNT: &str = "account_id";
         text::check_line(document, "document")?;
         let Some(security) = self.security(account, bank) else {
-            let message = format!("account {} has no secured debt at bank {}", account.0, bank.0);
+            let message = messages::no_secured_debt(account.0, bank.0);
             return Err(Rejection::new(Reason::UnknownClaim, ACCOUNT, message));
         };
         self.require_overdue(account, security.repay_by)?;

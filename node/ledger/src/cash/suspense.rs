@@ -2,10 +2,9 @@
 //! owner or returned.
 
 use super::{
-    AMOUNT, CashEvent, ControlAccounts, cash_credit_posting, into_control_account, minus,
+    AMOUNT, CashEvent, ControlAccounts, cash_credit_posting, into_control_account, messages, minus,
     out_of_control_account, plus, positive_amount,
 };
-use crate::amount::format_yuan;
 use crate::cash::bank::from_outside;
 use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
@@ -91,12 +90,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::SuspenseShort,
                 AMOUNT,
-                format!(
-                    "bank {} has {} yuan in suspense, {} were asked",
-                    bank.0,
-                    format_yuan(control_accounts.suspense),
-                    format_yuan(amount)
-                ),
+                messages::suspense_short(bank.0, control_accounts.suspense, amount),
             ));
         }
         Ok(ControlAccounts {

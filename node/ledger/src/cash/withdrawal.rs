@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     CashEvent, ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting,
-    into_control_account, minus, plus, record,
+    into_control_account, messages, minus, plus, record,
 };
 use crate::collections::number_index::NumberIndex;
 use crate::holder::account::overflow;
@@ -135,11 +135,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::WithdrawalsOpen,
                 "account_id",
-                format!(
-                    "account {} has {open} open withdrawals, at most {OPEN_WITHDRAWALS_LIMIT} are \
-                     allowed; wait for its banks",
-                    account.0
-                ),
+                messages::too_many_withdrawals(account.0, open, OPEN_WITHDRAWALS_LIMIT),
             ));
         }
         let asked = self.known_bank(bank, "bank_id")?.own.withdrawals.checked_add(1);
@@ -234,23 +230,19 @@ impl Ledger {
             Some(withdrawal) => {
                 let holder = self.known_balances(withdrawal.account, "account_id")?;
                 let balance = holder.cash(bank);
-                self.require_consistent(
-                    balance.pending_out >= withdrawal.amount,
-                    format_args!(
-                        "the amount of withdrawal {number} is not reserved in account {}",
-                        withdrawal.account.0
-                    ),
-                )?;
+                self.require_consistent(balance.pending_out >= withdrawal.amount, || {
+                    messages::withdrawal_not_reserved(number, withdrawal.account.0)
+                })?;
                 Ok((*withdrawal, balance))
             }
             None if self.cash.withdrawals.get(record::Withdrawal(number)).is_none()
                 && (1..=self.withdrawals_requested()).contains(&number) =>
             {
-                let message = format!("withdrawal {number} was paid out or refused already");
+                let message = messages::withdrawal_closed(number);
                 Err(Rejection::new(Reason::WithdrawalClosed, FIELD, message))
             }
             None => {
-                let message = format!("bank {} was asked for no withdrawal {number}", bank.0);
+                let message = messages::unknown_withdrawal(bank.0, number);
                 Err(Rejection::new(Reason::UnknownWithdrawal, FIELD, message))
             }
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{ClusterEvent, Topology, record};
+use super::{ClusterEvent, Topology, messages, record};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::entry::{Genesis, Member};
 use crate::ledger::Ledger;
@@ -24,7 +24,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::AlreadyBootstrapped,
                 "",
-                format!("the cluster is {} since its genesis", existing.cluster_id),
+                messages::already_bootstrapped(&existing.cluster_id),
             ));
         }
         text::check_line(&genesis.cluster_id, "cluster_id")?;
@@ -33,7 +33,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::FieldMissing,
                 "cities",
-                "genesis needs at least one city, and nodes in each",
+                messages::genesis_incomplete(),
             ));
         }
         for (city, _) in &genesis.cities {

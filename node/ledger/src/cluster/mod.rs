@@ -8,6 +8,7 @@
 mod command;
 mod events;
 mod genesis;
+pub(crate) mod messages;
 mod records;
 mod recovery;
 mod restoration;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::messages;
 use crate::cluster::command::Recovery;
 use crate::cluster::rules::{ChangeDescription, TopologyUpdate, require_main_city};
 use crate::cluster::topology::{ClusterChange, OneCity, Standing, Topology};
@@ -32,10 +33,7 @@ impl Ledger {
             return Ok((now.clone(), told));
         }
         if now.recovery_epoch.checked_add(1) != Some(recovery.recovery_epoch) {
-            let message = format!(
-                "the recovery epoch is {}; {} does not follow it",
-                now.recovery_epoch, recovery.recovery_epoch
-            );
+            let message = messages::epoch_out_of_order(now.recovery_epoch, recovery.recovery_epoch);
             return Err(Rejection::new(Reason::RecoveryEpoch, "recovery_epoch", message));
         }
         let mut after = now.clone();
@@ -56,10 +54,7 @@ impl Ledger {
             returning: false,
         });
         if after.voters().iter().all(BTreeSet::is_empty) {
-            let message = format!(
-                "none of the survivors {:?} is a voter outside {lost}; nobody would go on",
-                recovery.survivors
-            );
+            let message = messages::no_surviving_voter(&recovery.survivors, lost);
             return Err(Rejection::new(Reason::UnknownNode, "survivors", message));
         }
         after.in_force = after.voters();

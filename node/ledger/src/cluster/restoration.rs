@@ -6,7 +6,7 @@
 //!
 //! A detached ledger rejects every command until a new cluster is bootstrapped on it.
 
-use super::{ClusterEvent, record};
+use super::{ClusterEvent, messages, record};
 use crate::cluster::topology::Topology;
 use crate::encoding::stored::stored_struct;
 use crate::entry::Genesis;
@@ -77,7 +77,7 @@ impl Ledger {
     pub fn cut_off(&mut self, cut: &CutOff) -> Result<Restoration, Rejection> {
         let (Some(genesis), Some(topology)) = (&*self.cluster.genesis, &*self.cluster.topology)
         else {
-            let message = "the copy is of a registry that no cluster was founded on";
+            let message = messages::restore_without_genesis();
             return Err(Rejection::new(Reason::NotBootstrapped, "", message));
         };
         text::check_line(&cut.cluster_id, "cluster_id")?;
@@ -89,10 +89,7 @@ impl Ledger {
             .unwrap_or_default();
         former_cluster_ids.push(genesis.cluster_id.clone());
         if former_cluster_ids.contains(&cut.cluster_id) {
-            let message = format!(
-                "{} was the name of this registry's cluster before; its nodes may live: give the new cluster an id that was never used",
-                cut.cluster_id
-            );
+            let message = messages::cluster_id_used_before(&cut.cluster_id);
             return Err(Rejection::new(Reason::AlreadyBootstrapped, "cluster_id", message));
         }
         let restoration = Restoration {
@@ -138,9 +135,9 @@ impl Ledger {
         let mut topology = Topology::founded(genesis);
         if let Some(restoration) = &*self.cluster.restoration {
             if restoration.cluster_id != genesis.cluster_id {
-                let message = format!(
-                    "this registry was restored for cluster {}; {} cannot be founded on it",
-                    restoration.cluster_id, genesis.cluster_id
+                let message = messages::restored_for_other_cluster(
+                    &restoration.cluster_id,
+                    &genesis.cluster_id,
                 );
                 return Err(Rejection::new(Reason::LayoutForbids, "cluster_id", message));
             }

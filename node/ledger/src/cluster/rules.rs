@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{ClusterEvent, record};
+use super::{ClusterEvent, messages, record};
 use crate::cluster::command::{ClusterCommand, NodeDescription};
 use crate::cluster::topology::{
     ClusterChange, ClusterMember, Layout, OneCity, SealedOverride, Standing, Topology,
@@ -67,7 +67,7 @@ impl Ledger {
         command: &ClusterCommand,
     ) -> Result<Receipt, Rejection> {
         let Some(now) = &*self.cluster.topology else {
-            let message = "the cluster has no genesis yet; bootstrap it first";
+            let message = messages::not_bootstrapped();
             return Err(Rejection::new(Reason::NotBootstrapped, "", message));
         };
         let (after, told) = match command {
@@ -116,7 +116,7 @@ impl Ledger {
         if !takes_back {
             settled(now)?;
             if let Some(one) = &now.one_city {
-                let message = format!("{} is out already; bring it back first", one.city_out);
+                let message = messages::other_city_out(&one.city_out);
                 return Err(Rejection::new(Reason::CityOut, "city", message));
             }
         }
@@ -164,18 +164,14 @@ fn settled(now: &Topology) -> Result<(), Rejection> {
     if !now.is_changing() {
         return Ok(());
     }
-    let message = format!(
-        "the voters are changing from {:?} to {:?}; wait until the change is confirmed",
-        now.in_force,
-        now.voters()
-    );
+    let message = messages::voters_changing(&now.in_force, now.voters());
     Err(Rejection::new(Reason::VotersChanging, "", message))
 }
 
 fn known_city<'a>(now: &'a Topology, city: &str) -> Result<&'a usize, Rejection> {
     now.seats.get(city).ok_or_else(|| {
         let cities: Vec<&str> = now.seats.keys().map(String::as_str).collect();
-        let message = format!("{city:?} is no city of this cluster; it has {}", cities.join(", "));
+        let message = messages::unknown_city(city, cities.join(", "));
         Rejection::new(Reason::UnknownCity, "city", message)
     })
 }
@@ -186,10 +182,8 @@ pub(super) fn require_main_city(now: &Topology, city: &str) -> Result<(), Reject
     known_city(now, city)?;
     let refuse = |message| Err(Rejection::new(Reason::LayoutForbids, "city", message));
     match now.layout {
-        Layout::SingleCity => refuse("the layout single-city has one city only".to_owned()),
-        Layout::Witnessed if now.is_witness(city) => {
-            refuse(format!("{city} is the third place, which neither leads nor leaves"))
-        }
+        Layout::SingleCity => refuse(messages::single_city()),
+        Layout::Witnessed if now.is_witness(city) => refuse(messages::third_place(city)),
         Layout::DualCity | Layout::Witnessed => Ok(()),
     }
 }
@@ -202,19 +196,19 @@ fn present<'a>(
     let unknown = |message| Err(Rejection::new(Reason::UnknownNode, field, message));
     match now.members.get(&node_id) {
         Some(member) if member.standing == Standing::Retired => {
-            unknown(format!("node {node_id} was retired; its id is never used again"))
+            unknown(messages::node_retired(node_id))
         }
         Some(member) => Ok(member),
-        None => unknown(format!("the cluster has no node {node_id}")),
+        None => unknown(messages::unknown_node(node_id)),
     }
 }
 
 fn check_length(text: &str, field: &str, limit: usize) -> Result<(), Rejection> {
     let refuse = |reason, message| Err(Rejection::new(reason, field, message));
     match text.len() {
-        0 => refuse(Reason::FieldMissing, format!("{field} is empty")),
+        0 => refuse(Reason::FieldMissing, messages::field_empty(field)),
         bytes if bytes > limit => {
-            let message = format!("{field} has {bytes} bytes, at most {limit} are allowed");
+            let message = messages::field_too_long(field, bytes, limit);
             refuse(Reason::TooLong, message)
         }
         _ => Ok(()),
@@ -227,7 +221,7 @@ fn check_name(name: &str, field: &str) -> Result<(), Rejection> {
     if name.bytes().all(plain) {
         return Ok(());
     }
-    let message = format!("{field} {name:?} must be 1 to {NAME_LIMIT} of A-Z a-z 0-9 - _");
+    let message = messages::invalid_name(field, name, NAME_LIMIT);
     Err(Rejection::new(Reason::BadCharacter, field, message))
 }
 
@@ -241,13 +235,15 @@ fn check_address(address: &str, field: &str) -> Result<(), Rejection> {
     if whole {
         return Ok(());
     }
-    let message = format!("{field} {address:?} must be host:port, port 1 to 65535");
+    let message = messages::invalid_address(field, address);
     Err(Rejection::new(Reason::BadCharacter, field, message))
 }
 
 fn used(other: &ClusterMember, field: &str) -> Rejection {
-    let state = if other.standing == Standing::Retired { ", which was retired," } else { "" };
-    let message = format!("node {}{state} has this {field} already", other.node_id);
+    let message = match other.standing == Standing::Retired {
+        true => messages::used_by_retired_node(other.node_id, field),
+        false => messages::used_by_node(other.node_id, field),
+    };
     Rejection::new(Reason::NodeIdUsed, field, message)
 }
 
@@ -267,7 +263,7 @@ fn check_free(now: &Topology, node_id: u64, peer: &str, client: &str) -> Result<
 
 fn add_learner(now: &Topology, node: &NodeDescription) -> TopologyUpdate {
     if node.node_id == 0 {
-        return Err(Rejection::new(Reason::FieldMissing, "node_id", "node_id is 0"));
+        return Err(Rejection::new(Reason::FieldMissing, "node_id", messages::node_id_zero()));
     }
     check_name(&node.name, "node_name")?;
     known_city(now, &node.city)?;
@@ -286,15 +282,11 @@ fn add_learner(now: &Topology, node: &NodeDescription) -> TopologyUpdate {
         // The same node is already recorded, so this is a retry after a lost response.
         Some(earlier) if *earlier == member => {}
         Some(earlier) => {
-            let state = match earlier.standing {
-                Standing::Voter => "a voter",
-                Standing::Learner => "admitted",
-                Standing::Retired => "retired",
+            let message = match earlier.standing {
+                Standing::Voter => messages::id_of_voter(node.node_id, &earlier.city),
+                Standing::Learner => messages::id_of_learner(node.node_id, &earlier.city),
+                Standing::Retired => messages::id_of_retired_node(node.node_id, &earlier.city),
             };
-            let message = format!(
-                "node id {} is {state} in {}; ids are never used twice, give the node a new one",
-                node.node_id, earlier.city
-            );
             return Err(Rejection::new(Reason::NodeIdUsed, "node_id", message));
         }
         None => {
@@ -320,21 +312,17 @@ fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> TopologyUpdat
     let node = present(now, node_id, "node_id")?;
     let promotes_while_out = now.rules_version >= CITY_OUT_PROMOTES_LEARNERS;
     if promotes_while_out && now.is_returning(&node.city) {
-        let message = format!(
-            "{} is on its way back; wait until it is in the quorum, or take the return back: let \
-             it leave again",
-            node.city
-        );
+        let message = messages::city_returning(&node.city);
         return Err(Rejection::new(Reason::CityOut, "node_id", message));
     }
     settled(now)?;
     if node.standing == Standing::Voter {
-        let message = format!("node {node_id} votes already");
+        let message = messages::already_voter(node_id);
         return Err(Rejection::new(Reason::NodeIdUsed, "node_id", message));
     }
     let is_out = now.one_city.as_ref().is_some_and(|one| one.city_out == node.city);
     if is_out && !promotes_while_out {
-        let message = format!("{} is out; its nodes get their votes when it returns", node.city);
+        let message = messages::seat_in_city_out(&node.city);
         return Err(Rejection::new(Reason::CityOut, "node_id", message));
     }
     let mut after = now.clone();
@@ -342,10 +330,7 @@ fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> TopologyUpdat
         Some(other) => {
             let leaves = present(now, other, FIELD)?;
             if leaves.standing != Standing::Voter || leaves.city != node.city {
-                let message = format!(
-                    "node {other} is no voter of {}: a place is taken within a city",
-                    node.city
-                );
+                let message = messages::replaced_not_voter(other, &node.city);
                 return Err(Rejection::new(Reason::UnknownNode, FIELD, message));
             }
             if let Some(leaves) = after.members.get_mut(&other) {
@@ -355,10 +340,7 @@ fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> TopologyUpdat
         None => {
             let seats = *known_city(now, &node.city)?;
             if now.voters_of(&node.city).count() >= seats {
-                let message = format!(
-                    "{} has its {seats} voters; say which one node {node_id} replaces",
-                    node.city
-                );
+                let message = messages::city_has_all_voters(&node.city, seats, node_id);
                 return Err(Rejection::new(Reason::LayoutForbids, FIELD, message));
             }
         }
@@ -378,7 +360,7 @@ fn retire(now: &Topology, node_id: u64) -> TopologyUpdate {
         _ => present(now, node_id, "node_id")?,
     };
     if node.standing == Standing::Voter {
-        let message = format!("node {node_id} votes; let another node of its city replace it");
+        let message = messages::voter_cannot_retire(node_id);
         return Err(Rejection::new(Reason::LayoutForbids, "node_id", message));
     }
     let told = ChangeDescription::of_node(ClusterChange::NodeRetired, node);
@@ -409,7 +391,7 @@ fn return_city(now: &Topology, city: &str, document: &str) -> TopologyUpdate {
     text::check_line(document, "document")?;
     let out = now.one_city.as_ref().filter(|one| one.city_out == city && !one.returning);
     if out.is_none() {
-        let message = format!("{city} is not out");
+        let message = messages::city_not_out(city);
         return Err(Rejection::new(Reason::CityNotOut, "city", message));
     }
     settled(now)?;
@@ -421,10 +403,7 @@ fn return_city(now: &Topology, city: &str, document: &str) -> TopologyUpdate {
     }
     let voters = after.voters_of(city).count();
     if voters != seats {
-        let message = format!(
-            "{city} has {voters} nodes that could vote, the layout {} has {seats}: admit or retire nodes first",
-            now.layout.name()
-        );
+        let message = messages::too_few_nodes(city, voters, now.layout.name(), seats);
         return Err(Rejection::new(Reason::LayoutForbids, "city", message));
     }
     if let Some(one) = &mut after.one_city {
@@ -436,7 +415,7 @@ fn return_city(now: &Topology, city: &str, document: &str) -> TopologyUpdate {
 fn confirm(now: &Topology, voters: &VoterSets) -> TopologyUpdate {
     let voters = sorted(voters);
     if voters != now.voters() {
-        let message = format!("{:?} are commanded, not {voters:?}", now.voters());
+        let message = messages::voters_differ(now.voters(), voters);
         return Err(Rejection::new(Reason::VotersChanging, "voters", message));
     }
     let mut after = now.clone();
@@ -451,7 +430,7 @@ fn prefer(now: &Topology, city: Option<&str>) -> TopologyUpdate {
     if let Some(city) = city {
         require_main_city(now, city)?;
         if now.one_city.as_ref().is_some_and(|one| one.city_out == city) {
-            let message = format!("{city} is out; bring it back first");
+            let message = messages::city_out(city);
             return Err(Rejection::new(Reason::CityOut, "city", message));
         }
     }
@@ -467,7 +446,7 @@ fn move_right(now: &Topology, city: &str, document: &str) -> TopologyUpdate {
     require_main_city(now, city)?;
     text::check_line(document, "document")?;
     if now.one_city.as_ref().is_some_and(|one| one.city_out == city) {
-        let message = format!("{city} is out; bring it back first");
+        let message = messages::city_out(city);
         return Err(Rejection::new(Reason::CityOut, "city", message));
     }
     let mut after = now.clone();
@@ -489,9 +468,6 @@ fn check_activation(now: &Topology, rules_version: u32, document: &str) -> Resul
     if now.rules_version.checked_add(1) == Some(rules_version) {
         return Ok(());
     }
-    let message = format!(
-        "version {} of the rules is in force; only the next one can be activated, not {rules_version}",
-        now.rules_version
-    );
+    let message = messages::rules_out_of_order(now.rules_version, rules_version);
     Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
 }

@@ -1,6 +1,7 @@
 //! The ledger's commands and their dispatch.
 
 mod facts;
+pub(crate) mod messages;
 
 use crate::cash::BankReference;
 use crate::cluster::ClusterCommand;
@@ -377,11 +378,7 @@ impl Ledger {
             return self.found(genesis);
         }
         if self.genesis().is_none() {
-            return Err(Rejection::new(
-                Reason::NotBootstrapped,
-                "",
-                "the cluster has no genesis yet; bootstrap it first",
-            ));
+            return Err(Rejection::new(Reason::NotBootstrapped, "", messages::not_bootstrapped()));
         }
         self.execute_within_limits(entry, command)
     }

@@ -2,7 +2,7 @@
 
 use super::{
     Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, EntryFilter, ProvinceCode,
-    QUANTITY, into_control_account, less_of, minus, more_of, plus, record,
+    QUANTITY, into_control_account, less_of, messages, minus, more_of, plus, record,
 };
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -24,7 +24,7 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         if kind == AllocationKind::Recall {
-            let message = "a recall is a command of its own, not a kind of allocation";
+            let message = messages::recall_is_no_allocation();
             return Err(Rejection::new(Reason::Malformed, "kind", message));
         }
         self.check_own_firm(province, account)?;
@@ -129,11 +129,8 @@ impl Ledger {
         if all <= limit {
             return Ok(());
         }
-        let message = format!(
-            "account {} would be pre-allocated {all} t of {instrument}; {share} % of its emissions \
-             of {} are {limit} t, and the rest comes with the true-up",
-            account.0, last.year
-        );
+        let message =
+            messages::pre_allocation_limit(account.0, all, instrument, share, last.year, limit);
         Err(Rejection::new(Reason::PreAllocationLimit, QUANTITY, message))
     }
 

@@ -6,7 +6,7 @@
 
 use super::{
     CarryOver, Compliance, ComplianceCommand, ComplianceEvent, ComplianceReceipt, ComplianceYear,
-    QUANTITY, Sector, into_control_account, less_of, minus, more_of, plus, record,
+    QUANTITY, Sector, into_control_account, less_of, messages, minus, more_of, plus, record,
 };
 use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
@@ -33,7 +33,7 @@ impl Ledger {
             document,
         } = asked
         else {
-            return Err(Rejection::new(Reason::Malformed, "", "no carry-over"));
+            return Err(Rejection::new(Reason::Malformed, "", messages::no_carry_over()));
         };
         let (account, from, to, quantity) = (*account, *from, *to, *quantity);
         let before = self.known_balances(account, "account_id")?;
@@ -55,11 +55,8 @@ impl Ledger {
             self.firms_limit(account, Sector::Power, vintage, net_sold, (*sold_from, *sold_to));
         let all = plus(carried, quantity)?;
         if i128::from(all.0) > limit {
-            let message = format!(
-                "account {} would have carried {} t over into {to}; it sold {net_sold} t net, so \
-                 at most {limit} t may be",
-                account.0, all.0
-            );
+            let message =
+                messages::carry_over_exceeds_net_sales(account.0, all.0, to, net_sold, limit);
             return Err(Rejection::new(Reason::CarryOverLimit, QUANTITY, message));
         }
         if self.rules_version() >= RULES_V9 {
@@ -119,22 +116,22 @@ impl Ledger {
         const FIELD: &str = "sold_to_date";
         let refuse = |reason, message| Err(Rejection::new(reason, FIELD, message));
         if from > to {
-            return refuse(Reason::OutOfRange, format!("{to} is before {from}"));
+            return refuse(Reason::OutOfRange, messages::period_reversed(to, from));
         }
         if day_number(to) >= beijing_day_number(self.now()) {
-            let message = format!("{to} is not over in Beijing; wait until it is");
+            let message = messages::day_not_over(to);
             return refuse(Reason::FutureDay, message);
         }
         let mut days = self.all_days().range(from..=to);
         if let Some((date, day)) = days.find(|(_, day)| day.state != DayState::Final) {
             let state = state_name(day.state);
-            let message = format!("{date} is {state}; it must be FINAL first");
+            let message = messages::day_not_final(date, state);
             return refuse(Reason::PreviousDayUnresolved, message);
         }
         if self.rules_version() >= CARRY_OVER_EXCLUDES_OPENABLE_DAYS
             && let Some(date) = self.openable_day(from, to)
         {
-            let message = format!("{date} can still be opened; name days before it");
+            let message = messages::day_can_be_opened(date);
             return refuse(Reason::PreviousDayUnresolved, message);
         }
         Ok(())
@@ -165,9 +162,9 @@ pub(super) fn check_vintages(
     let refuse =
         |field: &str, message| Err(Rejection::new(Reason::VintageNotAllowed, field, message));
     match (from.vintage_year(), to.vintage_year()) {
-        (None, _) => refuse("from_instrument", format!("{from} is no allowance")),
+        (None, _) => refuse("from_instrument", messages::not_an_allowance(from)),
         (Some(old), Some(new)) if old < new => Ok(new),
-        _ => refuse("to_instrument", format!("{to} is no allowance later than {from}")),
+        _ => refuse("to_instrument", messages::vintage_not_later(to, from)),
     }
 }
 

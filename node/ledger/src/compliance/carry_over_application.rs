@@ -7,7 +7,7 @@ use super::carry_over::check_vintages;
 use super::carry_over_limit::check_count;
 use super::{
     CarryOver, CarryOverApplication, CarryOverCommand, CarryOverLimit, CarryOverState,
-    ComplianceEvent, QUANTITY, into_control_account, less_of, more_of, plus, record,
+    ComplianceEvent, QUANTITY, into_control_account, less_of, messages, more_of, plus, record,
 };
 use crate::instrument::from_issuance;
 use crate::journal::{GoodsControl, Position};
@@ -66,7 +66,7 @@ impl Ledger {
             let deadline = self.carry_over_terms(vintage).deadline;
             let deadline = limit.figures.apply_until.map_or(deadline, |own| own.max(deadline));
             if self.today() > deadline {
-                let message = format!("applications to carry over into {to} ended on {deadline}");
+                let message = messages::applications_ended(to, deadline);
                 return Err(Rejection::new(Reason::DeadlineMissed, "to_instrument", message));
             }
             Self::check_within_carry_over_limit(
@@ -108,10 +108,7 @@ impl Ledger {
         to: InstrumentCode,
     ) -> Result<&CarryOverLimit, Rejection> {
         self.compliance.carry_over_limits.get(&(account, to)).ok_or_else(|| {
-            let message = format!(
-                "the registry has not fixed what account {} may carry over into {to}; ask it to",
-                account.0
-            );
+            let message = messages::limit_not_fixed(account.0, to);
             Rejection::new(Reason::CarryOverLimit, "to_instrument", message)
         })
     }
@@ -154,7 +151,7 @@ impl Ledger {
             let field = format!("application_ids[{index}]");
             let application = self.pending_application(*number, None, &field)?;
             if !seen.insert(*number) {
-                let message = format!("application {number} stands in this order twice");
+                let message = messages::application_repeated(number);
                 return Err(Rejection::new(Reason::Malformed, field, message));
             }
             let CarryOverApplication { account, from, to, quantity, .. } = *application;
@@ -241,15 +238,12 @@ impl Ledger {
         let (reason, message) = match found.filter(|it| of.is_none_or(|of| it.account == of)) {
             Some(found) if found.state == CarryOverState::Pending => {
                 let (claim, of) =
-                    (format_args!("application {number}"), (found.account, found.from));
+                    (|| messages::application_claim(number), (found.account, found.from));
                 self.require_reserved(claim, of, Position::PendingOut, found.quantity)?;
                 return Ok(found);
             }
-            Some(_) => (
-                Reason::ApplicationClosed,
-                format!("application {number} was processed or declined already"),
-            ),
-            None => (Reason::UnknownApplication, format!("no application {number} to carry over")),
+            Some(_) => (Reason::ApplicationClosed, messages::application_closed(number)),
+            None => (Reason::UnknownApplication, messages::unknown_application(number)),
         };
         Err(Rejection::new(reason, field, message))
     }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::{
     CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceEvent, ComplianceYear,
-    QUANTITY, Sector, plus, record,
+    QUANTITY, Sector, messages, plus, record,
 };
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -67,7 +67,7 @@ impl Ledger {
         text::check_line(document, "document")?;
         let terms = self.carry_over_terms(vintage);
         if cut_off != terms.cut_off {
-            let message = format!("the cut-off for {to} is {}, not {cut_off}", terms.cut_off);
+            let message = messages::cut_off_differs(to, terms.cut_off, cut_off);
             return Err(Rejection::new(Reason::OutOfRange, CUT_OFF, message));
         }
         self.check_window(terms.sold_from, cut_off)
@@ -104,29 +104,22 @@ impl Ledger {
         let refuse = |reason, field: &str, message| Err(Rejection::new(reason, field, message));
         self.require_may_carry_over(account, vintage)?;
         if !seen.insert(account) {
-            let message = format!("account {} stands in this order twice", account.0);
+            let message = messages::account_repeated(account.0);
             return refuse(Reason::Malformed, ACCOUNT, message);
         }
         if held.0 < 0 {
-            let message = format!("held_tco2e is {} t, it must be at least 0 t", held.0);
+            let message = messages::held_negative(held.0);
             return refuse(Reason::OutOfRange, "held_tco2e", message);
         }
         if figures.is_taken_over {
             if self.all_days().keys().next().is_some_and(|first| *first <= terms.sold_from) {
-                let message = format!(
-                    "this registry has settled every day since {}; take its own figures",
-                    terms.sold_from
-                );
+                let message = messages::own_figures_required(terms.sold_from);
                 return refuse(Reason::FiguresDiffer, "taken_over", message);
             }
         } else {
             let own = self.net_sold(account, vintage.year(), terms.sold_from, terms.cut_off);
             if own != i128::from(net_sold.0) {
-                let message = format!(
-                    "account {} sold {own} t net by the registry's days, not {} t; compare them \
-                     with the exchange's",
-                    account.0, net_sold.0
-                );
+                let message = messages::net_sales_differ(account.0, own, net_sold.0);
                 return refuse(Reason::FiguresDiffer, "net_sold_tco2e", message);
             }
         }
@@ -162,15 +155,12 @@ impl Ledger {
         vintage: ComplianceYear,
     ) -> Result<(), Rejection> {
         if self.known_account(account, ACCOUNT)?.kind != AccountKind::Emitter {
-            let message = format!("account {} is no emitter's", account.0);
+            let message = messages::not_an_emitter(account.0);
             return Err(Rejection::new(Reason::AccountKind, ACCOUNT, message));
         }
         let missed = self.missed_years(account, self.carry_over_terms(vintage).years);
         let Some(year) = missed.first() else { return Ok(()) };
-        let message = format!(
-            "account {} missed the deadline for {year}, and carries nothing over",
-            account.0
-        );
+        let message = messages::deadline_missed(account.0, year);
         Err(Rejection::new(Reason::DeadlineMissed, ACCOUNT, message))
     }
 
@@ -190,10 +180,8 @@ impl Ledger {
         if all <= limit.limit {
             return Ok(());
         }
-        let message = format!(
-            "account {} would carry {} t over into {}, its limit is {} t",
-            limit.figures.account.0, all.0, limit.to, limit.limit.0
-        );
+        let message =
+            messages::carry_over_limit(limit.figures.account.0, all.0, limit.to, limit.limit.0);
         Err(Rejection::new(Reason::CarryOverLimit, QUANTITY, message))
     }
 
@@ -209,19 +197,19 @@ impl Ledger {
     fn later_vintage(&self, to: InstrumentCode) -> Result<ComplianceYear, Rejection> {
         const FIELD: &str = "to_instrument";
         self.known_instrument(to, FIELD)?;
-        let message = || format!("{to} is no allowance");
+        let message = || messages::not_an_allowance(to);
         to.vintage_year().ok_or_else(|| Rejection::new(Reason::VintageNotAllowed, FIELD, message()))
     }
 }
 
 pub(super) fn check_count(count: usize, field: &str) -> Result<(), Rejection> {
     if count == 0 {
-        return Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is missing")));
+        return Err(Rejection::new(Reason::FieldMissing, field, messages::field_missing(field)));
     }
     if count <= CARRY_OVERS_PER_ORDER {
         return Ok(());
     }
-    let message = format!("{field} has {count} lines, at most {CARRY_OVERS_PER_ORDER} are allowed");
+    let message = messages::too_many_lines(field, count, CARRY_OVERS_PER_ORDER);
     Err(Rejection::new(Reason::TooLong, field, message))
 }
 

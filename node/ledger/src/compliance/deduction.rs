@@ -3,7 +3,7 @@
 //! A deduction comes off the pre-allocation first, and the rest off the true-up. What is left stays
 //! on record for later years. Withheld allowances stay in the province's account.
 
-use super::{ComplianceEvent, ProvinceCode, QUANTITY, record};
+use super::{ComplianceEvent, ProvinceCode, QUANTITY, messages, record};
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -57,23 +57,18 @@ impl Ledger {
         match self.deductions_of(account).find(|(_, it)| comparable(&it.document) == document) {
             Some((_, earlier)) if earlier.quantity == order.quantity => return Ok(false),
             Some((event, earlier)) => {
-                let message = format!(
-                    "event {event} already ordered a deduction of {} t under this document; a \
-                     change needs its own document",
-                    earlier.quantity.0
-                );
+                let message = messages::deduction_document_used(event, earlier.quantity.0);
                 return Err(Rejection::new(Reason::DocumentUsed, "document", message));
             }
             None => {}
         }
         let remaining = self.deduction_remaining(account).0;
         if remaining.saturating_add(order.quantity.0) < 0 {
-            let message =
-                format!("only {remaining} t of deductions remain, so no more can be cancelled");
+            let message = messages::deduction_short(remaining);
             return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
         }
         if self.deductions_of(account).count() >= DEDUCTIONS_LIMIT {
-            let message = format!("a firm can have at most {DEDUCTIONS_LIMIT} deduction orders");
+            let message = messages::too_many_deductions(DEDUCTIONS_LIMIT);
             return Err(Rejection::new(Reason::TooLong, QUANTITY, message));
         }
         Ok(true)
@@ -113,11 +108,7 @@ impl Ledger {
         let Quantity(remaining @ 1..) = self.deduction_remaining(account) else { return Ok(()) };
         // Another province must not learn of the deduction.
         self.check_own_firm(province, account)?;
-        let message = format!(
-            "{remaining} t are still to be deducted from the allocations of account {}; allocate \
-             with a compliance file, which withholds them",
-            account.0
-        );
+        let message = messages::deduction_remains(remaining, account.0);
         Err(Rejection::new(Reason::DeductionRemains, "account_id", message))
     }
 }

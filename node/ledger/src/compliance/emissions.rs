@@ -1,6 +1,8 @@
 //! Verified emissions. They are recorded once, and corrected only by adding a new entry.
 
-use super::{ComplianceEvent, ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode, record};
+use super::{
+    ComplianceEvent, ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode, messages, record,
+};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -23,10 +25,7 @@ impl Ledger {
         }
         check_verified(verified)?;
         if let Some(line) = self.compliance.books.years.get(&(year, account)) {
-            let message = format!(
-                "entry {} has the emissions of account {} in {year}; propose a correction of it",
-                line.emissions, account.0
-            );
+            let message = messages::emissions_recorded(line.emissions, account.0, year);
             return Err(Rejection::new(Reason::EmissionsRecorded, "year", message));
         }
         Ok(self.note_emissions(Emissions {
@@ -51,14 +50,14 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         const FIELD: &str = "corrects_emissions_id";
         let Some(before) = self.compliance.books.emissions.get(corrects) else {
-            let message = format!("no entry {corrects} of verified emissions");
+            let message = messages::unknown_emissions(corrects);
             return Err(Rejection::new(Reason::UnknownEmissions, FIELD, message));
         };
         let (account, province, year) = (before.account, before.province, before.year);
         let newest =
             self.compliance.books.years.get(&(year, account)).map_or(0, |line| line.emissions);
         if newest != corrects {
-            let message = format!("entry {corrects} was corrected; correct entry {newest} instead");
+            let message = messages::emissions_superseded(corrects, newest);
             return Err(Rejection::new(Reason::EmissionsSuperseded, FIELD, message));
         }
         self.require_open(account, FIELD)?;
@@ -107,6 +106,6 @@ fn check_verified(verified: Quantity) -> Result<(), Rejection> {
     if verified.0 >= 0 {
         return Ok(());
     }
-    let message = format!("{FIELD} is {} t, it must be at least 0 t", verified.0);
+    let message = messages::quantity_negative(FIELD, verified.0);
     Err(Rejection::new(Reason::OutOfRange, FIELD, message))
 }

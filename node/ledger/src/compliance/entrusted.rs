@@ -7,8 +7,8 @@
 use super::surrender::require_allowance;
 use super::{
     Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver,
-    ProvinceCode, QUANTITY, Surrender, SurrenderState, into_control_account, less_of, minus,
-    more_of, plus, record,
+    ProvinceCode, QUANTITY, Surrender, SurrenderState, into_control_account, less_of, messages,
+    minus, more_of, plus, record,
 };
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -37,11 +37,7 @@ impl Ledger {
         self.check_vintage(year, instrument)?;
         let owed = self.owed_line(account, year)?.not_applied_for();
         if owed.0 <= 0 {
-            let message = format!(
-                "account {} has surrendered or applied for all that it owes for {year}; allocate \
-                 the tonnes instead",
-                account.0
-            );
+            let message = messages::no_gap(account.0, year);
             return Err(Rejection::new(Reason::OverSurrender, QUANTITY, message));
         }
         text::check_line(document, "document")?;

@@ -2,8 +2,8 @@
 //! that too many were surrendered.
 
 use super::{
-    ComplianceEvent, QUANTITY, Surrender, SurrenderState, into_control_account, minus, more_of,
-    negative, plus, record,
+    ComplianceEvent, QUANTITY, Surrender, SurrenderState, into_control_account, messages, minus,
+    more_of, negative, plus, record,
 };
 use crate::holder::account::positive_quantity;
 use crate::journal::{GoodsControl, Position};
@@ -27,7 +27,7 @@ impl Ledger {
             |it: &&Surrender| it.state == SurrenderState::Approved && it.offset().is_none();
         let Some(surrender) = self.compliance.books.surrenders.get(number).filter(is_returnable)
         else {
-            let message = format!("there is no approved surrender {number} of units kept here");
+            let message = messages::unknown_approved_surrender(number);
             return Err(Rejection::new(Reason::NotSurrendered, FIELD, message));
         };
         let (holder, instrument) = (surrender.holder(), surrender.instrument);
@@ -37,20 +37,13 @@ impl Ledger {
         let obligation = self.obligation(surrender.account, surrender.year, None)?;
         let most = obligation.excess().min(surrender.quantity);
         if quantity > most {
-            let message = format!(
-                "at most {} t of surrender {number} exceed the verified emissions, and {} t were \
-                 requested",
-                most.0, quantity.0
-            );
+            let message = messages::return_exceeds_excess(most.0, number, quantity.0);
             return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
         }
         let reduced =
             Surrender { quantity: minus(surrender.quantity, quantity)?, ..surrender.clone() };
         if self.would_become_late(&obligation, &reduced) {
-            let message = format!(
-                "the firm is punctual only with these tonnes of surrender {number}; return the \
-                 excess from a later surrender"
-            );
+            let message = messages::return_affects_punctuality(number);
             return Err(Rejection::new(Reason::DeadlineMissed, FIELD, message));
         }
         let mut known = *self.known_instrument(instrument, FIELD)?;

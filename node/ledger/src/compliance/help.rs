@@ -9,7 +9,7 @@
 use super::surrender::require_allowance;
 use super::{
     ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver, QUANTITY, Surrender, SurrenderState,
-    less_of, minus, more_of, plus, record,
+    less_of, messages, minus, more_of, plus, record,
 };
 use crate::holder::account::positive_quantity;
 use crate::journal::Position;
@@ -48,11 +48,7 @@ impl Ledger {
         let is_own = |of: &&Surrender| of.account == account && of.state == SurrenderState::Asked;
         let asked = self.surrenders_waiting(account, usize::MAX).into_iter().filter(is_own).count();
         if asked >= HELP_ASKED_LIMIT {
-            let message = format!(
-                "account {} has asked for help {asked} times without an answer, more is not \
-                 allowed; take some back first",
-                account.0
-            );
+            let message = messages::too_many_help_requests(account.0, asked);
             return Err(Rejection::new(Reason::TooManyRequests, "account_id", message));
         }
 
@@ -86,7 +82,7 @@ impl Ledger {
         let asked = self.asked_help(helper, number)?;
         let Surrender { account, year, instrument, quantity, .. } = asked;
         if helper == account {
-            let message = format!("account {} asked for this help; its helper gives it", account.0);
+            let message = messages::help_given_by_helper(account.0);
             return Err(Rejection::new(Reason::NotCounterparty, "account_id", message));
         }
         self.check_outflow(Outflow::new(helper, Purpose::Help), "account_id")?;
@@ -128,14 +124,11 @@ impl Ledger {
 
     fn check_helper(&self, account: AccountId, helper: AccountId) -> Result<(), Rejection> {
         if self.known_account(helper, HELPER)?.kind == AccountKind::Province {
-            let message = format!(
-                "account {} is a province's, which entrusts a surrender to the registry instead",
-                helper.0
-            );
+            let message = messages::province_cannot_help(helper.0);
             return Err(Rejection::new(Reason::AccountKind, HELPER, message));
         }
         if helper == account {
-            let message = format!("account {} cannot help itself; apply to surrender", helper.0);
+            let message = messages::self_help(helper.0);
             return Err(Rejection::new(Reason::SelfTransfer, HELPER, message));
         }
         Ok(())
@@ -149,11 +142,11 @@ impl Ledger {
             found.helper().is_some_and(|of| [of, found.account].contains(&party))
         };
         let Some(found) = self.compliance.books.surrenders.get(number).filter(is_of_party) else {
-            let message = format!("account {} has no part in a request for help {number}", party.0);
+            let message = messages::unknown_help_request(party.0, number);
             return Err(Rejection::new(Reason::UnknownSurrender, SURRENDER, message));
         };
         if found.state != SurrenderState::Asked {
-            let message = format!("request for help {number} was answered already");
+            let message = messages::help_request_closed(number);
             return Err(Rejection::new(Reason::SurrenderClosed, SURRENDER, message));
         }
         Ok(found.clone())

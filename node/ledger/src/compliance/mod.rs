@@ -22,6 +22,7 @@ mod files;
 mod help;
 mod invariants;
 mod late_delivery;
+pub(crate) mod messages;
 mod net_sales;
 mod obligation_index;
 mod offset;
@@ -231,11 +232,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::InsufficientHolding,
                 QUANTITY,
-                format!(
-                    "account {} has {} t of {instrument} registered and free, {} t were asked; \
-                     move them there from trading, or ask for less",
-                    account.0, holding.registered.0, quantity.0
-                ),
+                messages::registered_short(account.0, holding.registered.0, instrument, quantity.0),
             ));
         }
         Ok(holding)

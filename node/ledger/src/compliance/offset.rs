@@ -10,7 +10,7 @@
 use super::surrender::check_within;
 use super::{
     ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver, InstructionKind, Offset,
-    OffsetCommand, OffsetItem, OffsetRefusal, QUANTITY, Surrender, minus, record,
+    OffsetCommand, OffsetItem, OffsetRefusal, QUANTITY, Surrender, messages, minus, record,
 };
 use crate::holder::account::positive_quantity;
 use crate::ledger::Ledger;
@@ -57,11 +57,7 @@ impl Ledger {
             if known.item == *item {
                 return Ok(MarketReceipt::Offset { offset: known.clone() }.into());
             }
-            let message = format!(
-                "offset {} has this reference and other content; the two registries must compare \
-                 their books",
-                known.number
-            );
+            let message = messages::offset_conflict(known.number);
             return Err(Rejection::new(Reason::OffsetConflict, "item.reference", message));
         }
         self.require_bridge()?;
@@ -145,17 +141,11 @@ impl Ledger {
         let (number, registered) = (offset.number, offset.item.registered_on);
         let terms = self.offset_terms(year);
         let message = if registered < terms.registered_from {
-            format!(
-                "offset {number} was registered on {registered}; {year} takes those from {} on",
-                terms.registered_from
-            )
+            messages::offset_registered_too_early(number, registered, year, terms.registered_from)
         } else if registered < terms.old_before && self.today() > terms.old_until {
-            format!(
-                "offset {number} was registered before {}; such could be used until {}",
-                terms.old_before, terms.old_until
-            )
+            messages::offset_expired(number, terms.old_before, terms.old_until)
         } else if self.is_of_emitter(&offset.item) {
-            format!("offset {number} is of a project whose owner is an emitter; give it back")
+            messages::offset_of_emitter(number)
         } else {
             return Ok(());
         };
@@ -185,15 +175,12 @@ impl Ledger {
     ) -> Result<Offset, Rejection> {
         let found = self.compliance.books.offsets.get(number);
         let Some(offset) = found.filter(|offset| offset.holder() == Some(account)) else {
-            let message = format!("account {} has no offset {number}", account.0);
+            let message = messages::unknown_offset(account.0, number);
             return Err(Rejection::new(Reason::UnknownOffset, OFFSET, message));
         };
         positive_quantity(quantity, QUANTITY)?;
         if offset.left < quantity {
-            let message = format!(
-                "{} t are left of offset {number}, {} t were asked",
-                offset.left.0, quantity.0
-            );
+            let message = messages::offset_short(offset.left.0, number, quantity.0);
             return Err(Rejection::new(Reason::InsufficientHolding, QUANTITY, message));
         }
         Ok(Offset { left: minus(offset.left, quantity)?, ..offset.clone() })

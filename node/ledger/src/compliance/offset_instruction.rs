@@ -3,7 +3,7 @@
 
 use super::{
     ComplianceEvent, ComplianceReceipt, InstructionKind, InstructionState, Offset,
-    OffsetInstruction, Surrender, SurrenderState, record,
+    OffsetInstruction, Surrender, SurrenderState, messages, record,
 };
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -93,7 +93,7 @@ impl Ledger {
         answer: &str,
     ) -> Result<Receipt, Rejection> {
         let Some(known) = self.compliance.books.instructions.get(number) else {
-            let message = format!("no instruction {number}");
+            let message = messages::unknown_instruction(number);
             return Err(Rejection::new(Reason::UnknownOffset, INSTRUCTION, message));
         };
         text::check_line(answer, "answer")?;
@@ -102,10 +102,7 @@ impl Ledger {
             return Ok(MarketReceipt::Instruction { instruction: known.clone() }.into());
         }
         if known.state != InstructionState::Open {
-            let message = format!(
-                "instruction {number} was answered otherwise; the two registries must compare \
-                 their books"
-            );
+            let message = messages::instruction_conflict(number);
             return Err(Rejection::new(Reason::OffsetConflict, "refused", message));
         }
         let answer = answer.to_owned();

@@ -4,7 +4,7 @@
 //! as still owed. Until later recalls have collected that quantity, the account must leave it in
 //! `registered`.
 
-use super::{ComplianceEvent, QUANTITY, record};
+use super::{ComplianceEvent, QUANTITY, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -37,12 +37,12 @@ impl Ledger {
         self.known_province_of(account, "account_id")?;
         self.known_instrument(instrument, "instrument")?;
         if quantity.0 < 0 {
-            let message = format!("{QUANTITY} is {} t, it must be at least 0 t", quantity.0);
+            let message = messages::quantity_negative(QUANTITY, quantity.0);
             return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
         }
         if quantity.0 == 0 && !self.compliance.pending_recalls.contains_key(&(account, instrument))
         {
-            let message = format!("account {} has no pending recall of {instrument}", account.0);
+            let message = messages::no_pending_recall(account.0, instrument);
             return Err(Rejection::new(Reason::UnknownClaim, "account_id", message));
         }
         text::check_line(document, "document")?;

@@ -1,6 +1,6 @@
 //! The assignment of accounts to provinces.
 
-use super::{Compliance, ComplianceEvent, ProvinceCode, record};
+use super::{Compliance, ComplianceEvent, ProvinceCode, messages, record};
 use crate::holder::account::Account;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -23,22 +23,15 @@ impl Ledger {
             AccountKind::Emitter => {}
             AccountKind::Province if own.is_none_or(|own| own == account) => {}
             AccountKind::Province => {
-                let message = format!(
-                    "province {province} has account {} already; use that one",
-                    own.map_or(0, |own| own.0)
-                );
+                let message = messages::province_taken(province, own.map_or(0, |own| own.0));
                 return Err(Rejection::new(Reason::ProvinceTaken, "province", message));
             }
             AccountKind::Person => {
-                let message = format!("account {} is no emitter's", account.0);
+                let message = messages::not_an_emitter(account.0);
                 return Err(Rejection::new(Reason::AccountKind, FIELD, message));
             }
             AccountKind::Institution => {
-                let message = format!(
-                    "account {} is an institution's; only emitters and provincial authorities \
-                     belong to a province",
-                    account.0
-                );
+                let message = messages::institution_has_no_province(account.0);
                 return Err(Rejection::new(Reason::AccountKind, FIELD, message));
             }
         }
@@ -53,15 +46,13 @@ impl Ledger {
     pub(crate) fn known_account(&self, id: AccountId, field: &str) -> Result<&Account, Rejection> {
         self.known_balances(id, field)?;
         self.account_at(id).ok_or_else(|| {
-            Rejection::new(Reason::UnknownAccount, field, format!("no account {}", id.0))
+            Rejection::new(Reason::UnknownAccount, field, messages::unknown_account(id.0))
         })
     }
 
     pub(super) fn own_account(&self, province: ProvinceCode) -> Result<AccountId, Rejection> {
         self.compliance.books.own_accounts.get(&province).copied().ok_or_else(|| {
-            let message = format!(
-                "province {province} has no account yet; open one of the kind province and assign it"
-            );
+            let message = messages::province_without_account(province);
             Rejection::new(Reason::ProvinceMissing, "province", message)
         })
     }
@@ -74,10 +65,7 @@ impl Ledger {
     ) -> Result<ProvinceCode, Rejection> {
         self.known_account(account, field)?;
         self.compliance.books.provinces.get(&account).copied().ok_or_else(|| {
-            let message = format!(
-                "account {} belongs to no province yet; have the registry assign it to one",
-                account.0
-            );
+            let message = messages::province_missing(account.0);
             Rejection::new(Reason::ProvinceMissing, field, message)
         })
     }
@@ -89,7 +77,7 @@ impl Ledger {
         field: &str,
     ) -> Result<ProvinceCode, Rejection> {
         if self.known_account(account, field)?.kind != AccountKind::Emitter {
-            let message = format!("account {} is no emitter's", account.0);
+            let message = messages::not_an_emitter(account.0);
             return Err(Rejection::new(Reason::AccountKind, field, message));
         }
         self.known_province_of(account, field)
@@ -114,7 +102,7 @@ pub(super) fn same_province(
     if of == asking {
         return Ok(());
     }
-    let message = format!("account {} belongs to province {of}, not to {asking}", account.0);
+    let message = messages::other_province(account.0, of, asking);
     Err(Rejection::new(Reason::OtherProvince, "province", message))
 }
 

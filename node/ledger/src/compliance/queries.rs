@@ -7,7 +7,7 @@ use super::province::same_province;
 use super::{
     Allocation, Cancellation, CarryOver, CarryOverApplication, Compliance, ComplianceYear,
     Emissions, EntryFilter, Obligation, Offset, OffsetInstruction, ProvinceCode, ProvinceView,
-    Retired, Surrender, YearLine,
+    Retired, Surrender, YearLine, messages,
 };
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -97,8 +97,7 @@ impl Ledger {
         }
         let line = self.compliance.books.years.get(&(year, account));
         line.and_then(|line| self.obligation_of(year, account, line)).ok_or_else(|| {
-            let message =
-                format!("the emissions of account {} in {year} are not verified", account.0);
+            let message = messages::emissions_not_verified(account.0, year);
             Rejection::new(Reason::NoObligation, "year", message)
         })
     }

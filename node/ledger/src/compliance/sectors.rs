@@ -1,7 +1,7 @@
 //! The industry sectors of a firm. They determine how much it may be pre-allocated and the base
 //! quantity that it may carry over.
 
-use super::{ComplianceEvent, Sector, record};
+use super::{ComplianceEvent, Sector, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -22,11 +22,15 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         if self.known_account(account, "account_id")?.kind != AccountKind::Emitter {
-            let message = format!("account {} is no emitter's", account.0);
+            let message = messages::not_an_emitter(account.0);
             return Err(Rejection::new(Reason::AccountKind, "account_id", message));
         }
         if sectors.is_empty() {
-            return Err(Rejection::new(Reason::FieldMissing, "sectors", "sectors is missing"));
+            return Err(Rejection::new(
+                Reason::FieldMissing,
+                "sectors",
+                messages::sectors_missing(),
+            ));
         }
         text::check_line(document, "document")?;
 

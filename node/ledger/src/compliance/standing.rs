@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{ComplianceYear, EntryFilter, Obligation, ProvinceCode, SurrenderState};
+use super::{ComplianceYear, EntryFilter, Obligation, ProvinceCode, SurrenderState, messages};
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -113,12 +113,7 @@ impl YearStanding {
         if missing == 0 {
             return Ok(());
         }
-        let message = format!(
-            "account {} still owes {missing} t for {year}, of which {} t wait for its province; \
-             the certificate follows when all is approved",
-            account.0,
-            pending.total()
-        );
+        let message = messages::obligation_open(account.0, missing, year, pending.total());
         Err(Rejection::new(Reason::ObligationOpen, "year", message))
     }
 }

@@ -4,7 +4,7 @@
 use super::{
     Compliance, ComplianceEvent, ComplianceReceipt, ComplianceYear, ProvinceCode, QUANTITY,
     Surrender, SurrenderQuantities, SurrenderState, YearLine, help, into_control_account, less_of,
-    minus, more_of, negative, plus, record,
+    messages, minus, more_of, negative, plus, record,
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -212,19 +212,11 @@ impl Ledger {
         let message = match (terms.vintages.contains(vintage), by_parameter, terms.is_late) {
             (true, true, true) => return Ok(()),
             (true, ..) => return self.check_still_usable(instrument, FIELD),
-            (false, true, true) => format!(
-                "{instrument} cannot meet arrears of {year}, which take allowances of {first} to \
-                 {last}"
-            ),
-            (false, true, false) => format!(
-                "{instrument} cannot meet an obligation of {year}, which takes allowances of \
-                 {first} to {last} until {}",
-                terms.deadline
-            ),
-            (false, false, _) => format!(
-                "{instrument} cannot meet an obligation of {year}: allowances of 2019 to 2024 and \
-                 those from 2025 on do not stand in for each other; carry them over first"
-            ),
+            (false, true, true) => messages::vintage_not_for_arrears(instrument, year, first, last),
+            (false, true, false) => {
+                messages::vintage_not_for_obligation(instrument, year, first, last, terms.deadline)
+            }
+            (false, false, _) => messages::vintage_of_other_period(instrument, year),
         };
         Err(Rejection::new(Reason::VintageNotAllowed, FIELD, message))
     }
@@ -235,11 +227,7 @@ impl Ledger {
         year: ComplianceYear,
     ) -> Result<YearLine, Rejection> {
         self.compliance.books.years.get(&(year, account)).copied().ok_or_else(|| {
-            let message = format!(
-                "the emissions of account {} in {year} are not verified yet; have them recorded \
-                 first",
-                account.0
-            );
+            let message = messages::no_obligation(account.0, year);
             Rejection::new(Reason::NoObligation, "year", message)
         })
     }
@@ -287,23 +275,22 @@ impl Ledger {
         const FIELD: &str = "surrender_id";
         let found = self.compliance.books.surrenders.get(number);
         let Some(found) = found.filter(|found| found.province == province) else {
-            let message = format!("no firm of province {province} asked for surrender {number}");
+            let message = messages::unknown_surrender(province, number);
             return Err(Rejection::new(Reason::UnknownSurrender, FIELD, message));
         };
         if found.state == SurrenderState::Asked {
-            let message =
-                format!("surrender {number} waits for its helper; decide when it has given");
+            let message = messages::help_not_given(number);
             return Err(Rejection::new(Reason::HelpNotGiven, FIELD, message));
         }
         if found.state != SurrenderState::Pending {
-            let message = format!("surrender {number} was approved or declined already");
+            let message = messages::surrender_closed(number);
             return Err(Rejection::new(Reason::SurrenderClosed, FIELD, message));
         }
         let holder = self.known_balances(found.holder(), "account_id")?;
         // An offset's CCER stay in the CCER registry, so nothing is reserved here.
         if self.offset_of(found).is_none() {
             let (claim, of) =
-                (format_args!("surrender {number}"), (found.holder(), found.instrument));
+                (|| messages::surrender_claim(number), (found.holder(), found.instrument));
             self.require_reserved(claim, of, Position::PendingOut, found.quantity)?;
         }
         Ok((found.clone(), holder.holding(found.instrument)))
@@ -395,7 +382,7 @@ pub(super) fn require_allowance(instrument: InstrumentCode) -> Result<(), Reject
     Err(Rejection::new(
         Reason::VintageNotAllowed,
         "instrument",
-        format!("{instrument} is no allowance"),
+        messages::not_an_allowance(instrument),
     ))
 }
 
@@ -413,16 +400,12 @@ pub(super) fn check_within(
     let more = i128::from(quantity.0);
     let reductions = i128::from(before.part(instrument).0).saturating_add(more);
     if instrument.vintage().is_none() && reductions > ccer_share.of(verified) {
-        let message = format!(
-            "certified reductions would be {reductions} t of an obligation of {verified} t, at \
-             most {ccer_share} % may be; ask for less"
-        );
+        let message = messages::ccer_share(reductions, verified, ccer_share);
         return Err(Rejection::new(Reason::CcerShare, field, message));
     }
     let all = before.total().saturating_add(more);
     if all > verified {
-        let message =
-            format!("{all} t would be surrendered for an obligation of {verified} t; ask for less");
+        let message = messages::over_surrender(all, verified);
         return Err(Rejection::new(Reason::OverSurrender, field, message));
     }
     Ok(())

@@ -1,6 +1,8 @@
 //! Transfers without a trade: merger, division, succession and court order.
 
-use super::{ComplianceEvent, ComplianceReceipt, TransferCause, less_of, minus, more_of, plus};
+use super::{
+    ComplianceEvent, ComplianceReceipt, TransferCause, less_of, messages, minus, more_of, plus,
+};
 use crate::holder::Succession;
 use crate::journal::Position;
 use crate::ledger::Ledger;
@@ -28,7 +30,7 @@ impl Ledger {
         self.known_balances(from, FROM)?;
         let takes = self.known_balances(to, "to_account_id")?;
         if from == to {
-            let message = format!("account {} would give to itself", from.0);
+            let message = messages::self_transfer(from.0);
             return Err(Rejection::new(Reason::SelfTransfer, "to_account_id", message));
         }
         self.check_outflow(Outflow::of_transfer(from, cause), FROM)?;
@@ -80,7 +82,7 @@ impl Ledger {
         let registered = held.map(|(instrument, holding)| (instrument, holding.registered));
         let all: Vec<_> = registered.filter(|(_, quantity)| quantity.0 > 0).collect();
         if all.is_empty() {
-            let message = format!("account {} has nothing registered", account.0);
+            let message = messages::nothing_registered(account.0);
             return Err(Rejection::new(Reason::InsufficientHolding, "from_account_id", message));
         }
         Ok(all)

@@ -1,6 +1,7 @@
 //! Types and entries of yearly compliance. Entries are retained permanently, in order.
 
 use crate::encoding::stored::{stored_enum, stored_numbers};
+use crate::message::{Argument, kinds};
 use crate::parameters::Vintages;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
@@ -68,6 +69,12 @@ impl ComplianceYear {
 impl From<ComplianceYear> for u32 {
     fn from(year: ComplianceYear) -> Self {
         year.0.into()
+    }
+}
+
+impl kinds::Integer for ComplianceYear {
+    fn argument(&self) -> Argument {
+        Argument::Integer(self.0.into())
     }
 }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
-use super::{ControlsEvent, record};
+use super::{ControlsEvent, messages, record};
 use crate::collections::digest::Digest;
 use crate::command::Command;
 use crate::controls::proposals::Share;
@@ -79,20 +79,17 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         const FIELD: &str = "content";
         if content.is_empty() {
-            return Err(Rejection::new(Reason::FieldMissing, FIELD, "the content is empty"));
+            return Err(Rejection::new(Reason::FieldMissing, FIELD, messages::content_empty()));
         }
         if content.len() > PROPOSAL_BYTES_LIMIT {
             let length = content.len();
-            let message =
-                format!("the content has {length} bytes, {PROPOSAL_BYTES_LIMIT} are allowed");
+            let message = messages::content_too_long(length, PROPOSAL_BYTES_LIMIT);
             return Err(Rejection::new(Reason::TooLong, FIELD, message));
         }
         span::check(time_to_live_ms, PROPOSAL_LIFE_LIMIT_MS, "time_to_live_ms")?;
         let bytes = self.controls.proposals.bytes().saturating_add(content.len());
         if bytes > OPEN_PROPOSALS_BYTES_LIMIT {
-            let message = format!(
-                "open proposals would hold {bytes} bytes, {OPEN_PROPOSALS_BYTES_LIMIT} are allowed; approve or decline some first"
-            );
+            let message = messages::proposals_too_large(bytes, OPEN_PROPOSALS_BYTES_LIMIT);
             return Err(Rejection::new(Reason::TooManyProposals, FIELD, message));
         }
         if self.rules_version() >= PER_MAKER_PROPOSAL_LIMITS {
@@ -127,10 +124,12 @@ impl Ledger {
         if proposals < MAKERS_PROPOSALS_LIMIT && bytes <= MAKERS_PROPOSALS_BYTES_LIMIT {
             return Ok(());
         }
-        let message = format!(
-            "{maker} has {proposals} open proposals, which would hold {bytes} bytes with this one; \
-             {MAKERS_PROPOSALS_LIMIT} and {MAKERS_PROPOSALS_BYTES_LIMIT} bytes are allowed; have \
-             some approved or withdraw them first"
+        let message = messages::makers_proposals_too_large(
+            maker,
+            proposals,
+            bytes,
+            MAKERS_PROPOSALS_LIMIT,
+            MAKERS_PROPOSALS_BYTES_LIMIT,
         );
         Err(Rejection::new(Reason::TooManyProposals, field, message))
     }
@@ -161,31 +160,30 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::SelfApproval,
                 "proposal_id",
-                format!("{} proposed this; another officer must approve it", entry.actor),
+                messages::self_approval(&entry.actor),
             ));
         }
         if approval.content_sha256 != proposal.content_sha256 {
             return Err(Rejection::new(
                 Reason::ContentMismatch,
                 "content_sha256",
-                format!(
-                    "proposal {} has content {}, {} was approved; look at it again",
+                messages::content_differs(
                     proposal.id.0,
                     Digest(proposal.content_sha256),
-                    Digest(approval.content_sha256)
+                    Digest(approval.content_sha256),
                 ),
             ));
         }
         let same = approval.content.as_ref().filter(|(content, _)| *content == proposal.content);
         let Some((_, command)) = same else {
-            let message = "the approval came without the proposed content; ask again";
+            let message = messages::content_missing();
             return Err(Rejection::new(Reason::ContentMismatch, "content_sha256", message));
         };
         if !command.needs_checker() {
             return Err(Rejection::new(
                 Reason::Malformed,
                 "content",
-                "this command needs no second person; send it directly",
+                messages::no_approval_needed(),
             ));
         }
         self.require_two_persons(&proposal.maker, &entry.actor, command)?;
@@ -207,7 +205,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::SelfApproval,
                 "proposal_id",
-                format!("{actor} proposed this; withdraw it instead of declining it"),
+                messages::maker_cannot_decline(actor),
             ));
         }
         self.close_proposal(
@@ -229,9 +227,9 @@ impl Ledger {
             let is_hidden = self.rules_version() >= ACCOUNT_LIFECYCLE
                 && is_of_another_firm(actor, &proposal.maker);
             let message = if is_hidden {
-                format!("{actor} did not propose this; only its maker withdraws it")
+                messages::not_maker(actor)
             } else {
-                format!("{} proposed this; decline it instead of withdrawing it", proposal.maker)
+                messages::only_maker_withdraws(&proposal.maker)
             };
             return Err(Rejection::new(Reason::NotMaker, "proposal_id", message));
         }
@@ -245,12 +243,9 @@ impl Ledger {
             Some(proposal) if self.now() < proposal.expires_at => Ok(proposal),
             Some(proposal) => refuse(
                 Reason::ProposalExpired,
-                format!("proposal {} expired at {} ms", id.0, proposal.expires_at.0),
+                messages::proposal_expired(id.0, proposal.expires_at.0),
             ),
-            None => refuse(
-                Reason::UnknownProposal,
-                format!("no proposal {} is open; its event says what became of it", id.0),
-            ),
+            None => refuse(Reason::UnknownProposal, messages::unknown_proposal(id.0)),
         }
     }
 

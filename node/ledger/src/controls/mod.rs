@@ -3,6 +3,7 @@
 
 mod events;
 pub(crate) mod maker_checker;
+pub(crate) mod messages;
 mod persons;
 mod procedure;
 pub(crate) mod proposals;

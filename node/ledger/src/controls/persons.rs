@@ -3,7 +3,7 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::{ControlsCommand, ControlsEvent, record};
+use super::{ControlsCommand, ControlsEvent, messages, record};
 use crate::command::Command;
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
@@ -38,22 +38,17 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         text::check_line(person, "person")?;
         if identities.len() > IDENTITIES_PER_PERSON_LIMIT {
-            let message = format!("a person has at most {IDENTITIES_PER_PERSON_LIMIT} identities");
+            let message = messages::too_many_identities(IDENTITIES_PER_PERSON_LIMIT);
             return Err(Rejection::new(Reason::TooLong, IDENTITIES, message));
         }
         for identity in identities {
             text::check_line(identity, IDENTITIES)?;
             if !identity.contains('/') {
-                let message = format!(
-                    "{identity} is not an identity; write the role and the name, such as \
-                     registry/officer-1"
-                );
+                let message = messages::invalid_identity(identity);
                 return Err(Rejection::new(Reason::Malformed, IDENTITIES, message));
             }
             if let Some(other) = self.person_of(identity).filter(|other| *other != person) {
-                let message = format!(
-                    "{identity} is registered for {other}; remove it from that person first"
-                );
+                let message = messages::identity_taken(identity, other);
                 return Err(Rejection::new(Reason::KeyUsed, IDENTITIES, message));
             }
         }
@@ -103,8 +98,7 @@ impl Ledger {
         if !is_one && !would_be_one {
             return Ok(());
         }
-        let message =
-            format!("{maker} and {checker} belong to one person; another person must approve this");
+        let message = messages::same_person(maker, checker);
         Err(Rejection::new(Reason::SelfApproval, "proposal_id", message))
     }
 }

@@ -1,5 +1,6 @@
 //! Enforces the procedures that `strict` controls require for some commands.
 
+use super::messages;
 use crate::command::Command;
 use crate::entry::Entry;
 use crate::facts::Procedure;
@@ -29,21 +30,17 @@ impl Ledger {
         }
         match procedure {
             Procedure::SecondOfficer if is_officer(actor) => {
-                let message = "under strict controls one officer cannot do this alone; propose it \
-                               as an order, for a second officer to approve";
+                let message = messages::second_officer_needed();
                 Err(Rejection::new(Reason::SecondOfficerNeeded, "", message))
             }
             Procedure::Receipt(BankId(bank)) | Procedure::Report(BankId(bank))
                 if actor != format!("bank/{bank}") =>
             {
-                let message = format!(
-                    "under strict controls only bank {bank} books the money that it receives and \
-                     reports its balance; ask the bank to do it"
-                );
+                let message = messages::only_bank_books(bank);
                 Err(Rejection::new(Reason::BankMustConfirm, "bank_id", message))
             }
             Procedure::Receipt(_) if !matches!(command, Command::Payment { .. }) => {
-                let message = "under strict controls every payment needs the bank's reference";
+                let message = messages::reference_required();
                 Err(Rejection::new(Reason::FieldMissing, "bank_reference", message))
             }
             Procedure::OnePerson
@@ -71,7 +68,7 @@ impl Ledger {
         if !depends_on_state
             && command.facts(self, &entry.actor).procedure != Procedure::SecondOfficer
         {
-            let message = "two officers cannot order this command; send it directly";
+            let message = messages::not_an_order();
             return Err(Rejection::new(Reason::Malformed, "order", message));
         }
         let event = self.next_event();

@@ -3,7 +3,7 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::record;
+use super::{messages, record};
 use crate::compliance::{AllocationKind, EntryFilter};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -41,11 +41,7 @@ impl Ledger {
         }
         let earlier = self.earlier_issuance(account, instrument, document);
         let Some(event) = earlier.filter(|_| self.is_strict()) else { return Ok(()) };
-        let message = format!(
-            "event {event} already issued {instrument} to account {} under this document; a \
-             further issuance needs its own document",
-            account.0
-        );
+        let message = messages::issuance_document_used(event, instrument, account.0);
         Err(Rejection::new(Reason::DocumentUsed, "document", message))
     }
 
@@ -100,11 +96,7 @@ impl Ledger {
             (it.instrument, it.kind) == (instrument, kind) && comparable(&it.document) == document
         });
         let Some(earlier) = earlier else { return Ok(()) };
-        let message = format!(
-            "allocation {} already booked {instrument} for account {} under this document; a \
-             further entry needs its own document",
-            earlier.number, account.0
-        );
+        let message = messages::allocation_document_used(earlier.number, instrument, account.0);
         Err(Rejection::new(Reason::DocumentUsed, "document", message))
     }
 }

@@ -1,8 +1,7 @@
 //! Reverses a mistaken deposit, fee or issuance with a new event that has the opposite postings.
 //! Both events stay in the journal.
 
-use super::{ControlsEvent, record};
-use crate::amount::format_yuan;
+use super::{ControlsEvent, messages, record};
 use crate::cash::bank::from_outside;
 use crate::cash::{
     CashEvent, ControlAccounts, cash_credit_posting, cash_debit_posting, minus,
@@ -62,11 +61,11 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         text::check_line(document, "document")?;
         if !(1..self.next_event()).contains(&event) {
-            let message = format!("the journal has no event {event}");
+            let message = messages::unknown_event(event);
             return Err(Rejection::new(Reason::NotReversible, EVENT, message));
         }
         if let Some(reversal) = self.controls.reversals.get(&event) {
-            let message = format!("event {reversal} has already reversed event {event}");
+            let message = messages::event_already_reversed(reversal, event);
             return Err(Rejection::new(Reason::AlreadyReversed, EVENT, message));
         }
         let postings = match original {
@@ -97,7 +96,7 @@ impl Ledger {
         let after = CashBalance { available: minus(before.available, amount)?, ..before };
         let deposited = minus(self.known_bank(bank, "bank_id")?.books.deposited, amount)?;
         if deposited.0 < 0 {
-            let message = format!("bank {} never received this amount", bank.0);
+            let message = messages::amount_never_received(bank.0);
             return Err(Rejection::new(Reason::NotReversible, EVENT, message));
         }
 
@@ -120,12 +119,7 @@ impl Ledger {
         let controls = self.known_bank(bank, "bank_id")?.own.control_accounts;
         positive_amount(amount)?;
         if controls.fees < amount {
-            let message = format!(
-                "the fees at bank {} are {} yuan, and the refund needs {} yuan",
-                bank.0,
-                format_yuan(controls.fees),
-                format_yuan(amount)
-            );
+            let message = messages::fees_short(bank.0, controls.fees, amount);
             return Err(Rejection::new(Reason::InsufficientCash, "amount_yuan", message));
         }
         let after = CashBalance { available: plus(before.available, amount)?, ..before };

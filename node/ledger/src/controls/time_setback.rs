@@ -7,7 +7,7 @@
 //! Every booking stays, and events keep their recorded times. Afterwards, no running period ends
 //! later than it would if it had begun at the new time.
 
-use super::{ControlsEvent, record};
+use super::{ControlsEvent, messages, record};
 use crate::calendar::beijing_midnight;
 use crate::journal::Event;
 use crate::ledger::Ledger;
@@ -52,26 +52,18 @@ impl Ledger {
     }
 
     fn check_setback(&self, to: LedgerTime, stated: LedgerTime) -> Result<(), Rejection> {
-        let refuse = |reason, message: String| Err(Rejection::new(reason, "now_ms", message));
+        let refuse = |reason, message| Err(Rejection::new(reason, "now_ms", message));
         if !(-STATED_ERROR_MS..=APPROVAL_TIMEOUT_MS).contains(&to.0.saturating_sub(stated.0)) {
-            let message = "the leader's clock does not show the stated time, or the proposal is \
-                           more than an hour old; check the clocks, and propose again";
-            return refuse(Reason::OutOfRange, message.to_owned());
+            let message = messages::clock_differs();
+            return refuse(Reason::OutOfRange, message);
         }
         if self.now().0.saturating_sub(to.0) <= SMALLEST_SETBACK_MS {
-            let message = "ledger time is not more than a minute ahead of the leader's clock, so \
-                           it need not be set back";
-            return refuse(Reason::OutOfRange, message.to_owned());
+            let message = messages::time_not_ahead();
+            return refuse(Reason::OutOfRange, message);
         }
         match self.all_days().last_key_value().filter(|(date, _)| beijing_midnight(**date) > to) {
             None => Ok(()),
-            Some((date, _)) => refuse(
-                Reason::FutureDay,
-                format!(
-                    "the settlement day {date} has been opened, so ledger time cannot go back \
-                     before that day; propose again on that day"
-                ),
-            ),
+            Some((date, _)) => refuse(Reason::FutureDay, messages::day_already_opened(date)),
         }
     }
 

@@ -3,7 +3,7 @@
 
 use std::ops::RangeInclusive;
 
-use super::{ControlsEvent, record};
+use super::{ControlsEvent, messages, record};
 use crate::cash::{cash_credit_posting, cash_debit_posting, minus, plus};
 use crate::compliance::{less_of, more_of};
 use crate::encoding::stored::stored_struct;
@@ -85,24 +85,21 @@ impl Ledger {
 
     fn reversible_trade(&self, date: Date, number: TradeNumber) -> Result<Trade, Rejection> {
         let (day, trade_number) = (self.known_day(date)?, number.0);
-        let refuse = |reason, message: String| Err(Rejection::new(reason, TRADE, message));
+        let refuse = |reason, message| Err(Rejection::new(reason, TRADE, message));
         let Some(found) = self.trade(date, number) else {
-            return refuse(Reason::UnknownTrade, format!("trade {trade_number} is not of {date}"));
+            return refuse(Reason::UnknownTrade, messages::unknown_trade(trade_number, date));
         };
         if !found.status.is_settled() {
-            let message = format!("trade {trade_number} of {date} was not delivered");
+            let message = messages::trade_not_delivered(trade_number, date);
             return refuse(Reason::NotReversible, message);
         }
         if let Some(event) = self.trade_reversal(date, number) {
-            let message =
-                format!("event {event} has already reversed trade {trade_number} of {date}");
+            let message = messages::trade_already_reversed(event, trade_number, date);
             return refuse(Reason::AlreadyReversed, message);
         }
         let has_objected = |party| day.objections.contains_key(&(party, 1));
         if !has_objected(found.trade.buyer) && !has_objected(found.trade.seller) {
-            let message = format!(
-                "neither party of trade {trade_number} has objected to its statement of {date}"
-            );
+            let message = messages::no_objection(trade_number, date);
             return refuse(Reason::UnknownObjection, message);
         }
         Ok(found.trade)

@@ -4,7 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::flags::{has_jumped, has_unusual_intensity, is_above_capacity};
-use super::{Activity, EmissionsEvent, EmissionsFlag, Figure, InstallationActivity, record};
+use super::{
+    Activity, EmissionsEvent, EmissionsFlag, Figure, InstallationActivity, messages, record,
+};
 use crate::calendar::day_number;
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
@@ -119,10 +121,10 @@ impl Ledger {
         let installation = self.known_installation(account, &declared.installation)?;
         let last_day = (28..=31).rev().find_map(|day| Date::from_ymd(year.into(), month, day));
         let Some(last_day) = last_day else {
-            return Err(Rejection::new(Reason::OutOfRange, "month", "month must be 1 to 12"));
+            return Err(Rejection::new(Reason::OutOfRange, "month", messages::invalid_month()));
         };
         if today <= last_day {
-            let message = format!("the month ends on {last_day}; declare it after that day");
+            let message = messages::month_not_over(last_day);
             return Err(Rejection::new(Reason::FutureDay, "month", message));
         }
         let days = Figure::from(Quantity((last_day.yyyymmdd() % 100).into()));
@@ -168,15 +170,16 @@ impl Ledger {
 }
 
 fn check_count(months: usize, recorded: u32) -> Result<(), Rejection> {
-    let refuse = |reason, message: String| Err(Rejection::new(reason, "months", message));
+    let refuse = |reason, message| Err(Rejection::new(reason, "months", message));
     if months == 0 {
-        return refuse(Reason::FieldMissing, "months is missing".to_owned());
+        return refuse(Reason::FieldMissing, messages::months_missing());
     }
     let room = DECLARATIONS_PER_YEAR_LIMIT.saturating_sub(recorded) as usize;
     if months > DECLARATIONS_PER_REQUEST_LIMIT.min(room) {
-        let message = format!(
-            "a request has at most {DECLARATIONS_PER_REQUEST_LIMIT} months, and a firm's year at \
-             most {DECLARATIONS_PER_YEAR_LIMIT} declarations; {recorded} are recorded"
+        let message = messages::too_many_declarations(
+            DECLARATIONS_PER_REQUEST_LIMIT,
+            DECLARATIONS_PER_YEAR_LIMIT,
+            recorded,
         );
         return refuse(Reason::TooLong, message);
     }
@@ -192,15 +195,13 @@ fn check_replacement(
 ) -> Result<(), Rejection> {
     let (name, month) = (&*declaration.figures.installation, declaration.month);
     if !is_new_in_request {
-        let message = format!("month {month} of {name} appears twice; give it once");
+        let message = messages::month_repeated(month, name);
         return Err(Rejection::new(Reason::Malformed, "month", message));
     }
     let message = match in_force.get(&(name, month)).map_or(0, |it| it.number) {
         current if current == declaration.corrects => return Ok(()),
-        0 => format!("month {month} of {name} is not declared, so there is nothing to correct"),
-        current => format!(
-            "declaration {current} is in force for month {month} of {name}; a correction must name it"
-        ),
+        0 => messages::month_not_declared(month, name),
+        current => messages::month_declared(current, month, name),
     };
     Err(Rejection::new(Reason::MonthDeclared, "corrects_number", message))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::default_factors::DEFAULT_FACTORS;
-use super::{EmissionsEvent, Figure, record};
+use super::{EmissionsEvent, Figure, messages, record};
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
@@ -55,12 +55,11 @@ impl Factor {
             || BALANCE_VALUES.contains(&name)
             || OPEN_PREFIXES.iter().any(|prefix| name.strip_prefix(prefix).is_some_and(is_plain));
         if !is_known {
-            let message =
-                format!("{name} is not the name of a factor; list the factors to see the names");
+            let message = messages::unknown_factor(name);
             return Err(Rejection::new(Reason::Malformed, "name", message));
         }
         if self.last_year < self.first_year {
-            let message = "last_year is before first_year";
+            let message = messages::years_reversed();
             return Err(Rejection::new(Reason::PeriodReversed, "last_year", message));
         }
         // A share above 1 is probably a percentage, and the formulas divide by a benchmark.
@@ -68,7 +67,7 @@ impl Factor {
         let largest = if is_share { Figure::ONE } else { LARGEST_VALUE };
         let smallest = if name.starts_with('b') { Figure::new(1, 6) } else { Figure::ZERO };
         if !(smallest..=largest).contains(&self.value) {
-            let message = format!("the value of {name} must be from {smallest} to {largest}");
+            let message = messages::factor_out_of_range(name, smallest, largest);
             return Err(Rejection::new(Reason::OutOfRange, "value", message));
         }
         text::check_line(&self.source, "source")
@@ -79,7 +78,7 @@ impl Ledger {
     pub(super) fn set_factor(&mut self, factor: &Factor) -> Result<Receipt, Rejection> {
         factor.check()?;
         if self.emissions.factors.len() >= FACTOR_ROWS_LIMIT {
-            let message = format!("at most {FACTOR_ROWS_LIMIT} rows of factors can be set");
+            let message = messages::too_many_factors(FACTOR_ROWS_LIMIT);
             return Err(Rejection::new(Reason::TooLong, "name", message));
         }
 

@@ -7,6 +7,7 @@ use std::ops::{Add, Mul, Sub};
 use rust_decimal::prelude::ToPrimitive as _;
 use rust_decimal::{Decimal, RoundingStrategy};
 
+use super::messages;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
 use crate::rejection::{Reason, Rejection};
@@ -47,24 +48,18 @@ impl Figure {
         if text.is_empty() {
             return Ok(Self::ZERO);
         }
-        let refuse = |reason, message: String| Err(Rejection::new(reason, field, message));
+        let refuse = |reason, message| Err(Rejection::new(reason, field, message));
         let (whole, part) = text.split_once('.').unwrap_or((text, "0"));
         let is_digits = |it: &str| !it.is_empty() && it.bytes().all(|byte| byte.is_ascii_digit());
         if !is_digits(whole) || !is_digits(part) {
-            return refuse(
-                Reason::NotADecimal,
-                format!("{field} must be a number without a sign, such as 1234.5"),
-            );
+            return refuse(Reason::NotADecimal, messages::not_a_figure(field));
         }
         let (whole, part) = (whole.trim_start_matches('0'), part.trim_end_matches('0'));
         if whole.len() > WHOLE_DIGITS {
-            return refuse(Reason::OutOfRange, format!("{field} must be less than 10,000,000,000"));
+            return refuse(Reason::OutOfRange, messages::figure_too_large(field));
         }
         if part.len() > DECIMALS as usize {
-            return refuse(
-                Reason::TooManyDecimals,
-                format!("{field} has more than six decimals; round it"),
-            );
+            return refuse(Reason::TooManyDecimals, messages::too_many_decimals(field));
         }
         let millionths = format!("{whole}{part:0<6}").parse().unwrap_or_default();
         Ok(Self(Decimal::new(millionths, DECIMALS)))

@@ -1,6 +1,6 @@
 //! A firm's generating units, lines and processes, and what they emit and produce.
 
-use super::{EmissionsEvent, Figure, record};
+use super::{EmissionsEvent, Figure, messages, record};
 use crate::compliance::{ComplianceYear, Sector};
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::ledger::Ledger;
@@ -130,7 +130,7 @@ impl Installation {
         if self.capacity > Figure::ZERO {
             return Ok(());
         }
-        let message = format!("the capacity of {} must be greater than 0", self.name);
+        let message = messages::capacity_not_positive(&self.name);
         Err(Rejection::new(Reason::NotPositive, "capacity", message))
     }
 
@@ -145,17 +145,16 @@ impl Installation {
             text::check_line(&activity.exemption, "exemption")?;
         }
         if activity.hours > period_hours {
-            let message =
-                format!("{name} cannot run for more than the period's {period_hours} hours");
+            let message = messages::too_many_hours(name, period_hours);
             return Err(Rejection::new(Reason::OutOfRange, "running_hours", message));
         }
         let has_run = activity.output > Figure::ZERO;
         if class.is_conventional_coal() && has_run && activity.hours == Figure::ZERO {
-            let message = format!("the peak factor of {name} needs its running hours");
+            let message = messages::hours_missing(name);
             return Err(Rejection::new(Reason::FieldMissing, "running_hours", message));
         }
         if class.sector() != Sector::Power && activity.heat > Figure::ZERO {
-            let message = format!("{name} is not a generating unit; leave the heat empty");
+            let message = messages::heat_not_used(name);
             return Err(Rejection::new(Reason::OutOfRange, "heat", message));
         }
         Ok(InstallationActivity { installation: name, class, capacity, activity: activity.clone() })
@@ -191,11 +190,7 @@ impl Ledger {
             all.iter().find(|it| comparable(&it.name) == wanted)
         };
         all.iter().find(|it| it.name == name).or_else(similar).ok_or_else(|| {
-            let message = format!(
-                "account {} has no installation {name}; check the name, or have the province add \
-                 it to its list of emitters",
-                account.0
-            );
+            let message = messages::unknown_installation(account.0, name);
             Rejection::new(Reason::UnknownInstallation, "installation", message)
         })
     }

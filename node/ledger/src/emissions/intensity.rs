@@ -4,7 +4,7 @@
 
 use super::{
     AllocationPlan, EmissionsEvent, EmissionsFlag, Figure, InstallationActivity, InstallationClass,
-    record,
+    messages, record,
 };
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
@@ -109,10 +109,7 @@ impl Ledger {
         if until.is_some_and(|until| self.today() <= *until) && !self.is_closed(account) {
             return Ok(());
         }
-        let message = format!(
-            "account {} does not let bank {bank} see its intensity today; ask the firm for this consent",
-            account.0
-        );
+        let message = messages::no_consent(account.0, bank);
         Err(Rejection::new(Reason::NoConsent, "account_id", message))
     }
 
@@ -126,8 +123,7 @@ impl Ledger {
         let (uscc, name) = self.code_and_name(account)?;
         let IntensityPeriod { year, first_month, last_month, base_year } = period;
         if first_month < 1 || last_month < first_month || last_month > 12 || base_year >= year {
-            let message =
-                "the months must be 1 to 12 and in order, and the base year must be earlier";
+            let message = messages::invalid_period();
             return Err(Rejection::new(Reason::OutOfRange, "period", message));
         }
         // Both periods use this year's plan, so that heat has the same weight in both.
@@ -144,8 +140,7 @@ impl Ledger {
         };
         let classes: Vec<_> = InstallationClass::ALL.into_iter().filter_map(of_class).collect();
         if classes.is_empty() {
-            let message =
-                format!("account {} has declared no output for these months of {year}", account.0);
+            let message = messages::no_output_declared(account.0, year);
             return Err(Rejection::new(Reason::NoFigures, "period", message));
         }
         Ok(EventKind::Proof(ProofEvent::IntensityCertified {

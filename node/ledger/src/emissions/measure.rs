@@ -2,7 +2,7 @@
 //! intensity since a measure. A measure never creates allowances.
 
 use super::intensity::INTENSITY_DECIMALS;
-use super::{EmissionsEvent, record};
+use super::{EmissionsEvent, messages, record};
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
@@ -57,11 +57,11 @@ impl Ledger {
             text::check_line(&measure.patent, "patent")?;
         }
         if u32::from(measure.base_year) >= measure.start_year() {
-            let message = format!("the base year must have ended before {}", measure.start);
+            let message = messages::base_year_not_over(measure.start);
             return Err(Rejection::new(Reason::OutOfRange, "base_year", message));
         }
         if self.measures_of(account).count() >= MEASURES_LIMIT {
-            let message = format!("a firm can record at most {MEASURES_LIMIT} measures");
+            let message = messages::too_many_measures(MEASURES_LIMIT);
             return Err(Rejection::new(Reason::TooLong, "measure", message));
         }
 
@@ -83,12 +83,11 @@ impl Ledger {
         self.require_intensity_reader(actor, account)?;
         let (uscc, name) = self.code_and_name(account)?;
         let Some(measure) = self.emissions.measures.get(&(account, id)) else {
-            let message = format!("account {} has no measure {id}", account.0);
+            let message = messages::unknown_measure(account.0, id);
             return Err(Rejection::new(Reason::UnknownMeasure, "measure_id", message));
         };
         if u32::from(year) < measure.start_year() {
-            let message =
-                format!("the measure started on {}, after the year {year}", measure.start);
+            let message = messages::measure_started_later(measure.start, year);
             return Err(Rejection::new(Reason::OutOfRange, "year", message));
         }
         let plan = self.allocation_plan(year);
@@ -99,7 +98,7 @@ impl Ledger {
                     it.activity.emissions.divided_by(plan.equivalent_output(it.class, &it.activity))
                 });
             found.map(|it| it.rounded(INTENSITY_DECIMALS)).ok_or_else(|| {
-                let message = format!("{} has no verified output for {year}", measure.installation);
+                let message = messages::no_verified_output(&measure.installation, year);
                 Rejection::new(Reason::NoFigures, "year", message)
             })
         };

@@ -14,6 +14,7 @@ mod forecast;
 mod installation;
 mod intensity;
 mod measure;
+pub(crate) mod messages;
 mod peak_factor;
 mod plan;
 mod tables;

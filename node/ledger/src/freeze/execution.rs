@@ -2,7 +2,7 @@
 //! allowances between the freeze and the transfer.
 
 use super::state::{Freeze, FreezeTarget};
-use super::{FreezeEvent, record};
+use super::{FreezeEvent, messages, record};
 use crate::holder::account::positive_quantity;
 use crate::journal::Position;
 use crate::ledger::Ledger;
@@ -31,7 +31,7 @@ impl Ledger {
         // The receiver may itself be frozen, because a freeze does not block inflows.
         let takes = self.known_balances(to, "to_account_id")?;
         if to == account {
-            let message = format!("account {} is the holder of what is frozen", to.0);
+            let message = messages::self_transfer(to.0);
             return Err(Rejection::new(Reason::SelfTransfer, "to_account_id", message));
         }
         positive_quantity(quantity, "quantity_tco2e")?;
@@ -64,11 +64,11 @@ impl Freeze {
     fn held_instrument(&self) -> Result<InstrumentCode, Rejection> {
         let of = match self.target {
             FreezeTarget::Tonnes { instrument, .. } => return Ok(instrument),
-            FreezeTarget::Account { .. } => "an account",
-            FreezeTarget::Pledge { .. } => "a pledge",
-            FreezeTarget::Money { .. } => "money",
+            FreezeTarget::Account { .. } => messages::an_account(),
+            FreezeTarget::Pledge { .. } => messages::a_pledge(),
+            FreezeTarget::Money { .. } => messages::money(),
         };
-        let message = format!("freeze {} is of {of} and holds no tonnes of its own", self.id.0);
+        let message = messages::holds_no_allowances(self.id.0, of);
         Err(Rejection::new(Reason::InsufficientHolding, "freeze_id", message))
     }
 
@@ -82,7 +82,7 @@ impl Freeze {
         let trading = from_trading.and_then(|taken| left(self.trading, taken));
         registered.zip(trading).ok_or_else(|| {
             let (id, held) = (self.id.0, self.frozen().0);
-            let message = format!("freeze {id} holds {held} t, {} t were asked", quantity.0);
+            let message = messages::quantity_exceeded(id, held, quantity.0);
             Rejection::new(Reason::InsufficientHolding, "quantity_tco2e", message)
         })
     }

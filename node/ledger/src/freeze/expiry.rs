@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{FreezeEvent, record};
+use super::{FreezeEvent, messages, record};
 use crate::calendar::{beijing_day_end, days_after};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -62,7 +62,7 @@ impl Ledger {
         if (first..=last).contains(&expires_on) {
             return Ok(());
         }
-        let message = format!("the last day of a freeze must be from {first} to {last}");
+        let message = messages::term_out_of_range(first, last);
         Err(Rejection::new(Reason::OutOfRange, "expires_on_date", message))
     }
 

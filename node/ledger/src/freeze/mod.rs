@@ -10,6 +10,7 @@
 mod events;
 mod execution;
 mod expiry;
+pub(crate) mod messages;
 mod money;
 mod queue;
 mod records;

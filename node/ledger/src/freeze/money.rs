@@ -2,8 +2,7 @@
 //! While a whole account is frozen, its open withdrawals cannot be paid out.
 
 use super::state::FreezeTarget;
-use super::{FreezeEvent, record};
-use crate::amount::format_yuan;
+use super::{FreezeEvent, messages, record};
 use crate::cash::{
     ControlAccounts, WithdrawalFilter, cash_debit_posting, into_control_account, minus, plus,
     positive_amount,
@@ -55,15 +54,7 @@ impl Ledger {
         if amount <= reachable {
             return Ok(amount.min(available));
         }
-        let message = format!(
-            "account {} has {} yuan available at bank {} and {} yuan under other freezes, and the \
-             order names {} yuan; freeze less, queue behind the other freezes, or freeze the account",
-            account.0,
-            format_yuan(available),
-            bank.0,
-            format_yuan(frozen),
-            format_yuan(amount)
-        );
+        let message = messages::cash_short(account.0, available, bank.0, frozen, amount);
         Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message))
     }
 
@@ -79,12 +70,7 @@ impl Ledger {
         let (target, frozen) = (self.active_freeze(id)?.target, self.frozen_money(id));
         positive_amount(amount)?;
         let (FreezeTarget::Money { account, bank, .. }, true) = (target, amount <= frozen) else {
-            let message = format!(
-                "freeze {} holds {} yuan, and the order names {} yuan",
-                id.0,
-                format_yuan(frozen),
-                format_yuan(amount)
-            );
+            let message = messages::amount_exceeded(id.0, frozen, amount);
             return Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message));
         };
         self.check_outflow(Outflow::new(account, Purpose::CourtOrder), "freeze_id")?;

@@ -1,7 +1,7 @@
 //! Imposes and lifts court freezes. Every command about freezes needs two officers.
 
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
-use super::{FreezeEvent, record};
+use super::{FreezeEvent, messages, record};
 use crate::cash::{release_money, reserve_money};
 use crate::facts::Facts;
 use crate::holder::account::{insufficient_holding, overflow, positive_quantity};
@@ -188,7 +188,7 @@ impl Ledger {
             FreezeTarget::Pledge { pledge } => {
                 let pledge = self.known_pledge(pledge)?;
                 if pledge.state.is_offer() || !pledge.state.is_open() {
-                    let message = format!("pledge {} is {}", pledge.id.0, pledge.state.name());
+                    let message = messages::pledge_state(pledge.id.0, pledge.state.name());
                     return Err(Rejection::new(Reason::PledgeNotActive, "pledge_id", message));
                 }
                 Ok((pledge.pledgor, Plan { stays: vec![pledge.id], ..Plan::default() }))

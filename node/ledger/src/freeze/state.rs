@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::record;
+use super::{messages, record};
 use crate::collections::number_index::NumberIndex;
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::stored_enum;
@@ -159,22 +159,18 @@ impl Ledger {
 
     pub(super) fn active_freeze(&self, id: FreezeId) -> Result<&Freeze, Rejection> {
         let freeze = self.freeze(id).ok_or_else(|| {
-            let message = format!("no freeze {} stands; its events say what became of it", id.0);
+            let message = messages::unknown_freeze(id.0);
             Rejection::new(Reason::UnknownFreeze, "freeze_id", message)
         })?;
         if let FreezeTarget::Tonnes { account, instrument, .. } = freeze.target {
-            let claim = format_args!("freeze {}", id.0);
+            let claim = || messages::claim(id.0);
             self.require_reserved(claim, (account, instrument), Position::Frozen, freeze.frozen())?;
         }
         if let FreezeTarget::Money { account, bank, .. } = freeze.target {
             let reserved = self.cash_of(account, bank).pending_out;
-            self.require_consistent(
-                reserved >= self.frozen_money(id),
-                format_args!(
-                    "the money of freeze {} is not reserved in account {}",
-                    id.0, account.0
-                ),
-            )?;
+            self.require_consistent(reserved >= self.frozen_money(id), || {
+                messages::money_not_reserved(id.0, account.0)
+            })?;
         }
         Ok(freeze)
     }

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use super::days::{Days, Pending, SettlementEventFinder, SubjectEvents};
 use super::legs::{legs, own};
-use super::{OwnTrades, Source, index_day};
+use super::{OwnTrades, Source, index_day, messages};
 use crate::holder::account::overflow;
 use crate::journal::{CashPosition, Position, Posting, Subject};
 use crate::ledger::Ledger;
@@ -160,7 +160,7 @@ impl Present {
 }
 
 pub(super) fn unknown_account(account: AccountId) -> Rejection {
-    let message = format!("account {} does not exist", account.0);
+    let message = messages::unknown_account(account.0);
     Rejection::new(Reason::UnknownAccount, "account_id", message)
 }
 
@@ -176,7 +176,7 @@ pub fn balances_at<S: Source>(
 ) -> Result<AccountBalances, S::Error> {
     let mut present = Present::read(source, account)?;
     if event > present.last_event {
-        let message = format!("event {event} was asked, the last one is {}", present.last_event);
+        let message = messages::event_ahead(event, present.last_event);
         return Err(Rejection::new(Reason::PositionAhead, "event", message).into());
     }
     let mut balances = std::mem::take(&mut present.balances);

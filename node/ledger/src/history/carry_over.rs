@@ -7,7 +7,6 @@ use super::{Edge, End, Moment, Source, balances_at, read_evicted, through};
 use crate::calendar::beijing_day_end;
 use crate::compliance::CarryOverStanding;
 use crate::journal::{EventKind, Position, Posting, Subject};
-use crate::lock::LockEvent;
 use crate::settlement::day_store::EvictedDay;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
@@ -87,12 +86,7 @@ pub fn held_for_carry_over<S: Source>(
     // applications.
     for number in every(source, Subject::Account(account), 0, event)? {
         let event = source.event(number)?;
-        let (EventKind::Lock(LockEvent::LockOffered { .. })
-        | EventKind::Lock(LockEvent::LockReleased { .. })
-        | EventKind::Lock(LockEvent::LockTaken { .. })) = event.what
-        else {
-            continue;
-        };
+        let EventKind::Lock(_) = event.what else { continue };
         for posting in own(event.postings, account) {
             if let Posting::Goods { instrument, position: Position::PendingOut, quantity, .. } =
                 posting

@@ -13,6 +13,7 @@ mod carry_over;
 mod days;
 mod entries;
 mod legs;
+pub(crate) mod messages;
 mod moment;
 mod statement;
 mod trade;

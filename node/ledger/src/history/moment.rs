@@ -1,8 +1,8 @@
 //! Resolves a point in the registry's history to an event number. The point is given as an event, a
 //! log index, a settlement day or a calendar date.
 
-use super::Source;
 use super::days::Days;
+use super::{Source, messages};
 use crate::calendar::{beijing_day_end, beijing_day_number, beijing_midnight, day_number};
 use crate::journal::Event;
 use crate::rejection::{Reason, Rejection};
@@ -55,28 +55,26 @@ pub fn through<S: Source>(
     edge: Edge,
     field: &str,
 ) -> Result<u64, S::Error> {
-    let refuse = |reason, message: String| Err(Rejection::new(reason, field, message).into());
+    let refuse = |reason, message| Err(Rejection::new(reason, field, message).into());
     match moment {
         Moment::Event(event) if event > end.event => {
-            refuse(Reason::PositionAhead, format!("event {event}: the last one is {}", end.event))
+            refuse(Reason::PositionAhead, messages::moment_event_ahead(event, end.event))
         }
         Moment::Event(event) => Ok(event),
-        Moment::LogIndex(index) if index > end.log_index => refuse(
-            Reason::PositionAhead,
-            format!("log index {index}: the log is at {} here", end.log_index),
-        ),
+        Moment::LogIndex(index) if index > end.log_index => {
+            refuse(Reason::PositionAhead, messages::log_index_ahead(index, end.log_index))
+        }
         Moment::LogIndex(index) => last_where(source, end.event, |event| event.log_index <= index),
         Moment::SettlementDay(date) => settlement_day(source, end, date, edge, field),
         Moment::Date(date) => {
             if day_number(date) > beijing_day_number(end.now) {
-                let message = format!("{date} lies after ledger time's date in Beijing");
+                let message = messages::date_ahead(date);
                 return refuse(Reason::PositionAhead, message);
             }
             if end.event > 0 {
                 let first = time_of(source, &source.event(1)?);
                 if day_number(date) < beijing_day_number(first) {
-                    let message =
-                        format!("{date} lies before the registry's first event, at {} ms", first.0);
+                    let message = messages::before_first_event(date, first.0);
                     return refuse(Reason::PositionBeforeRecords, message);
                 }
             }
@@ -103,7 +101,7 @@ fn settlement_day<S: Source>(
 ) -> Result<u64, S::Error> {
     let dates: Vec<_> = source.ledger(|ledger| ledger.all_days().keys().copied().collect());
     let Ok(at) = dates.binary_search(&date) else {
-        let message = format!("{date} is no settlement day of this registry");
+        let message = messages::unknown_day(date);
         return Err(Rejection::new(Reason::UnknownDay, field, message).into());
     };
     let days = Days::new(source, &dates);

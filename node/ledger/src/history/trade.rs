@@ -1,7 +1,7 @@
 //! The history of one trade: its acceptance, amendments, delivery attempts and final outcome.
 
 use super::days::{SettlementEventFinder, every};
-use super::{Source, fetch};
+use super::{Source, fetch, messages};
 use crate::cash::CashEvent;
 use crate::journal::{Event, EventKind, Subject};
 use crate::query::views::TradeRecord;
@@ -143,6 +143,6 @@ fn known<S: Source>(source: &S, date: Date, number: TradeNumber) -> Result<Trade
 }
 
 fn unknown_trade(date: Date, number: TradeNumber) -> Rejection {
-    let message = format!("trade {} is not of {date}", number.0);
+    let message = messages::unknown_trade(number.0, date);
     Rejection::new(Reason::UnknownTrade, "trade_number", message)
 }

@@ -1,6 +1,6 @@
 //! Accounts: one per legal entity, with its holdings and its cash.
 
-use super::{HolderEvent, record};
+use super::{HolderEvent, messages, record};
 use crate::balances::{Balances, BalancesView};
 use crate::collections::segmented::Segmented;
 use crate::journal::{EventKind, Position, Posting};
@@ -124,7 +124,7 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         if self.rules_version() < ACCOUNT_IDENTITY_CAN_CHANGE {
-            let message = "names change under version 6 of the rules";
+            let message = messages::rename_needs_later_rules();
             return Err(Rejection::new(Reason::RulesVersion, "rules_version", message));
         }
         let known = self.account_at(id).ok_or_else(|| unknown_account(id, "account_id"))?;
@@ -173,7 +173,7 @@ impl Ledger {
         match self.holder.by_uscc.get(code, &self.holder.accounts) {
             Some(other) if Some(other) != own => {
                 let code = String::from_utf8_lossy(code);
-                let message = format!("{code} has account {} already", other.0);
+                let message = messages::account_exists(code, other.0);
                 Err(Rejection::new(Reason::AccountExists, "uscc", message))
             }
             _ => Ok(()),
@@ -185,7 +185,7 @@ impl Ledger {
         let last = self.holder.accounts.len().checked_add(count);
         match last.and_then(|last| u32::try_from(last).ok()) {
             Some(_) => Ok(AccountId(self.account_count().saturating_add(1))),
-            None => Err(Rejection::new(Reason::OutOfRange, "", "all account numbers are used")),
+            None => Err(Rejection::new(Reason::OutOfRange, "", messages::account_numbers_used())),
         }
     }
 
@@ -318,15 +318,12 @@ pub(crate) fn insufficient_holding(
     Rejection::new(
         Reason::InsufficientHolding,
         "quantity_tco2e",
-        format!(
-            "account {} has {} t of {instrument} in that position, {} t were asked",
-            account.0, available.0, asked.0
-        ),
+        messages::position_short(account.0, available.0, instrument, asked.0),
     )
 }
 
 fn unknown_account(id: AccountId, field: &str) -> Rejection {
-    Rejection::new(Reason::UnknownAccount, field, format!("no account {}", id.0))
+    Rejection::new(Reason::UnknownAccount, field, messages::unknown_account(id.0))
 }
 
 /// Returns the index of an account in the per-account lists.
@@ -341,14 +338,10 @@ pub(crate) fn positive_quantity(quantity: Quantity, field: &str) -> Result<(), R
     Err(Rejection::new(
         Reason::NotPositive,
         field,
-        format!("{field} is {} t, it must be at least 1 t", quantity.0),
+        messages::quantity_not_positive(field, quantity.0),
     ))
 }
 
 pub(crate) fn overflow(field: &str) -> Rejection {
-    Rejection::new(
-        Reason::OutOfRange,
-        field,
-        format!("{field} makes a product or a sum larger than the registry can hold"),
-    )
+    Rejection::new(Reason::OutOfRange, field, messages::overflow(field))
 }

@@ -1,10 +1,11 @@
 //! Account closure. It is permanent, and requires that the account holds and owes nothing.
 
-use super::{Closure, HolderEvent};
+use super::{Closure, HolderEvent, messages};
 use crate::claims::Claim;
 use crate::compliance::ComplianceYear;
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Slot;
@@ -25,7 +26,7 @@ impl Ledger {
         if let Some(successor) = successor {
             self.known_balances(successor, SUCCESSOR)?;
             if successor == account {
-                let message = format!("account {} would succeed itself", account.0);
+                let message = messages::self_succession(account.0);
                 return Err(Rejection::new(Reason::SelfTransfer, SUCCESSOR, message));
             }
         }
@@ -50,46 +51,38 @@ impl Ledger {
         if !self.is_closed(account) {
             return Ok(());
         }
-        let message = format!("account {} is closed, and is never opened again", account.0);
+        let message = messages::account_closed(account.0);
         Err(Rejection::new(Reason::AccountClosed, field, message))
     }
 
     /// Returns a message that describes the first obstacle to closing the account, if there is one.
-    pub(crate) fn closure_obstacle(&self, account: AccountId) -> Option<String> {
+    pub(crate) fn closure_obstacle(&self, account: AccountId) -> Option<Message> {
         let (id, balances) = (account.0, self.balances_at(account)?);
         let mut holdings = balances.holdings();
         if let Some((code, _)) = holdings.find(|(_, held)| *held != Holding::default()) {
-            return Some(format!("account {id} still holds {code}; transfer it first"));
+            return Some(messages::still_holds_allowances(id, code));
         }
         if let Some((bank, _)) = balances.all_cash().find(|(_, it)| *it != CashBalance::default()) {
             let bank = bank.0;
-            return Some(format!("account {id} still has money at bank {bank}; pay it out first"));
+            return Some(messages::still_holds_money(id, bank));
         }
         Some(match self.first_claim(account, |_| true)? {
-            Claim::ReserveDebt => format!("account {id} still owes the reserve"),
-            Claim::PendingRecall => {
-                format!("allowances are still to be recalled from account {id}")
-            }
-            Claim::Freeze => format!("a court's freeze still stands on account {id}"),
-            Claim::Restriction => format!("a restriction still stands on account {id}"),
-            Claim::PendingSurrender => {
-                format!("a surrender of account {id}, or with its help, still waits")
-            }
+            Claim::ReserveDebt => messages::still_owes_reserve(id),
+            Claim::PendingRecall => messages::recall_pending(id),
+            Claim::Freeze => messages::still_frozen(id),
+            Claim::Restriction => messages::still_restricted(id),
+            Claim::PendingSurrender => messages::surrender_waits(id),
             Claim::UnmetObligation => {
                 let year = self.first_unmet_year(account)?;
-                format!("account {id} still owes allowances for {year}")
+                messages::obligation_open(id, year)
             }
-            Claim::Repo => format!("a repo of account {id} is still offered or open"),
-            Claim::Offsets => format!("account {id} still has offsets; give them back first"),
-            Claim::Lock => format!("tonnes are still locked for account {id}"),
-            Claim::Undertaking => {
-                format!("account {id} has an open undertaking to pledge; end it first")
-            }
-            Claim::Deduction => {
-                format!("account {id} has a deduction on record; its province must cancel it first")
-            }
-            Claim::InsuredPledge => format!("account {id} holds the claim of an open pledge"),
-            Claim::ProvincesOwnAccount => format!("account {id} is a province's own"),
+            Claim::Repo => messages::repo_open(id),
+            Claim::Offsets => messages::offsets_left(id),
+            Claim::Lock => messages::lock_open(id),
+            Claim::Undertaking => messages::undertaking_open(id),
+            Claim::Deduction => messages::deduction_remains(id),
+            Claim::InsuredPledge => messages::holds_pledge_claim(id),
+            Claim::ProvincesOwnAccount => messages::account_of_province(id),
         })
     }
 
@@ -97,23 +90,20 @@ impl Ledger {
     /// is liable for another account's open obligation.
     ///
     /// These checks are separate from `closure_obstacle` because they are expensive.
-    fn waits_for(&self, account: AccountId) -> Option<String> {
+    fn waits_for(&self, account: AccountId) -> Option<Message> {
         let id = account.0;
         let mut givers =
             self.reorganisations_after(0).filter(|it| it.succession.liable == Some(account));
         if let Some(owing) = givers.find(|it| self.first_unmet_year(it.from).is_some()) {
-            return Some(format!(
-                "account {id} answers for what account {} still owes",
-                owing.from.0
-            ));
+            return Some(messages::answers_for_predecessor(id, owing.from.0));
         }
         let (date, _) = self.waiting_parties().find(|(_, party)| *party == account)?;
-        Some(format!("a trade of account {id} on {date} is not delivered yet"))
+        Some(messages::trade_undelivered(id, date))
     }
 
     /// Under `strict` controls, returns a message if the account may owe something that is not
     /// booked yet: trading fees, or allowances for emissions that are not yet verified.
-    fn unbooked_debt(&self, account: AccountId) -> Option<String> {
+    fn unbooked_debt(&self, account: AccountId) -> Option<Message> {
         if !self.is_strict() {
             return None;
         }
@@ -123,14 +113,14 @@ impl Ledger {
         }
         let id = account.0;
         if self.owes_trading_fees(account) {
-            return Some(format!("account {id} has trading fees to pay; charge them first"));
+            return Some(messages::fees_unpaid(id));
         }
         // An account without a province is not an emitter, so it has no emissions to verify.
         self.province_of(account)?;
         let this_year = self.today().yyyymmdd() / 10_000;
         let years = (this_year.saturating_sub(1)..=this_year).filter_map(ComplianceYear::from_year);
         let year = years.into_iter().find(|year| self.obligation(account, *year, None).is_err())?;
-        Some(format!("the emissions of account {id} in {year} are not verified; record them first"))
+        Some(messages::emissions_unverified(id, year))
     }
 
     /// Iterates over the buyer and the seller of every trade that is not yet delivered or is held,

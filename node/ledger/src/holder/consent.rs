@@ -1,6 +1,6 @@
 //! A firm's time-limited consent for a bank to see its verified emissions and its shortfall.
 
-use super::{HolderEvent, record};
+use super::{HolderEvent, messages, record};
 use crate::calendar::day_number;
 use crate::compliance::Obligation;
 use crate::ledger::Ledger;
@@ -43,8 +43,7 @@ impl Ledger {
         let today = day_number(self.today());
         let days = until.map_or(0, |until| day_number(until).saturating_sub(today));
         if !(0..=CONSENT_LIMIT_DAYS).contains(&days) {
-            let message =
-                format!("a consent ends today, or at most {CONSENT_LIMIT_DAYS} days from today");
+            let message = messages::consent_out_of_range(CONSENT_LIMIT_DAYS);
             return Err(Rejection::new(Reason::OutOfRange, "until_date", message));
         }
         Ok(())
@@ -78,10 +77,7 @@ impl Ledger {
                 Ok((*until, self.obligations_of(account)))
             }
             _ => {
-                let message = format!(
-                    "account {} does not let bank {} see its emissions today; ask the firm",
-                    account.0, bank.0
-                );
+                let message = messages::no_consent(account.0, bank.0);
                 Err(Rejection::new(Reason::NoConsent, "account_id", message))
             }
         }

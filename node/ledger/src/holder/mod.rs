@@ -6,6 +6,7 @@ mod closure;
 pub(crate) mod code_index;
 pub(crate) mod consent;
 mod events;
+pub(crate) mod messages;
 pub(crate) mod opening;
 mod records;
 mod reorganisation;

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest as _, Sha256};
 
-use super::HolderEvent;
-use crate::amount::format_yuan;
+use super::{HolderEvent, messages};
 use crate::balances::{Balances, BalancesView};
 use crate::cash::bank::from_outside;
 use crate::entry::{OpeningBooks, OpeningHolding};
@@ -86,21 +85,20 @@ impl Ledger {
         else {
             return Ok(());
         };
-        let message = "under strict controls an imported account brings no money; import it \
-                       without money, and ask its bank to book the balance";
+        let message = messages::import_without_money();
         Err(Rejection::new(Reason::BankMustConfirm, format!("accounts[{index}].cash"), message))
     }
 
     fn check_books(&self, books: &[OpeningBooks]) -> Result<ValidatedImport, Rejection> {
         const FIELD: &str = "accounts";
         if books.is_empty() {
-            return Err(Rejection::new(Reason::FieldMissing, FIELD, "no accounts were given"));
+            return Err(Rejection::new(Reason::FieldMissing, FIELD, messages::no_accounts()));
         }
         if books.len() > OPENING_ACCOUNTS_LIMIT {
             return Err(Rejection::new(
                 Reason::TooLong,
                 FIELD,
-                format!("{} accounts, at most {OPENING_ACCOUNTS_LIMIT} are allowed", books.len()),
+                messages::too_many_accounts(books.len(), OPENING_ACCOUNTS_LIMIT),
             ));
         }
         let mut checked = ValidatedImport::default();
@@ -127,7 +125,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::AccountExists,
                 "uscc",
-                format!("{} stands in this request twice", books.uscc),
+                messages::credit_code_repeated(&books.uscc),
             ));
         }
         Ok(Account { uscc: code, name: books.name.as_str().into(), kind: books.kind })
@@ -145,7 +143,7 @@ impl Ledger {
             self.known_instrument(code, &field("instrument"))?;
             self.require_issued_here(code, &field("instrument"))?;
             if balances.current().holdings().any(|(other, _)| other == code) {
-                let message = format!("{code} stands in this account twice");
+                let message = messages::instrument_repeated(code);
                 return Err(Rejection::new(Reason::Malformed, field("instrument"), message));
             }
             let total = check_holding(held, &field)?;
@@ -162,12 +160,11 @@ impl Ledger {
             let field = |name: &str| format!("cash[{at}].{name}");
             self.known_bank(*bank, &field("bank_id"))?;
             if balances.current().all_cash().any(|(other, _)| other == *bank) {
-                let message = format!("bank {} stands in this account twice", bank.0);
+                let message = messages::bank_repeated(bank.0);
                 return Err(Rejection::new(Reason::Malformed, field("bank_id"), message));
             }
             if amount.0 <= 0 {
-                let message =
-                    format!("amount_yuan is {}, it must be at least 0.01", format_yuan(*amount));
+                let message = messages::amount_not_positive(*amount);
                 return Err(Rejection::new(Reason::NotPositive, field("amount_yuan"), message));
             }
             let sum = sums.deposited.entry(*bank).or_default();
@@ -217,7 +214,7 @@ fn check_holding(
 ) -> Result<Quantity, Rejection> {
     for (part, name) in [(held.registered, "registered_tco2e"), (held.trading, "trading_tco2e")] {
         if part.0 < 0 {
-            let message = format!("{name} is {} t, it must be at least 0 t", part.0);
+            let message = messages::quantity_negative(name, part.0);
             return Err(Rejection::new(Reason::NotPositive, field(name), message));
         }
     }
@@ -226,7 +223,7 @@ fn check_holding(
         Some(Quantity(0)) => Err(Rejection::new(
             Reason::NotPositive,
             field("registered_tco2e"),
-            "an account's holding is at least 1 t; leave out what it does not hold",
+            messages::holding_empty(),
         )),
         Some(total) => Ok(total),
         None => Err(overflow(&field("registered_tco2e"))),

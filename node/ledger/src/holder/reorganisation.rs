@@ -4,7 +4,7 @@
 //! account is named as liable for the firm's outstanding obligations. All three kinds of transfer
 //! are entered in a public register.
 
-use super::{HolderEvent, record};
+use super::{HolderEvent, messages, record};
 use crate::claims::Claim;
 use crate::command::Command;
 use crate::compliance::{
@@ -62,15 +62,11 @@ impl Ledger {
         match (self.deciding_province(cause, from), succession.province) {
             (needed, named) if needed == named => {}
             (Some(needed), _) => {
-                let message = format!(
-                    "province {needed} decides on a merger or division of account {}; it must \
-                     propose this itself",
-                    from.0
-                );
+                let message = messages::province_decides(needed, from.0);
                 return Err(Rejection::new(Reason::WrongDeciders, "province", message));
             }
             (None, _) => {
-                let message = "no province decides on this transfer; leave the province out";
+                let message = messages::province_not_needed();
                 return Err(Rejection::new(Reason::OtherProvince, "province", message));
             }
         }
@@ -78,16 +74,11 @@ impl Ledger {
         let inherited = self.first_claim(from, needs_heir).filter(|_| !is_court);
         match (succession.liable, inherited.and_then(|_| self.first_unmet_year(from))) {
             (Some(liable), _) if is_court || ![from, to].contains(&liable) => {
-                let message = "the giver or the receiver answers for obligations, and a court's \
-                               transfer changes nothing of them";
+                let message = messages::court_transfer_keeps_obligations();
                 Err(Rejection::new(Reason::OutOfRange, HEIR, message))
             }
             (None, Some(year)) => {
-                let message = format!(
-                    "account {} still owes allowances for {year}; name the account that answers \
-                     for them",
-                    from.0
-                );
+                let message = messages::successor_missing(from.0, year);
                 Err(Rejection::new(Reason::FieldMissing, HEIR, message))
             }
             _ => Ok(()),
@@ -115,7 +106,7 @@ impl Ledger {
         let Some(province) = named.filter(|code| maker != format!("province/{code}")) else {
             return Ok(());
         };
-        let message = format!("province {province} must propose this itself, not {maker}");
+        let message = messages::other_province_decides(province, maker);
         Err(Rejection::new(Reason::WrongDeciders, "proposal_id", message))
     }
 

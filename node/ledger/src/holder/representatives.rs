@@ -6,8 +6,7 @@
 //! One person may perform such operations up to the account's daily limits. A maker and a checker
 //! together may perform them without limit.
 
-use super::{DailyTotals, HolderCommand, HolderEvent};
-use crate::amount::format_yuan;
+use super::{DailyTotals, HolderCommand, HolderEvent, messages};
 use crate::command::Command;
 use crate::compliance::{ComplianceCommand, OffsetCommand};
 use crate::entry::Entry;
@@ -83,8 +82,7 @@ impl Ledger {
             return self.dispatch(entry, command);
         };
         if is_cancellation(command) && !is_of_firm(&entry.actor, commitment.account) {
-            let message = "no officer alone cancels a firm's units; propose it as an order, for \
-                           a second officer to approve";
+            let message = messages::second_officer_needed();
             return Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message));
         }
         self.check_strict_second_person(&entry.actor, command, commitment.account)?;
@@ -118,11 +116,7 @@ impl Ledger {
         if may_act_alone || !self.is_strict() {
             return Ok(());
         }
-        let message = format!(
-            "under strict controls one person cannot commit account {} to this; propose it as an \
-             order, for a second person to approve",
-            account.0
-        );
+        let message = messages::second_person_needed(account.0);
         Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message))
     }
 
@@ -136,7 +130,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let facts = command.facts(self, &entry.actor);
         if facts.commitment().is_none_or(|commitment| commitment.account != account) {
-            let message = format!("the order is about nothing of account {}", account.0);
+            let message = messages::order_of_other_account(account.0);
             return Err(Rejection::new(Reason::NotCounterparty, ACCOUNT, message));
         }
         self.check_requested_outflows(&facts)?;
@@ -162,11 +156,7 @@ impl Ledger {
         {
             return Ok(());
         }
-        let message = format!(
-            "{maker} and {checker} are not two representatives of account {}; two officers may \
-             only surrender, cancel and withdraw for it",
-            account.0
-        );
+        let message = messages::wrong_deciders(maker, checker, account.0);
         Err(Rejection::new(Reason::WrongDeciders, "proposal_id", message))
     }
 
@@ -181,7 +171,7 @@ impl Ledger {
         for (limit, field) in [(quantity.0, "limits.daily_tco2e"), (amount.0, "limits.daily_yuan")]
         {
             if limit < 0 {
-                let message = "a limit must not be less than 0";
+                let message = messages::limit_negative();
                 return Err(Rejection::new(Reason::OutOfRange, field, message));
             }
         }
@@ -229,14 +219,12 @@ impl Ledger {
                 || (commits.amount.0 > 0 && used.amount > limits.amount)
         };
         let Some(limits) = self.limits_of(account).filter(is_over) else { return Ok(used) };
-        let message = format!(
-            "one person may commit {} t and {} yuan of account {} in a day, with this it would \
-             be {} t and {} yuan; propose it as an order, for a second person to approve",
+        let message = messages::daily_limit(
             limits.quantity.0,
-            format_yuan(limits.amount),
+            limits.amount,
             account.0,
             used.quantity.0,
-            format_yuan(used.amount)
+            used.amount,
         );
         Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message))
     }

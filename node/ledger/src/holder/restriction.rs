@@ -1,7 +1,7 @@
 //! Imposes and lifts restrictions (限制使用). `outflow/table.rs` defines the outflows that each scope
 //! blocks.
 
-use super::{Authority, HolderEvent, Restricted, Restriction};
+use super::{Authority, HolderEvent, Restricted, Restriction, messages};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -26,11 +26,7 @@ impl Ledger {
         text::check_line(reason, "reason")?;
         text::check_line(document, "document")?;
         if self.restrictions(account).len() >= RESTRICTIONS_LIMIT {
-            let message = format!(
-                "account {} has {RESTRICTIONS_LIMIT} restrictions, no more are allowed; lift one \
-                 first",
-                account.0
-            );
+            let message = messages::too_many_restrictions(account.0, RESTRICTIONS_LIMIT);
             return Err(Rejection::new(Reason::TooLong, ACCOUNT, message));
         }
 
@@ -61,11 +57,7 @@ impl Ledger {
         self.known_balances(account, ACCOUNT)?;
         text::check_line(document, "document")?;
         if !self.restrictions(account).iter().any(|it| (it.number, it.by) == (restriction, by)) {
-            let message = format!(
-                "account {} has no restriction {restriction} by this authority; the account \
-                 shows those that stand",
-                account.0
-            );
+            let message = messages::unknown_restriction(account.0, restriction);
             return Err(Rejection::new(Reason::UnknownRestriction, "restriction_id", message));
         }
 

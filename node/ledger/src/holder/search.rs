@@ -1,5 +1,6 @@
 //! Searches for accounts by part of the holder's name, or by credit code.
 
+use super::messages;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::AccountId;
@@ -29,7 +30,8 @@ impl SearchText {
     pub fn parse(typed: &str) -> Result<Self, Rejection> {
         const FIELD: &str = "text";
         text::check_line(typed, FIELD)?;
-        Self::of(typed).ok_or_else(|| Rejection::new(Reason::FieldMissing, FIELD, "text is blank"))
+        Self::of(typed)
+            .ok_or_else(|| Rejection::new(Reason::FieldMissing, FIELD, messages::text_blank()))
     }
 
     /// Normalizes a text without validating it. Returns `None` if the text is blank.

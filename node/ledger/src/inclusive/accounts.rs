@@ -6,7 +6,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::state::PersonAccount;
 use super::{
-    Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, record,
+    Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, messages,
+    record,
 };
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
@@ -28,8 +29,8 @@ impl Ledger {
         for (at, owner) in owners.iter().enumerate() {
             let known = self.inclusive.books.account_of(platform, *owner);
             let problem = match known {
-                Some(account) => format!("the person has account {} already", account.0),
-                None if !seen.insert(owner) => "the person stands in this request twice".to_owned(),
+                Some(account) => messages::account_exists(account.0),
+                None if !seen.insert(owner) => messages::person_repeated(),
                 None => continue,
             };
             let field = format!("{FIELD}[{at}]");

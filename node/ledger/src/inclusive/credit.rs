@@ -3,7 +3,7 @@
 use sha2::{Digest as _, Sha256};
 
 use super::{
-    Grams, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, positive_grams, record,
+    Grams, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, messages, positive_grams, record,
 };
 use crate::collections::digest::Digest;
 use crate::holder::account::overflow;
@@ -63,7 +63,7 @@ impl Ledger {
         let known = self.inclusive.books.view(platform).ok_or_else(|| overflow(TOTAL))?;
         let next = known.last_batch.checked_add(1).ok_or_else(|| overflow("batch_number"))?;
         if batch.number != next {
-            let message = format!("batch {} was sent, {next} is next", batch.number);
+            let message = messages::batch_out_of_order(batch.number, next);
             return Err(Rejection::new(Reason::BatchOutOfOrder, "batch_number", message));
         }
         let count = check_count(batch.lines.len(), "lines")?;
@@ -74,7 +74,7 @@ impl Ledger {
             positive_grams(line.grams, &field("quantity_grams"))?;
             let account =
                 self.inclusive.books.account_of(platform, line.owner).ok_or_else(|| {
-                    let message = "the platform has no account of this person; open it first";
+                    let message = messages::unknown_account();
                     Rejection::new(Reason::UnknownInclusiveAccount, field("owner_id"), message)
                 })?;
             let sum = total.checked_add(line.grams);
@@ -84,10 +84,7 @@ impl Ledger {
         check_totals(batch, count, total)?;
         let credited = known.credited.checked_add(total).ok_or_else(|| overflow(TOTAL))?;
         if credited > known.quota {
-            let message = format!(
-                "{} g of a quota of {} g are credited, {} g more were asked; the registry must grant more first",
-                known.credited.0, known.quota.0, total.0
-            );
+            let message = messages::quota_exceeded(known.credited.0, known.quota.0, total.0);
             return Err(Rejection::new(Reason::QuotaExceeded, TOTAL, message));
         }
 
@@ -116,25 +113,20 @@ impl Ledger {
 
 fn check_totals(batch: &CreditBatch, count: u32, total: Grams) -> Result<(), Rejection> {
     let refuse = |field: &str, message| {
-        Err(Rejection::new(
-            Reason::BatchMismatch,
-            field,
-            format!("{message}; nothing was credited"),
-        ))
+        Err(Rejection::new(Reason::BatchMismatch, field, messages::nothing_credited(message)))
     };
     if batch.line_count != count {
-        let message = format!("{count} lines came, the batch says {}", batch.line_count);
+        let message = messages::line_count_differs(count, batch.line_count);
         return refuse("line_count", message);
     }
     if batch.total != total {
-        let message =
-            format!("the lines add up to {} g, the batch says {} g", total.0, batch.total.0);
+        let message = messages::grams_differ(total.0, batch.total.0);
         return refuse("total_grams", message);
     }
     let sha256 = credit_sha256(batch.number, &batch.lines);
     if batch.lines_sha256 != sha256 {
         let (lines, said) = (Digest(sha256), Digest(batch.lines_sha256));
-        return refuse("lines_sha256", format!("the lines have {lines}, the batch says {said}"));
+        return refuse("lines_sha256", messages::hash_differs(lines, said));
     }
     Ok(())
 }

@@ -7,6 +7,7 @@
 mod accounts;
 mod credit;
 mod events;
+pub(crate) mod messages;
 mod queries;
 mod quota;
 mod records;
@@ -135,19 +136,19 @@ fn positive_grams(grams: Grams, field: &str) -> Result<(), Rejection> {
     if grams.0 > 0 {
         return Ok(());
     }
-    let message = format!("{field} is {} g, it must be at least 1 g", grams.0);
+    let message = messages::grams_not_positive(field, grams.0);
     Err(Rejection::new(Reason::NotPositive, field, message))
 }
 
 /// Rejects a list that is empty or too long, and returns its length.
 fn check_count(count: usize, field: &str) -> Result<u32, Rejection> {
     if count == 0 {
-        return Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is empty")));
+        return Err(Rejection::new(Reason::FieldMissing, field, messages::field_empty(field)));
     }
     match u32::try_from(count) {
         Ok(fits) if count <= INCLUSIVE_LINES_LIMIT => Ok(fits),
         _ => {
-            let message = format!("{count} {field}, at most {INCLUSIVE_LINES_LIMIT} are allowed");
+            let message = messages::too_many_items(count, field, INCLUSIVE_LINES_LIMIT);
             Err(Rejection::new(Reason::TooLong, field, message))
         }
     }

@@ -2,7 +2,7 @@
 
 use super::{
     InclusiveAccountId, InclusiveAccountView, OwnerId, PlatformId, PlatformView, Voucher,
-    VoucherStatus,
+    VoucherStatus, messages,
 };
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -31,7 +31,7 @@ impl Ledger {
         owner: OwnerId,
     ) -> Result<InclusiveAccountId, Rejection> {
         self.inclusive.books.account_of(platform, owner).ok_or_else(|| {
-            let message = "the platform has no account of this person; open it first";
+            let message = messages::unknown_account();
             Rejection::new(Reason::UnknownInclusiveAccount, "owner_id", message)
         })
     }

@@ -2,8 +2,8 @@
 
 use super::state::Platform;
 use super::{
-    Grams, InclusiveEvent, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, positive_grams,
-    record,
+    Grams, InclusiveEvent, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, messages,
+    positive_grams, record,
 };
 use crate::holder::account::overflow;
 use crate::ledger::Ledger;
@@ -76,7 +76,7 @@ impl Ledger {
 }
 
 fn unknown_platform(name: &str) -> Rejection {
-    let message = format!("no platform {name:?}; the registry's first quota admits a platform");
+    let message = messages::unknown_platform(name);
     Rejection::new(Reason::UnknownPlatform, "platform", message)
 }
 
@@ -85,12 +85,11 @@ fn check_name(name: &str) -> Result<(), Rejection> {
     const FIELD: &str = "platform";
     text::check_line(name, FIELD)?;
     if name.len() > PLATFORM_NAME_LIMIT {
-        let message =
-            format!("{FIELD} has {} bytes, at most {PLATFORM_NAME_LIMIT} are allowed", name.len());
+        let message = messages::name_too_long(FIELD, name.len(), PLATFORM_NAME_LIMIT);
         return Err(Rejection::new(Reason::TooLong, FIELD, message));
     }
     if !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-') {
-        let message = format!("{FIELD} may only have A-Z, a-z, 0-9 and -, as in its certificate");
+        let message = messages::invalid_name(FIELD);
         return Err(Rejection::new(Reason::BadCharacter, FIELD, message));
     }
     Ok(())

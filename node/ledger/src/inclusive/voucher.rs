@@ -3,7 +3,7 @@
 
 use super::{
     Grams, InclusiveEvent, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId,
-    VoucherStatus, positive_grams, record,
+    VoucherStatus, messages, positive_grams, record,
 };
 use crate::holder::account::overflow;
 use crate::ledger::Ledger;
@@ -33,7 +33,7 @@ impl Ledger {
         let before =
             self.inclusive.books.account(account).map_or(Grams(0), |account| account.balance);
         if before < grams {
-            let message = format!("the person has {} g, {} g were asked", before.0, grams.0);
+            let message = messages::grams_short(before.0, grams.0);
             return Err(Rejection::new(Reason::InsufficientGrams, FIELD, message));
         }
         let balance = before.checked_sub(grams).ok_or_else(|| overflow(FIELD))?;
@@ -83,18 +83,18 @@ impl Ledger {
         let refuse = |reason, message| Err(Rejection::new(reason, FIELD, message));
         let own = self.inclusive.books.voucher(id).filter(|voucher| voucher.bank == bank);
         let Some(voucher) = own else {
-            let message = format!("bank {} has no voucher {}", bank.0, id.0);
+            let message = messages::unknown_voucher(bank.0, id.0);
             return refuse(Reason::UnknownVoucher, message);
         };
         let over = voucher.expires_at <= self.now();
         match voucher.status {
             VoucherStatus::Issued if !over => {}
             VoucherStatus::Redeemed => {
-                let message = format!("voucher {} was redeemed already", id.0);
+                let message = messages::voucher_redeemed(id.0);
                 return refuse(Reason::VoucherRedeemed, message);
             }
             VoucherStatus::Issued | VoucherStatus::Expired => {
-                let message = format!("voucher {} expired at {} ms", id.0, voucher.expires_at.0);
+                let message = messages::voucher_expired(id.0, voucher.expires_at.0);
                 return refuse(Reason::VoucherExpired, message);
             }
         }
@@ -134,14 +134,13 @@ fn check_whole_fen(grams: Grams) -> Result<(), Rejection> {
     if over == 0 {
         return Ok(());
     }
-    let message = format!(
-        "{} g are no whole fen at {} g a fen; burn {} g",
+    let message = messages::not_whole_fen(
         grams.0,
         Grams::PER_FEN,
         match grams.0.saturating_sub(over) {
             0 => Grams::PER_FEN,
             lower => lower,
-        }
+        },
     );
     Err(Rejection::new(Reason::NotWholeFen, "quantity_grams", message))
 }

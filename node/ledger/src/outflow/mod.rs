@@ -5,13 +5,13 @@
 //! block which kinds of outflow. Each command declares its outflows in its `Facts`. A command's
 //! handler calls [`Ledger::check_outflow`] before it moves the asset.
 
+pub(crate) mod messages;
 mod table;
 #[cfg(test)]
 mod table_tests;
 mod undelivered;
 
 use self::table::{Condition, Stage};
-use crate::amount::format_yuan;
 use crate::claims::Claim;
 use crate::compliance::TransferCause;
 use crate::facts::Facts;
@@ -181,97 +181,54 @@ impl Blocker {
             matches!(outflow.purpose, Purpose::RepoSale | Purpose::RepoSaleWithInterest);
         match self {
             Self::Freeze => {
-                let message = format!("account {} is frozen by a court", account.0);
+                let message = messages::account_frozen(account.0);
                 Rejection::new(Reason::AccountFrozen, field, message)
             }
             // The restriction's reason is left out, because another firm may be the caller.
             Self::Restriction(number) => {
-                let message = format!(
-                    "restriction {} keeps account {} from this; whoever imposed it must lift it first",
-                    number, account.0
-                );
+                let message = messages::account_restricted(number, account.0);
                 Rejection::new(Reason::AccountRestricted, field, message)
             }
             // The caller is the repo's buyer, which must not learn about the seller's other sales.
             Self::AllowancesOwed(..) if is_repo_sale => {
-                let message = format!(
-                    "account {} needs these tonnes for trades that wait; accept when \
-                     these are settled",
-                    account.0
-                );
+                let message = messages::repo_takes_owed_allowances(account.0);
                 Rejection::new(Reason::OwedForTrades, "quantity_tco2e", message)
             }
             Self::AllowancesOwed(instrument, Quantity(owed)) => {
-                let message = format!(
-                    "account {} must deliver {owed} t of {instrument} for trades that wait; leave them \
-                     in trading until these are settled",
-                    account.0
-                );
+                let message = messages::allowances_owed(account.0, owed, instrument);
                 Rejection::new(Reason::OwedForTrades, "quantity_tco2e", message)
             }
             Self::MoneyOwed(bank, owed) => {
-                let message = format!(
-                    "account {} must pay {} yuan at bank {} for trades that wait; leave them there until \
-                     these are settled",
-                    account.0,
-                    format_yuan(owed),
-                    bank.0
-                );
+                let message = messages::money_owed(account.0, owed, bank.0);
                 Rejection::new(Reason::OwedForTrades, "amount_yuan", message)
             }
             // The caller is the repo's buyer, which must not learn the size of the seller's orders.
             Self::Reservation(_) if is_repo_sale => {
-                let message = format!(
-                    "the exchange has reserved these allowances for orders of account {}; accept \
-                     the repo after the reservation has ended",
-                    account.0
-                );
+                let message = messages::repo_takes_reserved_allowances(account.0);
                 Rejection::new(Reason::ReservedForOrders, "quantity_tco2e", message)
             }
             Self::Reservation(Asset::TradingAllowances(instrument, Quantity(reserved))) => {
-                let message = format!(
-                    "the exchange has reserved {reserved} t of {instrument} for orders of account \
-                     {}; cancel the orders, or wait until the day's trades are delivered",
-                    account.0
-                );
+                let message = messages::allowances_reserved(reserved, instrument, account.0);
                 Rejection::new(Reason::ReservedForOrders, "quantity_tco2e", message)
             }
             Self::Reservation(Asset::Money(bank, reserved)) => {
-                let message = format!(
-                    "the exchange has reserved {} yuan at bank {}, including trading fees, for \
-                     orders of account {}; cancel the orders, or wait until the day's trades are \
-                     delivered",
-                    format_yuan(reserved),
-                    bank.0,
-                    account.0
-                );
+                let message = messages::money_reserved(reserved, bank.0, account.0);
                 Rejection::new(Reason::ReservedForOrders, "amount_yuan", message)
             }
             Self::ReserveDebt if outflow.purpose != Purpose::Withdrawal => {
-                let message = format!("account {} must repay the reserve first", account.0);
+                let message = messages::reserve_owed(account.0);
                 Rejection::new(Reason::ReserveOwed, field, message)
             }
             Self::ReserveDebt => {
-                let message = format!(
-                    "account {} owes the reserve, and withdraws when that is repaid",
-                    account.0
-                );
+                let message = messages::withdrawal_while_reserve_owed(account.0);
                 Rejection::new(Reason::ReserveOwed, field, message)
             }
             Self::PendingRecall => {
-                let message = format!(
-                    "allowances are still to be recalled from account {}; the registry must \
-                     complete the recall first",
-                    account.0
-                );
+                let message = messages::recall_pending(account.0);
                 Rejection::new(Reason::RecallPending, field, message)
             }
             Self::ProvincialAccount => {
-                let message = format!(
-                    "account {} belongs to a provincial authority, which sells only in an \
-                     auction that it proposed; check the seller's account number",
-                    account.0
-                );
+                let message = messages::province_sells_at_auction(account.0);
                 Rejection::new(Reason::AccountKind, field, message)
             }
         }

@@ -8,6 +8,7 @@
 
 mod events;
 mod lists;
+pub(crate) mod messages;
 mod plausible;
 #[cfg(test)]
 mod reference_tests;
@@ -83,13 +84,13 @@ impl Setting {
         let refuse = |field: &str, message| Err(Rejection::new(Reason::Malformed, field, message));
         match (name.scoped(), scope) {
             (Scoped::AlwaysByYear, Scope::All) => {
-                return refuse("year", format!("{name} is set for one year; name it"));
+                return refuse("year", messages::year_missing(name));
             }
             (Scoped::Never | Scoped::ByInstrument, Scope::Year(_)) => {
-                return refuse("year", format!("{name} is not set by year; leave the year out"));
+                return refuse("year", messages::year_not_used(name));
             }
             (Scoped::Never | Scoped::ByYear | Scoped::AlwaysByYear, Scope::Instrument(_)) => {
-                let message = format!("{name} is not set by instrument; leave the instrument out");
+                let message = messages::instrument_not_used(name);
                 return refuse("instrument", message);
             }
             _ => {}
@@ -132,8 +133,7 @@ impl Ledger {
         let valid_from = self.beginning(setting, valid_from)?;
         self.check_plausible(setting, valid_from)?;
         if self.parameters.rows.rows.len() >= PARAMETER_ROWS_LIMIT {
-            let message =
-                format!("parameters have {PARAMETER_ROWS_LIMIT} rows, no more are allowed");
+            let message = messages::too_many_rows(PARAMETER_ROWS_LIMIT);
             return Err(Rejection::new(Reason::TooLong, "name", message));
         }
 
@@ -170,7 +170,7 @@ impl Ledger {
         if self.known_account(AccountId(*number), "value")?.kind == AccountKind::Institution {
             return Ok(());
         }
-        let message = format!("account {number} is no institution's; open one for the reserve");
+        let message = messages::reserve_not_an_institution(number);
         Err(Rejection::new(Reason::AccountKind, "value", message))
     }
 
@@ -190,10 +190,7 @@ impl Ledger {
         };
         match (asked, first_free) {
             (Some(asked), Some(first)) if asked < first => {
-                let message = format!(
-                    "{name} was in use on the days before {first} and stays as it was; let the \
-                     new value begin then or later"
-                );
+                let message = messages::value_in_use(name, first);
                 Err(Rejection::new(Reason::ParameterInUse, "valid_from_date", message))
             }
             (Some(asked), _) => Ok(asked),
@@ -244,7 +241,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::TooLong,
                 "dates",
-                format!("{} dates, at most {HOLIDAYS_LIMIT} are allowed", dates.len()),
+                messages::too_many_dates(dates.len(), HOLIDAYS_LIMIT),
             ));
         }
         self.put(record::Holidays(), dates.iter().copied().collect());

@@ -1,9 +1,10 @@
 //! Rejects values that are well-formed but contradict another parameter or the calendar.
 
-use super::{ParameterName as Name, Scope, Setting, Value, YearDays};
+use super::{ParameterName as Name, Scope, Setting, Value, YearDays, messages};
 use crate::calendar::{days_after, is_weekend};
 use crate::compliance::ComplianceYear;
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::PARAMETERS_ARE_PLAUSIBLE;
 use crate::types::{AccountId, Date};
@@ -26,11 +27,11 @@ impl Ledger {
         year: ComplianceYear,
         date: Date,
         from: Date,
-    ) -> Option<String> {
+    ) -> Option<Message> {
         let other = |name| self.date(name, Scope::Year(year), from);
         let not_before = |earlier: Name| {
             let limit = other(earlier);
-            (date < limit).then(|| format!("{name} cannot be before {earlier}, which is {limit}"))
+            (date < limit).then(|| messages::date_too_early(name, earlier, limit))
         };
         if name == Name::SurrenderDeadline {
             return self.deadline_problem(year, date, from);
@@ -43,20 +44,17 @@ impl Ledger {
         }
         let (later, limit) = (Name::CarryOverCutOff, other(Name::CarryOverCutOff));
         (name == Name::CarryOverSalesFrom && date > limit)
-            .then(|| format!("{name} cannot be after {later}, which is {limit}"))
+            .then(|| messages::date_too_late(name, later, limit))
     }
 
-    fn deadline_problem(&self, year: ComplianceYear, date: Date, from: Date) -> Option<String> {
+    fn deadline_problem(&self, year: ComplianceYear, date: Date, from: Date) -> Option<Message> {
         if date <= Date::last_of_year(year.year()) {
-            return Some(format!(
-                "the emissions of {year} cannot be due before that year has ended"
-            ));
+            return Some(messages::due_before_year_ends(year));
         }
         let is_retroactive = date < from && date < self.surrender_terms_on(year, from).deadline;
         let has_firms = || !self.obligations_after(year, None, false, AccountId(0), 1).is_empty();
-        (is_retroactive && self.is_strict() && has_firms()).then(|| {
-            format!("under strict controls the deadline for {year} cannot move into the past")
-        })
+        (is_retroactive && self.is_strict() && has_firms())
+            .then(|| messages::deadline_in_past(year))
     }
 
     /// Returns an error message if a list of closed days would not have the intended effect, which
@@ -69,18 +67,15 @@ impl Ledger {
         year: ComplianceYear,
         days: &YearDays,
         from: Date,
-    ) -> Option<String> {
+    ) -> Option<Message> {
         if days.names_leap_day() && Date::from_ymd(year.year().into(), 2, 29).is_none() {
-            return Some(format!("{year} has no 29 February"));
+            return Some(messages::no_leap_day(year));
         }
         let last_opened = self.all_days().last_key_value().map(|(last, _)| *last);
         let first_openable = last_opened.map_or(self.today(), |last| days_after(last, 1));
         let ignored = days.dates(year).find(|date| {
             (first_openable..from).contains(date) && !is_weekend(*date) && !self.is_holiday(*date)
         })?;
-        Some(format!(
-            "{ignored} would stay a trading day, because the row begins on {from}; let the row \
-             begin on {ignored} or earlier"
-        ))
+        Some(messages::holiday_before_row(ignored, from))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Controls, Hours, ParameterName as Name, Percent, Scope, Source, Sources, Value, Vintages,
-    Weights, YearDays,
+    Weights, YearDays, messages,
 };
 use crate::calendar::is_weekend;
 use crate::compliance::{ComplianceYear, Sector};
@@ -245,7 +245,7 @@ impl Ledger {
     /// Returns the account that holds the reserve's allowances today.
     pub(crate) fn open_reserve_account(&self) -> Result<AccountId, Rejection> {
         self.cover_terms(self.today()).reserve_account.ok_or_else(|| {
-            let message = "the reserve has no open account; two officers set reserve-account";
+            let message = messages::no_reserve_account();
             Rejection::new(Reason::SwitchedOff, "", message)
         })
     }
@@ -277,7 +277,7 @@ impl Ledger {
         if self.switch(Name::CcerBridge, Scope::All, self.today()) {
             return Ok(());
         }
-        let message = "the bridge is not in use; two officers set the parameter ccer-bridge to on";
+        let message = messages::bridge_off();
         Err(Rejection::new(Reason::SwitchedOff, "", message))
     }
 
@@ -291,7 +291,7 @@ impl Ledger {
         if instrument != InstrumentCode::CCER || self.require_bridge().is_err() {
             return Ok(());
         }
-        let message = "the other registry keeps CCER; have them frozen there for an offset";
+        let message = messages::ccer_kept_elsewhere();
         Err(Rejection::new(Reason::NotIssuedHere, field, message))
     }
 
@@ -331,7 +331,7 @@ impl Ledger {
         if kind != AccountKind::Person || self.switch(Name::Persons, Scope::All, self.today()) {
             return Ok(());
         }
-        let message = "persons are not admitted; two officers set the parameter persons to on";
+        let message = messages::persons_off();
         Err(Rejection::new(Reason::SwitchedOff, "kind", message))
     }
 
@@ -341,7 +341,7 @@ impl Ledger {
         if self.switch(Name::Repos, Scope::All, self.today()) {
             return Ok(());
         }
-        let message = "the registry has switched repos off; trade at the exchange, or pledge";
+        let message = messages::repos_off();
         Err(Rejection::new(Reason::SwitchedOff, "", message))
     }
 }

@@ -9,9 +9,11 @@ use std::fmt;
 use smallvec::SmallVec;
 
 use super::lists::{Source, Sources, Weights};
+use super::messages;
 use crate::compliance::ComplianceYear;
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
+use crate::message::Message;
 use crate::types::{Date, Quantity};
 
 /// Maximum number of ranges in one value of hours or days.
@@ -230,39 +232,23 @@ impl Form {
     }
 
     /// Returns the rejection message that describes the valid values.
-    pub(super) fn remedy(self, name: impl fmt::Display) -> String {
+    pub(super) fn remedy(self, name: impl fmt::Display) -> Message {
         match self {
-            Self::Percent(least, most) => format!(
-                "{name} is a number of per cent from {} to {} with at most two decimals, such \
-                 as 7.5",
-                Percent(least),
-                Percent(most)
-            ),
-            Self::Tonnes(least) => {
-                format!("{name} is whole tonnes in digits alone, at least {least}")
+            Self::Percent(least, most) => {
+                messages::expected_percent(name, Percent(least), Percent(most))
             }
-            Self::Day => format!("{name} is a date such as 2026-12-31"),
-            Self::Vintages => {
-                format!("{name} is a first and a last year of 2019 to 2099, such as 2019-2026")
+            Self::Tonnes(least) => messages::expected_tonnes(name, least),
+            Self::Day => messages::expected_date(name),
+            Self::Vintages => messages::expected_vintages(name),
+            Self::Hours => messages::expected_hours(name),
+            Self::Days => messages::expected_days(name),
+            Self::Controls => messages::expected_controls(name),
+            Self::Switch => messages::expected_switch(name),
+            Self::Whole(least, most) => messages::expected_number(name, least, most),
+            Self::Sources([first, second]) => {
+                messages::expected_sources(name, first.word(), second.word())
             }
-            Self::Hours => {
-                format!("{name} is hours in Beijing, in order, such as 09:30-11:30,13:00-15:00")
-            }
-            Self::Days => {
-                format!("{name} is days of the year, in order, such as 01-01..01-03,04-06, or none")
-            }
-            Self::Controls => format!("{name} is basic or strict"),
-            Self::Switch => format!("{name} is on or off"),
-            Self::Whole(least, most) => format!("{name} is a whole number from {least} to {most}"),
-            Self::Sources([first, second]) => format!(
-                "{name} is {}, {}, both with a comma in the order of their use, or none",
-                first.word(),
-                second.word()
-            ),
-            Self::Weights => format!(
-                "{name} is vintages in order with per cent that come to 100, such as \
-                 2024=40,2025=60, or none"
-            ),
+            Self::Weights => messages::expected_weights(name),
         }
     }
 }

@@ -3,8 +3,7 @@
 //!
 //! This is also how a pledge moves from an old vintage to a new one.
 
-use super::PledgeEvent;
-use crate::amount::format_price;
+use super::{PledgeEvent, messages};
 use crate::holder::account::positive_quantity;
 use crate::journal::Position;
 use crate::ledger::Ledger;
@@ -34,7 +33,7 @@ impl Ledger {
         self.require_pledgor(actor, &*self.known_pledge(id)?)?;
         let pledge = &*self.pledge_in(id, version, &AMENDABLE)?;
         if pledge.substitution.is_some() {
-            let message = format!("pledge {} has other tonnes on offer already", id.0);
+            let message = messages::substitution_open(id.0);
             return Err(Rejection::new(Reason::SubstitutionOpen, FIELD, message));
         }
         require_no_stay(pledge)?;
@@ -84,11 +83,10 @@ impl Ledger {
         if covers(&pledge.terms, offer.quantity, offer.reference_price) {
             return Ok(());
         }
-        let message = format!(
-            "{} t of {} at {} would not cover the loan as the contract says",
+        let message = messages::substitute_too_small(
             offer.quantity.0,
             offer.instrument,
-            format_price(offer.reference_price)
+            offer.reference_price,
         );
         Err(Rejection::new(Reason::CoverBelowContract, "quantity_tco2e", message))
     }
@@ -105,26 +103,19 @@ impl Ledger {
         require_no_stay(pledge)?;
         self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
         if offer.expires_at <= self.now() {
-            let message = format!(
-                "the other tonnes of pledge {} were offered until {} ms",
-                id.0, offer.expires_at.0
-            );
+            let message = messages::substitution_expired(id.0, offer.expires_at.0);
             return Err(Rejection::new(Reason::ProposalExpired, FIELD, message));
         }
         let known = self.known_instrument(offer.instrument, FIELD)?;
         if !self.has_fresh_close(known) {
-            let message = format!(
-                "the last settled close of {} is older than {PRICE_LIFE_DAYS} days, or in dispute",
-                offer.instrument
-            );
+            let message = messages::close_stale(offer.instrument, PRICE_LIFE_DAYS);
             return Err(Rejection::new(Reason::PriceStale, FIELD, message));
         }
         if !covers(&pledge.terms, offer.quantity, known.last_close) {
-            let message = format!(
-                "{} t of {} at {} would not cover the loan as the contract says",
+            let message = messages::substitute_too_small(
                 offer.quantity.0,
                 offer.instrument,
-                format_price(known.last_close)
+                known.last_close,
             );
             return Err(Rejection::new(Reason::CoverBelowContract, FIELD, message));
         }
@@ -179,7 +170,7 @@ impl Ledger {
 
 fn open_substitution(pledge: &Pledge) -> Result<Substitution, Rejection> {
     pledge.substitution.ok_or_else(|| {
-        let message = format!("pledge {} has no other tonnes on offer", pledge.id.0);
+        let message = messages::no_substitution(pledge.id.0);
         Rejection::new(Reason::NoSubstitution, FIELD, message)
     })
 }

@@ -1,7 +1,6 @@
 //! The maximum secured amount of a pledge, which caps the pledgee's claim.
 
-use super::{PledgeEvent, record};
-use crate::amount::format_yuan;
+use super::{PledgeEvent, messages, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::pledge::check::{FIELD, require_state};
@@ -34,11 +33,11 @@ impl Ledger {
             return Ok(());
         }
         if offer.ceiling.is_none() {
-            let message = "under strict controls a pledge states its maximum secured amount";
+            let message = messages::ceiling_required();
             return Err(Rejection::new(Reason::FieldMissing, CEILING, message));
         }
         if offer.terms.cure_period_ms < STRICT_CURE_PERIOD_MS {
-            let message = "under strict controls the cure period is at least one day";
+            let message = messages::cure_period_required();
             return Err(Rejection::new(Reason::OutOfRange, "terms.cure_period_ms", message));
         }
         Ok(())
@@ -54,12 +53,7 @@ impl Ledger {
         let twice = || self.is_strict().then_some(Fen(pledge.terms.principal.0.saturating_mul(2)));
         match self.pledge_ceiling(pledge.id).or_else(twice) {
             Some(ceiling) if claim > ceiling => {
-                let message = format!(
-                    "pledge {} secures at most {} yuan, and the claim is {} yuan",
-                    pledge.id.0,
-                    format_yuan(ceiling),
-                    format_yuan(claim)
-                );
+                let message = messages::claim_exceeds_ceiling(pledge.id.0, ceiling, claim);
                 Err(Rejection::new(Reason::ClaimExceeded, "claim_yuan", message))
             }
             _ => Ok(()),
@@ -75,7 +69,7 @@ impl Ledger {
         let pledge = &*self.known_pledge(id)?;
         require_state(pledge, &[PledgeState::Active, PledgeState::MarginCall])?;
         if self.pledge_ceiling(id).is_some() {
-            let message = format!("pledge {} already has a maximum secured amount", id.0);
+            let message = messages::ceiling_exists(id.0);
             return Err(Rejection::new(Reason::OutOfRange, FIELD, message));
         }
         check_ceiling(ceiling, pledge.terms.principal)?;
@@ -94,9 +88,6 @@ fn check_ceiling(ceiling: Fen, principal: Fen) -> Result<(), Rejection> {
     if ceiling >= principal {
         return Ok(());
     }
-    let message = format!(
-        "the maximum secured amount must be at least the principal of {} yuan",
-        format_yuan(principal)
-    );
+    let message = messages::ceiling_below_principal(principal);
     Err(Rejection::new(Reason::OutOfRange, CEILING, message))
 }

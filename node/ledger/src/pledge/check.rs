@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use super::messages;
 use crate::holder::{is_of_firm, is_officer};
 use crate::journal::Position;
 use crate::ledger::Ledger;
@@ -18,7 +19,7 @@ fn require_party(actor: &str, role: &str, id: u32) -> Result<(), Rejection> {
     if actor.strip_prefix(role).and_then(|rest| rest.strip_prefix('/')) == Some(&*id.to_string()) {
         return Ok(());
     }
-    let message = format!("{actor} is not the party that may do this, which is {role}/{id}");
+    let message = messages::wrong_party(actor, role, id);
     Err(Rejection::new(Reason::NotCounterparty, FIELD, message))
 }
 
@@ -34,10 +35,7 @@ pub(super) fn require_no_stay(pledge: &Pledge) -> Result<(), Rejection> {
     if pledge.stays == 0 {
         return Ok(());
     }
-    let message = format!(
-        "a court keeps pledge {} from being released or disposed of; its freeze must be lifted first",
-        pledge.id.0
-    );
+    let message = messages::court_stay(pledge.id.0);
     Err(Rejection::new(Reason::CourtStay, FIELD, message))
 }
 
@@ -64,7 +62,7 @@ impl Ledger {
     /// Returns the pledge, or rejects with `UNKNOWN_PLEDGE`.
     pub(crate) fn known_pledge(&self, id: PledgeId) -> Result<Cow<'_, Pledge>, Rejection> {
         self.pledge(id).ok_or_else(|| {
-            Rejection::new(Reason::UnknownPledge, FIELD, format!("no pledge {}", id.0))
+            Rejection::new(Reason::UnknownPledge, FIELD, messages::unknown_pledge(id.0))
         })
     }
 
@@ -90,16 +88,12 @@ impl Ledger {
     ) -> Result<Cow<'_, Pledge>, Rejection> {
         let pledge = self.known_pledge(id)?;
         if pledge.version != version {
-            let message = format!(
-                "pledge {} has version {}, this was meant for version {version}; look at it again",
-                id.0, pledge.version
-            );
+            let message = messages::stale_version(id.0, pledge.version, version);
             return Err(Rejection::new(Reason::StaleVersion, "version", message));
         }
         require_state(&pledge, states)?;
         if pledge.state.is_open() {
-            let (claim, of) =
-                (format_args!("pledge {}", id.0), (pledge.pledgor, pledge.instrument));
+            let (claim, of) = (|| messages::claim(id.0), (pledge.pledgor, pledge.instrument));
             self.require_reserved(claim, of, Position::Pledged, pledge.quantity)?;
         }
         Ok(pledge)
@@ -112,12 +106,9 @@ pub(super) fn require_state(pledge: &Pledge, states: &[PledgeState]) -> Result<(
     }
     let expired = pledge.state == PledgeState::Expired;
     let reason = if expired { Reason::ProposalExpired } else { Reason::PledgeNotActive };
-    let needed: Vec<_> = states.iter().map(|state| state.name()).collect();
-    let message = format!(
-        "pledge {} is {}, this needs {}",
-        pledge.id.0,
-        pledge.state.name(),
-        needed.join(" or ")
-    );
+    let mut names = states.iter().map(|state| state.name());
+    let first = messages::state(names.next().unwrap_or_default());
+    let needed = names.fold(first, messages::states);
+    let message = messages::wrong_state(pledge.id.0, pledge.state.name(), needed);
     Err(Rejection::new(reason, FIELD, message))
 }

@@ -1,8 +1,7 @@
 //! Default and enforcement. The proceeds of a sale go to the pledgee up to its claim, and the
 //! remainder goes to the pledgor.
 
-use super::PledgeEvent;
-use crate::amount::{format_price, format_yuan};
+use super::{PledgeEvent, messages};
 use crate::calendar::beijing_day_end;
 use crate::cash::{
     cash_debit_posting, into_control_account, minus, out_of_control_account, plus, positive_amount,
@@ -35,29 +34,27 @@ impl Ledger {
         // could delay a default indefinitely by changing the pledge.
         let pledge = &*self.pledge_at_or_after_version(id, version, &needed)?;
         if claim.0 <= 0 {
-            let message = format!("claim_yuan is {}, it must be at least 0.01", format_yuan(claim));
+            let message = messages::claim_not_positive(claim);
             return Err(Rejection::new(Reason::NotPositive, "claim_yuan", message));
         }
         self.check_claim(pledge, claim)?;
         let over = cure_period_end(pledge);
         if self.now() < over {
-            let message = format!("pledge {} can be cured until {} ms", id.0, over.0);
+            let message = messages::cure_period_open(id.0, over.0);
             return Err(Rejection::new(Reason::CurePeriodOpen, FIELD, message));
         }
         let closed = self.known_instrument(pledge.instrument, FIELD)?.last_close_date;
         if let Some(date) = closed.filter(|date| self.is_disputed(*date))
             && self.now() < overdue(pledge)
         {
-            let message = format!("the close of {date} is in dispute: the call may not stand");
+            let message = messages::call_close_disputed(date);
             return Err(Rejection::new(Reason::CurePeriodOpen, FIELD, message));
         }
         if let Some(date) = closed.filter(|date| self.is_unconfirmed(*date))
             && self.now() < overdue(pledge)
             && self.rules_version() >= RULES_V9
         {
-            let message = format!(
-                "the close of {date} is not confirmed, or its day is suspended; wait for it"
-            );
+            let message = messages::close_not_confirmed(date);
             return Err(Rejection::new(Reason::CurePeriodOpen, FIELD, message));
         }
         let pledge = pledge.to_ref();
@@ -162,10 +159,7 @@ impl Ledger {
         if trade.price >= lowest {
             return Ok(());
         }
-        let message = format!(
-            "under strict controls collateral is sold for at least {} yuan a tonne",
-            format_price(lowest)
-        );
+        let message = messages::sale_price_too_low(lowest);
         Err(Rejection::new(Reason::PriceLimit, "trade.price_yuan", message))
     }
 
@@ -197,12 +191,7 @@ impl Ledger {
         let known = self.known_bank(bank, "bank_id")?;
         positive_amount(amount)?;
         if known.proceeds < amount {
-            let message = format!(
-                "bank {} has {} yuan of proceeds, {} were to be taken",
-                bank.0,
-                format_yuan(known.proceeds),
-                format_yuan(amount)
-            );
+            let message = messages::proceeds_short(bank.0, known.proceeds, amount);
             return Err(Rejection::new(Reason::InsufficientCash, "amount_yuan", message));
         }
         let left = minus(known.proceeds, amount)?;
@@ -226,31 +215,23 @@ fn check_sale(pledge: &Pledge, trade: &Trade) -> Result<(), Rejection> {
     let refuse =
         |reason, name: &str, message| Err(Rejection::new(reason, format!("trade.{name}"), message));
     if trade.seller != pledge.pledgor {
-        let message = format!("pledge {} is of account {}", pledge.id.0, pledge.pledgor.0);
+        let message = messages::of_other_account(pledge.id.0, pledge.pledgor.0);
         return refuse(Reason::NotCounterparty, "seller_account", message);
     }
     if trade.seller_bank != pledge.pledgee {
-        let message = format!(
-            "what a disposal brings is paid at the pledgee, which is bank {}",
-            pledge.pledgee.0
-        );
+        let message = messages::paid_at_pledgee(pledge.pledgee.0);
         return refuse(Reason::NotCounterparty, "seller_bank", message);
     }
     if trade.instrument != pledge.instrument {
-        let message = format!("pledge {} is of {}", pledge.id.0, pledge.instrument);
+        let message = messages::of_other_instrument(pledge.id.0, pledge.instrument);
         return refuse(Reason::WrongInstrument, "instrument", message);
     }
     let due = minus(pledge.claim, pledge.proceeds)?;
     let one_less = i128::from(trade.quantity.0).saturating_sub(1);
     let enough = one_less.saturating_mul(trade.price.0.into()) >= i128::from(due.0);
     if trade.quantity > pledge.quantity || (enough && trade.quantity.0 > 1) {
-        let message = format!(
-            "pledge {} holds {} t for {} yuan still claimed; {} t at this price are more than that",
-            pledge.id.0,
-            pledge.quantity.0,
-            format_yuan(due),
-            trade.quantity.0
-        );
+        let message =
+            messages::over_disposal(pledge.id.0, pledge.quantity.0, due, trade.quantity.0);
         return refuse(Reason::OverDisposal, "quantity_tco2e", message);
     }
     Ok(())

@@ -1,8 +1,7 @@
 //! The insurer of a pledge. It may read the pledge, and takes over the pledgee's claim by paying it.
 
 use super::check::{FIELD, require_no_stay, require_pledgee, require_state};
-use super::{Pledge, PledgeEvent, PledgeRef, PledgeState, record};
-use crate::amount::format_yuan;
+use super::{Pledge, PledgeEvent, PledgeRef, PledgeState, messages, record};
 use crate::cash::{
     cash_credit_posting, cash_debit_posting, into_control_account, minus, out_of_control_account,
     plus,
@@ -61,8 +60,7 @@ impl Ledger {
             return Ok(());
         }
         let Some(insurer) = self.claim_holder(id) else { return Ok(()) };
-        let message =
-            format!("account {} has paid and taken over the claim of pledge {}", insurer.0, id.0);
+        let message = messages::claim_taken_over(insurer.0, id.0);
         Err(Rejection::new(Reason::ClaimTakenOver, FIELD, message))
     }
 
@@ -82,11 +80,11 @@ impl Ledger {
         if self.known_account(insurer, INSURER)?.kind != AccountKind::Institution
             || insurer == pledge.pledgor
         {
-            let message = "the insurer must be an institution other than the pledgor";
+            let message = messages::invalid_insurer();
             return Err(Rejection::new(Reason::AccountKind, INSURER, message));
         }
         if self.pledge.insurers.contains_key(&id) {
-            let message = format!("pledge {} has an insurer; the bank must remove it first", id.0);
+            let message = messages::insurer_named(id.0);
             return Err(Rejection::new(Reason::InsurerNamed, FIELD, message));
         }
         text::check_line(policy, "insurance_policy")?;
@@ -109,11 +107,7 @@ impl Ledger {
         require_pledgee(actor, pledge)?;
         self.require_claim_with_pledgee(id)?;
         let Some(&insurer) = self.pledge.insurers.get(&id) else {
-            return Err(Rejection::new(
-                Reason::NotInsured,
-                FIELD,
-                format!("pledge {} has no insurer", id.0),
-            ));
+            return Err(Rejection::new(Reason::NotInsured, FIELD, messages::no_insurer(id.0)));
         };
         let pledge = pledge.to_ref();
 
@@ -134,7 +128,7 @@ impl Ledger {
     ) -> Result<Pledge, Rejection> {
         let pledge = self.pledge.insurances.get(&(insurer, id)).and_then(|_| self.pledge(id));
         pledge.map(std::borrow::Cow::into_owned).ok_or_else(|| {
-            let message = format!("account {} does not insure pledge {}", insurer.0, id.0);
+            let message = messages::not_the_insurer(insurer.0, id.0);
             Rejection::new(Reason::NotInsured, FIELD, message)
         })
     }
@@ -153,11 +147,7 @@ impl Ledger {
         self.require_claim_with_pledgee(id)?;
         let (bank, due) = (pledge.pledgee, minus(pledge.claim, pledge.proceeds)?);
         if amount != due {
-            let message = format!(
-                "{} yuan are still claimed on pledge {}; the insurer pays exactly that",
-                format_yuan(due),
-                id.0
-            );
+            let message = messages::insurer_pays_claim(due, id.0);
             return Err(Rejection::new(Reason::FiguresDiffer, "amount_yuan", message));
         }
         let before = self.available_cash(Purpose::PledgeClaimPayment, insurer, bank, amount)?;
@@ -197,8 +187,7 @@ impl Ledger {
         let has_paid =
             has_paid || crate::planted::is_disabled(crate::planted::Fix::WaiverNeedsPayment);
         if !has_paid {
-            let message =
-                format!("account {} has not taken over the claim of pledge {}", insurer.0, id.0);
+            let message = messages::claim_not_taken_over(insurer.0, id.0);
             return Err(Rejection::new(Reason::NotCounterparty, FIELD, message));
         }
 

@@ -1,7 +1,6 @@
 //! The life of a pledge that both parties have agreed on: activation, added collateral and release.
 
-use super::PledgeEvent;
-use crate::amount::format_price;
+use super::{PledgeEvent, messages};
 use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::Position;
 use crate::ledger::Ledger;
@@ -29,7 +28,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::FilingReferenceMissing,
                 "filing_reference",
-                "a pledge is recognised with its reference in the movable-property registration",
+                messages::filing_reference_missing(),
             ));
         }
         text::check_line(filing_reference, "filing_reference")?;
@@ -94,10 +93,7 @@ impl Ledger {
         positive_quantity(quantity, "quantity_tco2e")?;
         let left = pledge.quantity.checked_sub(quantity).filter(|left| left.0 >= 0);
         let left = left.ok_or_else(|| {
-            let message = format!(
-                "pledge {} holds {} t, {} t were to be released",
-                id.0, pledge.quantity.0, quantity.0
-            );
+            let message = messages::release_exceeds_pledged(id.0, pledge.quantity.0, quantity.0);
             Rejection::new(Reason::ReleaseExceedsPledged, "quantity_tco2e", message)
         })?;
         if left > Quantity(0) {
@@ -139,21 +135,13 @@ impl Ledger {
     fn check_cover(&self, pledge: &Pledge, left: Quantity) -> Result<(), Rejection> {
         let known = self.known_instrument(pledge.instrument, FIELD)?;
         if !self.has_fresh_close(known) {
-            let message = format!(
-                "the last settled close of {} is older than {PRICE_LIFE_DAYS} days, or in dispute; what is left \
-                 cannot be valued",
-                pledge.instrument
-            );
+            let message = messages::release_close_stale(pledge.instrument, PRICE_LIFE_DAYS);
             return Err(Rejection::new(Reason::PriceStale, FIELD, message));
         }
         if covers(&pledge.terms, left, known.last_close) {
             return Ok(());
         }
-        let message = format!(
-            "{} t at {} would not cover the loan as the contract says",
-            left.0,
-            format_price(known.last_close)
-        );
+        let message = messages::remainder_too_small(left.0, known.last_close);
         Err(Rejection::new(Reason::CoverBelowContract, "quantity_tco2e", message))
     }
 

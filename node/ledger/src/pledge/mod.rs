@@ -16,6 +16,7 @@ mod insurance;
 mod invariants;
 mod life;
 mod margin_price;
+pub(crate) mod messages;
 mod offer;
 mod payment;
 mod products;

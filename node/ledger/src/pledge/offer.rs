@@ -1,7 +1,6 @@
 //! The offer of a pledge by the pledgor, and its acceptance or refusal.
 
-use super::{PledgeEvent, record};
-use crate::amount::{format_price, format_yuan};
+use super::{PledgeEvent, messages, record};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::EventKind;
@@ -130,27 +129,26 @@ impl Ledger {
         let terms = &offer.terms;
         text::check_line(&terms.contract, "contract")?;
         if terms.principal.0 <= 0 {
-            let message = format!("principal is {}, it must be > 0", format_yuan(terms.principal));
+            let message = messages::principal_not_positive(terms.principal);
             return Err(Rejection::new(Reason::NotPositive, "principal_yuan", message));
         }
         if day_number(terms.maturity) <= beijing_day_number(self.now()) {
-            let message = format!("{} is not later than today in Beijing", terms.maturity);
+            let message = messages::maturity_not_in_future(terms.maturity);
             return Err(Rejection::new(Reason::OutOfRange, "maturity_date", message));
         }
         if !(1..=10_000).contains(&terms.loan_to_value_bp) {
-            let message = format!("{} is not 1 to 10,000", terms.loan_to_value_bp);
+            let message = messages::invalid_loan_to_value(terms.loan_to_value_bp);
             return Err(Rejection::new(Reason::OutOfRange, "loan_to_value_bp", message));
         }
         span::check(terms.cure_period_ms, CURE_PERIOD_LIMIT_MS, "cure_period_ms")?;
         self.check_lines(terms.into(), offer.instrument)?;
         self.check_usable(offer.instrument, terms.maturity, "maturity_date")?;
         if !covers(terms, offer.quantity, terms.reference_price) {
-            let message = format!(
-                "{} yuan is more than {} basis points of {} t at {}",
-                format_yuan(terms.principal),
+            let message = messages::loan_to_value_exceeded(
+                terms.principal,
                 terms.loan_to_value_bp,
                 offer.quantity.0,
-                format_price(terms.reference_price)
+                terms.reference_price,
             );
             return Err(Rejection::new(Reason::LtvExceeded, "principal_yuan", message));
         }
@@ -169,19 +167,11 @@ impl Ledger {
     ) -> Result<(), Rejection> {
         let Lines { reference_price, reference_date, warning_price, disposal_price } = lines;
         if disposal_price.0 <= 0 || disposal_price > warning_price {
-            let message = format!(
-                "the disposal line {} must be > 0 and not above the warning line {}",
-                format_price(disposal_price),
-                format_price(warning_price)
-            );
+            let message = messages::invalid_disposal_price(disposal_price, warning_price);
             return Err(Rejection::new(Reason::OutOfRange, "disposal_price_yuan", message));
         }
         if warning_price > reference_price {
-            let message = format!(
-                "the warning line {} is above the reference price {}",
-                format_price(warning_price),
-                format_price(reference_price)
-            );
+            let message = messages::warning_above_reference(warning_price, reference_price);
             return Err(Rejection::new(Reason::OutOfRange, "warning_price_yuan", message));
         }
         let known = self.known_instrument(instrument, "instrument")?;
@@ -189,14 +179,10 @@ impl Ledger {
         if settled == (Some(reference_date), reference_price) && self.has_fresh_close(known) {
             return Ok(());
         }
-        let last = known.last_close_date.map_or_else(
-            || "none is settled yet".to_owned(),
-            |date| format!("the last is {} of {date}", format_price(known.last_close)),
-        );
-        let message = format!(
-            "a contract of now is made at the last settled close, not older than \
-             {PRICE_LIFE_DAYS} days: {last}"
-        );
+        let last = known
+            .last_close_date
+            .map_or_else(messages::no_close, |date| messages::last_close(known.last_close, date));
+        let message = messages::reference_price_stale(PRICE_LIFE_DAYS, last);
         Err(Rejection::new(Reason::PriceStale, "reference_price_yuan", message))
     }
 
@@ -212,9 +198,7 @@ impl Ledger {
         match self.usable_until(instrument).filter(|until| day_number(*until) < needed) {
             None => Ok(()),
             Some(until) => {
-                let message = format!(
-                    "{instrument} cannot be used after {until}, the loan is due on {maturity}"
-                );
+                let message = messages::vintage_expiring(instrument, until, maturity);
                 Err(Rejection::new(Reason::VintageExpiring, field, message))
             }
         }
@@ -227,10 +211,7 @@ impl Ledger {
         if !overdue || self.rules_version() < MATURITY_ENDS_OFFERS {
             return Ok(());
         }
-        let message = format!(
-            "the loan of pledge {} was due on {maturity}; offer a pledge with a later maturity",
-            pledge.id.0
-        );
+        let message = messages::loan_matured(pledge.id.0, maturity);
         Err(Rejection::new(Reason::OutOfRange, "maturity_date", message))
     }
 
@@ -244,7 +225,7 @@ impl Ledger {
         self.check_usable(pledge.instrument, pledge.terms.maturity, FIELD)?;
         let closed = self.known_instrument(pledge.instrument, FIELD)?.last_close_date;
         let Some(date) = closed.filter(|date| self.is_disputed(*date)) else { return Ok(()) };
-        let message = format!("the close of {date} is in dispute; wait until it is settled");
+        let message = messages::close_disputed(date);
         Err(Rejection::new(Reason::PriceStale, FIELD, message))
     }
 
@@ -257,8 +238,7 @@ impl Ledger {
         require_pledgee(actor, &*self.known_pledge(id)?)?;
         let pledge = &*self.pledge_in(id, version, &[PledgeState::Proposed])?;
         if pledge.expires_at <= self.now() {
-            let message =
-                format!("the offer of pledge {} ended at {} ms", id.0, pledge.expires_at.0);
+            let message = messages::offer_expired(id.0, pledge.expires_at.0);
             return Err(Rejection::new(Reason::ProposalExpired, FIELD, message));
         }
         self.require_not_overdue(pledge)?;

@@ -1,7 +1,6 @@
 //! Payment of the pledgee's claim by the pledgor, which ends a default without a sale.
 
-use super::PledgeEvent;
-use crate::amount::format_yuan;
+use super::{PledgeEvent, messages};
 use crate::cash::{cash_debit_posting, into_control_account, minus, plus};
 use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
@@ -35,12 +34,7 @@ impl Ledger {
             self.available_cash(Purpose::PledgeClaimPayment, of.pledgor, of.pledgee, amount)?;
         let due = minus(pledge.claim, pledge.proceeds)?;
         if amount > due {
-            let message = format!(
-                "{} yuan are still claimed on pledge {}, {} were to be paid",
-                format_yuan(due),
-                id.0,
-                format_yuan(amount)
-            );
+            let message = messages::payment_exceeds_claim(due, id.0, amount);
             return Err(Rejection::new(Reason::ClaimExceeded, "amount_yuan", message));
         }
         let balance = CashBalance { available: minus(before.available, amount)?, ..before };

@@ -5,7 +5,7 @@
 
 use super::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeEvent, PledgeOffer,
-    PledgeTerms, record,
+    PledgeTerms, messages, record,
 };
 use crate::calendar::beijing_midnight;
 use crate::encoding::stored::stored_struct;
@@ -73,37 +73,25 @@ impl UndertakingTerms {
         text::check_line(&self.contract, "contract")?;
         let is_share = |bp: u32, most: u32| (1..=most).contains(&bp);
         let conditions = [
-            (
-                self.instrument.vintage().is_some(),
-                "instrument",
-                "the instrument must be a vintage of allowances",
-            ),
-            (self.principal.0 > 0, "principal_yuan", "the principal must be greater than 0"),
-            (
-                self.ceiling >= self.principal,
-                "max_secured_yuan",
-                "the maximum secured amount must be at least the principal",
-            ),
-            (self.maturity > today, "maturity_date", "the maturity date must be later than today"),
+            (self.instrument.vintage().is_some(), "instrument", messages::undertaking_instrument()),
+            (self.principal.0 > 0, "principal_yuan", messages::undertaking_principal()),
+            (self.ceiling >= self.principal, "max_secured_yuan", messages::undertaking_ceiling()),
+            (self.maturity > today, "maturity_date", messages::undertaking_maturity()),
             (
                 is_share(self.loan_to_value_bp, 10_000),
                 "loan_to_value_bp",
-                "a share must be 1 to 10,000 basis points",
+                messages::undertaking_share(),
             ),
-            (
-                is_share(self.warning_bp, 10_000),
-                "warning_bp",
-                "a share must be 1 to 10,000 basis points",
-            ),
+            (is_share(self.warning_bp, 10_000), "warning_bp", messages::undertaking_share()),
             (
                 is_share(self.disposal_bp, self.warning_bp),
                 "disposal_bp",
-                "the disposal price must be above 0 and at most the warning price",
+                messages::undertaking_prices(),
             ),
             (
                 (DAY_MS..=CURE_PERIOD_LIMIT_MS).contains(&self.cure_period_ms),
                 "cure_period_ms",
-                "the cure period must be 1 to 90 days",
+                messages::undertaking_cure_period(),
             ),
         ];
         match conditions.into_iter().find(|(holds, ..)| !holds) {
@@ -146,15 +134,11 @@ impl Ledger {
         self.known_bank(terms.bank, "terms.bank_id")?;
         terms.check(self.today()).map_err(|refused| refused.inside("terms"))?;
         if self.has_final_allocation(account, terms.instrument) {
-            let message = format!(
-                "account {} has its final allocation of {}; offer an ordinary pledge",
-                account.0, terms.instrument
-            );
+            let message = messages::already_allocated(account.0, terms.instrument);
             return Err(Rejection::new(Reason::AlreadyAllocated, "terms.instrument", message));
         }
         if self.undertakings_of(account).count() >= UNDERTAKINGS_LIMIT {
-            let message =
-                format!("a firm has at most {UNDERTAKINGS_LIMIT} open undertakings; end one first");
+            let message = messages::too_many_undertakings(UNDERTAKINGS_LIMIT);
             return Err(Rejection::new(Reason::TooLong, "account_id", message));
         }
 
@@ -181,10 +165,7 @@ impl Ledger {
         let Some(bank) =
             self.pledge.undertakings.get(&(account, id)).map(|it| it.terms.bank).filter(is_party)
         else {
-            let message = format!(
-                "{actor} is not a party to an open undertaking {id} of account {}",
-                account.0
-            );
+            let message = messages::unknown_undertaking(actor, id, account.0);
             return Err(Rejection::new(Reason::UnknownUndertaking, "undertaking_id", message));
         };
 

@@ -19,6 +19,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::affected::{SettledTrades, named_accounts};
+use super::messages;
 use super::view::{PreTradeAccount, PreTradeMarket};
 use crate::history::Source;
 use crate::ledger::Ledger;
@@ -145,9 +146,7 @@ impl PreTradeFeed {
     fn restart_if_needed(&mut self, ledger: &Ledger) -> Result<u64, Rejection> {
         let (last, event) = (ledger.journal().leaves(), self.position.through_event);
         if event > last {
-            let message = format!(
-                "event {event} is beyond the end of the journal, whose last event is {last}"
-            );
+            let message = messages::event_ahead(event, last);
             return Err(Rejection::new(Reason::PositionAhead, "cursor", message));
         }
         if self.starts_snapshot || !self.position.has_terms_of(ledger) {

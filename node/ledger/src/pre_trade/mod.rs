@@ -5,6 +5,7 @@ mod affected;
 mod events;
 mod feed;
 mod fees;
+pub(crate) mod messages;
 mod reservations;
 mod tables;
 mod view;

@@ -8,9 +8,9 @@
 
 use std::collections::BTreeSet;
 
-use super::fees::{affordable, with_fee};
-use super::{Asset, PreTradeCommand, PreTradeEvent, ReleaseScope, record};
-use crate::amount::format_yuan;
+use super::fees::with_fee;
+use super::view::{sellable, spendable};
+use super::{Asset, PreTradeCommand, PreTradeEvent, ReleaseScope, messages, record};
 use crate::cash::positive_amount;
 use crate::holder::account::positive_quantity;
 use crate::invariants::BrokenInvariant;
@@ -54,13 +54,10 @@ impl Ledger {
         let what = match asset {
             Asset::TradingAllowances(instrument, quantity) => {
                 let reserved = self.reserved_quantity(account, instrument);
-                let free = balances.holding(instrument).trading.0.saturating_sub(reserved.0).max(0);
+                let free = sellable(balances.holding(instrument).trading, reserved).0;
                 if quantity.0 > free {
-                    let message = format!(
-                        "account {} can sell {free} t more of {instrument}, but the reservation \
-                         needs {} t",
-                        account.0, quantity.0
-                    );
+                    let message =
+                        messages::allowances_short(account.0, free, instrument, quantity.0);
                     return Err(Rejection::new(Reason::InsufficientHolding, QUANTITY, message));
                 }
                 EventKind::PreTrade(PreTradeEvent::AllowancesReserved {
@@ -71,18 +68,11 @@ impl Ledger {
                 })
             }
             Asset::Money(bank, amount) => {
-                let limit = affordable(balances.cash(bank).available, self.trading_fee(date));
+                let reserved = self.reserved_amount(account, bank);
                 let free =
-                    Fen(limit.0.saturating_sub(self.reserved_amount(account, bank).0).max(0));
+                    spendable(balances.cash(bank).available, self.trading_fee(date), reserved);
                 if amount > free {
-                    let message = format!(
-                        "account {} can spend {} yuan more at bank {} after trading fees, but the \
-                         reservation needs {} yuan",
-                        account.0,
-                        format_yuan(free),
-                        bank.0,
-                        format_yuan(amount)
-                    );
+                    let message = messages::money_short(account.0, free, bank.0, amount);
                     return Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message));
                 }
                 EventKind::PreTrade(PreTradeEvent::MoneyReserved { date, account, bank, amount })
@@ -99,7 +89,7 @@ impl Ledger {
     fn release_reservations(&mut self, date: Date, scope: ReleaseScope) -> Result<(), Rejection> {
         self.known_day(date)?;
         if self.all_days().keys().next_back() != Some(&date) || !self.has_reservations() {
-            let message = format!("nothing is reserved for {date}");
+            let message = messages::instrument_not_reserved(date);
             return Err(Rejection::new(Reason::NotReserved, "date", message));
         }
         let (account, assets) = match scope {
@@ -115,7 +105,7 @@ impl Ledger {
             }
         };
         if assets.is_empty() {
-            let message = format!("nothing is reserved on account {}", account.0);
+            let message = messages::nothing_reserved(account.0);
             return Err(Rejection::new(Reason::NotReserved, ACCOUNT, message));
         }
 
@@ -165,10 +155,8 @@ impl Ledger {
                 if quantity <= reserved {
                     return Ok(());
                 }
-                let message = format!(
-                    "only {} t of {instrument} are reserved on account {}, so {} t cannot be \
-                     released",
-                    reserved.0, account.0, quantity.0
+                let message = messages::release_exceeds_allowances(
+                    reserved.0, instrument, account.0, quantity.0,
                 );
                 Err(Rejection::new(Reason::NotReserved, QUANTITY, message))
             }
@@ -177,14 +165,7 @@ impl Ledger {
                 if amount <= reserved {
                     return Ok(());
                 }
-                let message = format!(
-                    "only {} yuan at bank {} are reserved on account {}, so {} yuan cannot be \
-                     released",
-                    format_yuan(reserved),
-                    bank.0,
-                    account.0,
-                    format_yuan(amount)
-                );
+                let message = messages::release_exceeds_money(reserved, bank.0, account.0, amount);
                 Err(Rejection::new(Reason::NotReserved, AMOUNT, message))
             }
         }

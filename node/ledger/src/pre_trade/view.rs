@@ -107,20 +107,16 @@ impl Ledger {
         let (is_frozen, is_closed) = (self.is_frozen(account), self.is_closed(account));
         let is_restricted = is_blocked(Purpose::TradeAcceptance);
         let may_trade = !(is_frozen || is_restricted || is_closed);
-        let rest = |limit: i64, reserved: i64| match may_trade {
-            true => limit.saturating_sub(reserved).max(0),
-            false => 0,
-        };
         let allowances = balances.holdings().filter_map(|(instrument, holding)| {
             let (tradable, reserved) =
                 (holding.trading, self.reserved_quantity(account, instrument));
-            let sellable = Quantity(rest(tradable.0, reserved.0));
+            let sellable = if may_trade { sellable(tradable, reserved) } else { Quantity(0) };
             let line = SellableAllowances { instrument, tradable, reserved, sellable };
             (tradable.0 > 0 || reserved.0 > 0).then_some(line)
         });
         let money = balances.all_cash().filter_map(|(bank, balance)| {
             let (available, reserved) = (balance.available, self.reserved_amount(account, bank));
-            let spendable = Fen(rest(affordable(available, fee).0, reserved.0));
+            let spendable = if may_trade { spendable(available, fee, reserved) } else { Fen(0) };
             let line = SpendableMoney { bank, available, reserved, spendable };
             (available.0 > 0 || reserved.0 > 0).then_some(line)
         });
@@ -134,4 +130,14 @@ impl Ledger {
             money: money.collect(),
         })
     }
+}
+
+/// Returns the allowances in the trading position that no order has reserved.
+pub(super) fn sellable(tradable: Quantity, reserved: Quantity) -> Quantity {
+    Quantity(tradable.0.saturating_sub(reserved.0).max(0))
+}
+
+/// Returns the money that an account can spend after trading fees and its reserved orders.
+pub(super) fn spendable(available: Fen, fee: Percent, reserved: Fen) -> Fen {
+    Fen(affordable(available, fee).0.saturating_sub(reserved.0).max(0))
 }

@@ -6,7 +6,7 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::{ProofEvent, record};
+use super::{ProofEvent, messages, record};
 use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
 use crate::emissions::IntensityPeriod;
 use crate::encoding::codec::Writer;
@@ -157,7 +157,7 @@ impl Ledger {
     pub(crate) fn code_and_name(&self, id: AccountId) -> Result<(String, String), Rejection> {
         let found = self.account_at(id).map(|it| (it.uscc_text(), it.name.to_string()));
         found.ok_or_else(|| {
-            Rejection::new(Reason::UnknownAccount, "account_id", format!("no account {}", id.0))
+            Rejection::new(Reason::UnknownAccount, "account_id", messages::unknown_account(id.0))
         })
     }
 
@@ -166,7 +166,7 @@ impl Ledger {
     fn pledge_certificate(&self, actor: &str, id: PledgeId) -> Result<EventKind, Rejection> {
         let may_see = |pledgor| firm_of(actor).is_none() || is_of_firm(actor, pledgor);
         let Some(pledge) = self.pledge(id).filter(|pledge| may_see(pledge.pledgor)) else {
-            let message = format!("no pledge {}", id.0);
+            let message = messages::unknown_pledge(id.0);
             return Err(Rejection::new(Reason::UnknownPledge, "pledge_id", message));
         };
         let (pledgor_uscc, pledgor_name) = self.code_and_name(pledge.pledgor)?;
@@ -212,7 +212,7 @@ impl Ledger {
         let next = self.cancellations_after(EntryFilter::default(), number.saturating_sub(1), 1);
         let Some(it) = next.first().filter(|it| (it.number, it.account) == (number, account))
         else {
-            let message = format!("account {} has no cancellation {number}", account.0);
+            let message = messages::unknown_cancellation(account.0, number);
             return Err(Rejection::new(Reason::UnknownCancellation, "cancellation_id", message));
         };
         let (uscc, name) = self.code_and_name(account)?;
@@ -238,11 +238,11 @@ impl Ledger {
         let next = self.surrenders_after(EntryFilter::default(), number.saturating_sub(1), 1);
         let Some(it) = next.first().filter(|it| (it.number, it.account) == (number, account))
         else {
-            let message = format!("account {} has no surrender {number}", account.0);
+            let message = messages::unknown_surrender(account.0, number);
             return Err(Rejection::new(Reason::UnknownSurrender, FIELD, message));
         };
         let (SurrenderState::Approved, Some(approved_at)) = (it.state, it.decided_at) else {
-            let message = format!("surrender {number} is not approved, so it has no certificate");
+            let message = messages::surrender_not_approved(number);
             return Err(Rejection::new(Reason::NotSurrendered, FIELD, message));
         };
         let (uscc, name) = self.code_and_name(account)?;

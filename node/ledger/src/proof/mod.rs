@@ -7,6 +7,7 @@
 mod certificate;
 mod events;
 mod keys;
+pub(crate) mod messages;
 mod policy;
 mod signing;
 mod tables;

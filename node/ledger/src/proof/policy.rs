@@ -1,7 +1,7 @@
 //! Signing policies, which say whose signatures a log checkpoint needs. Each new policy replaces
 //! the previous one.
 
-use super::{ProofEvent, record};
+use super::{ProofEvent, messages, record};
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -39,11 +39,8 @@ impl Ledger {
     pub fn signing_policy(&self) -> Result<(u64, &SigningPolicy), Rejection> {
         let message = match self.signing_policies().next_back() {
             Some(found @ (_, SigningPolicy { is_void: false, .. })) => return Ok(found),
-            Some(_) => {
-                "the log ended with a restore, or a recovery that may have lost events; have two \
-                 officers set a policy with a new origin"
-            }
-            None => "nobody signs checkpoints yet; have two officers set a policy",
+            Some(_) => messages::log_ended(),
+            None => messages::no_policy(),
         };
         Err(Rejection::new(Reason::NoPolicy, "", message))
     }
@@ -64,10 +61,7 @@ impl Ledger {
         text::check_line(origin, "policy")?;
         text::check_page(text, "policy")?;
         if self.proof.policies.values().any(|former| former.is_void && former.origin == origin) {
-            let message = format!(
-                "the log {origin} has ended: others may hold checkpoints of it that this ledger \
-                 does not go on from; give the log a new origin"
-            );
+            let message = messages::origin_ended(origin);
             return Err(Rejection::new(Reason::OriginEnded, "policy", message));
         }
 

@@ -3,7 +3,7 @@
 //! TLS authenticates a caller but leaves no evidence. Without a signature, the log holds only the
 //! caller's name as one node reported it.
 
-use super::{ProofCommand, ProofEvent, record};
+use super::{ProofCommand, ProofEvent, messages, record};
 use crate::command::Command;
 use crate::emissions::EmissionsCommand;
 use crate::encoding::stored::{stored_numbers, stored_struct};
@@ -123,7 +123,7 @@ impl Ledger {
         text::check_line(holder, "holder")?;
         text::check_line(document, "document")?;
         if let Some(known) = self.proof.signing_keys.get(&key) {
-            let message = format!("this key is or was that of {}; make a new one", known.holder);
+            let message = messages::key_used(&known.holder);
             return Err(Rejection::new(Reason::KeyUsed, KEY, message));
         }
 
@@ -146,7 +146,7 @@ impl Ledger {
         text::check_line(document, "document")?;
         let Some(known) = self.proof.signing_keys.get(&key).filter(|it| it.revoked_event.is_none())
         else {
-            let message = "no such key is in force; look at the list of keys";
+            let message = messages::unknown_key();
             return Err(Rejection::new(Reason::UnknownKey, KEY, message));
         };
 
@@ -181,17 +181,13 @@ impl Ledger {
         let Some(signed) = entry.request.as_ref().and_then(|request| request.signed.as_ref())
         else {
             if matches!(entry.command, Command::Emissions(EmissionsCommand::Declare { .. })) {
-                let message = "every declaration must be signed; send it again with a signature of a \
-                               registered key";
+                let message = messages::declaration_unsigned();
                 return Err(Rejection::new(Reason::SignatureNeeded, SIGNATURE, message));
             }
             let role = SigningRole::of_actor(actor).filter(|_| needs_signature(&entry.command));
             return match role.and_then(|role| self.signatures_demanded(role)) {
                 Some(from) if from <= self.today() => {
-                    let message = format!(
-                        "{actor} must sign this since {from}; send it again with a signature of a \
-                         registered key"
-                    );
+                    let message = messages::signature_required(actor, from);
                     Err(Rejection::new(Reason::SignatureNeeded, SIGNATURE, message))
                 }
                 _ => Ok(()),
@@ -199,14 +195,11 @@ impl Ledger {
         };
         let is_own = |key: &SigningKey| key.holder == *actor && key.revoked_event.is_none();
         if !self.proof.signing_keys.get(&signed.key).is_some_and(is_own) {
-            let message = format!(
-                "the request is signed with a key that {actor} does not have in force; have two \
-                 officers register it"
-            );
+            let message = messages::key_not_in_force(actor);
             return Err(Rejection::new(Reason::UnknownKey, SIGNATURE, message));
         }
         if signed.made_for.as_ref() != self.genesis().map(|genesis| &genesis.cluster_id) {
-            let message = "the signature is not of this request to this cluster";
+            let message = messages::signature_wrong();
             return Err(Rejection::new(Reason::SignatureWrong, SIGNATURE, message));
         }
         Ok(())

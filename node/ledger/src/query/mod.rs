@@ -3,6 +3,7 @@
 pub(crate) mod candles;
 mod events;
 pub(crate) mod lookups;
+pub(crate) mod messages;
 pub(crate) mod overview;
 pub(crate) mod publication;
 mod tables;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use super::{QueryEvent, record};
+use super::{QueryEvent, messages, record};
 use crate::compliance::{ComplianceYear, ObligationTotals, ProvinceCode};
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
@@ -132,15 +132,14 @@ impl Ledger {
         self.known_instrument(totals.instrument, "instrument")?;
         let first = self.all_days().keys().next().copied().unwrap_or(self.today());
         if totals.through >= first {
-            let message =
-                format!("the registry counts by itself from {first} on; name a day before");
+            let message = messages::totals_counted_here(first);
             return Err(Rejection::new(Reason::OutOfRange, "through_date", message));
         }
         let Volumes { listed, block, auction } = totals.volumes;
         for (volume, field) in [(listed, "listed"), (block, "block"), (auction, "auction")] {
             let (tonnes, fen) = (volume.quantity.0, volume.amount.0);
             if tonnes < 0 || tonnes.signum() != fen.signum() {
-                let message = "tonnes and yuan are both 0, or both more";
+                let message = messages::totals_inconsistent();
                 return Err(Rejection::new(Reason::OutOfRange, field, message));
             }
         }
@@ -161,11 +160,11 @@ impl Ledger {
         let day = match date {
             Some(date) => self.known_day(date)?,
             None => self.all_days().values().rfind(|day| day.is_closed()).ok_or_else(|| {
-                Rejection::new(Reason::UnknownDay, "date", "no settlement day is closed so far")
+                Rejection::new(Reason::UnknownDay, "date", messages::no_closed_day())
             })?,
         };
         if !day.is_closed() {
-            return day.wrong_state(Reason::DayState, "CLOSED");
+            return day.not_in_state(Reason::DayState, DayState::Closed);
         }
         let mut lines: BTreeMap<_, ReportLine> = BTreeMap::new();
         let mut total = ReportLine::default();

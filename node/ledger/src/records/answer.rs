@@ -11,6 +11,7 @@ use crate::encoding::stored::Stored;
 use crate::encoding::trades::{status_from_number, status_number};
 use crate::inclusive::InclusiveReceipt;
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::receipt::{Answer, DaySummary, Receipt, TradeResult};
 use crate::records::FORMAT;
 use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
@@ -63,7 +64,7 @@ impl StoredAnswer {
                 writer.u8(0);
                 writer.u16(rejection.reason.number());
                 writer.text(&rejection.field);
-                writer.text(&rejection.message);
+                rejection.message.write_with(writer, Writer::text);
             }
         }
     }
@@ -100,7 +101,7 @@ fn read_outcome(reader: &mut Reader<'_>) -> Result<Result<Receipt, Rejection>, P
         0 => Err(Rejection {
             reason: known(Reason::from_number(reader.u16()?), "reason")?,
             field: reader.text()?,
-            message: reader.text()?,
+            message: Message::read_after(reader.text()?, reader)?,
         }),
         tag => Ok(read_receipt(reader, tag)?),
     })

@@ -2,9 +2,8 @@
 
 use super::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
-    RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, record,
+    RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, messages, record,
 };
-use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
 use crate::ledger::Ledger;
@@ -26,10 +25,7 @@ impl Ledger {
         span::check(time_to_live_ms, REPO_LIFE_LIMIT_MS, "time_to_live_ms")?;
         let open = self.repo.repos.proposed_by(terms.seller);
         if open >= REPOS_PROPOSED_LIMIT {
-            let message = format!(
-                "account {} has {open} repos that wait for their buyers, at most {REPOS_PROPOSED_LIMIT} are allowed; withdraw some first",
-                terms.seller.0
-            );
+            let message = messages::too_many_offers(terms.seller.0, open, REPOS_PROPOSED_LIMIT);
             return Err(Rejection::new(Reason::TooManyRepos, "seller_account", message));
         }
         let next = self.repo.repos.count().checked_add(1).ok_or_else(|| overflow("repo_id"))?;
@@ -60,7 +56,7 @@ impl Ledger {
         self.known_bank(terms.buyer_bank, "buyer_bank")?;
         self.known_instrument(terms.instrument, "instrument")?;
         if terms.seller == terms.buyer {
-            let message = format!("account {} is buyer and seller", terms.buyer.0);
+            let message = messages::self_trade(terms.buyer.0);
             return Err(Rejection::new(Reason::SelfTrade, "buyer_account", message));
         }
         positive_quantity(terms.quantity, "quantity_tco2e")?;
@@ -70,7 +66,7 @@ impl Ledger {
         ];
         for (price, amount, field) in legs {
             if price.0 <= 0 {
-                let message = format!("{field} is not positive, it must be at least 0.01");
+                let message = messages::not_positive(field);
                 return Err(Rejection::new(Reason::NotPositive, field, message));
             }
             amount.ok_or_else(|| overflow(field))?;
@@ -80,9 +76,7 @@ impl Ledger {
         self.check_return_date(terms)?;
         let days = day_number(terms.return_date).saturating_sub(beijing_day_number(self.now()));
         if days > REPO_TENOR_LIMIT_DAYS {
-            let message = format!(
-                "the return is in {days} days, at most {REPO_TENOR_LIMIT_DAYS} are allowed"
-            );
+            let message = messages::tenor_too_long(days, REPO_TENOR_LIMIT_DAYS);
             return Err(Rejection::new(Reason::OutOfRange, "return_date", message));
         }
         Ok(())
@@ -110,11 +104,7 @@ impl Ledger {
         ];
         let outside = prices.into_iter().find(|(price, _)| !(lowest..=highest).contains(price));
         let Some((_, field)) = outside else { return Ok(()) };
-        let message = format!(
-            "under strict controls the prices of a repo must be from {} to {} yuan",
-            format_price(lowest),
-            format_price(highest)
-        );
+        let message = messages::price_outside_band(lowest, highest);
         Err(Rejection::new(Reason::PriceLimit, field, message))
     }
 
@@ -125,18 +115,14 @@ impl Ledger {
         if let Some(until) = until.filter(|until| *until < terms.return_date)
             && self.rules_version() >= RULES_V9
         {
-            let message = format!(
-                "{} cannot be used after {until}; propose an earlier return",
-                terms.instrument
-            );
+            let message = messages::vintage_expiring(terms.instrument, until);
             return Err(Rejection::new(Reason::VintageExpiring, "return_date", message));
         }
         let today = day_number(terms.return_date) >= beijing_day_number(self.now());
         if today && terms.deadline() > self.now() {
             return Ok(());
         }
-        let message =
-            format!("{} with its grace is over; propose a later return", terms.return_date);
+        let message = messages::return_date_passed(terms.return_date);
         Err(Rejection::new(Reason::ReturnDatePassed, "return_date", message))
     }
 
@@ -149,10 +135,7 @@ impl Ledger {
         if !fell_due || self.rules_version() < REPO_OPENS_BEFORE_ITS_RETURN {
             return Ok(());
         }
-        let message = format!(
-            "the return of repo {} fell due on {}, before it was accepted; propose a later return",
-            repo.id.0, repo.terms.return_date
-        );
+        let message = messages::return_due_before_acceptance(repo.id.0, repo.terms.return_date);
         Err(Rejection::new(Reason::ReturnDatePassed, "return_date", message))
     }
 
@@ -164,7 +147,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let repo = self.repo_of(id, account)?;
         if account != repo.terms.buyer {
-            let message = format!("account {} is the seller; the buyer accepts", account.0);
+            let message = messages::seller_cannot_accept(account.0);
             return Err(Rejection::new(Reason::NotRepoParty, "account_id", message));
         }
         let repo = self.proposed_repo(repo)?;
@@ -210,7 +193,7 @@ impl Ledger {
         if repo.terms.is_party(account) {
             return Ok(repo);
         }
-        let message = format!("account {} is no party of repo {}", account.0, id.0);
+        let message = messages::not_a_party(account.0, id.0);
         Err(Rejection::new(Reason::NotRepoParty, "account_id", message))
     }
 
@@ -220,7 +203,7 @@ impl Ledger {
             return Err(wrong_state(&repo, "PROPOSED"));
         }
         if repo.expires_at <= self.now() {
-            let message = format!("repo {} expired at {} ms", repo.id.0, repo.expires_at.0);
+            let message = messages::offer_expired(repo.id.0, repo.expires_at.0);
             return Err(Rejection::new(Reason::RepoExpired, "repo_id", message));
         }
         Ok(repo)
@@ -240,7 +223,7 @@ impl Ledger {
         let is_discreet = self.rules_version() >= REPO_REJECTIONS_ARE_DISCREET;
         match short {
             RepoShortage::Frozen => {
-                let message = format!("a court froze account {} or {}", leg.giver.0, leg.taker.0);
+                let message = messages::account_frozen(leg.giver.0, leg.taker.0);
                 Rejection::new(Reason::AccountFrozen, "repo_id", message)
             }
             RepoShortage::Goods => {
@@ -249,19 +232,15 @@ impl Ledger {
                     return claimed(leg.giver, repo.id, self.leg_blockers(&leg)[0]);
                 }
                 if is_discreet {
-                    let message = format!(
-                        "account {} has too few allowances to trade for repo {}",
-                        leg.giver.0, repo.id.0
-                    );
+                    let message = messages::allowances_insufficient(leg.giver.0, repo.id.0);
                     return Rejection::new(Reason::GoodsShort, "repo_id", message);
                 }
-                let message = format!(
-                    "account {} has {} t of {} to trade, repo {} needs {} t",
+                let message = messages::allowances_short(
                     leg.giver.0,
                     held.unwrap_or_default().trading.0,
                     terms.instrument,
                     repo.id.0,
-                    terms.quantity.0
+                    terms.quantity.0,
                 );
                 Rejection::new(Reason::GoodsShort, "repo_id", message)
             }
@@ -272,19 +251,15 @@ impl Ledger {
                     return claimed(leg.taker, repo.id, self.leg_blockers(&leg)[1]);
                 }
                 if is_discreet {
-                    let message = format!(
-                        "account {} has too little money at bank {} for repo {}",
-                        leg.taker.0, bank.0, repo.id.0
-                    );
+                    let message = messages::money_insufficient(leg.taker.0, bank.0, repo.id.0);
                     return Rejection::new(Reason::CashShort, "repo_id", message);
                 }
-                let message = format!(
-                    "account {} has {} yuan at bank {}, repo {} needs {}",
+                let message = messages::money_short(
                     leg.taker.0,
-                    format_yuan(cash.unwrap_or_default().available),
+                    cash.unwrap_or_default().available,
                     bank.0,
                     repo.id.0,
-                    format_yuan(leg.amount)
+                    leg.amount,
                 );
                 Rejection::new(Reason::CashShort, "repo_id", message)
             }
@@ -297,7 +272,7 @@ impl Ledger {
     /// Rejects with `UNKNOWN_REPO` if it does not exist.
     pub fn known_repo(&self, id: RepoId) -> Result<Repo, Rejection> {
         self.repo.repos.get(id).ok_or_else(|| {
-            Rejection::new(Reason::UnknownRepo, "repo_id", format!("no repo {}", id.0))
+            Rejection::new(Reason::UnknownRepo, "repo_id", messages::unknown_repo(id.0))
         })
     }
 }
@@ -310,20 +285,14 @@ impl Ledger {
 /// trades or for orders.
 fn claimed(AccountId(account): AccountId, RepoId(repo): RepoId, by: Option<Blocker>) -> Rejection {
     if matches!(by, Some(Blocker::Reservation(_))) {
-        let message = format!(
-            "the return of repo {repo} would take assets that the exchange has reserved for orders \
-             of account {account}; top the account up, or cancel the orders"
-        );
+        let message = messages::return_takes_reserved(repo, account);
         return Rejection::new(Reason::ReservedForOrders, "repo_id", message);
     }
-    let message = format!(
-        "the return of repo {repo} would take what account {account} needs for undelivered \
-         trades; top the account up, or try again when those trades are settled"
-    );
+    let message = messages::return_takes_owed(repo, account);
     Rejection::new(Reason::OwedForTrades, "repo_id", message)
 }
 
 pub(super) fn wrong_state(repo: &Repo, wanted: &str) -> Rejection {
-    let message = format!("repo {} is {}, it must be {wanted}", repo.id.0, repo.state.name());
+    let message = messages::wrong_state(repo.id.0, repo.state.name(), wanted);
     Rejection::new(Reason::RepoState, "repo_id", message)
 }

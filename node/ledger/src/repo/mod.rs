@@ -6,6 +6,7 @@
 mod contract;
 mod events;
 mod legs;
+pub(crate) mod messages;
 mod payments;
 mod records;
 mod returning;

@@ -4,7 +4,7 @@
 //! request, and the ledger makes a last attempt when the grace period ends.
 
 use super::contract::wrong_state;
-use super::{Repo, RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, record};
+use super::{Repo, RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -29,8 +29,7 @@ impl Ledger {
             return Err(wrong_state(&repo, "OPEN"));
         }
         if self.now() < repo.terms.due_at() {
-            let message =
-                format!("the return of repo {} is due on {}", id.0, repo.terms.return_date);
+            let message = messages::return_not_due(id.0, repo.terms.return_date);
             return Err(Rejection::new(Reason::ReturnNotDue, "repo_id", message));
         }
         let returned = self.deliver_return(repo);

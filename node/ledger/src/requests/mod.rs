@@ -6,6 +6,7 @@
 //! requests does.
 
 pub(crate) mod index;
+pub(crate) mod messages;
 
 use std::borrow::Cow;
 use std::collections::VecDeque;
@@ -234,16 +235,13 @@ impl Ledger {
 /// the caller must know before retrying under a new id.
 fn reused(id: &str, first: Option<Answer>) -> Rejection {
     let became = match first {
-        Some(Answer { log_index, outcome: Ok(_), .. }) => {
-            format!("was carried out at log index {log_index}; look there whether this is done")
-        }
+        Some(Answer { log_index, outcome: Ok(_), .. }) => messages::first_applied(log_index),
         Some(Answer { log_index, outcome: Err(refused), .. }) => {
-            format!("was refused at log index {log_index} ({})", refused.reason.code())
+            messages::first_refused(log_index, refused.reason.code())
         }
-        None => "cannot be read".to_owned(),
+        None => messages::first_unreadable(),
     };
-    let message =
-        format!("request id {id} belongs to a request with other content, which {became}");
+    let message = messages::id_reused(id, became);
     Rejection::new(Reason::RequestIdReused, "request_id", message)
 }
 
@@ -267,21 +265,17 @@ pub fn is_request_id(id: &str) -> bool {
 fn check_id(id: &str) -> Result<(), Rejection> {
     const FIELD: &str = "request_id";
     if id.is_empty() {
-        return Err(Rejection::new(Reason::FieldMissing, FIELD, "request_id is empty"));
+        return Err(Rejection::new(Reason::FieldMissing, FIELD, messages::id_empty()));
     }
     if id.len() > ID_LIMIT {
         return Err(Rejection::new(
             Reason::TooLong,
             FIELD,
-            format!("request_id has {} bytes, at most {ID_LIMIT} are allowed", id.len()),
+            messages::id_too_long(id.len(), ID_LIMIT),
         ));
     }
     if !is_request_id(id) {
-        return Err(Rejection::new(
-            Reason::BadCharacter,
-            FIELD,
-            "request_id may have letters, digits and . _ : -",
-        ));
+        return Err(Rejection::new(Reason::BadCharacter, FIELD, messages::id_has_bad_character()));
     }
     Ok(())
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::holder::account::overflow;
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::{Day, Slot, Totals};
@@ -64,22 +65,19 @@ impl Ledger {
         original: &Trade,
         replacement: &Trade,
     ) -> Result<(), Rejection> {
-        let refuse = |reason, message: String| {
+        let refuse = |reason, message| {
             Err(Rejection::new(reason, Place::Replacement.field("trade_number"), message))
         };
         if replacement.number != original.number {
             return refuse(
                 Reason::TradeConflict,
-                format!(
-                    "the replacement of trade {} has number {}",
-                    original.number.0, replacement.number.0
-                ),
+                messages::replacement_number_differs(original.number.0, replacement.number.0),
             );
         }
         if replacement == original {
             return refuse(
                 Reason::TradeDuplicate,
-                format!("the replacement of trade {} has the same content", original.number.0),
+                messages::replacement_unchanged(original.number.0),
             );
         }
         TradeCheck::new(self, day).trade(replacement, Place::Replacement)
@@ -90,17 +88,13 @@ impl Ledger {
 /// that cannot be amended.
 fn find_amendable(day: &Day, number: TradeNumber) -> Result<(u32, Slot), Rejection> {
     let found = day.place_of(number).and_then(|place| Some((place, *day.slot(place)?)));
-    let refuse = |problem: &str| {
-        Err(Rejection::new(
-            Reason::UnknownTrade,
-            "trade_number",
-            format!("trade {} {problem} {}", number.0, day.date),
-        ))
+    let refuse = |message: fn(u64, Date) -> Message| {
+        Err(Rejection::new(Reason::UnknownTrade, "trade_number", message(number.0, day.date)))
     };
     match found {
-        None => refuse("is not of"),
-        Some((_, slot)) if slot.immediate => refuse("was settled on request and is final on"),
-        Some((_, slot)) if slot.status == TradeStatus::Voided => refuse("is voided already on"),
+        None => refuse(messages::unknown_trade),
+        Some((_, slot)) if slot.immediate => refuse(messages::trade_final),
+        Some((_, slot)) if slot.status == TradeStatus::Voided => refuse(messages::trade_voided),
         Some(found) => Ok(found),
     }
 }

@@ -4,8 +4,7 @@
 //! instrument, applicant and time. A new notice is rejected if a trade could match both it and
 //! another notice.
 
-use super::{SettlementEvent, record};
-use crate::amount::format_price;
+use super::{SettlementEvent, messages, record};
 use crate::calendar::beijing_ms_of_day;
 use crate::compliance::{ProvinceCode, less_of, more_of};
 use crate::encoding::stored::{stored_numbers, stored_struct};
@@ -77,10 +76,7 @@ impl AuctionNotice {
         if self.lowest.0 > 0 && self.highest.is_none_or(|highest| highest >= self.lowest) {
             return Ok(());
         }
-        let message = format!(
-            "the lowest price {} must be at least 0.01, and not above the highest",
-            format_price(self.lowest)
-        );
+        let message = messages::invalid_auction_prices(self.lowest);
         Err(Rejection::new(Reason::OutOfRange, "lowest_price_yuan", message))
     }
 }
@@ -119,14 +115,12 @@ impl Ledger {
         };
         let replaced = self.auctions_of(date).find(|(_, other)| same(other));
         if let Some((number, _)) = replaced.filter(|(_, it)| self.auctioned(it, None).0 > 0) {
-            let message = format!("auction {number} of {date} has trades, and stays as it is");
+            let message = messages::auction_has_trades(number, date);
             return refuse(Reason::AuctionConflict, "reference", message);
         }
         let mut others = self.auctions_of(date).filter(|(_, other)| !same(other));
         if let Some((number, _)) = others.find(|(_, other)| other.collides_with(notice)) {
-            let message = format!(
-                "a trade could be of this and of auction {number} of {date}; take other hours"
-            );
+            let message = messages::auction_hours_overlap(number, date);
             return refuse(Reason::AuctionConflict, "hours", message);
         }
         let last = self.auctions_of(date).last().map_or(0, |(number, _)| number);
@@ -134,7 +128,7 @@ impl Ledger {
             Some((number, _)) => Ok(number),
             None if last < AUCTIONS_PER_DAY_LIMIT => Ok(last.saturating_add(1)),
             None => {
-                let message = format!("{date} has {last} auctions, no more are allowed");
+                let message = messages::too_many_auctions(date, last);
                 refuse(Reason::TooLong, "date", message)
             }
         }
@@ -146,13 +140,13 @@ impl Ledger {
         if let Some(day) = self.settlement.days.get(&date) {
             return match matches!(day.underlying_state(), DayState::Open | DayState::Disputed) {
                 true => Ok(()),
-                false => day.wrong_state(Reason::DayState, "OPEN or DISPUTED"),
+                false => day.wrong_state(Reason::DayState, messages::open_or_disputed()),
             };
         }
         if self.openable_day(date, date).is_some() {
             return Ok(());
         }
-        let message = format!("{date} is no trading day that can still be opened");
+        let message = messages::auction_day_unavailable(date);
         Err(Rejection::new(Reason::NotTradingDay, "date", message))
     }
 
@@ -171,8 +165,7 @@ impl Ledger {
             None if !is_authority => return Ok(Vec::new()),
             Some(province) if is_its_own(province) && notice.side == AuctionSide::Sell => {}
             _ => {
-                let message = "an authority only sells, from its own account, and proposes that \
-                               itself";
+                let message = messages::auction_of_authority();
                 return Err(Rejection::new(Reason::AccountKind, ACCOUNT, message));
             }
         }

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use smallvec::SmallVec;
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::entry::Chunk;
 use crate::formats::TradesHasher;
 use crate::holder::account::overflow;
@@ -211,16 +211,13 @@ pub(crate) fn check_trade_capacity(day: &Day, more: usize, field: &str) -> Resul
 fn check_length(chunk: &Chunk) -> Result<(), Rejection> {
     const FIELD: &str = "chunk.trades";
     if chunk.trades.is_empty() {
-        return Err(Rejection::new(Reason::FieldMissing, FIELD, "the chunk has no trades"));
+        return Err(Rejection::new(Reason::FieldMissing, FIELD, messages::chunk_empty()));
     }
     if chunk.trades.len() > TRADES_PER_CHUNK_LIMIT {
         return Err(Rejection::new(
             Reason::TooLong,
             FIELD,
-            format!(
-                "the chunk has {} trades, at most {TRADES_PER_CHUNK_LIMIT} are allowed",
-                chunk.trades.len()
-            ),
+            messages::chunk_too_large(chunk.trades.len(), TRADES_PER_CHUNK_LIMIT),
         ));
     }
     Ok(())
@@ -237,16 +234,14 @@ fn repeated(day: &Day, chunk: &Chunk) -> Result<Option<Receipt>, Rejection> {
         .and_then(|n| n.checked_sub(1))
         .map(|at| day.trades.chunks.get(at));
     match mark {
-        None => {
-            Err(Rejection::new(Reason::NotPositive, FIELD, "chunk_number is 0, chunks begin at 1"))
-        }
+        None => Err(Rejection::new(Reason::NotPositive, FIELD, messages::chunk_number_zero())),
         Some(Some(mark)) if day.matches_accepted_chunk(mark, chunk) => {
             Ok(Some(Receipt::Chunk { number, trades_accepted: mark.trades_accepted }))
         }
         Some(Some(_)) => Err(Rejection::new(
             Reason::ChunkConflict,
             FIELD,
-            format!("chunk {number} of {} was taken with other content", day.date),
+            messages::chunk_conflict(number, day.date),
         )),
         Some(None) if usize::try_from(number).ok() == taken.checked_add(1) => Ok(None),
         #[cfg(feature = "planted")]
@@ -254,11 +249,7 @@ fn repeated(day: &Day, chunk: &Chunk) -> Result<Option<Receipt>, Rejection> {
         Some(None) => Err(Rejection::new(
             Reason::ChunkGap,
             FIELD,
-            format!(
-                "chunk {number} of {} came, chunk {} is next",
-                day.date,
-                taken.saturating_add(1)
-            ),
+            messages::chunk_gap(number, day.date, taken.saturating_add(1)),
         )),
     }
 }

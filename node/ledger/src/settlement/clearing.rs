@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use prefetch_index::prefetch_index;
 
-use super::{SettlementEvent, record};
-use crate::amount::format_yuan;
+use super::{SettlementEvent, messages, record};
 use crate::formats::{BankClearing, CashLine, ClearingHasher, GoodsLine};
 use crate::holder::account::place;
 use crate::ledger::{Ledger, READ_AHEAD};
@@ -235,11 +234,11 @@ pub(crate) fn check_balance(banks: &[BankClearing]) -> Result<(), Rejection> {
     if receives.is_some() && receives == pays {
         return Ok(());
     }
-    let shown = |sum: Option<Fen>| sum.map_or_else(|| "more than fits".to_owned(), format_yuan);
+    let shown = |sum: Option<Fen>| sum.map_or_else(messages::sum_too_large, messages::sum);
     Err(Rejection::new(
         Reason::ClearingImbalance,
         "",
-        format!("banks receive {} and pay {}", shown(receives), shown(pays)),
+        messages::clearing_imbalance(shown(receives), shown(pays)),
     ))
 }
 
@@ -257,7 +256,7 @@ mod tests {
         assert_eq!(check_balance(&[line(102, 5, 2), line(103, 1, 4)]), Ok(()));
         let refused = check_balance(&[line(102, 5, 2), line(103, 1, 3)]).unwrap_err();
         assert_eq!(refused.reason, Reason::ClearingImbalance);
-        assert_eq!(refused.message, "banks receive 0.06 and pay 0.05");
+        assert_eq!(refused.to_string(), "banks receive 0.06 and pay 0.05");
         let overflowing = check_balance(&[line(102, i64::MAX, 0), line(103, 1, 0)]).unwrap_err();
         assert_eq!(overflowing.reason, Reason::ClearingImbalance);
     }

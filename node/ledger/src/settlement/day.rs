@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::Deref;
 
+use super::messages;
 use crate::collections::digest::HashSum;
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::query::views::TradeRecord;
 use crate::receipt::{Clearing, DaySummary, Receipt};
 use crate::rejection::{Reason, Rejection};
@@ -245,19 +247,20 @@ impl Day {
     }
 
     /// Returns a rejection that names the day's state and the state that the command needs.
-    pub(crate) fn wrong_state<T>(&self, reason: Reason, needed: &str) -> Result<T, Rejection> {
+    pub(crate) fn not_in_state<T>(&self, reason: Reason, needed: DayState) -> Result<T, Rejection> {
+        self.wrong_state(reason, messages::state(state_name(needed)))
+    }
+
+    /// Returns a rejection that names the day's state and describes what the command needs.
+    pub(super) fn wrong_state<T>(&self, reason: Reason, needed: Message) -> Result<T, Rejection> {
         let state = state_name(self.state);
-        Err(Rejection::new(
-            reason,
-            "date",
-            format!("{} is {state}, this needs {needed}", self.date),
-        ))
+        Err(Rejection::new(reason, "date", messages::wrong_state(self.date, state, needed)))
     }
 
     /// Returns the day, or a rejection if it is suspended.
     pub(crate) fn running(&self) -> Result<&Self, Rejection> {
         if self.state == DayState::Suspended {
-            return self.wrong_state(Reason::DayState, "the day resumed by two registry officers");
+            return self.wrong_state(Reason::DayState, messages::resumed_day());
         }
         Ok(self)
     }
@@ -267,27 +270,24 @@ impl Day {
         if self.state == needed {
             return Ok(self);
         }
-        self.wrong_state(Reason::DayState, state_name(needed))
+        self.not_in_state(Reason::DayState, needed)
     }
 }
 
 impl Ledger {
     /// Returns the day, or a rejection if it does not exist.
     pub(crate) fn known_day(&self, date: Date) -> Result<&Day, Rejection> {
-        self.settlement.days.get(&date).ok_or_else(|| {
-            Rejection::new(
-                Reason::UnknownDay,
-                "date",
-                format!("no settlement day {date}; open it first"),
-            )
-        })
+        self.settlement
+            .days
+            .get(&date)
+            .ok_or_else(|| Rejection::new(Reason::UnknownDay, "date", messages::unknown_day(date)))
     }
 
     /// Returns the day if it accepts trades, which means that it is open and not suspended.
     pub(crate) fn day_for_trades(&self, date: Date) -> Result<&Day, Rejection> {
         let day = self.known_day(date)?.running()?;
         if day.state != DayState::Open {
-            return day.wrong_state(Reason::DayClosed, state_name(DayState::Open));
+            return day.not_in_state(Reason::DayClosed, DayState::Open);
         }
         Ok(day)
     }

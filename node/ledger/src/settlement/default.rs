@@ -5,7 +5,7 @@
 //! borrowed. The parameters define the sources of cover and their order. A trade fails if the
 //! sources cannot cover the whole shortfall.
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::cash::{ControlAccounts, Credit, into_control_account, out_of_control_account};
 use crate::compliance::{less_of, more_of};
 use crate::journal::{CashControl, Position};
@@ -226,10 +226,8 @@ impl Ledger {
         self.check_outflow(Outflow::new(account, Purpose::ReserveRepayment), ACCOUNT)?;
         let before = self.owed_tonnes(account, instrument);
         let Some(owed) = before.checked_sub(quantity).filter(|owed| owed.0 >= 0) else {
-            let message = format!(
-                "account {} owes the reserve {} t of {instrument}, {} t were to be given back",
-                account.0, before.0, quantity.0
-            );
+            let message =
+                messages::return_exceeds_debt(account.0, before.0, instrument, quantity.0);
             return Err(Rejection::new(Reason::ClaimExceeded, "quantity_tco2e", message));
         };
         let lender = self.open_reserve_account()?;

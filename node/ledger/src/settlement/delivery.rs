@@ -4,7 +4,7 @@
 //! Delivery runs in steps, and each step states the trade at which it starts. Repeating a step
 //! therefore delivers nothing twice, and a new leader can continue after the last committed step.
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding, Receipt, TradeResult};
@@ -330,28 +330,24 @@ fn shortage(held: &Holding, wanted: Quantity) -> HeldReason {
 
 fn check_step(day: &Day, from_sequence: u64, max_trades: u32) -> Result<(), Rejection> {
     if !matches!(day.state, DayState::Confirmed | DayState::Delivered | DayState::Final) {
-        return day.wrong_state(Reason::DayState, "CONFIRMED");
+        return day.not_in_state(Reason::DayState, DayState::Confirmed);
     }
     if !(1..=DELIVERY_STEP_LIMIT).contains(&max_trades) {
         return Err(Rejection::new(
             Reason::OutOfRange,
             "max_trades",
-            format!("max_trades is {max_trades}, it must be 1 to {DELIVERY_STEP_LIMIT}"),
+            messages::invalid_step(max_trades, DELIVERY_STEP_LIMIT),
         ));
     }
     let next = day.cursor.saturating_add(1);
     if from_sequence == 0 {
-        return Err(Rejection::new(
-            Reason::OutOfRange,
-            "from_sequence",
-            "from_sequence is 0, sequences begin at 1",
-        ));
+        return Err(Rejection::new(Reason::OutOfRange, "from_sequence", messages::sequence_zero()));
     }
     if from_sequence > next {
         return Err(Rejection::new(
             Reason::DeliveryGap,
             "from_sequence",
-            format!("delivery from {from_sequence} was asked, {next} is next on {}", day.date),
+            messages::delivery_gap(from_sequence, next, day.date),
         ));
     }
     Ok(())

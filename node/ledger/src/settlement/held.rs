@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::SettlementEvent;
+use super::{SettlementEvent, messages};
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::receipt::{Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
@@ -26,7 +27,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::TopupDeadline,
                 "date",
-                format!("top-ups for {date} ended at {} ms", deadline.0),
+                messages::topups_ended(date, deadline.0),
             ));
         }
         let held = held_trades(day, numbers)?;
@@ -51,7 +52,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::TopupOpen,
                 "date",
-                format!("top-ups for {date} are possible until {} ms", deadline.0),
+                messages::topups_open(date, deadline.0),
             ));
         }
         let held = held_trades(day, numbers)?;
@@ -83,30 +84,26 @@ impl Ledger {
 fn held_trades(day: &Day, numbers: &[TradeNumber]) -> Result<Vec<Held>, Rejection> {
     const FIELD: &str = "trade_numbers";
     if numbers.is_empty() {
-        return Err(Rejection::new(Reason::FieldMissing, FIELD, "no trade numbers were given"));
+        return Err(Rejection::new(Reason::FieldMissing, FIELD, messages::no_trade_numbers()));
     }
     if numbers.len() > HELD_TRADES_LIMIT {
         return Err(Rejection::new(
             Reason::TooLong,
             FIELD,
-            format!("{} trade numbers, at most {HELD_TRADES_LIMIT} are allowed", numbers.len()),
+            messages::too_many_trade_numbers(numbers.len(), HELD_TRADES_LIMIT),
         ));
     }
     let mut seen = BTreeSet::new();
     let find = |(index, number): (usize, &TradeNumber)| {
-        let refuse = |reason, problem: &str| {
-            Rejection::new(
-                reason,
-                format!("{FIELD}[{index}]"),
-                format!("trade {} {problem} {}", number.0, day.date),
-            )
+        let refuse = |reason, message: fn(u64, Date) -> Message| {
+            Rejection::new(reason, format!("{FIELD}[{index}]"), message(number.0, day.date))
         };
         if !seen.insert(*number) {
-            return Err(refuse(Reason::TradeDuplicate, "is named twice for"));
+            return Err(refuse(Reason::TradeDuplicate, messages::trade_named_twice));
         }
         let place = day.place_of(*number);
         let Some((place, slot)) = place.and_then(|place| Some((place, day.slot(place)?))) else {
-            return Err(refuse(Reason::UnknownTrade, "is not of"));
+            return Err(refuse(Reason::UnknownTrade, messages::unknown_trade));
         };
         match slot.status {
             TradeStatus::Held(reason) => Ok((place, slot.trade, reason)),
@@ -114,7 +111,7 @@ fn held_trades(day: &Day, numbers: &[TradeNumber]) -> Result<Vec<Held>, Rejectio
             | TradeStatus::Delivered
             | TradeStatus::Failed(_)
             | TradeStatus::Voided
-            | TradeStatus::Covered => Err(refuse(Reason::TradeNotHeld, "is not held on")),
+            | TradeStatus::Covered => Err(refuse(Reason::TradeNotHeld, messages::trade_not_held)),
         }
     };
     numbers.iter().enumerate().map(find).collect()

@@ -1,7 +1,7 @@
 //! Immediate settlement: a single trade is either delivered versus payment immediately, or
 //! rejected.
 
-use crate::amount::format_yuan;
+use super::messages;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Receipt, TradeResult};
@@ -109,22 +109,18 @@ impl Ledger {
                 } else {
                     "seller_account"
                 }),
-                format!(
-                    "a court froze account {} or {}, or the tonnes to be sold",
-                    trade.seller.0, trade.buyer.0
-                ),
+                messages::trade_frozen(trade.seller.0, trade.buyer.0),
             ),
             HeldReason::GoodsShort | HeldReason::Pledged => {
                 let held = self.balances_at(trade.seller).map(|a| a.holding(trade.instrument));
                 Rejection::new(
                     short.reason(),
                     Place::Immediate.field("seller_account"),
-                    format!(
-                        "account {} has {} t of {} to trade, {} t are needed",
+                    messages::allowances_short(
                         trade.seller.0,
                         held.unwrap_or_default().trading.0,
                         trade.instrument,
-                        trade.quantity.0
+                        trade.quantity.0,
                     ),
                 )
             }
@@ -133,12 +129,11 @@ impl Ledger {
                 Rejection::new(
                     Reason::CashShort,
                     Place::Immediate.field("buyer_account"),
-                    format!(
-                        "account {} has {} yuan at bank {}, {} are needed",
+                    messages::money_short(
                         trade.buyer.0,
-                        format_yuan(cash.unwrap_or_default().available),
+                        cash.unwrap_or_default().available,
                         trade.buyer_bank.0,
-                        format_yuan(trade.amount().unwrap_or_default())
+                        trade.amount().unwrap_or_default(),
                     ),
                 )
             }

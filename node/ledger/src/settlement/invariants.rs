@@ -80,7 +80,7 @@ fn check_day(day: &Day) -> Result<(), BrokenInvariant> {
         format!("trade numbers of {date} repeat")
     })?;
     if let Some(clearing) = &day.clearing {
-        check_balance(&clearing.banks).map_err(|r| BrokenInvariant(r.message))?;
+        check_balance(&clearing.banks).map_err(|r| BrokenInvariant(r.to_string()))?;
         let pays: i128 = clearing.banks.iter().map(|line| i128::from(line.pays.0)).sum();
         let amount = i128::from(stream.amount.0).checked_add(i128::from(immediate.amount.0));
         ensure(Some(pays) == amount, || format!("clearing of {date} differs from its trades"))?;

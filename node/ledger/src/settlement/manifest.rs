@@ -1,7 +1,7 @@
 //! The manifest, in which the exchange states the count, totals and hash of a day's trades. Once it
 //! matches, the day accepts no more trades.
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::Digest;
 use crate::amount::format_yuan;
 use crate::entry::Manifest;
@@ -20,7 +20,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?;
         if !matches!(day.state, DayState::Open | DayState::Disputed) {
-            return day.wrong_state(Reason::DayState, "OPEN or DISPUTED");
+            return day.wrong_state(Reason::DayState, messages::open_or_disputed());
         }
         let hasher = day.current_hasher();
         compare(day, manifest, &hasher)?;
@@ -82,7 +82,7 @@ fn compare(day: &Day, manifest: &Manifest, hasher: &TradesHasher) -> Result<(), 
         Err(Rejection::new(
             Reason::ManifestMismatch,
             field,
-            format!("the manifest of {} says {field} {sent}, received were {received}", day.date),
+            messages::manifest_differs(day.date, field, sent, received),
         ))
     };
     if manifest.trade_count != stream.count {

@@ -17,6 +17,7 @@ pub(crate) mod immediate;
 mod invariants;
 pub(crate) mod limits;
 pub(crate) mod manifest;
+pub(crate) mod messages;
 pub(crate) mod numbers;
 pub(crate) mod open;
 pub(crate) mod places;

@@ -1,6 +1,6 @@
 //! Holidays, and the opening of a settlement day.
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::calendar::{beijing_day_number, day_number, is_weekend};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -35,39 +35,33 @@ impl Ledger {
     }
 
     fn check_opening(&self, date: Date, topup_window_ms: i64) -> Result<(), Rejection> {
-        let refuse = |reason, message: String| Err(Rejection::new(reason, "date", message));
+        let refuse = |reason, message| Err(Rejection::new(reason, "date", message));
         span::check(topup_window_ms, TOPUP_WINDOW_LIMIT_MS, "topup_window_ms")?;
         if is_weekend(date) {
-            return refuse(Reason::NotTradingDay, format!("{date} is a Saturday or a Sunday"));
+            return refuse(Reason::NotTradingDay, messages::weekend(date));
         }
         if self.is_holiday(date) {
-            return refuse(Reason::NotTradingDay, format!("{date} is a holiday"));
+            return refuse(Reason::NotTradingDay, messages::holiday(date));
         }
         if day_number(date) > beijing_day_number(self.now()) {
-            return refuse(
-                Reason::FutureDay,
-                format!("{date} lies after ledger time's date in Beijing"),
-            );
+            return refuse(Reason::FutureDay, messages::future_day(date));
         }
         if let Some((last, previous)) = self.settlement.days.last_key_value() {
             if date <= *last {
-                return refuse(
-                    Reason::DayOrder,
-                    format!("{date} is not later than the last settlement day {last}"),
-                );
+                return refuse(Reason::DayOrder, messages::day_out_of_order(date, last));
             }
             if previous.state != DayState::Final {
                 let state = state_name(previous.state);
                 return refuse(
                     Reason::PreviousDayUnresolved,
-                    format!("{last} is {state}; it must be FINAL before {date} opens"),
+                    messages::previous_day_not_final(last, state, date),
                 );
             }
             // Since version 9 of the rules, an objection can be raised even after the day is
             // finalized.
             let open = previous.open_objections();
             if open > 0 {
-                let message = format!("{last} has {open} objections without an answer");
+                let message = messages::previous_day_has_objections(last, open);
                 return refuse(Reason::ObjectionOpen, message);
             }
         }

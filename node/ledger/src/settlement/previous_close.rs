@@ -1,8 +1,7 @@
 //! Sets an instrument's previous close by hand when it resumes trading after a break. The day's
 //! price limits are computed from that price.
 
-use super::{SettlementEvent, record};
-use crate::amount::format_price;
+use super::{SettlementEvent, messages, record};
 use crate::calendar::day_after;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -24,18 +23,16 @@ impl Ledger {
         let day = self.day_for_trades(date)?;
         self.known_instrument(instrument, FIELD)?;
         if price.0 <= 0 {
-            let message = format!("price is {}, it must be at least 0.01", format_price(price));
+            let message = messages::price_not_positive(price);
             return Err(Rejection::new(Reason::NotPositive, "price_yuan", message));
         }
         text::check_line(document, "document")?;
         if day.prices.get(&instrument).is_none_or(|line| line.is_traded()) {
-            let message = format!("{instrument} was traded on {date} already, within its limits");
+            let message = messages::instrument_already_traded(instrument, date);
             return Err(Rejection::new(Reason::NoGap, FIELD, message));
         }
         if let Some(last) = self.listed_without_gap(instrument, date) {
-            let message = format!(
-                "{instrument} had listed trades on {last}, the trading day before; that close stands"
-            );
+            let message = messages::close_stands(instrument, last);
             return Err(Rejection::new(Reason::NoGap, FIELD, message));
         }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -25,10 +25,7 @@ impl Ledger {
         text::check_line(document, "document")?;
         let deadline = deadline.max(LedgerTime(self.now().0.saturating_add(TOPUP_NOTICE_MS)));
         if day.topup_deadline.is_none_or(|current| current <= deadline) {
-            let message = format!(
-                "the top-up window of {date} already ends by that time, or within the notice \
-                 period of 30 minutes"
-            );
+            let message = messages::window_already_short(date);
             return Err(Rejection::new(Reason::OutOfRange, "deadline_ms", message));
         }
         let parties: BTreeSet<_> = self.waiting_parties().map(|(_, party)| party).collect();

@@ -1,6 +1,6 @@
 //! The end of a settlement day: statements, objections and finalization.
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -41,11 +41,11 @@ impl Ledger {
         let until_next_opening = self.rules_version() >= RULES_V9;
         let is_last = self.settlement.days.keys().next_back() == Some(&date);
         if until_next_opening && !is_last {
-            let message = format!("the time to object to {date} ended when the next day opened");
+            let message = messages::objection_late(date);
             return Err(Rejection::new(Reason::ObjectionLate, "date", message));
         }
         if day.state == DayState::Final && !until_next_opening {
-            return day.wrong_state(Reason::ObjectionLate, "a day that is not FINAL yet");
+            return day.wrong_state(Reason::ObjectionLate, messages::day_not_final());
         }
         require_statements(day)?;
         text::check_multiline(text, "text")?;
@@ -53,17 +53,14 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::UnknownAccount,
                 "account_id",
-                format!("account {} has no trade on {date}", account.0),
+                messages::no_trade_of_account(account.0, date),
             ));
         }
         if open_objection(day, account).is_some() {
             return Err(Rejection::new(
                 Reason::ObjectionOpen,
                 "account_id",
-                format!(
-                    "account {} has an objection on {date} that waits for an answer",
-                    account.0
-                ),
+                messages::objection_open(account.0, date),
             ));
         }
         let next = day
@@ -73,10 +70,7 @@ impl Ledger {
             .map_or(Some(1), |((_, number), _)| number.checked_add(1));
         let number = next.ok_or_else(|| crate::holder::account::overflow("account_id"))?;
         if until_next_opening && number > OBJECTIONS_LIMIT {
-            let message = format!(
-                "account {} has objected to {date} {OBJECTIONS_LIMIT} times, no more are allowed",
-                account.0
-            );
+            let message = messages::too_many_objections(account.0, date, OBJECTIONS_LIMIT);
             return Err(Rejection::new(Reason::TooManyRequests, "account_id", message));
         }
 
@@ -101,7 +95,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::UnknownObjection,
                 "account_id",
-                format!("account {} has no open objection on {date}", account.0),
+                messages::unknown_objection(account.0, date),
             ));
         };
 
@@ -122,7 +116,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::ObjectionOpen,
                 "date",
-                format!("{date} has {open} objections without an answer"),
+                messages::objections_unanswered(date, open),
             ));
         }
 
@@ -150,20 +144,12 @@ fn refuse_held(day: &Day) -> Result<(), Rejection> {
     if day.held == 0 {
         return Ok(());
     }
-    Err(Rejection::new(
-        Reason::TradesHeld,
-        "date",
-        format!("{} trades of {} are held; deliver or end them first", day.held, day.date),
-    ))
+    Err(Rejection::new(Reason::TradesHeld, "date", messages::trades_held(day.held, day.date)))
 }
 
 fn require_statements(day: &Day) -> Result<(), Rejection> {
     if day.statements_issued {
         return Ok(());
     }
-    Err(Rejection::new(
-        Reason::StatementsMissing,
-        "date",
-        format!("statements of {} have not been issued", day.date),
-    ))
+    Err(Rejection::new(Reason::StatementsMissing, "date", messages::statements_missing(day.date)))
 }

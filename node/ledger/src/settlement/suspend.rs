@@ -1,7 +1,7 @@
 //! Two registry officers can suspend and resume a settlement day. A suspension does not reduce the
 //! time for topping up held trades.
 
-use super::{SettlementEvent, record};
+use super::{SettlementEvent, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -12,7 +12,7 @@ impl Ledger {
     pub(crate) fn suspend_day(&mut self, date: Date) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?;
         if matches!(day.state, DayState::Final | DayState::Suspended) {
-            return day.wrong_state(Reason::DayState, "a running day that is not FINAL");
+            return day.wrong_state(Reason::DayState, messages::running_day());
         }
 
         let now = self.now();
@@ -34,10 +34,9 @@ impl Ledger {
     pub(crate) fn resume_day(&mut self, date: Date) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?;
         day.in_state(DayState::Suspended)?;
-        self.require_consistent(
-            day.suspended_from.is_some(),
-            format_args!("the state of {date} before its suspension is missing"),
-        )?;
+        self.require_consistent(day.suspended_from.is_some(), || {
+            messages::state_before_suspension_missing(date)
+        })?;
         let now = self.now();
 
         self.change(record::Day(date), |day| {

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use super::messages;
 use crate::amount::format_price;
 use crate::calendar::{beijing_day_number, beijing_ms_of_day, day_number};
 use crate::holder::account::overflow;
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::outflow::{Outflow, Purpose};
 use crate::parameters::TradingTerms;
 use crate::rejection::{Reason, Rejection};
@@ -47,7 +49,7 @@ pub(crate) fn check_number(
         return Err(Rejection::new(
             Reason::NotPositive,
             place.field(NAME),
-            "trade_number is 0, numbers begin at 1",
+            messages::trade_number_zero(),
         ));
     }
     match earlier {
@@ -55,12 +57,12 @@ pub(crate) fn check_number(
         Some(earlier) if earlier == trade => Err(Rejection::new(
             Reason::TradeDuplicate,
             place.field(NAME),
-            format!("trade {number} was received already with the same content"),
+            messages::trade_duplicate(number),
         )),
         Some(_) => Err(Rejection::new(
             Reason::TradeConflict,
             place.field(NAME),
-            format!("trade {number} was received already with other content"),
+            messages::trade_conflict(number),
         )),
     }
 }
@@ -110,19 +112,18 @@ impl<'a> TradeCheck<'a> {
     pub(crate) fn trade(&mut self, trade: &Trade, place: Place) -> Result<(), Rejection> {
         let (ledger, day, day_number) = (self.ledger, self.day, self.day_number);
         let forced = self.is_forced.then_some(trade.seller);
-        let refuse = |reason, name: &str, message: String| {
-            Err(Rejection::new(reason, place.field(name), message))
-        };
+        let refuse =
+            |reason, name: &str, message| Err(Rejection::new(reason, place.field(name), message));
         let Some(terms) = self.terms(trade.instrument) else {
             return refuse(
                 Reason::WrongInstrument,
                 "instrument",
-                format!("{} is not traded on {}", trade.instrument, day.date),
+                messages::instrument_not_traded(trade.instrument, day.date),
             );
         };
         for (id, name) in [(trade.buyer, "buyer_account"), (trade.seller, "seller_account")] {
             if ledger.balances_at(id).is_none() {
-                return refuse(Reason::UnknownAccount, name, format!("no account {}", id.0));
+                return refuse(Reason::UnknownAccount, name, messages::unknown_account(id.0));
             }
             if ledger.is_barred(id, trade.traded_at) && forced != Some(id) {
                 ledger.require_open(id, &place.field(name))?;
@@ -142,14 +143,14 @@ impl<'a> TradeCheck<'a> {
         }
         for (id, name) in [(trade.buyer_bank, "buyer_bank"), (trade.seller_bank, "seller_bank")] {
             if ledger.all_banks().get(id).is_none() {
-                return refuse(Reason::UnknownBank, name, format!("no settlement bank {}", id.0));
+                return refuse(Reason::UnknownBank, name, messages::unknown_bank(id.0));
             }
         }
         if trade.buyer == trade.seller {
             return refuse(
                 Reason::SelfTrade,
                 "seller_account",
-                format!("account {} is buyer and seller", trade.seller.0),
+                messages::self_trade(trade.seller.0),
             );
         }
         let quantity = trade.quantity;
@@ -157,30 +158,31 @@ impl<'a> TradeCheck<'a> {
             return refuse(
                 Reason::NotPositive,
                 "quantity_tco2e",
-                format!("quantity is {} t, it must be at least 1 t", quantity.0),
+                messages::quantity_not_positive(quantity.0),
             );
         }
         if trade.price.0 <= 0 {
             return refuse(
                 Reason::NotPositive,
                 "price_yuan",
-                format!("price is {}, it must be at least 0.01", format_price(trade.price)),
+                messages::price_not_positive(trade.price),
             );
         }
         let TradingTerms { limits, block_from, listed_hours, block_hours } = &terms.of_day;
-        let (kind, size_fits, limits, hours) = match trade.kind {
-            TradeKind::Listed => ("listed", quantity < *block_from, limits.listed, listed_hours),
-            TradeKind::Block => ("block", quantity >= *block_from, limits.block, block_hours),
+        let (kind, size_fits, limits, hours): (fn() -> Message, _, _, _) = match trade.kind {
+            TradeKind::Listed => {
+                (messages::listed, quantity < *block_from, limits.listed, listed_hours)
+            }
+            TradeKind::Block => {
+                (messages::block, quantity >= *block_from, limits.block, block_hours)
+            }
             TradeKind::Auction => return self.auction(trade, place),
         };
         if !size_fits {
             return refuse(
                 Reason::TradeSize,
                 "quantity_tco2e",
-                format!(
-                    "{} t in a {kind} trade; listed trades are below {} t, block trades are not",
-                    quantity.0, block_from.0
-                ),
+                messages::wrong_trade_size(quantity.0, kind(), block_from.0),
             );
         }
         if trade.amount().is_none() {
@@ -192,14 +194,14 @@ impl<'a> TradeCheck<'a> {
                 return refuse(
                     Reason::PriceLimit,
                     "price_yuan",
-                    format!(
-                        "price {} is outside {} to {}, the {kind} limits of {} on {} (previous close {})",
-                        format_price(trade.price),
-                        format_price(low),
-                        format_price(high),
+                    messages::price_outside_limits(
+                        trade.price,
+                        low,
+                        high,
+                        kind(),
                         trade.instrument,
                         day.date,
-                        format_price(terms.previous_close)
+                        terms.previous_close,
                     ),
                 );
             }
@@ -212,10 +214,7 @@ impl<'a> TradeCheck<'a> {
             return refuse(
                 Reason::TradeTime,
                 "traded_at_ms",
-                format!(
-                    "traded_at_ms {} is outside {hours} in Beijing, the {kind} hours on {}",
-                    trade.traded_at.0, day.date
-                ),
+                messages::outside_trading_hours(trade.traded_at.0, hours, kind(), day.date),
             );
         }
         Ok(())
@@ -235,17 +234,12 @@ impl<'a> TradeCheck<'a> {
             return Err(on_another_day(trade, self.day, place));
         }
         let Some((number, notice)) = ledger.auctions_of(date).find(|(_, it)| it.has(trade)) else {
-            let message = format!(
-                "no auction of {} on {date} has this buyer or seller as its applicant at this \
-                 time; announce it first",
-                trade.instrument
-            );
+            let message = messages::unknown_auction(trade.instrument, date);
             return refuse(Reason::UnknownAuction, "kind", message);
         };
         if trade.price < notice.lowest || notice.highest.is_some_and(|most| trade.price > most) {
             let price = format_price(trade.price);
-            let message =
-                format!("price {price} is outside the limits of auction {number} of {date}");
+            let message = messages::price_outside_auction(price, number, date);
             return refuse(Reason::PriceLimit, "price_yuan", message);
         }
         // Leave any existing trade with this number out of the auction's total. If there is one,
@@ -255,10 +249,8 @@ impl<'a> TradeCheck<'a> {
         match sum.checked_add(trade.quantity).filter(|all| *all <= notice.quantity) {
             Some(all) => *sum = all,
             None => {
-                let message = format!(
-                    "auction {number} of {date} is for {} t, of which {} t are traded",
-                    notice.quantity.0, sum.0
-                );
+                let message =
+                    messages::auction_quantity_exceeded(number, date, notice.quantity.0, sum.0);
                 return refuse(Reason::TradeSize, "quantity_tco2e", message);
             }
         }
@@ -267,6 +259,6 @@ impl<'a> TradeCheck<'a> {
 }
 
 fn on_another_day(trade: &Trade, day: &Day, place: Place) -> Rejection {
-    let message = format!("traded_at_ms {} is not on {} in Beijing", trade.traded_at.0, day.date);
+    let message = messages::traded_on_other_day(trade.traded_at.0, day.date);
     Rejection::new(Reason::TradeTime, place.field("traded_at_ms"), message)
 }

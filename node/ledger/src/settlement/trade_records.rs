@@ -9,15 +9,12 @@ use super::trades::{Away, DayTrades, Trades};
 use crate::collections::digest::{HashSum, record_hash};
 use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer, known};
 use crate::encoding::trades::{read_trade, status_from_number, status_number};
-use crate::formats::{TRADE_BYTES, TradesHasher, kind_from_number, trade_bytes};
+use crate::formats::{TRADE_BYTES, TradesHasher, trade_bytes};
 use crate::ledger::Ledger;
 use crate::records::{
     FORMAT, Marked, Record, RecordKey, STATUSES_PER_RECORD, TYPICAL_RECORD_BYTES, corrupt,
 };
-use crate::types::{
-    AccountId, BankId, Date, HeldReason, LedgerTime, Price, Quantity, Trade, TradeNumber,
-    TradeStatus,
-};
+use crate::types::{Date, Trade, TradeStatus};
 
 /// Format tag of a batch of trades. The older format 1 also stored a hash of the chunk.
 const BATCH_FORMAT: u8 = 2;

@@ -1,5 +1,6 @@
 //! Validation of durations that a caller chooses.
 
+use super::messages;
 use crate::rejection::{Reason, Rejection};
 
 /// Rejects a duration that is zero, negative or longer than `most_ms`.
@@ -8,6 +9,6 @@ pub(crate) fn check(span_ms: i64, most_ms: i64, field: &str) -> Result<(), Rejec
         return Ok(());
     }
     let reason = if span_ms < 1 { Reason::NotPositive } else { Reason::OutOfRange };
-    let message = format!("{field} is {span_ms}, it must be 1 to {most_ms}");
+    let message = messages::out_of_range(field, span_ms, most_ms);
     Err(Rejection::new(reason, field, message))
 }

@@ -1,5 +1,6 @@
 //! Validation and normalization of the free text that the ledger stores.
 
+use super::messages;
 use crate::rejection::{Reason, Rejection};
 
 /// Maximum length of a name, document reference or reason, in bytes.
@@ -59,22 +60,18 @@ fn check(
     refused: impl Fn(char) -> bool,
 ) -> Result<(), Rejection> {
     if text.trim().is_empty() {
-        let message = format!("{field} is empty or blank");
+        let message = messages::blank(field);
         return Err(Rejection::new(Reason::FieldMissing, field, message));
     }
     if text.len() > limit {
         return Err(Rejection::new(
             Reason::TooLong,
             field,
-            format!("{field} has {} bytes, at most {limit} are allowed", text.len()),
+            messages::too_long(field, text.len(), limit),
         ));
     }
     if text.chars().any(refused) {
-        return Err(Rejection::new(
-            Reason::BadCharacter,
-            field,
-            format!("{field} has a control character, or one that is not seen"),
-        ));
+        return Err(Rejection::new(Reason::BadCharacter, field, messages::hidden_character(field)));
     }
     Ok(())
 }

@@ -1,9 +1,10 @@
 //! Another name or credit code of a holder.
 
 use registry_ledger::journal::{Event, EventKind, HolderEvent};
-use registry_ledger::{AccountId, AccountKind, Command, Ledger, Loader, Reason, Receipt};
+use registry_ledger::{AccountId, AccountKind, Command, Reason, Receipt};
 
 use crate::rejections::Row;
+use crate::rules::loaded;
 use crate::versions::built_under;
 use crate::world::{BUYER, SELLER, World, credit_code, open_account};
 
@@ -29,14 +30,6 @@ pub(crate) const ROWS: &[Row] = &[
         refusing(Command::ChangeAccount { account: SELLER, name, uscc: None, document })
     }),
 ];
-
-fn loaded(ledger: &Ledger) -> Ledger {
-    let mut loader = Loader::default();
-    for (key, value) in ledger.records() {
-        loader.add(&key, &value).unwrap();
-    }
-    loader.finish().unwrap()
-}
 
 #[test]
 fn a_holder_has_another_name_and_code_and_its_event_says_what_they_were() {

@@ -98,5 +98,5 @@ fn the_buyer_of_a_repo_is_not_told_what_its_seller_has_sold() {
     let mut world = all_but_a_little().after([repo_offer(SELLER, BUYER)]);
     let refused = world.refused_as("firm/2", accept(2, BUYER));
     assert_eq!(refused.reason, Reason::OwedForTrades);
-    assert!(!refused.message.contains(&(GOODS.0 - 199).to_string()), "{refused}");
+    assert!(!refused.to_string().contains(&(GOODS.0 - 199).to_string()), "{refused}");
 }

@@ -640,7 +640,7 @@ fn a_carry_over_burns_as_much_as_it_mints() {
     // What was bought counts against: nothing beyond the base.
     world.ok(allocate(BUYER, 20_000));
     let refused = world.refused(carry(BUYER, "CEA-2020", "CEA-2025", 10_001));
-    assert!(refused.message.contains("sold -100 t net"), "{}", refused.message);
+    assert!(refused.to_string().contains("sold -100 t net"), "{refused}");
     world.ok(carry(BUYER, "CEA-2020", "CEA-2025", 10_000));
     // Trades of other days, and of the vintage itself, do not count.
     let refused = world.refused(carry(SELLER, "CEA-2020", "CEA-2021", 10_151));

@@ -27,7 +27,7 @@ pub(crate) fn approval(proposal: ProposalId, command: Command) -> Approval {
     Approval { proposal, content_sha256, content: Some((content, Box::new(command))) }
 }
 
-fn proposed(world: &mut World, command: &Command) -> ProposalId {
+pub(crate) fn proposed(world: &mut World, command: &Command) -> ProposalId {
     match world.ok(propose(command)) {
         Receipt::Proposed { proposal, .. } => proposal,
         other => panic!("{other:?}"),
@@ -138,12 +138,12 @@ fn only_the_very_same_content_is_approved() {
     ];
     for wrong in wrong {
         let refused = refused_by_checker(&mut world, wrong);
-        assert_eq!(refused.reason, Reason::ContentMismatch, "{}", refused.message);
+        assert_eq!(refused.reason, Reason::ContentMismatch, "{refused}");
         assert_eq!(refused.field, "content_sha256");
     }
     let shown =
         refused_by_checker(&mut world, Approval { content_sha256: [0; 32], ..exact.clone() });
-    assert!(shown.message.contains(&Digest(exact.content_sha256).to_string()));
+    assert!(shown.to_string().contains(&Digest(exact.content_sha256).to_string()));
     world.apply_as(CHECKER, Command::Approve(exact)).outcome.unwrap();
 }
 

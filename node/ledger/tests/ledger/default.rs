@@ -270,5 +270,5 @@ fn an_account_that_has_nothing_but_a_debt_of_tonnes_is_not_closed() {
     let world = overdue(tonnes(0, 100), &[sale(1)]).after([fail(&[1])]).until(DayState::Final);
     let refused = world.after([fee(POOR, ABC, Fen(PRICE))]).refused(close(POOR, None));
     assert_eq!(refused.reason, Reason::AccountInUse);
-    assert!(refused.message.contains("owes the reserve"), "{refused}");
+    assert!(refused.to_string().contains("owes the reserve"), "{refused}");
 }

@@ -213,7 +213,7 @@ fn an_execution_takes_from_its_own_freeze_only() {
     }
     let refused = controlled(&mut world, execute(1, BUYER, 101)).unwrap_err();
     assert_eq!(
-        (refused.reason, &*refused.field, &*refused.message),
+        (refused.reason, &*refused.field, &*refused.to_string()),
         (Reason::InsufficientHolding, "quantity_tco2e", "freeze 1 holds 100 t, 101 t were asked")
     );
     controlled(&mut world, execute(1, BUYER, 100)).unwrap();

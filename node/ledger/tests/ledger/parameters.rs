@@ -253,7 +253,7 @@ fn a_new_band_leaves_the_day_that_is_open_as_it_was() {
         Command::SettleTrade { date: row.valid_from, trade }
     };
     let refused = world.refused(next(4_785));
-    assert!(refused.message.contains("outside 46.90 to 47.84"), "{refused}");
+    assert!(refused.to_string().contains("outside 46.90 to 47.84"), "{refused}");
     world.ok(next(4_784));
 }
 

@@ -269,7 +269,7 @@ fn every_refusal_names_reason_and_field_and_moves_nothing() {
         let (mut world, command) = set_up();
         let rejection = world.refused_as(actor, command);
         let got = (rejection.reason, rejection.field.as_str());
-        assert_eq!(got, (*reason, *field), "row {row}: {}", rejection.message);
+        assert_eq!(got, (*reason, *field), "row {row}: {rejection}");
     }
 }
 
@@ -336,7 +336,7 @@ fn the_same_tonnes_are_pledged_once() {
     done(&mut world, PLEDGOR, offered(offer()));
     let again = offered(PledgeOffer { pledgee: ABC, ..offer() });
     let refused = world.refused_as(PLEDGOR, again);
-    assert_eq!(refused.reason, Reason::InsufficientHolding, "{}", refused.message);
+    assert_eq!(refused.reason, Reason::InsufficientHolding, "{refused}");
 }
 
 #[test]

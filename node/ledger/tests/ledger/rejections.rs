@@ -375,8 +375,8 @@ fn every_refusal_names_reason_and_field_and_moves_nothing() {
         let (mut world, command) = set_up();
         let rejection = world.refused(command);
         let got = (rejection.reason, rejection.field.as_str());
-        assert_eq!(got, (*reason, *field), "row {row}: {}", rejection.message);
-        assert!(!rejection.message.is_empty(), "row {row}");
+        assert_eq!(got, (*reason, *field), "row {row}: {rejection}");
+        assert!(!rejection.to_string().is_empty(), "row {row}");
     }
 }
 
@@ -429,7 +429,7 @@ fn every_reason_of_the_rules_has_a_row() {
 fn price_limit_message_shows_the_limits() {
     let (mut world, command) = in_chunk(Trade { price: Price(4_738), ..trade(2) });
     assert_eq!(
-        world.refused(command).message,
+        world.refused(command).to_string(),
         "trade 2: price 47.38 is outside 38.75 to 47.37, the listed limits of CEA-2020 on 2021-12-16 \
          (previous close 43.06)"
     );

@@ -7,6 +7,7 @@ mod accounts;
 mod cities;
 mod fewer_records;
 mod market;
+mod messages;
 mod money;
 mod outflows;
 mod rules_v9;
@@ -20,7 +21,7 @@ use registry_ledger::{
 use crate::compliance::{
     allocate, apply, approve, cancel, carry, ccer, hubei, recall, sold, transfer,
 };
-use crate::control::{approval, propose};
+use crate::control::{approval, propose, proposed};
 use crate::versions::pin_rules;
 use crate::world::{BUYER, HOUR_MS, SELLER, World, cea, date};
 
@@ -30,13 +31,6 @@ const CHECKER: &str = "registry/officer-2";
 fn activation(rules_version: u32) -> Command {
     let document = "decision 3".to_owned();
     Command::Cluster(ClusterCommand::ActivateRules { rules_version, document })
-}
-
-fn proposed(world: &mut World, command: &Command) -> ProposalId {
-    match world.ok(propose(command)) {
-        Receipt::Proposed { proposal, .. } => proposal,
-        other => panic!("{other:?}"),
-    }
 }
 
 /// The next version.
@@ -153,7 +147,7 @@ fn tail(world: &mut World) -> Vec<Entry> {
     commands.into_iter().enumerate().map(number).collect()
 }
 
-fn loaded(ledger: &Ledger) -> Ledger {
+pub(crate) fn loaded(ledger: &Ledger) -> Ledger {
     let mut loader = Loader::default();
     for (key, value) in ledger.records() {
         loader.add(&key, &value).unwrap();

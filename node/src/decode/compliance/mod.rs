@@ -8,14 +8,16 @@ use registry_ledger::{
     AllocationKind, Command, ComplianceCommand, InstrumentCode, OffsetCommand, Quantity, Reason,
     Rejection, Succession, TransferCause,
 };
+use registry_proto::registry as proto;
 use registry_proto::registry::{
-    self as proto, AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest, AskHelpRequest,
+    AllocationOrder, ApplySurrenderRequest, ApproveSurrenderRequest, AskHelpRequest,
     AssignProvinceRequest, CancelUnitsRequest, CarryOverOrder, DeclineHelpRequest,
     DeclineSurrenderRequest, EmissionsCorrection, EntrustedSurrender, GiveHelpRequest,
     NonTradeTransfer, RecallOrder, RecordEmissionsRequest, SetConsentRequest,
 };
 
 use super::fields;
+use crate::decode::messages;
 
 const QUANTITY: &str = "quantity_tco2e";
 
@@ -57,7 +59,7 @@ pub(crate) fn apply(message: &ApplySurrenderRequest) -> Result<Command, Rejectio
             Ok(Command::Offset(OffsetCommand::Surrender { account, year, offset, quantity }))
         }
         _ => {
-            let message = "an offset is of CCER; name that, or leave the offset out";
+            let message = messages::offset_not_ccer();
             Err(Rejection::new(Reason::Malformed, "instrument", message))
         }
     }
@@ -139,7 +141,7 @@ pub(crate) fn allocation(order: &AllocationOrder) -> Result<Command, Rejection> 
         Ok(proto::AllocationKind::TrueUp) => AllocationKind::TrueUp,
         Ok(proto::AllocationKind::Unspecified) => return fields::missing(KIND),
         Ok(proto::AllocationKind::Recall) => {
-            let message = "a recall is a command of its own; propose that";
+            let message = messages::recall_is_no_allocation();
             return Err(Rejection::new(Reason::Malformed, KIND, message));
         }
         Err(_) => return fields::unknown_value(KIND, order.kind),
@@ -221,7 +223,7 @@ pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
 fn verified(tonnes: i64) -> Result<Quantity, Rejection> {
     const FIELD: &str = "verified_tco2e";
     if tonnes < 0 {
-        let message = format!("{FIELD} = {tonnes}: must not be less than 0");
+        let message = messages::negative(FIELD, tonnes);
         return Err(Rejection::new(Reason::OutOfRange, FIELD, message));
     }
     Ok(Quantity(tonnes))

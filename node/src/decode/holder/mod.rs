@@ -13,6 +13,7 @@ use registry_proto::registry::{
 
 use super::pledge::{self, products};
 use super::{cash, compliance, fields, lock, repo};
+use crate::decode::messages;
 
 type Decoded = Result<Command, Rejection>;
 
@@ -60,7 +61,7 @@ fn allowance(message: &proto::DailyLimits) -> Result<DailyTotals, Rejection> {
     let amount = amount::parse_yuan(&message.daily_yuan, "daily_yuan")?;
     for (limit, field) in [(message.daily_tco2e, "daily_tco2e"), (amount.0, "daily_yuan")] {
         if limit < 0 {
-            let message = "a limit must not be less than 0";
+            let message = messages::limit_negative();
             return Err(Rejection::new(Reason::OutOfRange, field, message));
         }
     }

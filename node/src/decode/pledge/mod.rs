@@ -10,6 +10,7 @@ use registry_proto::registry as proto;
 
 use super::fields;
 use super::settlement::trade;
+use crate::decode::messages;
 
 type Decoded = Result<Command, Rejection>;
 
@@ -180,7 +181,7 @@ pub(crate) fn set_usable_until(message: &proto::SetUsableUntilRequest) -> Decode
 fn seen(id: u64, version: u32) -> Result<(PledgeId, u32), Rejection> {
     let id = pledge_id(id)?;
     if version == 0 {
-        let message = "version is missing: say which version of the pledge was looked at";
+        let message = messages::version_missing();
         return Err(Rejection::new(Reason::FieldMissing, "version", message));
     }
     Ok((id, version))

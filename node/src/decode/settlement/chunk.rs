@@ -8,10 +8,10 @@
 use registry_ledger::{Chunk, Date, Reason, Rejection, TRADES_PER_CHUNK_LIMIT, Trade};
 
 use super::trade::{self, CanonicalTrades, TradeFields};
-use crate::decode::fields;
 use crate::decode::wire::{
     delimited, next_key, number, plain_bytes, plain_number, plain_text, skip, text,
 };
+use crate::decode::{fields, messages};
 
 /// Decodes a chunk from the bytes that the exchange sent and the log stores. Also returns whether
 /// the bytes are known to be in canonical form.
@@ -46,7 +46,7 @@ fn any_chunk(bytes: &[u8]) -> Result<Chunk, Rejection> {
         return fields::missing("chunk");
     }
     let chunk = RawChunk::read(bytes).map_err(|error| {
-        let message = format!("chunk is not an encoded TradeChunk: {error}");
+        let message = messages::invalid_chunk(error);
         Rejection::new(Reason::Malformed, "chunk", message)
     })?;
     let date = fields::date(chunk.date, "chunk.date")?;
@@ -65,7 +65,7 @@ fn any_chunk(bytes: &[u8]) -> Result<Chunk, Rejection> {
         let decoded = trade::trade(raw);
         trades.push(decoded.map_err(|refused| {
             let refused = fields::inside(&format!("chunk.trades[{i}]"), refused);
-            let message = format!("trade {}: {}", raw.trade_number, refused.message);
+            let message = messages::in_trade(raw.trade_number, refused.message);
             Rejection { message, ..refused }
         })?);
     }

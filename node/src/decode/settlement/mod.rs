@@ -17,6 +17,7 @@ use registry_proto::storage::DeliverTrades;
 
 use super::wire::{plain_bytes, plain_text};
 use super::{CanonicalTrades, fields};
+use crate::decode::messages;
 
 /// Default top-up window: two hours.
 pub(crate) const DEFAULT_TOPUP_WINDOW_MS: i64 = 7_200_000;
@@ -52,7 +53,7 @@ pub(crate) fn manifest(message: &SubmitManifestRequest) -> Result<Command, Rejec
     let amount: Fen = amount::parse_yuan(&message.amount_yuan, "amount_yuan")?;
     for (field, value) in [("quantity_tco2e", message.quantity_tco2e), ("amount_yuan", amount.0)] {
         if value < 0 {
-            let message = format!("{field} is negative");
+            let message = messages::is_negative(field);
             return Err(Rejection::new(Reason::OutOfRange, field, message));
         }
     }
@@ -116,7 +117,7 @@ pub(crate) fn amend_trade(message: &AmendTradeRequest) -> Result<Command, Reject
         return Err(Rejection::new(
             Reason::Malformed,
             "replacement.trade_number",
-            "the replacement must keep the number of the trade that it replaces",
+            messages::replacement_number_differs(),
         ));
     }
     Ok(Command::AmendTrade {
@@ -204,6 +205,6 @@ pub(crate) fn canonical_settle_trade<'a>(
 }
 
 fn out_of_range<T>(field: &str, value: i64, most: i64) -> Result<T, Rejection> {
-    let message = format!("{field} = {value}: at most {most}");
+    let message = messages::too_large(field, value, most);
     Err(Rejection::new(Reason::OutOfRange, field, message))
 }

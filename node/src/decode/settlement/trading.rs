@@ -8,7 +8,7 @@ use registry_ledger::{
 use registry_proto::registry as proto;
 use registry_proto::registry::{AnnounceAuctionRequest, AuthorityAuction, PreviousClose};
 
-use crate::decode::fields;
+use crate::decode::{fields, messages};
 
 type Decoded = Result<Command, Rejection>;
 
@@ -36,7 +36,7 @@ fn terms(message: &proto::AuctionNotice) -> Result<AuctionNotice, Rejection> {
     let hours = match message.hours.as_str() {
         "" => Hours::all_day(),
         text => Hours::parse(text).ok_or_else(|| {
-            let message = "hours are those of Beijing, in order, such as 10:00-11:00";
+            let message = messages::invalid_hours();
             Rejection::new(Reason::Malformed, "hours", message)
         })?,
     };

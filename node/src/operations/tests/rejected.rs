@@ -18,7 +18,7 @@ pub(super) fn expect<M: Clone>(good: &M, wire: impl Fn(M) -> Wire, rows: &[Row<'
         change(&mut bad);
         let rejection = decode_command(&logged(wire(bad))).expect_err(&format!("row {i}"));
         assert_eq!((rejection.reason, rejection.field.as_str()), (*reason, *field), "row {i}");
-        assert!(!rejection.message.is_empty(), "row {i}");
+        assert!(!rejection.to_string().is_empty(), "row {i}");
     }
 }
 

@@ -8,7 +8,7 @@ pub(super) async fn of(consensus: &Consensus) -> Vec<Alarm> {
         let ledger = &consensus.ledger().read().await.ledger;
         ledger.signing_policies().next().and(ledger.signing_policy().err())
     };
-    let stall = ended.map(|why| why.message).or_else(|| consensus.checkpoints_stall());
+    let stall = ended.map(|why| why.to_string()).or_else(|| consensus.checkpoints_stall());
     let stall = stall.map(|why| {
         Alarm::new(
             Code::CheckpointsStall,

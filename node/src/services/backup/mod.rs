@@ -15,12 +15,12 @@ use registry_proto::registry::{
 };
 use tonic::{Request, Response, Status};
 
-pub(super) use pins::Pins;
-
 use crate::raft::{Consensus, ExportError, Replica, Unavailable};
 use crate::security::Caller;
+use crate::services::messages;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::status;
+pub(super) use pins::Pins;
 
 /// Number of hexadecimal digits in a backup id.
 const ID_DIGITS: usize = 32;
@@ -42,8 +42,7 @@ impl Backups {
     fn member(&self) -> Result<(&Consensus, &Pins), Status> {
         match (&self.gateway.replica, &self.pins) {
             (Replica::Member(consensus), Some(_)) if !consensus.has_genesis() => {
-                let message =
-                    "this node has no ledger yet; use another node, or bootstrap the cluster";
+                let message = messages::no_ledger();
                 let unformed = Rejection::new(Reason::NotBootstrapped, "", message);
                 Err(status::rejected(&unformed))
             }
@@ -136,7 +135,7 @@ fn backup_id(id: &str) -> Result<&str, Status> {
     if id.len() == ID_DIGITS && id.bytes().all(digit) {
         return Ok(id);
     }
-    let message = format!("backup_id = {id:?}: must be {ID_DIGITS} characters from 0-9 and a-f");
+    let message = messages::invalid_backup_id(id, ID_DIGITS);
     Err(status::rejected(&Rejection::new(Reason::Malformed, "backup_id", message)))
 }
 

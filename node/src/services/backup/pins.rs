@@ -20,6 +20,7 @@ use crate::config::Config;
 use crate::raft::commands::BATCH_FORMAT;
 use crate::raft::{BackupCopy, Consensus, ExportError};
 use crate::security::signed;
+use crate::services::messages;
 use crate::services::rpc::status::{self, BackupRefusal};
 use crate::storage::{BackupStore, SNAPSHOT_FORMAT, StorageError};
 
@@ -134,9 +135,7 @@ impl Pins {
     ) -> Result<impl Stream<Item = Result<FetchBackupReply, Status>> + Send + use<>, Status> {
         let length_bytes = self.length_of(id, name).await?;
         if offset > length_bytes {
-            let message = format!(
-                "offset = {offset} is beyond the end of {name}, which has {length_bytes} bytes"
-            );
+            let message = messages::offset_beyond_file(offset, name, length_bytes);
             return Err(status::rejected(&Rejection::new(Reason::OutOfRange, "offset", message)));
         }
         let opened = async {
@@ -170,7 +169,7 @@ impl Pins {
         (kept.asked_at, kept.was_fetched) = (Instant::now(), true);
         let file = kept.files.iter().find(|file| file.name == name);
         file.map(|file| file.length_bytes).ok_or_else(|| {
-            let message = format!("file = {name:?}: the backup's manifest lists no such file");
+            let message = messages::unknown_backup_file(name);
             status::rejected(&Rejection::new(Reason::Malformed, "file", message))
         })
     }

@@ -16,6 +16,7 @@ use crate::decode::compliance::carry_over;
 use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::encode::wire_field::OnWire as _;
+use crate::services::messages;
 use crate::services::query::LiveHistory;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::page::Page;
@@ -117,20 +118,14 @@ pub(in crate::services) async fn check_holdings(
             return Ok(());
         };
         if end.now < beijing_day_end(cut_off) {
-            let message = format!(
-                "the cut-off date {cut_off} had not ended when this was proposed; submit a new \
-                 proposal after that date"
-            );
+            let message = messages::cut_off_not_ended(cut_off);
             return Err(Rejection::new(Reason::FutureDay, "cut_off_date", message).into());
         }
         for (index, firm) in firms.iter().enumerate().filter(|(_, firm)| !firm.is_taken_over) {
             let held = history::held_for_carry_over(source, end, firm.account, to, cut_off)?;
             if held != firm.held {
-                let message = format!(
-                    "account {} held {} t at the end of {cut_off} according to the registry's \
-                     journal, not {} t",
-                    firm.account.0, held.0, firm.held.0
-                );
+                let message =
+                    messages::holding_differs(firm.account.0, held.0, cut_off, firm.held.0);
                 let field = format!("firms[{index}].held_tco2e");
                 return Err(Rejection::new(Reason::FiguresDiffer, field, message).into());
             }

@@ -13,6 +13,7 @@ use tonic::{Request, Response, Status};
 use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::encode::wire_field::OnWire as _;
+use crate::services::messages;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::page::Page;
 use crate::services::rpc::writes::writes;
@@ -98,10 +99,7 @@ fn require_issued_at(ledger: &Ledger, number: u64, issued_at_ms: i64) -> Result<
     if found.iter().any(|it| (it.number, it.issued_at.0) == (number, issued_at_ms)) {
         return Ok(());
     }
-    let message = format!(
-        "this response is for an earlier instruction that also had the number {number} and was \
-         lost in a recovery; this registry and the CCER registry must reconcile their books"
-    );
+    let message = messages::instruction_lost(number);
     Err(Rejection::new(Reason::OffsetConflict, "issued_at_ms", message))
 }
 

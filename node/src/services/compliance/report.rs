@@ -8,6 +8,7 @@ use tonic::Status;
 use crate::decode::fields;
 use crate::services::emissions::{FIRMS_PER_PAGE, firms};
 use crate::services::encode::wire_field::OnWire as _;
+use crate::services::messages;
 use crate::services::parameters::today;
 use crate::services::query::LiveHistory;
 use crate::services::rpc::gateway::{Gateway, page_size_of};
@@ -25,7 +26,7 @@ pub(super) async fn page(
         let (year, today) = (fields::year(asked.year, "year")?, today(ledger));
         let date = fields::any_date(&asked.as_of_date, AS_OF)?.unwrap_or(today);
         if date > today {
-            let message = format!("{date} has not begun in Beijing; give today or an earlier date");
+            let message = messages::day_not_begun(date);
             return Err(Rejection::new(Reason::PositionAhead, AS_OF, message));
         }
         let (firms, next) = firms(ledger, [0, asked.after_account_id], asked.province, limit)?;

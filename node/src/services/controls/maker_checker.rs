@@ -26,7 +26,7 @@ use crate::services::query::publication;
 use crate::services::rpc::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::rpc::writes::Reply as _;
 use crate::services::settlement::auction;
-use crate::services::{holder, inclusive, lock, parameters, repo};
+use crate::services::{holder, inclusive, lock, messages, parameters, repo};
 
 /// Maximum number of proposals on one page. The default is `USUAL_PER_PAGE`.
 const MOST_PER_PAGE: u32 = 100;
@@ -148,7 +148,7 @@ impl ControlService for Control {
                 // might be created before this request is applied, and be declined without a check
                 // of the caller's right to do so.
                 if !ledger.was_proposed(id) {
-                    let message = format!("proposal {} does not exist", id.0);
+                    let message = messages::unknown_proposal(id.0);
                     return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));
                 }
                 Ok(ledger.proposal(id).map(|open| ProposalAuthority::of_bytes(&open.content)))

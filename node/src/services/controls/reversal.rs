@@ -7,6 +7,7 @@ use tonic::Status;
 
 use crate::decode::controls;
 use crate::services::compliance::carry_over::present;
+use crate::services::messages;
 use crate::services::query::LiveHistory;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
@@ -25,10 +26,7 @@ pub(in crate::services) async fn check_original(
         if event <= end.event && Reversible::of(&source.event(event)?) == Some(claimed) {
             return Ok(());
         }
-        let message = format!(
-            "event {event} is not a deposit, fee or issuance that matches the figures in this \
-             reversal"
-        );
+        let message = messages::reversal_differs(event);
         Err(Rejection::new(Reason::NotReversible, "event", message).into())
     };
     LiveHistory::of(gateway, Basis::Quorum).look_up(compare).await

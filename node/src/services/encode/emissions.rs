@@ -157,7 +157,8 @@ messages! {
         reason: it.reason.clone(),
     };
     RowResult => proto::RowResult: |it| {
-        let (refusal_reason, refusal) = it.refusal.clone().unwrap_or_default();
+        let refusal = it.refusal.as_ref().map(|(reason, message)| (reason.clone(), message.to_string()));
+        let (refusal_reason, refusal) = refusal.unwrap_or_default();
         proto::RowResult {
             account_id: it.account.on_wire(),
             changes: it.changes,

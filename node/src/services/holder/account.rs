@@ -12,6 +12,7 @@ use tonic::{Request, Response, Status};
 use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::holder::{self, find_accounts};
+use crate::services::messages;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::writes::writes;
 
@@ -81,6 +82,6 @@ impl AccountService for Accounts {
 
 /// Returns the rejection for an account that does not exist.
 pub(in crate::services) fn unknown_account(id: AccountId) -> Rejection {
-    let message = format!("account {} does not exist", id.0);
+    let message = messages::unknown_account(id.0);
     Rejection::new(Reason::UnknownAccount, "account_id", message)
 }

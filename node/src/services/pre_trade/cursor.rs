@@ -4,6 +4,8 @@ use registry_core::ids::{hex, unhex};
 use registry_ledger::{Date, FeedPosition, Percent, Reason, Rejection};
 use sha2::{Digest as _, Sha256};
 
+use crate::services::messages;
+
 const VERSION: u8 = 1;
 const IS_SNAPSHOT: u8 = 1;
 const RESTRICTS_PROVINCES: u8 = 2;
@@ -51,8 +53,7 @@ impl Cursor {
         }
         // Encoding the cursor again verifies its version, its checksum and its length.
         Self::read(text).filter(|cursor| cursor.to_text() == text).map(Some).ok_or_else(|| {
-            let message = "the cursor is not valid; pass the last cursor that you received, or no \
-                           cursor to start with a snapshot";
+            let message = messages::invalid_cursor();
             Rejection::new(Reason::CursorMismatch, "cursor", message)
         })
     }

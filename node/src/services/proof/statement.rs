@@ -14,6 +14,7 @@ use tonic::Status;
 
 use crate::decode::fields;
 use crate::services::holder::account::unknown_account;
+use crate::services::messages;
 use crate::services::query::{HistoryError, LiveHistory};
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
@@ -43,7 +44,7 @@ pub(super) async fn sum_up(
         let from = fields::date(&asked.from_date, "from_date")?;
         let to = fields::date(&asked.to_date, "to_date")?;
         if from > to {
-            let text = "the period's end is before its start; swap the two";
+            let text = messages::period_reversed();
             return Err(Rejection::new(Reason::PeriodReversed, "to_date", text));
         }
         Ok((account, (from, to), ledger.journal().leaves(), ledger.ledger_time()))
@@ -75,10 +76,7 @@ fn summed(
         let page = history::entries_after(source, account, after, through_event, ENTRIES_PER_PAGE)?;
         entries += page.entries.len() as u64;
         if entries > ENTRIES_LIMIT {
-            let text = format!(
-                "the period has more than {ENTRIES_LIMIT} entries; split it into shorter \
-                     periods"
-            );
+            let text = messages::period_too_long(ENTRIES_LIMIT);
             return Err(Rejection::new(Reason::OutOfRange, "to_date", text).into());
         }
         for (of, net) in page.entries.iter().flat_map(|entry| netted(&entry.postings)) {

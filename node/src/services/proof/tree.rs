@@ -14,6 +14,7 @@ use tonic::Status;
 use crate::decode::fields;
 use crate::raft::Collected;
 use crate::security::{AccessError, Caller, Role};
+use crate::services::messages;
 use crate::services::query::{HistoryError, LiveHistory};
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
@@ -56,7 +57,7 @@ pub(super) async fn proof(
     let look = |ledger: &Ledger| {
         let last = ledger.journal().leaves();
         if fields::number(number, "event")? > last {
-            let text = format!("event {number} does not exist: the last event is {last}");
+            let text = messages::unknown_event(number, last);
             return Err(Rejection::new(Reason::PositionAhead, "event", text));
         }
         let set = ledger.signing_policies().find(|(event, _)| *event == number);
@@ -137,7 +138,7 @@ pub(super) async fn tile(
     let Some(tile) =
         level.zip(width).map(|(level, width)| Tile { level, index: asked.index, width })
     else {
-        let text = "a tile's width must be 1 to 256 hashes, and its level 0 to 255";
+        let text = messages::invalid_tile();
         return Err(status::rejected(&Rejection::new(Reason::OutOfRange, "width", text)));
     };
     let look = |ledger: &Ledger| {
@@ -146,8 +147,7 @@ pub(super) async fn tile(
         match Tile::of_tree(size, tile.level, tile.index) {
             Some(held) if held.width >= tile.width => Ok(size),
             _ => {
-                let text =
-                    format!("the Merkle tree of {size} events does not contain {}", tile.path());
+                let text = messages::tile_beyond_tree(size, tile.path());
                 Err(Rejection::new(Reason::PositionAhead, "index", text))
             }
         }

@@ -6,6 +6,8 @@ use registry_ledger::{AccountId, BankId, Reason, Rejection};
 use registry_proto::registry::GetPeriodStatementRequest;
 use sha2::{Digest as _, Sha256};
 
+use crate::services::messages;
+
 const VERSION: u8 = 1;
 const CHECK_BYTES: usize = 4;
 
@@ -58,7 +60,7 @@ impl Cursor {
     ) -> Result<Self, Rejection> {
         let refuse = |message| Err(Rejection::new(Reason::CursorMismatch, "cursor", message));
         let Some(cursor) = Self::read(&request.cursor) else {
-            return refuse("the cursor is not valid; pass next_cursor from the previous page");
+            return refuse(messages::invalid_page_cursor());
         };
         let whole = request.from.is_none() && request.to.is_none();
         let same = (cursor.account, cursor.bank) == (account, bank)
@@ -66,9 +68,7 @@ impl Cursor {
         if same {
             return Ok(cursor);
         }
-        refuse(
-            "the cursor belongs to another account, bank or period; start again without a cursor",
-        )
+        refuse(messages::cursor_of_other_query())
     }
 
     fn read(text: &str) -> Option<Self> {
@@ -103,7 +103,8 @@ impl Cursor {
 
 #[cfg(test)]
 mod tests {
-    use registry_proto::registry::{Moment, moment::At};
+    use registry_proto::registry::Moment;
+    use registry_proto::registry::moment::At;
 
     use super::*;
 

@@ -23,6 +23,7 @@ use crate::decode::fields;
 use crate::raft::Unavailable;
 use crate::security::{Caller, Role, Scope};
 use crate::services::encode::{self, events};
+use crate::services::messages;
 use crate::services::query::{HistoryError, LiveHistory};
 use crate::services::rpc::feed::HeartbeatTimer;
 use crate::services::rpc::gateway::{Gateway, page_size};
@@ -103,7 +104,7 @@ impl EventSelection {
         match ledger.pledge_parties(id).is_some_and(is_party) || !is_asked_by_party {
             true => Ok(()),
             false => {
-                let text = format!("pledge {} does not exist, or you are not a party to it", id.0);
+                let text = messages::pledge_not_visible(id.0);
                 Err(Rejection::new(Reason::UnknownPledge, "filter.pledge_id", text))
             }
         }
@@ -135,7 +136,7 @@ impl EventService for Events {
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
         if message.after_event != 0 && message.after_log_index != 0 {
-            let text = "give after_event or after_log_index, not both";
+            let text = messages::two_start_positions();
             let both = Rejection::new(Reason::Malformed, "after_log_index", text);
             return Err(status::rejected(&both));
         }
@@ -208,8 +209,7 @@ fn check_position(ledger: &Ledger, after_event: u64) -> Result<(), Rejection> {
     if after_event <= last {
         return Ok(());
     }
-    let message =
-        format!("event {after_event} is beyond the end of the journal, whose last event is {last}");
+    let message = messages::event_ahead(after_event, last);
     Err(Rejection::new(Reason::PositionAhead, "after_event", message))
 }
 
@@ -261,7 +261,7 @@ fn subject(about: &About) -> Result<Subject, Rejection> {
         }
         About::BankId(id) => {
             let id = u16::try_from(*id).map_err(|_| {
-                let message = format!("filter.bank_id = {id}: no such bank");
+                let message = messages::unknown_bank(id);
                 Rejection::new(Reason::UnknownBank, "filter.bank_id", message)
             })?;
             Subject::Bank(BankId(id))
@@ -274,7 +274,7 @@ fn subject(about: &About) -> Result<Subject, Rejection> {
         ),
         About::PlatformId(id) => {
             let id = u16::try_from(*id).map_err(|_| {
-                let message = format!("filter.platform_id = {id}: no such platform");
+                let message = messages::unknown_platform(id);
                 Rejection::new(Reason::UnknownPlatform, "filter.platform_id", message)
             })?;
             Subject::Platform(PlatformId(id))

@@ -30,8 +30,6 @@ use tonic::{Request, Response, Status};
 use self::concerns::Candidates;
 use crate::decode::fields;
 use crate::security::{Caller, Scope};
-use crate::services::encode;
-use crate::services::holder;
 use crate::services::holder::account::unknown_account;
 use crate::services::holder::find_accounts::is_customer;
 use crate::services::query::price::known_instrument;
@@ -39,7 +37,7 @@ use crate::services::query::publication::cut_off_day;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::status;
-
+use crate::services::{encode, holder, messages};
 pub(super) use source::{HistoryError, LiveHistory};
 
 /// Maximum accounts scanned for one page of holders.
@@ -181,7 +179,7 @@ impl QueryService for Queries {
                 let from = fields::any_date(&message.from_date, "from_date")?;
                 let to = fields::any_date(&message.to_date, "to_date")?;
                 if from.zip(to).is_some_and(|(from, to)| from > to) {
-                    let text = format!("{} is later than {}", message.from_date, message.to_date);
+                    let text = messages::dates_reversed(&message.from_date, &message.to_date);
                     return Err(Rejection::new(Reason::PeriodReversed, "to_date", text));
                 }
                 let mut candles = ledger.candles(instrument, from, to, limit + 1);
@@ -299,7 +297,7 @@ impl Queries {
                 [trade.buyer, trade.seller].map(|of| u64::from(of.0)).contains(&account_id)
             };
             if steps.is_empty() || !steps.iter().all(own) {
-                let text = format!("account {account_id} has no trade {}", number.0);
+                let text = messages::unknown_trade(account_id, number.0);
                 let foreign = Rejection::new(Reason::UnknownTrade, "trade_number", text);
                 return Err(self.0.refused(basis, &foreign).await);
             }
@@ -342,8 +340,7 @@ fn asked(ledger: &Ledger, account: u64, bank: u32) -> Result<AccountQuery, Rejec
     if is_customer(ledger, account, bank) {
         return Ok(AccountQuery { account, bank: Some(bank) });
     }
-    let text =
-        format!("account {} has no money at bank {} and nothing pledged to it", account.0, bank.0);
+    let text = messages::not_a_customer(account.0, bank.0);
     Err(Rejection::new(Reason::UnknownAccount, "account_id", text))
 }
 
@@ -358,7 +355,7 @@ fn moment(given: Option<&proto::Moment>, field: &str) -> Result<history::Moment,
         }
         Some(At::Date(date)) => Ok(history::Moment::Date(fields::date(date, &inside("date"))?)),
         None => {
-            let text = format!("{field} is missing; give an event, a log index or a day");
+            let text = messages::moment_missing(field);
             Err(Rejection::new(Reason::FieldMissing, field, text))
         }
     }

@@ -1,7 +1,7 @@
 //! The price service: daily prices and the price board.
 
 use registry_ledger::amount::format_price;
-use registry_ledger::{DailyPrice, Date, InstrumentCode, Ledger, Price, Reason, Rejection};
+use registry_ledger::{DailyPrice, InstrumentCode, Ledger, Price, Reason, Rejection};
 use registry_proto::registry as proto;
 use registry_proto::registry::price_service_server::PriceService;
 use registry_proto::registry::{
@@ -12,8 +12,9 @@ use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
 use crate::security::Caller;
-use crate::services::encode;
 use crate::services::rpc::gateway::{Gateway, page_size};
+use crate::services::settlement::unknown_day;
+use crate::services::{encode, messages};
 
 pub(in crate::services) struct Prices(pub(in crate::services) Gateway);
 
@@ -31,7 +32,7 @@ impl PriceService for Prices {
                 let instrument = known_instrument(ledger, &message.instrument)?;
                 let date = fields::date(&message.date, "date")?;
                 let price = ledger.daily_price(instrument, date).ok_or_else(|| {
-                    let message = format!("{instrument} has no price on {date}");
+                    let message = messages::no_price(instrument, date);
                     Rejection::new(Reason::UnknownDay, "date", message)
                 })?;
                 Ok(line(ledger, &price))
@@ -84,7 +85,7 @@ impl PriceService for Prices {
                     Some(date) => date,
                     None => ledger.last_day_traded(instrument).ok_or_else(nothing_traded)?,
                 };
-                let mut prices = ledger.price_board(date).ok_or_else(|| no_day(date))?;
+                let mut prices = ledger.price_board(date).ok_or_else(|| unknown_day(date))?;
                 prices.retain(|price| instrument.is_none_or(|only| only == price.instrument));
                 Ok((date, prices.iter().map(|price| line(ledger, price)).collect()))
             })
@@ -111,12 +112,7 @@ fn line(ledger: &Ledger, price: &DailyPrice) -> proto::DailyPrice {
 }
 
 fn nothing_traded() -> Rejection {
-    Rejection::new(Reason::UnknownDay, "date", "there have been no trades on any day yet")
-}
-
-fn no_day(date: Date) -> Rejection {
-    let message = format!("{date} is not a settlement day of this registry");
-    Rejection::new(Reason::UnknownDay, "date", message)
+    Rejection::new(Reason::UnknownDay, "date", messages::no_trades())
 }
 
 pub(in crate::services) fn known_instrument(
@@ -128,6 +124,6 @@ pub(in crate::services) fn known_instrument(
     if ledger.instruments().iter().any(|view| view.code == instrument) {
         return Ok(instrument);
     }
-    let message = format!("{instrument} is not registered");
+    let message = messages::instrument_not_registered(instrument);
     Err(Rejection::new(Reason::WrongInstrument, FIELD, message))
 }

@@ -7,6 +7,7 @@ use registry_proto::registry::{GetPeriodStatementReply, GetPeriodStatementReques
 use super::cursor::{self, Cursor};
 use super::source::{HistoryError, LiveHistory};
 use super::{AccountQuery, encode_history, moment};
+use crate::services::messages;
 
 /// Returns the requested page of the statement. The caller fills in `stamp`.
 pub(super) fn page(
@@ -65,7 +66,7 @@ fn begin(
         _ => false,
     };
     let refuse = || {
-        let text = "the period's end is before its start; swap the two";
+        let text = messages::period_reversed();
         Err(Rejection::new(Reason::PeriodReversed, "to", text).into())
     };
     if both && reversed {
@@ -93,7 +94,7 @@ fn resume_from_cursor(
 ) -> Result<Cursor, HistoryError> {
     let cursor = Cursor::of(request, asked.account, asked.bank)?;
     if cursor.through_event > end.event {
-        let text = "this node has not caught up with the end of the period yet; retry";
+        let text = messages::period_not_caught_up();
         return Err(Rejection::new(Reason::PositionAhead, "cursor", text).into());
     }
     Ok(cursor)

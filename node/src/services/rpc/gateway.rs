@@ -14,6 +14,7 @@ use tonic::Status;
 use crate::config::Config;
 use crate::raft::{Replica, Unavailable, whole_ms};
 use crate::security::{Caller, Certificates};
+use crate::services::messages;
 use crate::services::quota::Quotas;
 use crate::services::rpc::scheduler::QueryScheduler;
 use crate::services::rpc::status;
@@ -148,7 +149,7 @@ pub(in crate::services) fn page_size_of(
         _ => Err(status::rejected(&Rejection::new(
             Reason::OutOfRange,
             "page_size",
-            format!("page_size = {asked}: must be at most {most}, or 0 for the default of {usual}"),
+            messages::invalid_page_size(asked, most, usual),
         ))),
     }
 }

@@ -14,6 +14,7 @@ use tonic::Status;
 use crate::decode;
 use crate::env::blocking;
 use crate::raft::{LedgerView, Replica, Unavailable};
+use crate::services::messages;
 use crate::services::rpc::gateway::{Gateway, milliseconds};
 use crate::services::rpc::scheduler::{QueryKind, Turn};
 use crate::services::rpc::status::{self, LocalResponder};
@@ -158,8 +159,7 @@ impl Gateway {
             Some(_) => turn.measure(|| look(&view.ledger)),
             None => {
                 // A node without a ledger must not report that the data does not exist.
-                let message =
-                    "this node has no ledger yet; use another node, or bootstrap the cluster";
+                let message = messages::no_ledger();
                 Err(Rejection::new(Reason::NotBootstrapped, "", message))
             }
         };

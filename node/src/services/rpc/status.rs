@@ -8,13 +8,14 @@ use std::error::Error as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use registry_ledger::{Answer, Reason, Rejection};
+use registry_ledger::{Answer, Argument, Message, Reason, Rejection};
 use registry_proto::registry::Stamp;
 use tonic::{Code, Status};
 
 use super::gate::RECOVERY_EPOCH;
 use crate::raft::{AdmissionError, BootstrapError, RecoveryError, TransferError, Unavailable};
 use crate::security::AccessError;
+use crate::services::messages;
 use crate::services::quota::LimitReached;
 use crate::services::rpc::error_details;
 
@@ -158,7 +159,7 @@ pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &LocalRespon
     }
     let so_far = format!("has no record of the requested item up to log index {}", stamp.log_index);
     let message = match (teller, stamp.stale_ms) {
-        _ if rejection.reason == Reason::NotBootstrapped => rejection.message.clone(),
+        _ if rejection.reason == Reason::NotBootstrapped => rejection.to_string(),
         (LocalResponder::Copy, _) => {
             format!(
                 "this copy of a node's data folder {so_far} and receives no updates; query a \
@@ -190,28 +191,18 @@ pub(crate) fn is_not_known_here(status: &Status) -> bool {
 
 /// Returns the message that the caller sees. Some of the ledger's messages are replaced, because
 /// they name another party or reveal its balance.
-fn told(rejection: &Rejection) -> &str {
+fn visible_message(rejection: &Rejection) -> Message {
     match (rejection.reason, &*rejection.field) {
-        (Reason::NotCounterparty, "pledge_id") => {
-            "this step of the pledge must be taken by another party"
-        }
-        (Reason::NotMaker, _) => {
-            "another user submitted this proposal; only that user may withdraw it"
-        }
-        (Reason::GoodsShort, "repo_id") => {
-            "the delivering party has fewer tradable allowances than the repo requires"
-        }
-        (Reason::CashShort, "repo_id") => {
-            "the paying party has less money at its bank than the repo requires"
-        }
+        (Reason::NotCounterparty, "pledge_id") => messages::pledge_step_of_other_party(),
+        (Reason::NotMaker, _) => messages::proposal_of_other_user(),
+        (Reason::GoodsShort, "repo_id") => messages::repo_allowances_short(),
+        (Reason::CashShort, "repo_id") => messages::repo_money_short(),
         // Omit the balance from the message, because the exchange may not see account balances.
         (Reason::GoodsShort | Reason::Pledged, "trade.seller_account") => {
-            "the seller has fewer tradable allowances than the trade requires"
+            messages::trade_allowances_short()
         }
-        (Reason::CashShort, "trade.buyer_account") => {
-            "the buyer has less money at its bank than the trade requires"
-        }
-        _ => &rejection.message,
+        (Reason::CashShort, "trade.buyer_account") => messages::trade_money_short(),
+        _ => rejection.message.clone(),
     }
 }
 
@@ -222,7 +213,29 @@ fn rejection_status(rejection: &Rejection, mut metadata: BTreeMap<String, String
     let code = code(rejection.reason);
     let wrong_field = (code == Code::InvalidArgument).then_some(&*rejection.field);
     let reason = rejection.reason.code();
-    error_details::status(code, told(rejection), reason, metadata, wrong_field)
+    let message = visible_message(rejection);
+    let sentence = message.to_string();
+    if sentence.len() <= ARGUMENTS_LIMIT {
+        describe(&message, "", &mut metadata);
+    }
+    error_details::status(code, &sentence, reason, metadata, wrong_field)
+}
+
+/// The longest sentence, in bytes, whose id and arguments are sent too. The metadata travels in a
+/// header, and some gRPC libraries refuse headers above 8 KiB.
+const ARGUMENTS_LIMIT: usize = 1024;
+
+/// Adds a message's id and arguments to the metadata. The id and the arguments of a phrase follow
+/// the phrase's own key and a hyphen.
+fn describe(message: &Message, prefix: &str, metadata: &mut BTreeMap<String, String>) {
+    metadata.extend(message.id().map(|id| (format!("{prefix}message_id"), id.to_owned())));
+    for (name, argument) in message.arguments() {
+        let key = format!("{prefix}arg_{name}");
+        if let Argument::Phrase(phrase) = argument {
+            describe(phrase, &format!("{key}-"), metadata);
+        }
+        metadata.insert(key, argument.to_string());
+    }
 }
 
 /// Returns the gRPC code for a rejection's reason.

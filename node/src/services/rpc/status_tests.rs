@@ -13,8 +13,10 @@ use super::{
     lacking, rejected, rejected_in_log, transport, unavailable,
 };
 use crate::config::Config;
+use crate::decode;
 use crate::raft::{BootstrapError, Unavailable};
 use crate::security::{AccessError, Role};
+use crate::services::messages;
 
 fn config() -> Config {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
@@ -34,16 +36,24 @@ fn pairs(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
 
 #[test]
 fn a_rejection_tells_reason_field_and_place_in_the_log() {
-    let rejection = Rejection::new(Reason::TooManyDecimals, "amount_yuan", "three decimals");
+    let rejection = Rejection::new(
+        Reason::TooManyDecimals,
+        "amount_yuan",
+        decode::messages::is_negative("amount_yuan"),
+    );
     let status = rejected(&rejection);
-    let expected = pairs(&[("field", "amount_yuan")]);
+    let expected = pairs(&[
+        ("field", "amount_yuan"),
+        ("message_id", "decode.is_negative"),
+        ("arg_field", "amount_yuan"),
+    ]);
     assert_eq!(info(&status), (Code::InvalidArgument, "TOO_MANY_DECIMALS".into(), expected));
     let violations = status.get_details_bad_request().unwrap().field_violations;
     assert_eq!(violations.len(), 1);
     assert_eq!(violations[0].field, "amount_yuan");
-    assert_eq!(violations[0].description, "three decimals");
+    assert_eq!(violations[0].description, "amount_yuan is negative");
 
-    let rejection = Rejection::new(Reason::DayState, "", "the day is CLOSED");
+    let rejection = Rejection::new(Reason::DayState, "", messages::no_trades());
     let answer = Answer {
         term: 3,
         log_index: 7,
@@ -51,7 +61,12 @@ fn a_rejection_tells_reason_field_and_place_in_the_log() {
         outcome: Err(rejection.clone()),
     };
     let status = rejected_in_log(&rejection, &answer);
-    let expected = pairs(&[("log_index", "7"), ("term", "3"), ("ledger_time_ms", "1639641600000")]);
+    let expected = pairs(&[
+        ("log_index", "7"),
+        ("term", "3"),
+        ("ledger_time_ms", "1639641600000"),
+        ("message_id", "services.no_trades"),
+    ]);
     assert_eq!(info(&status), (Code::FailedPrecondition, "DAY_STATE".into(), expected));
     assert!(status.get_details_bad_request().is_none());
     for _ in 0..20 {
@@ -70,7 +85,7 @@ fn a_nodes_own_state_denies_only_what_no_state_could_answer() {
     };
     let node = LocalResponder::Node { leader_address: Some("127.0.0.1:7111".to_owned()) };
     for reason in Reason::ALL {
-        let rejection = Rejection::new(*reason, "pledge_id", "no pledge 17");
+        let rejection = Rejection::new(*reason, "pledge_id", messages::unknown_pledge(17));
         let status = lacking(&rejection, &stamp, &node);
         if code(*reason) == Code::InvalidArgument {
             assert_eq!(info(&status), info(&rejected(&rejection)));
@@ -89,9 +104,10 @@ fn a_nodes_own_state_denies_only_what_no_state_could_answer() {
         assert_eq!(info(&status), (Code::Unavailable, "NOT_KNOWN_HERE".into(), expected));
         assert!(is_not_known_here(&status));
         let told = status.message();
-        assert!(*reason == Reason::NotBootstrapped || !told.contains("no pledge"), "{told}");
+        assert!(*reason == Reason::NotBootstrapped || !told.contains("pledge 17"), "{told}");
     }
-    let rejection = Rejection::new(Reason::UnknownPledge, "pledge_id", "no pledge 17");
+    let rejection =
+        Rejection::new(Reason::UnknownPledge, "pledge_id", messages::unknown_pledge(17));
     for (stale_ms, teller, told) in [
         (63_000, &node, "missing the last 63000 ms"),
         (-1, &node, "does not know how stale its state is"),
@@ -114,10 +130,33 @@ fn a_refusal_tells_nobody_what_another_party_is_or_holds() {
         (Reason::CashShort, "trade.buyer_account"),
     ];
     for (reason, field) in refused {
-        let status = rejected(&Rejection::new(reason, field, "firm/7 has 1234 t"));
+        let status = rejected(&Rejection::new(reason, field, messages::unknown_trade(7, 1234)));
         let told = status.message();
         assert!(!told.is_empty() && !told.contains(|c: char| c.is_ascii_digit()), "{told}");
+        let (_, _, metadata) = info(&status);
+        assert!(metadata.keys().eq(["field", "message_id"]), "{metadata:?}");
     }
+}
+
+#[test]
+fn the_metadata_has_the_id_and_the_arguments_of_a_phrase() {
+    let message = decode::messages::in_trade(7, decode::messages::missing("price_yuan"));
+    let (_, _, metadata) = info(&rejected(&Rejection::new(Reason::FieldMissing, "", message)));
+    let expected = [
+        ("message_id", "decode.in_trade"),
+        ("arg_trade", "7"),
+        ("arg_cause", "price_yuan is missing"),
+        ("arg_cause-message_id", "decode.missing"),
+        ("arg_cause-arg_field", "price_yuan"),
+    ];
+    assert_eq!(metadata, pairs(&expected));
+}
+
+#[test]
+fn a_long_sentence_is_sent_without_its_arguments() {
+    let message = decode::messages::missing("x".repeat(super::ARGUMENTS_LIMIT));
+    let (_, _, metadata) = info(&rejected(&Rejection::new(Reason::FieldMissing, "", message)));
+    assert_eq!(metadata, pairs(&[]));
 }
 
 #[test]

@@ -20,9 +20,9 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::decode::fields;
 use crate::security::{Caller, Scope};
-use crate::services::encode;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::writes::writes;
+use crate::services::{encode, messages};
 
 pub(super) struct Settlement(pub(super) Gateway, pub(super) Arc<submit_trades::Turns>);
 
@@ -224,15 +224,12 @@ fn status_filter(status: i32) -> Result<Option<StatusFilter>, Rejection> {
     }
 }
 
-fn unknown_day(date: Date) -> Rejection {
-    let message = format!("{date} is not a settlement day of this registry");
+pub(super) fn unknown_day(date: Date) -> Rejection {
+    let message = messages::unknown_day(date);
     Rejection::new(Reason::UnknownDay, "date", message)
 }
 
 fn not_cleared(day: &DaySummary) -> Rejection {
-    let message = format!(
-        "{} is {:?}; its clearing result is available only after the day is cleared",
-        day.date, day.state
-    );
+    let message = messages::day_not_cleared(day.date, day.state);
     Rejection::new(Reason::DayState, "date", message)
 }

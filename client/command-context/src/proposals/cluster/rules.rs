@@ -125,8 +125,11 @@ const CHANGES: [&[&str]; 15] = [
         "A firm can undertake to pledge a future allocation, and can name the insurer of a pledge.",
     ],
     // Version 16.
-    &["Two officers can set ledger time back after a wrong clock has advanced it. The event that \
-       records this has an earlier time than the event before it."],
+    &[
+        "Two officers can set ledger time back after a wrong clock has advanced it. The event that \
+       records this has an earlier time than the event before it.",
+        "A rejection has the id and the arguments of its message in its metadata.",
+    ],
 ];
 
 /// Returns the changes of a rules version, as sentences for the maker and the checker of its

@@ -17,7 +17,7 @@ use crate::holder::view;
 /// The account that a decision applies to, and the supporting document.
 #[derive(Debug, Args)]
 struct AccountDecision {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it.
     #[arg(long)]
     account: AccountArg,
     /// Reference of the decision or of the holder's request, kept for auditors.

@@ -134,7 +134,7 @@ enum Kind {
 /// Arguments of `account change`. Omitted values stay unchanged.
 #[derive(Debug, Args)]
 pub struct Change {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it.
     #[arg(long)]
     account: AccountArg,
     /// New legal name. Default: unchanged.

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use registry_client::ClientError;
 use registry_client::proto::{Consistency, ListTradesRequest, Trade, TradeStatus};
+use registry_command_context::exit::replace_message;
 use registry_command_context::global::Global;
 use registry_command_context::progress;
 use registry_presentation::output::Record;
@@ -130,7 +131,8 @@ impl RejectionDetails {
     pub(super) fn beside(self, refused: ClientError) -> anyhow::Error {
         let error = match refused {
             ClientError::Rejected(mut rejected) => {
-                rejected.message = format!("{}; {}", self.told, rejected.message);
+                let message = format!("{}; {}", self.told, rejected.message);
+                replace_message(&mut rejected, message);
                 ClientError::Rejected(rejected)
             }
             other => other,

@@ -3,7 +3,7 @@
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
 use crate::compliance::{
-    AllocationKind, ComplianceEvent, ComplianceYear, QUANTITY, minus, plus, record,
+    AllocationKind, ComplianceEvent, ComplianceYear, QUANTITY, messages, minus, plus, record,
 };
 use crate::emissions::{AllocationPlan, sector_emissions};
 use crate::ledger::Ledger;
@@ -21,14 +21,11 @@ impl Ledger {
         let vintage = header.year.vintage();
         let refuse = |message| Err(Rejection::new(Reason::AlreadyAllocated, QUANTITY, message));
         if self.compliance.final_allocations.contains_key(&(account, vintage)) {
-            return refuse(format!("account {} has its final allocation of {vintage}", account.0));
+            return refuse(messages::final_allocation_exists(account.0, vintage));
         }
         let (_, given) = self.kept_and_given(account, vintage)?;
         if row.quantity < given {
-            return refuse(format!(
-                "account {} was already given {} t of {vintage}; only the final allocation can lower that",
-                account.0, given.0
-            ));
+            return refuse(messages::already_allocated(account.0, given.0, vintage));
         }
         let more = minus(row.quantity, given)?;
         if more.0 > 0 {

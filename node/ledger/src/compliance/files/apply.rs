@@ -5,7 +5,7 @@
 //! will do.
 
 use super::{ComplianceStep, FileHeader, FileState, FirmRow, RowResult};
-use crate::compliance::{ComplianceEvent, Deduction, record};
+use crate::compliance::{ComplianceEvent, Deduction, messages, record};
 use crate::emissions::AllocationPlan;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -50,8 +50,10 @@ impl Ledger {
         let plan = self.allocation_plan(file.header.year);
 
         self.record(ComplianceEvent::FilePartStarted { file: id, part }, Vec::new());
-        let mut apply =
-            |row| self.apply_row(&file.header, row, &plan).unwrap_or_else(RowResult::refused);
+        let mut apply = |row| {
+            let result = self.apply_row(&file.header, row, &plan);
+            result.unwrap_or_else(|rejection| RowResult::refused(self.in_stored_form(rejection)))
+        };
         let results: Vec<RowResult> = rows.iter().map(&mut apply).collect();
         let refused = (0..).zip(&results).filter(|(_, it)| it.refusal.is_some());
         let refused: Vec<u32> = refused.map(|(index, _)| index).collect();
@@ -77,10 +79,7 @@ impl Ledger {
         let known = self.account_with_code(&row.uscc);
         let account = || {
             known.ok_or_else(|| {
-                let message = format!(
-                    "no account has the credit code {}; add the firm to the list of emitters first",
-                    row.uscc
-                );
+                let message = messages::unknown_credit_code(&row.uscc);
                 Rejection::new(Reason::UnknownAccount, "uscc", message)
             })
         };

@@ -2,7 +2,7 @@
 //! seen, and is refused if the books have changed since.
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
-use crate::compliance::{ComplianceEvent, QUANTITY, SurrenderState, record};
+use crate::compliance::{ComplianceEvent, QUANTITY, SurrenderState, messages, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -75,9 +75,11 @@ impl Ledger {
             (it.province, it.account, it.year) == (header.province, account, header.year)
         };
         let Some(surrender) = found.filter(is_meant) else {
-            let message = format!(
-                "{} did not apply to province {} for surrender {} in {}",
-                row.uscc, header.province, row.surrender, header.year
+            let message = messages::row_surrender_unknown(
+                &row.uscc,
+                header.province,
+                row.surrender,
+                header.year,
             );
             return Err(Rejection::new(Reason::UnknownSurrender, "surrender_id", message));
         };
@@ -113,9 +115,6 @@ fn require_stated(row: &FirmRow, recorded: Quantity) -> Result<(), Rejection> {
     if row.quantity == recorded {
         return Ok(());
     }
-    let message = format!(
-        "the row states {} t, but the registry has {} t; prepare the file again",
-        row.quantity.0, recorded.0
-    );
+    let message = messages::row_quantity_differs(row.quantity.0, recorded.0);
     Err(Rejection::new(Reason::FiguresDiffer, QUANTITY, message))
 }

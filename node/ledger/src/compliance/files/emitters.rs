@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::{FileHeader, FirmRow, RowResult};
-use crate::compliance::Sector;
+use crate::compliance::{Sector, messages};
 use crate::emissions::{INSTALLATIONS_LIMIT, Installation};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -27,11 +27,7 @@ impl Ledger {
         // The message does not name the holder, because the account may not be the province's.
         if holder.kind != AccountKind::Emitter || comparable(&holder.name) != comparable(&row.name)
         {
-            let message = format!(
-                "{} has an account under another name, or of another kind; check the code and the \
-                 name, or have the registry change the account",
-                row.uscc
-            );
+            let message = messages::credit_code_of_other_account(&row.uscc);
             return Err(Rejection::new(Reason::AccountExists, "name", message));
         }
         let is_assigned = self.province_of(account).is_some();
@@ -94,7 +90,7 @@ impl Ledger {
         {
             return Ok(false);
         }
-        let message = "this signing key is revoked, or belongs to somebody else; have the firm make a new key";
+        let message = messages::signing_key_unusable();
         Err(Rejection::new(Reason::KeyUsed, "signing_key", message))
     }
 }
@@ -123,12 +119,12 @@ fn merged(
             None => all.push(installation.clone()),
         }
         if !seen.insert(name) {
-            let message = format!("the installation {} is listed twice", installation.name);
+            let message = messages::installation_repeated(&installation.name);
             return Err(Rejection::new(Reason::Malformed, "installation", message));
         }
     }
     if all.len() > INSTALLATIONS_LIMIT {
-        let message = format!("a firm has at most {INSTALLATIONS_LIMIT} installations");
+        let message = messages::too_many_installations(INSTALLATIONS_LIMIT);
         return Err(Rejection::new(Reason::TooLong, "installation", message));
     }
     Ok(all)

@@ -1,7 +1,7 @@
 //! Queries of compliance files.
 
 use super::{ComplianceFile, FirmRow, RowResult};
-use crate::compliance::{ProvinceCode, QUANTITY};
+use crate::compliance::{ProvinceCode, QUANTITY, messages};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::Quantity;
@@ -42,8 +42,7 @@ impl Ledger {
         id: u64,
     ) -> Result<&ComplianceFile, Rejection> {
         self.compliance.files.get(&(province.code().into(), id)).ok_or_else(|| {
-            let message =
-                format!("province {province} has no file {id}; it may have been discarded");
+            let message = messages::unknown_file(province, id);
             Rejection::new(Reason::UnknownFile, "file_id", message)
         })
     }
@@ -63,7 +62,7 @@ impl Ledger {
             return Err(Rejection::new(
                 Reason::UnknownFile,
                 "part",
-                format!("file {id} has no part {part}"),
+                messages::unknown_file_part(id, part),
             ));
         };
         let plan = self.allocation_plan(header.year);
@@ -103,11 +102,7 @@ impl Ledger {
     ) -> Result<Quantity, Rejection> {
         for CheckedRow { row, result, .. } in self.file_part(province, id, part)?.rows {
             if let Some((reason, _)) = result.refusal {
-                let message = format!(
-                    "line {} of file {id} would be refused with {reason}; review the file, and remove \
-                     the cause or upload a corrected file",
-                    row.line
-                );
+                let message = messages::row_refused(row.line, id, reason);
                 return Err(Rejection::new(Reason::RowsRefused, "file_id", message));
             }
             needed.0 = needed.0.saturating_add(result.allocated.0);
@@ -115,10 +110,7 @@ impl Ledger {
         let vintage = self.compliance_file(province, id)?.header.year.vintage();
         if needed.0 > 0 && self.holding_of(self.own_account(province)?, vintage).registered < needed
         {
-            let message = format!(
-                "file {id} allocates more {vintage} than province {province} holds; issue more to the \
-                 province first"
-            );
+            let message = messages::file_exceeds_holding(id, vintage, province);
             return Err(Rejection::new(Reason::InsufficientHolding, QUANTITY, message));
         }
         Ok(needed)

@@ -4,6 +4,7 @@ use crate::compliance::{ComplianceYear, ProvinceCode};
 use crate::emissions::{Activity, EmissionsFlag, Installation};
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::facts::Facts;
+use crate::message::Message;
 use crate::types::{AccountId, LedgerTime, Quantity};
 
 /// Maximum number of lines in a file. A row counts once for each of its installations, and at least
@@ -115,7 +116,7 @@ pub struct RowResult {
     /// False if the books already are as the row says, or the row is refused.
     pub changes: bool,
     /// The reason code and the message, if the row is refused.
-    pub refusal: Option<(String, String)>,
+    pub refusal: Option<(String, Message)>,
     pub allocated: Quantity,
     /// Withheld for deductions. It is negative if a deduction goes back on record.
     pub withheld: Quantity,

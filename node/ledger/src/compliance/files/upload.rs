@@ -6,7 +6,7 @@ use super::{
     ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileHeader, FilePart, FileState, FirmRow,
     OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT,
 };
-use crate::compliance::{ComplianceEvent, ProvinceCode, QUANTITY, record};
+use crate::compliance::{ComplianceEvent, ProvinceCode, QUANTITY, messages, record};
 use crate::emissions::INSTALLATIONS_LIMIT;
 use crate::encoding::codec::Writer;
 use crate::encoding::stored::Stored as _;
@@ -35,7 +35,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         text::check_line(&header.document, "document")?;
         if !(1..=FILE_LINES_LIMIT).contains(&header.row_count) {
-            let message = format!("a file has 1 to {FILE_LINES_LIMIT} rows");
+            let message = messages::file_row_count(FILE_LINES_LIMIT);
             return Err(Rejection::new(Reason::OutOfRange, "row_count", message));
         }
         let own = || self.files_after(header.province, 0);
@@ -46,11 +46,7 @@ impl Ledger {
             return Ok(receipt(file.id));
         }
         if own().filter(|it| it.is_open()).count() >= OPEN_FILES_LIMIT {
-            let message = format!(
-                "province {} has {OPEN_FILES_LIMIT} files that are not approved; have one approved, \
-                 or discard one",
-                header.province
-            );
+            let message = messages::too_many_files(header.province, OPEN_FILES_LIMIT);
             return Err(Rejection::new(Reason::TooManyFiles, "province", message));
         }
 
@@ -87,9 +83,11 @@ impl Ledger {
         }
         let next = file.uploaded_parts.saturating_add(1);
         if file.state != FileState::Uploading || part != next {
-            let message = format!(
-                "file {id} has {} parts with {} of its {} rows; only the next part can be added",
-                file.uploaded_parts, file.uploaded_rows, file.header.row_count
+            let message = messages::part_out_of_order(
+                id,
+                file.uploaded_parts,
+                file.uploaded_rows,
+                file.header.row_count,
             );
             return Err(Rejection::new(Reason::FileState, "part", message));
         }
@@ -128,7 +126,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let file = self.compliance_file(province, id)?;
         if !file.is_open() {
-            let message = format!("file {id} is approved, and cannot be discarded");
+            let message = messages::approved_file_kept(id);
             return Err(Rejection::new(Reason::FileState, FILE, message));
         }
         let (key, parts) = (file.key(), file.uploaded_parts);
@@ -148,14 +146,13 @@ impl Ledger {
         let file = self.compliance_file(header.province, id)?;
         if file.state != FileState::Uploaded {
             let message = match file.is_open() {
-                true => format!("file {id} is not uploaded completely; upload the rest first"),
-                false => format!("file {id} was approved already"),
+                true => messages::file_incomplete(id),
+                false => messages::file_already_approved(id),
             };
             return Err(Rejection::new(Reason::FileState, FILE, message));
         }
         if file.header != *header || file.rows_sha256 != *rows_sha256 {
-            let message =
-                format!("the proposal does not describe file {id}; propose the file again");
+            let message = messages::file_differs_from_proposal(id);
             return Err(Rejection::new(Reason::ContentMismatch, FILE, message));
         }
 
@@ -185,25 +182,23 @@ impl ComplianceFile {
         let lines: usize = rows.iter().map(|row| installations(row).max(1)).sum();
         self.uploaded_rows = self.uploaded_rows.saturating_add(count(rows.len()));
         self.lines = self.lines.saturating_add(count(lines));
-        let refuse = |reason, message: String| Err(Rejection::new(reason, "rows", message));
+        let refuse = |reason, message| Err(Rejection::new(reason, "rows", message));
         if rows.is_empty() {
-            return refuse(Reason::FieldMissing, "rows is missing".to_owned());
+            return refuse(Reason::FieldMissing, messages::rows_missing());
         }
         if rows.len() > PART_ROWS_LIMIT
             || rows.iter().map(installations).sum::<usize>() > PART_INSTALLATIONS_LIMIT
             || rows.iter().any(|row| installations(row) > INSTALLATIONS_LIMIT)
         {
-            let message = format!(
-                "a part has at most {PART_ROWS_LIMIT} rows and {PART_INSTALLATIONS_LIMIT} \
-                 installations, and a row at most {INSTALLATIONS_LIMIT} installations"
+            let message = messages::part_too_large(
+                PART_ROWS_LIMIT,
+                PART_INSTALLATIONS_LIMIT,
+                INSTALLATIONS_LIMIT,
             );
             return refuse(Reason::TooLong, message);
         }
         if self.uploaded_rows > self.header.row_count || self.lines > FILE_LINES_LIMIT {
-            let message = format!(
-                "the file has {} rows, and at most {FILE_LINES_LIMIT} lines; this part exceeds that",
-                self.header.row_count
-            );
+            let message = messages::part_exceeds_file(self.header.row_count, FILE_LINES_LIMIT);
             return refuse(Reason::TooLong, message);
         }
         Ok(())
@@ -245,15 +240,14 @@ impl FirmRow {
             | ComplianceStep::Certificates => {}
         }
         if !(smallest..QUANTITY_LIMIT).contains(&self.quantity.0) {
-            let message =
-                format!("{QUANTITY} must be at least {smallest} and below {QUANTITY_LIMIT}");
+            let message = messages::figure_out_of_range(QUANTITY, smallest, QUANTITY_LIMIT);
             return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
         }
         if step != ComplianceStep::Emitters {
             unused.quantity = Quantity(0);
         }
         if unused != Self::default() {
-            let message = "the row has a field that the file's step does not use";
+            let message = messages::row_field_unused();
             return Err(Rejection::new(Reason::Malformed, "uscc", message));
         }
         Ok(())
@@ -269,8 +263,7 @@ impl FirmRow {
         if is_plain && self.representative.len() <= 64 {
             return Ok(());
         }
-        let message =
-            "representative must be the end of a TLS certificate's name, such as li for firm/17-li";
+        let message = messages::invalid_representative();
         Err(Rejection::new(Reason::Malformed, "representative", message))
     }
 
@@ -280,8 +273,7 @@ impl FirmRow {
         if previous.is_none_or(|it| (&it.uscc, it.surrender) < (&self.uscc, self.surrender)) {
             return Ok(());
         }
-        let message =
-            format!("{} is out of order or appears twice; sort the rows by credit code", self.uscc);
+        let message = messages::rows_out_of_order(&self.uscc);
         Err(Rejection::new(Reason::Malformed, "uscc", message))
     }
 }
@@ -289,6 +281,6 @@ impl FirmRow {
 fn require(is_given: bool, field: &str) -> Result<(), Rejection> {
     match is_given {
         true => Ok(()),
-        false => Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is missing"))),
+        false => Err(Rejection::new(Reason::FieldMissing, field, messages::field_missing(field))),
     }
 }

@@ -2,7 +2,7 @@
 //! installations.
 
 use super::{FileHeader, FirmRow, RowResult};
-use crate::compliance::Emissions;
+use crate::compliance::{Emissions, messages};
 use crate::emissions::{
     EmissionsFlag, Figure, InstallationActivity, has_unusual_intensity, total_emissions,
 };
@@ -21,7 +21,7 @@ impl Ledger {
         account: AccountId,
     ) -> Result<RowResult, Rejection> {
         if Date::from_ymd(header.year.into(), 1, 1).is_some_and(|first| self.today() < first) {
-            let message = format!("the year {} has not begun; check the year", header.year);
+            let message = messages::year_not_begun(header.year);
             return Err(Rejection::new(Reason::FutureDay, "year", message));
         }
         let figures = self.figures_of_row(row, account)?;
@@ -81,7 +81,7 @@ impl Ledger {
         if let Some([twice, _]) =
             figures.array_windows().find(|[a, b]| a.installation == b.installation)
         {
-            let message = format!("the installation {} is listed twice", twice.installation);
+            let message = messages::installation_repeated(&twice.installation);
             return Err(Rejection::new(Reason::Malformed, "installation", message));
         }
         Ok(figures)

@@ -86,7 +86,7 @@ fn a_rejected_leg_does_not_reveal_the_other_partys_balance_from_version_13_on() 
         let world = market().after(stock.clone()).after([repo::propose_for(terms, HOUR_MS)]);
         let rejections = versions_12_and_13(world).map(|mut it| it.refused(accept.clone()));
         assert_eq!(
-            rejections.map(|it| (it.reason, it.message.contains("77"))),
+            rejections.map(|it| (it.reason, it.to_string().contains("77"))),
             [(reason, true), (reason, false)]
         );
     }

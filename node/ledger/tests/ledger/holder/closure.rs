@@ -29,7 +29,7 @@ use crate::world::{
 fn assert_in_use(world: &mut World, account: AccountId, obstacle: &str) {
     let refused = world.refused(close(account, None));
     assert_eq!(why(&refused), (Reason::AccountInUse, "account_id"));
-    assert!(refused.message.contains(obstacle), "{obstacle}: {refused}");
+    assert!(refused.to_string().contains(obstacle), "{obstacle}: {refused}");
 }
 
 fn assert_closes(world: &mut World, account: AccountId) {

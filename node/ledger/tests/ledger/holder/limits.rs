@@ -77,7 +77,7 @@ fn all_who_act_alone_share_the_limits_officers_too() {
         assert_eq!(why(&world.refused_as(actor, take_out(1))), TOO_MUCH);
     }
     assert_eq!(
-        world.refused_as(ANNA, take_out(5)).message,
+        world.refused_as(ANNA, take_out(5)).to_string(),
         "one person may commit 100 t and 10.00 yuan of account 1 in a day, with this it would be \
          100 t and 10.05 yuan; propose it as an order, for a second person to approve"
     );

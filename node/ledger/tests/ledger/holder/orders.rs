@@ -80,7 +80,7 @@ fn an_order_reaches_no_other_account_and_tells_nothing_of_it() {
         let approval = proposed_by(&mut world, "firm/2-a", order(BUYER, command));
         let refused = world.refused_as("firm/2-b", approval);
         assert_eq!(why(&refused), (Reason::NotCounterparty, "account_id"));
-        assert_eq!(refused.message, "the order is about nothing of account 2");
+        assert_eq!(refused.to_string(), "the order is about nothing of account 2");
     }
 }
 
@@ -138,7 +138,7 @@ fn another_firm_does_not_learn_who_proposed() {
     for (actor, is_told) in [(BO, true), (OFFICER, true), ("firm/2", false), ("firm/11-a", false)] {
         let refused = world.refused_as(actor, Command::WithdrawProposal(open));
         assert_eq!(why(&refused), (Reason::NotMaker, "proposal_id"));
-        assert_eq!(refused.message.contains(ANNA), is_told, "{actor}: {refused}");
+        assert_eq!(refused.to_string().contains(ANNA), is_told, "{actor}: {refused}");
     }
 }
 

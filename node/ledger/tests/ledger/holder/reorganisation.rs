@@ -87,7 +87,7 @@ fn giver_or_receiver_is_liable_while_an_obligation_is_not_met() {
     world.ok(approve(hubei(), 2));
     world.ok(named(None));
     world.ok(record(SELLER, 2021, 1));
-    assert!(world.refused(named(None)).message.contains("for 2021"));
+    assert!(world.refused(named(None)).to_string().contains("for 2021"));
 }
 
 #[test]

@@ -74,7 +74,10 @@ fn a_scope_forbids_what_the_table_says_beside_deeds() {
                 if forbids(scope, forbidden_by) {
                     let refused = world.refused(command.clone());
                     assert_eq!(why(&refused), (Reason::AccountRestricted, field));
-                    assert!(!refused.message.contains("fraud"), "another firm may read {refused}");
+                    assert!(
+                        !refused.to_string().contains("fraud"),
+                        "another firm may read {refused}"
+                    );
                 } else {
                     ok_as(&mut world, OFFICER, command.clone());
                 }

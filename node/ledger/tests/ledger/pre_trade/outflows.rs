@@ -71,7 +71,7 @@ fn both_legs_of_a_repo_respect_the_reservations_of_both_parties() {
     assert_respects(&world, OFFICER, &opening, (SELLER, tonnes(100)));
     assert_respects(&world, OFFICER, &opening, (BUYER, fen(400_000)));
     let refused = world.after([reserve(SELLER, tonnes(GOODS.0))]).refused(opening);
-    assert!(!refused.message.contains(&GOODS.0.to_string()), "{}", refused.message);
+    assert!(!refused.to_string().contains(&GOODS.0.to_string()), "{refused}");
 
     let terms = registry_ledger::RepoTerms { seller_bank: ICBC, ..repo::terms() };
     let (spare, offer) = (crate::world::issue(BUYER, Quantity(9)), repo::propose_for(terms, 1_000));

@@ -115,7 +115,7 @@ fn money_is_reserved_and_spendable_only_together_with_its_fee() {
     assert_eq!(spendable(&world), 199_500);
     let refused = world.refused(withdraw(POOR, ICBC, Fen(199_601)));
     assert_eq!(refused.reason, Reason::ReservedForOrders);
-    assert!(refused.message.contains("8004.00 yuan at bank 102"), "{}", refused.message);
+    assert!(refused.to_string().contains("8004.00 yuan at bank 102"), "{refused}");
     world.ok(withdraw(POOR, ICBC, Fen(199_600)));
     assert_eq!(spendable(&world), 0);
 }

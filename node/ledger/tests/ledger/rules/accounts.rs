@@ -42,7 +42,7 @@ fn what_is_new_needs_the_eighth_version() {
     ] {
         let refused = old.refused_as(PLEDGOR, command);
         assert_eq!(why(&refused), (Reason::RulesVersion, "rules_version"));
-        assert!(refused.message.contains("version 8"), "{refused}");
+        assert!(refused.to_string().contains("version 8"), "{refused}");
     }
 }
 
@@ -83,8 +83,8 @@ fn refusals_of_earlier_versions_keep_their_words() {
     let by_court = Command::Pledge(PledgeCommand::ReleaseByCourt { pledge, version: 5, document });
     let for_sale_only = "pledge 1 is ENFORCING, this needs ACTIVE or MARGIN_CALL or DEFAULTED";
     for mut world in [enforcing(), under_market_rules(enforcing())] {
-        assert_eq!(world.refused_as(PLEDGEE, release(5, None)).message, for_sale_only);
-        assert_eq!(world.refused(by_court.clone()).message, for_sale_only);
+        assert_eq!(world.refused_as(PLEDGEE, release(5, None)).to_string(), for_sale_only);
+        assert_eq!(world.refused(by_court.clone()).to_string(), for_sale_only);
     }
 
     let mut old = firms_before();
@@ -110,12 +110,12 @@ fn refusals_of_earlier_versions_keep_their_words() {
              province",
         ),
     ] {
-        assert_eq!(old.refused_as(actor, command).message, message);
+        assert_eq!(old.refused_as(actor, command).to_string(), message);
     }
 
     let refused = World::market().refused(set(ParameterName::Repos, Scope::All, "off", None));
     assert_eq!(
-        refused.message,
+        refused.to_string(),
         "this needs version 7 of the rules; have two officers put it in force"
     );
 }

@@ -184,7 +184,8 @@ fn what_the_old_rules_refuse_they_refuse_word_for_word() {
     for (stage, command, (reason, field), message) in rows {
         for version in [1, 2] {
             let (told, _) = after(&at(version, stage), &command);
-            assert_eq!(told, Err(Rejection::new(reason, field, message)), "version {version}");
+            let told = told.map_err(|it| (it.reason, it.field.clone(), it.to_string()));
+            assert_eq!(told, Err((reason, field.into(), message.into())), "version {version}");
         }
     }
 }

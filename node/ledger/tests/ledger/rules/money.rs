@@ -82,7 +82,7 @@ fn whose_id_is_used_is_told_what_became_of_the_first_request() {
     let first = deposit(&mut world, "a", CANONICAL);
     let refused = deposit(&mut world, "a", [9; 32]).outcome.unwrap_err();
     let place = format!("carried out at log index {}", first.log_index);
-    assert!(refused.message.contains(&place), "{refused}");
+    assert!(refused.to_string().contains(&place), "{refused}");
 }
 
 fn reference(text: &str) -> BankReference {
@@ -159,7 +159,7 @@ fn who_books_a_payment_again_is_told_when_and_as_what_it_was_booked() {
     new.now.0 += 48 * HOUR_MS;
     let refused = new.refused(payment("p1", into_account(SELLER, ICBC)));
     for part in ["2021-12-16", "for account 2", &format!("event {event}")] {
-        assert!(refused.message.contains(part), "{part}: {refused}");
+        assert!(refused.to_string().contains(part), "{part}: {refused}");
     }
 }
 

@@ -1,0 +1,146 @@
+//! Translates the messages that a node sends as an id with arguments.
+//!
+//! The template is translated before the arguments are filled in, so nothing is parsed, and a
+//! user's text cannot prevent the translation.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::LazyLock;
+
+use super::template::Template;
+use super::{Language, catalogue};
+
+/// The Chinese templates. An entry's context is the message's id.
+pub const CHINESE: &str = include_str!("../../zh/messages.po");
+/// The ledger's released sentences. Older nodes, and versions 1 to 15 of the rules, send no id.
+const FROZEN: &str = include_str!("../../../../node/ledger/src/message/frozen.txt");
+
+/// A message's current templates.
+struct Wording {
+    english: String,
+    chinese: String,
+}
+
+static BY_ID: LazyLock<BTreeMap<String, Wording>> = LazyLock::new(|| {
+    // The catalogue is embedded, and a test fails if it cannot be parsed.
+    let Ok(catalog) = catalogue::read(CHINESE) else { return BTreeMap::new() };
+    let entries = catalog.messages().filter(|entry| entry.is_translated()).filter_map(|entry| {
+        let (english, chinese) = (entry.msgid().to_owned(), entry.msgstr().ok()?.to_owned());
+        Some((entry.msgctxt()?.to_owned(), Wording { english, chinese }))
+    });
+    entries.collect()
+});
+
+/// Returns whether a key of an error's metadata holds the message's id or one of its arguments.
+pub fn is_message_key(key: &str) -> bool {
+    key == "message_id" || key.starts_with("arg_")
+}
+
+/// Returns the message that an error's metadata describes, as people read it.
+///
+/// Returns `None` if the metadata has no id, or an id from a later release.
+pub fn say(language: Language, metadata: &BTreeMap<String, String>) -> Option<String> {
+    say_phrase(language, metadata, "")
+}
+
+fn say_phrase(
+    language: Language,
+    metadata: &BTreeMap<String, String>,
+    prefix: &str,
+) -> Option<String> {
+    let wording = BY_ID.get(metadata.get(&format!("{prefix}message_id"))?)?;
+    let template = Template::parse(match language {
+        Language::En => &wording.english,
+        Language::Zh => &wording.chinese,
+    })?;
+    let value = |name| {
+        let key = format!("{prefix}arg_{name}");
+        let value = metadata.get(&key)?;
+        let translated = say_phrase(language, metadata, &format!("{key}-"))
+            // A text from a library, such as the cause of a parsing error, has no id.
+            .or_else(|| template.translates(name).then(|| catalogue::sentence(value))?);
+        Some((name, translated.unwrap_or_else(|| value.clone())))
+    };
+    let values: Vec<_> = template.arguments().into_iter().map(value).collect::<Option<_>>()?;
+    let arguments: Vec<_> = values.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    Some(template.filled(&arguments, str::to_owned))
+}
+
+/// Iterates over each frozen template and the current wording of its message.
+fn frozen() -> impl Iterator<Item = (&'static str, &'static Wording)> {
+    let lines = FROZEN.lines().filter_map(|line| line.split_once(' '));
+    lines.filter_map(|(id, frozen)| Some((frozen, BY_ID.get(id)?)))
+}
+
+/// Returns whether a template has enough text of its own to be recognized in a sentence.
+fn is_recognizable(template: &str) -> bool {
+    let has_letters = |literal: &str| literal.contains(char::is_alphabetic);
+    template.contains(' ')
+        && Template::parse(template).is_some_and(|parsed| parsed.literals().any(has_letters))
+}
+
+/// Returns each English template with its Chinese, for sentences that arrive without an id.
+pub fn chinese_by_sentence() -> Vec<(String, String)> {
+    let current = BY_ID.values().map(|wording| (wording.english.as_str(), wording));
+    let all: BTreeMap<&str, &Wording> = frozen().chain(current).collect();
+    let recognizable = all.into_iter().filter(|(english, _)| is_recognizable(english));
+    recognizable.map(|(english, wording)| (english.to_owned(), wording.chinese.clone())).collect()
+}
+
+/// Returns the Chinese of the messages that are a single word.
+pub(super) fn chinese_words() -> HashMap<String, String> {
+    let words = BY_ID.values().filter(|wording| !wording.english.contains([' ', '{']));
+    words.map(|wording| (wording.english.clone(), wording.chinese.clone())).collect()
+}
+
+/// Returns each frozen template with its current English, if the two differ or contain a phrase.
+pub fn english_by_sentence() -> Vec<(String, String)> {
+    let reworded = frozen().filter(|(frozen, _)| is_recognizable(frozen));
+    let reworded = reworded.filter_map(|(frozen, wording)| {
+        let chinese = Template::parse(&wording.chinese)?;
+        let phrases = chinese.arguments().into_iter().filter(|name| chinese.translates(name));
+        let english = phrases.fold(wording.english.clone(), |english, name| {
+            english.replace(&format!("{{{name}}}"), &format!("{{{name}!}}"))
+        });
+        (english != frozen).then(|| (frozen.to_owned(), english))
+    });
+    reworded.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn translate(metadata: &[(&str, &str)]) -> Option<String> {
+        say(
+            Language::Zh,
+            &metadata.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect(),
+        )
+    }
+
+    #[test]
+    fn separators_and_braces_in_a_users_text_do_not_prevent_the_translation() {
+        let name = "unit 1: boiler; no pledge 3 {installation}";
+        let id = ("message_id", "compliance.installation_repeated");
+        let chinese = translate(&[id, ("arg_installation", name)]).expect("a known id");
+        assert!(chinese.contains(name), "{chinese}");
+        assert!(!chinese.replace(name, "").contains(char::is_lowercase), "{chinese}");
+    }
+
+    #[test]
+    fn a_phrase_is_translated_by_its_own_id() {
+        let metadata = [
+            ("message_id", "rejection.in_trade"),
+            ("arg_trade", "7"),
+            ("arg_cause", "any later wording"),
+            ("arg_cause-message_id", "settlement.unknown_bank"),
+            ("arg_cause-arg_bank", "102"),
+        ];
+        assert_eq!(translate(&metadata).as_deref(), Some("成交 7：结算银行 102 不存在"));
+    }
+
+    #[test]
+    fn an_unknown_id_or_a_missing_argument_gives_no_translation() {
+        assert_eq!(translate(&[("message_id", "lock.of_a_later_release")]), None);
+        assert_eq!(translate(&[("message_id", "settlement.unknown_bank")]), None);
+    }
+}

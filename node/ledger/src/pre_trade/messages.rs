@@ -1,0 +1,23 @@
+//! The messages of reservations for orders.
+
+crate::messages! {
+    "pre_trade";
+    event_ahead(event: Integer, last_event: Integer) =
+        "event {event} is beyond the end of the journal, whose last event is {last_event}";
+    allowances_short(account: Integer, free: Integer, instrument: Instrument, quantity: Integer) =
+        "account {account} can sell {free} t more of {instrument}, but the reservation needs \
+         {quantity} t";
+    money_short(account: Integer, free: Yuan, bank: Integer, amount: Yuan) =
+        "account {account} can spend {free} yuan more at bank {bank} after trading fees, but the \
+         reservation needs {amount} yuan";
+    instrument_not_reserved(date: Day) = "nothing is reserved for {date}";
+    nothing_reserved(account: Integer) = "nothing is reserved on account {account}";
+    release_exceeds_allowances(
+        reserved: Integer, instrument: Instrument, account: Integer, quantity: Integer
+    ) =
+        "only {reserved} t of {instrument} are reserved on account {account}, so {quantity} t \
+         cannot be released";
+    release_exceeds_money(reserved: Yuan, bank: Integer, account: Integer, amount: Yuan) =
+        "only {reserved} yuan at bank {bank} are reserved on account {account}, so {amount} yuan \
+         cannot be released";
+}

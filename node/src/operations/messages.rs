@@ -1,0 +1,22 @@
+//! The messages of the checks that precede a proposal.
+
+registry_ledger::messages! {
+    "operations";
+    content_invalid(cause: Text) =
+        "the proposal's content is not a valid ControlledCommand message: {cause}";
+    content_not_canonical() =
+        "the proposal's content has fields that this release does not know, or is not encoded \
+         canonically: write the fields in the order of their numbers, and omit default values";
+    content_unknown() = "the proposal's content has no command that this release knows";
+    command_empty() = "the command is empty";
+    signature_not_accepted() = "this call does not accept a signature; send the request unsigned";
+    invalid_signature() = "the public key and the signature must have 96 bytes together";
+    rules_not_supported(known: Integer, version: Integer) =
+        "the leader's release supports the rules up to version {known}, not {version}; upgrade \
+         every node first (`registryctl runbook rolling-upgrade`)";
+    later_rules_needed(name: Text, since: Integer, in_force: Integer, next: Integer) =
+        "{name} requires version {since} of the rules, and version {in_force} is in force: this \
+         attempt was not applied. Once every node supports version {since}, two registry officers \
+         must activate the versions one at a time, starting with `registryctl cluster rules \
+         activate --to {next}` (`registryctl runbook rolling-upgrade`)";
+}

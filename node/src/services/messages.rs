@@ -1,0 +1,69 @@
+//! The messages of the services.
+
+registry_ledger::messages! {
+    "services";
+    no_ledger() = "this node has no ledger yet; use another node, or bootstrap the cluster";
+    invalid_backup_id(backup_id: Quoted, digits: Integer) =
+        "backup_id = {backup_id}: must be {digits} characters from 0-9 and a-f";
+    offset_beyond_file(offset: Integer, file: Text, length: Integer) =
+        "offset = {offset} is beyond the end of {file}, which has {length} bytes";
+    unknown_backup_file(file: Quoted) = "file = {file}: the backup's manifest lists no such file";
+    cut_off_not_ended(cut_off: Day) =
+        "the cut-off date {cut_off} had not ended when this was proposed; submit a new proposal \
+         after that date";
+    holding_differs(account: Integer, held: Integer, cut_off: Day, stated: Integer) =
+        "account {account} held {held} t at the end of {cut_off} according to the registry's \
+         journal, not {stated} t";
+    instruction_lost(instruction: Integer) =
+        "this response is for an earlier instruction that also had the number {instruction} and \
+         was lost in a recovery; this registry and the CCER registry must reconcile their books";
+    day_not_begun(date: Day) = "{date} has not begun in Beijing; give today or an earlier date";
+    unknown_proposal(proposal: Integer) = "proposal {proposal} does not exist";
+    reversal_differs(event: Integer) =
+        "event {event} is not a deposit, fee or issuance that matches the figures in this reversal";
+    unknown_account(account: Integer) = "account {account} does not exist";
+    unknown_pledge(pledge: Integer) = "pledge {pledge} does not exist";
+    invalid_cursor() =
+        "the cursor is not valid; pass the last cursor that you received, or no cursor to start \
+         with a snapshot";
+    period_reversed() = "the period's end is before its start; swap the two";
+    period_too_long(limit: Integer) =
+        "the period has more than {limit} entries; split it into shorter periods";
+    unknown_event(event: Integer, last_event: Integer) =
+        "event {event} does not exist: the last event is {last_event}";
+    invalid_tile() = "a tile's width must be 1 to 256 hashes, and its level 0 to 255";
+    tile_beyond_tree(size: Integer, tile: Text) =
+        "the Merkle tree of {size} events does not contain {tile}";
+    invalid_page_cursor() = "the cursor is not valid; pass next_cursor from the previous page";
+    cursor_of_other_query() =
+        "the cursor belongs to another account, bank or period; start again without a cursor";
+    pledge_not_visible(pledge: Integer) =
+        "pledge {pledge} does not exist, or you are not a party to it";
+    two_start_positions() = "give after_event or after_log_index, not both";
+    event_ahead(event: Integer, last_event: Integer) =
+        "event {event} is beyond the end of the journal, whose last event is {last_event}";
+    unknown_bank(bank: Integer) = "filter.bank_id = {bank}: no such bank";
+    unknown_platform(platform: Integer) = "filter.platform_id = {platform}: no such platform";
+    dates_reversed(from_date: Text, to_date: Text) = "{from_date} is later than {to_date}";
+    unknown_trade(account: Integer, trade: Integer) = "account {account} has no trade {trade}";
+    not_a_customer(account: Integer, bank: Integer) =
+        "account {account} has no money at bank {bank} and nothing pledged to it";
+    moment_missing(field: Text) = "{field} is missing; give an event, a log index or a day";
+    no_price(instrument: Instrument, date: Day) = "{instrument} has no price on {date}";
+    no_trades() = "there have been no trades on any day yet";
+    unknown_day(date: Day) = "{date} is not a settlement day of this registry";
+    instrument_not_registered(instrument: Instrument) = "{instrument} is not registered";
+    period_not_caught_up() = "this node has not caught up with the end of the period yet; retry";
+    invalid_page_size(page_size: Integer, limit: Integer, usual: Integer) =
+        "page_size = {page_size}: must be at most {limit}, or 0 for the default of {usual}";
+    day_not_cleared(date: Day, state: Quoted) =
+        "{date} is {state}; its clearing result is available only after the day is cleared";
+    pledge_step_of_other_party() = "this step of the pledge must be taken by another party";
+    proposal_of_other_user() =
+        "another user submitted this proposal; only that user may withdraw it";
+    repo_allowances_short() =
+        "the delivering party has fewer tradable allowances than the repo requires";
+    repo_money_short() = "the paying party has less money at its bank than the repo requires";
+    trade_allowances_short() = "the seller has fewer tradable allowances than the trade requires";
+    trade_money_short() = "the buyer has less money at its bank than the trade requires";
+}
