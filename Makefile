@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -78,11 +78,15 @@ test-hardware-keys: setup-quick ## Signs with keys in SoftHSM on real nodes, als
 	@library=$$(.ci/setup-softhsm) && SOFTHSM_LIBRARY=$$library $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored hardware_keys::"
 
 test-offsite: setup-quick ## Tests encrypted backups of real nodes against SeaweedFS and the age tool
-	@.ci/with-object-store $(MAKE) --no-print-directory test ARGS="--workspace --test recovery --bin registryctl --run-ignored only offsite:: -- --skip ten_gigabytes"
+	@.ci/with-object-store $(MAKE) --no-print-directory test ARGS="--workspace --run-ignored only -E '(binary(=recovery) & test(offsite::)) | (package(registry-offsite) & not test(ten_gigabytes))'"
 
 test-console: build ## Tests the console in Chromium and Firefox on real nodes (ALL_BROWSER_TESTS=1 runs every test in every browser)
 	@.ci/setup-console --all-browsers
 	@cd $(CONSOLE) && REGISTRY_PROGRAMS=$(BIN) node --test --test-reporter=spec --test-concurrency=1 $(ARGS) tests/*.test.js
+
+screenshots: build ## Rewrites the console's screenshots in docs/guides/console
+	@.ci/setup-console
+	@cd $(CONSOLE) && REGISTRY_PROGRAMS=$(BIN) node --test --test-reporter=spec tests/screenshots.js
 
 console-vendor: ## Rebuilds the console's libraries and the offline verifier's script
 	@.ci/setup-console
