@@ -5,7 +5,7 @@
 //! So there are two kinds of check:
 //!
 //! - The whole recording shows whether the drill itself would have paged anybody.
-//! - The metrics of each [`Situation`] are extended to several hours, which shows the alerts that
+//! - The metrics of each `Situation` are extended to several hours, which shows the alerts that
 //!   would fire if nobody repaired the fault.
 
 mod promtool;
