@@ -3,7 +3,7 @@
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::proto::{
-    GetConsentedObligationsRequest, ListConsentsRequest, SetConsentRequest,
+    GetConsentedObligationsRequest, ListConsentsReply, ListConsentsRequest, SetConsentRequest,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
@@ -37,19 +37,19 @@ pub enum ConsentCommand {
 pub struct Parties {
     /// Number of your own account. Default: the account in your TLS certificate.
     #[arg(long)]
-    account: Option<AccountArg>,
+    pub(crate) account: Option<AccountArg>,
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
-    bank: u32,
+    pub(crate) bank: u32,
 }
 
 #[derive(Debug, Args)]
 pub struct Give {
     #[command(flatten)]
-    parties: Parties,
+    pub(crate) parties: Parties,
     /// Last day of the consent (Beijing time), YYYY-MM-DD, at most 1096 days ahead.
     #[arg(long, value_name = "DATE")]
-    until: Day,
+    pub(crate) until: Day,
 }
 
 #[derive(Debug, Args)]
@@ -59,7 +59,7 @@ pub struct List {
     account: Option<AccountArg>,
     /// Only consents to this bank. Default: all consents that you may see.
     #[arg(long)]
-    bank: Option<u32>,
+    pub(crate) bank: Option<u32>,
     #[command(flatten)]
     paging: Paging,
 }
@@ -111,18 +111,31 @@ impl Parties {
 
 impl List {
     async fn run(&self, global: &Global) -> Result<Page> {
-        let request = ListConsentsRequest {
+        // For a caller that is not a bank, the default 0 selects all banks.
+        let bank_id = own::bank(self.bank, global).unwrap_or_default();
+        let request = self.request(bank_id, global).await?;
+        Ok(list_page(global.reads()?.list_consents(request).await?))
+    }
+
+    pub(crate) async fn request(
+        &self,
+        bank_id: u32,
+        global: &Global,
+    ) -> Result<ListConsentsRequest> {
+        Ok(ListConsentsRequest {
             account_id: own::account_or_all(self.account.as_ref(), global).await?,
-            // For a caller that is not a bank, the default 0 selects all banks.
-            bank_id: own::bank(self.bank, global).unwrap_or_default(),
+            bank_id,
             after_account_id: self.paging.after,
             page_size: self.paging.page_size,
             consistency: global.consistency(),
-        };
-        let reply = global.reads()?.list_consents(request).await?;
-        let list = Page::default().list("consents", &reply.consents, compliance::view::consent);
-        Ok(paged(list, reply.next_after_account_id, reply.stamp))
+        })
     }
+}
+
+/// Shows one page of consents or of intensity consents.
+pub(crate) fn list_page(reply: ListConsentsReply) -> Page {
+    let list = Page::default().list("consents", &reply.consents, compliance::view::consent);
+    paged(list, reply.next_after_account_id, reply.stamp)
 }
 
 impl Show {
