@@ -65,10 +65,9 @@ fn say_phrase(
     Some(template.filled(&arguments, str::to_owned))
 }
 
-/// Iterates over each frozen template and the current wording of its message.
-fn frozen() -> impl Iterator<Item = (&'static str, &'static Wording)> {
-    let lines = FROZEN.lines().filter_map(|line| line.split_once(' '));
-    lines.filter_map(|(id, frozen)| Some((frozen, BY_ID.get(id)?)))
+/// Iterates over the id and the frozen template of each message that has such a template.
+fn frozen_templates() -> impl Iterator<Item = (&'static str, &'static str)> {
+    FROZEN.lines().filter_map(|line| line.split_once(' '))
 }
 
 /// Returns whether a template has enough text of its own to be recognized in a sentence.
@@ -78,10 +77,14 @@ fn is_recognizable(template: &str) -> bool {
         && Template::parse(template).is_some_and(|parsed| parsed.literals().any(has_letters))
 }
 
-/// Returns each English template with its Chinese, for sentences that arrive without an id.
+/// Returns the Chinese for each template that a node sends, for sentences that arrive without an
+/// id. A node sends a message's frozen template if the message has one.
 pub fn chinese_by_sentence() -> Vec<(String, String)> {
-    let current = BY_ID.values().map(|wording| (wording.english.as_str(), wording));
-    let all: BTreeMap<&str, &Wording> = frozen().chain(current).collect();
+    let frozen: HashMap<&str, &str> = frozen_templates().collect();
+    let sent = BY_ID.iter().map(|(id, wording)| {
+        (frozen.get(id.as_str()).copied().unwrap_or(&wording.english), wording)
+    });
+    let all: BTreeMap<&str, &Wording> = sent.collect();
     let recognizable = all.into_iter().filter(|(english, _)| is_recognizable(english));
     recognizable.map(|(english, wording)| (english.to_owned(), wording.chinese.clone())).collect()
 }
@@ -94,8 +97,9 @@ pub(super) fn chinese_words() -> HashMap<String, String> {
 
 /// Returns each frozen template with its current English, if the two differ or contain a phrase.
 pub fn english_by_sentence() -> Vec<(String, String)> {
-    let reworded = frozen().filter(|(frozen, _)| is_recognizable(frozen));
-    let reworded = reworded.filter_map(|(frozen, wording)| {
+    let reworded = frozen_templates().filter(|(_, frozen)| is_recognizable(frozen));
+    let reworded = reworded.filter_map(|(id, frozen)| {
+        let wording = BY_ID.get(id)?;
         let chinese = Template::parse(&wording.chinese)?;
         let phrases = chinese.arguments().into_iter().filter(|name| chinese.translates(name));
         let english = phrases.fold(wording.english.clone(), |english, name| {
