@@ -70,7 +70,8 @@ pub fn message(error: &anyhow::Error) -> String {
 }
 
 /// Joins the error and its causes, without the location, advice and outcome, and passes each
-/// through `word`. `rejection` replaces one cause. A cause that an outer error already quotes is not repeated.
+/// through `word`. A cause that an outer error already quotes is not repeated. `rejection` has the
+/// text of one cause and its replacement.
 fn joined_causes(
     error: &anyhow::Error,
     word: fn(&str) -> Cow<'_, str>,

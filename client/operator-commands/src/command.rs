@@ -1,4 +1,4 @@
-//! The operators' commands, and what each of them changes.
+//! Defines and runs the operators' commands.
 
 use anyhow::{Result, bail};
 use clap::Subcommand;
