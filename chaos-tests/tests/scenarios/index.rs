@@ -20,15 +20,36 @@ topic! { bank_import:
 }
 
 topic! { carry_over:
+    a_wrong_order_changes_nothing
     limits_follow_the_journal_at_the_cut_off
+}
+
+topic! { cash:
+    a_payment_is_booked_once
+    an_officer_corrects_a_reported_balance
+    control_accounts_record_money_outside_trades
+    only_the_bank_answers_a_withdrawal
+    payment_instructions_add_up_to_zero
 }
 
 topic! { compliance:
     a_frozen_firm_complies_with_help
+    a_pre_allocation_is_at_most_half_of_the_emissions
+    a_province_proposes_only_its_own_allocations
+    a_wrong_allocation_or_recall_changes_nothing
+    a_wrong_cancellation_or_transfer_changes_nothing
+    a_wrong_surrender_changes_nothing
+    every_tonne_that_leaves_an_account_is_counted
+    firms_and_provinces_see_only_their_own_obligations
+    requests_for_help_are_limited
+    wrong_emissions_change_nothing
 }
 
 topic! { compliance_files:
+    a_difference_needs_acceptance
+    a_file_is_proposed_only_when_it_is_in_order
     a_report_shows_an_earlier_day
+    a_true_up_cannot_bypass_a_deduction
     a_year_runs_under_strict_controls
 }
 
@@ -46,6 +67,7 @@ topic! { corrections:
 
 topic! { emissions:
     a_firm_declares_each_month_once
+    a_forecast_becomes_the_final_figure
 }
 
 topic! { exceptions:
@@ -56,11 +78,17 @@ topic! { exceptions:
     unusual_repos_are_listed
 }
 
+topic! { executions:
+    a_court_takes_what_it_froze_in_one_entry
+    a_wrong_execution_changes_nothing
+}
+
 topic! { freezes:
     a_bank_can_confirm_a_frozen_withdrawal
     a_bank_gets_events_about_a_held_withdrawal
     a_bank_sees_a_frozen_withdrawal_under_rules_9
     a_queued_court_follows_an_expired_freeze
+    a_wrong_freeze_changes_nothing
     frozen_money_is_paid_only_as_the_court_orders
     money_is_frozen_in_an_upgraded_market
 }
@@ -82,6 +110,11 @@ topic! { inbox:
     an_unreadable_inbox_is_not_shown_as_empty
 }
 
+topic! { inclusive:
+    a_platform_sees_only_its_own_persons
+    a_voucher_is_redeemed_once_or_expires
+}
+
 topic! { locks:
     a_later_restriction_blocks_the_acceptance
     only_the_clearing_house_decides_on_an_accepted_lock
@@ -93,12 +126,24 @@ topic! { maker_checker:
 }
 
 topic! { offsets:
+    only_the_owner_uses_an_offset
     surrenders_and_releases_become_instructions
 }
 
 topic! { parameters:
     rules_7_bring_parameters
     two_officers_widen_a_price_band
+}
+
+topic! { pledges:
+    a_pledge_is_found_by_its_filing_reference
+    a_pledge_is_recognised_from_offer_to_release
+    a_wrong_offer_changes_nothing
+    a_wrong_order_of_the_officers_changes_nothing
+    a_wrong_sale_of_collateral_changes_nothing
+    a_wrong_step_of_a_party_changes_nothing
+    an_enforcement_ends_by_payment_or_by_release
+    more_collateral_cures_a_margin_call
 }
 
 topic! { pre_trade:
@@ -111,6 +156,24 @@ topic! { proofs:
 
 topic! { publication:
     earlier_totals_count_since_2021_and_not_for_the_day
+}
+
+topic! { queries:
+    a_bank_sees_only_the_postings_at_itself
+    a_caller_lists_its_own_records_without_a_flag
+    a_firm_sees_only_its_own_trades
+    a_wrong_question_names_its_field
+    an_overview_shows_each_role_its_part
+    balances_and_statements_show_earlier_positions
+    days_and_prices_default_to_the_latest_day
+    each_role_finds_only_the_accounts_that_it_may_see
+    totals_are_public_but_holders_are_not
+}
+
+topic! { repos:
+    a_wrong_offer_changes_nothing
+    a_wrong_response_changes_nothing
+    both_legs_are_delivered_or_neither
 }
 
 topic! { settlement:
