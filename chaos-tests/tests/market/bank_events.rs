@@ -5,14 +5,12 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use registry_chaos_tests::market::Market;
-use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
+use registry_client::ReadClient;
 use registry_client::proto::event::What;
 use registry_client::proto::event_filter::About;
 use registry_client::proto::{
     Event, EventFilter, FindAccountsRequest, ListEventsRequest, WatchEventsReply,
 };
-use registry_client::{BankClient, FirmClient, ReadClient};
 
 use super::scene::{CHECKER, HUBEI, OFFICER, Scene};
 
@@ -22,21 +20,17 @@ const OTHER_BANK: u32 = 104;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_banks_events_include_its_pledges_and_nothing_of_other_banks() -> Result<()> {
     let scene = Scene::start("bank-events").await?;
-    let close = Close { date: recent_trading_days(1)?.remove(0), price_fen: 4_300 };
-    let trade = Market::of_firms(4).trades(&close.date, 1, 1)?.remove(0);
-    settle_close(scene.year.registry(), &scene.cluster.exchange()?, trade, &close).await?;
-    scene.certify("firm", "1").await?;
-    let firm = FirmClient::new(scene.cluster.connect_as("firm-1")?);
-    for code in [BANK, OTHER_BANK] {
-        let bank = BankClient::new(scene.cluster.connect_as(&format!("bank-{code}"))?);
-        pledge(&firm, &bank, scene.year.officers(), offer(1, code, 450, &close)).await?;
+    let close = scene.settle_close().await?;
+    scene.certify_firm(1)?;
+    for bank_id in [BANK, OTHER_BANK] {
+        scene.pledge(1, bank_id, 450, &close).await?;
         scene.run(OFFICER, "cash deposit --account 1 --bank 103 --amount 5").await?;
     }
     // The firm has too few free allowances, so the freeze affects both pledges.
     let freeze = "freeze impose --account 1 --instrument CEA --quantity 900 --court c --document d";
     scene.by_two([OFFICER, CHECKER], freeze).await?;
 
-    let bank = ReadClient::new(scene.cluster.connect_as("bank-103")?);
+    let bank = scene.reads("bank-103")?;
     let events = listed(&bank, 1_000).await?;
     for page_size in [1, 2, 3] {
         assert_eq!(listed(&bank, page_size).await?, events, "pages of {page_size}");
@@ -49,6 +43,12 @@ async fn a_banks_events_include_its_pledges_and_nothing_of_other_banks() -> Resu
     assert!(of_pledges.iter().all(|event| events.contains(event)), "{events:?}");
     let deposits = events.iter().filter(|event| matches!(event.what, Some(What::Deposited(_))));
     assert_eq!(deposits.count(), 2);
+
+    // A page can also begin after a log index.
+    let after_log_index = events[2].log_index;
+    let request = ListEventsRequest { filter: own_events(), after_log_index, ..Default::default() };
+    let later = bank.list_events(request).await?.events;
+    assert!(!later.is_empty() && later.iter().all(|event| event.log_index > after_log_index));
 
     let lines =
         scene.cluster.registryctl("bank-103", ["events", "list", "--output", "csv"]).await?;
@@ -101,7 +101,7 @@ async fn a_bank_and_a_province_do_not_see_the_details_of_a_closure() -> Result<(
         .by_two([OFFICER, CHECKER], "account close --account 7 --successor 1 --document d")
         .await?;
     for user in ["bank-103", "province-42"] {
-        let reads = ReadClient::new(scene.cluster.connect_as(user)?);
+        let reads = scene.reads(user)?;
         let text = "Holder".to_owned();
         let request = FindAccountsRequest { text, ..Default::default() };
         let closure = reads.find_accounts(request).await?.accounts.remove(0).closure;

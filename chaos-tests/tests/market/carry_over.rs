@@ -5,16 +5,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures::{StreamExt as _, TryStreamExt as _};
-use registry_chaos_tests::cluster::{Cluster, Layout};
+use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{INSTRUMENT, Market, opening_ms};
+use registry_chaos_tests::market::{INSTRUMENT, opening_ms};
 use registry_chaos_tests::scratch;
-use registry_chaos_tests::year::YearEnd;
 use registry_client::FirmClient;
 use registry_client::proto::{ApplyCarryOverRequest, MoveHoldingRequest, Position};
 use serde_json::Value;
 
-use super::scene::{CHECKER, HUBEI, OFFICER, Scene, approval};
+use super::scene::{CHECKER, OFFICER, Scene, approval};
 
 const CUT_OFF: &str = "2025-12-31";
 const DAY_AFTER: &str = "2026-01-01";
@@ -28,9 +27,8 @@ const MANY: RangeInclusive<u64> = 1..=501;
 async fn limits_and_applications_of_many_firms_are_split_into_proposals() -> anyhow::Result<()> {
     let plan = scratch::plan("carry-over", Layout::SingleNode, |_| {})?;
     let plan = plan.starting_at(opening_ms(CUT_OFF)?);
-    let cluster = Cluster::start_bootstrapped(plan, Duration::ZERO).await?;
-    Market::take_over(&cluster.officers()?, *MANY.end(), TRADING_TCO2E, 1_000_000_000).await?;
-    let mut scene = Scene { year: YearEnd::new(&cluster, 2024, &[HUBEI])?, cluster };
+    let mut scene = Scene::start_empty(plan, Duration::ZERO).await?;
+    scene.open_firms(*MANY.end(), TRADING_TCO2E).await?;
     scene.cluster.restart_at(opening_ms(DAY_AFTER)?).await?;
     scene.cluster.leader().await?;
     scene.year.register(NEW).await?;

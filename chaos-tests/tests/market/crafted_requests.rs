@@ -1,11 +1,13 @@
 //! Wrong requests that a client library can send, but that `registryctl` never builds.
 
 use anyhow::Result;
+use registry_chaos_tests::beijing::date_in;
+use registry_client::RepoClient;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::event_filter::About;
 use registry_client::proto::{
-    CarryOverFigures, CarryOverLimits, ChargeFeeRequest, ControlledCommand, EventFilter,
-    ListEventsRequest, ProposeRequest, Reversal, ReversalKind, Sector,
+    AcceptRepoRequest, CarryOverFigures, CarryOverLimits, ChargeFeeRequest, ControlledCommand,
+    EventFilter, ListEventsRequest, ProposeRequest, Reversal, ReversalKind, Sector,
 };
 
 use super::reason;
@@ -82,4 +84,23 @@ async fn carry_over_limits_with_a_false_holding_are_not_approved() -> Result<()>
         scene.assert_refused(CHECKER, &approval(&proposal), text).await;
     }
     scene.audit().await
+}
+
+/// The leader ends an expired offer by itself, so the reason depends on which comes first.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_acceptance_that_races_with_the_expiry_of_a_repo_is_rejected() -> Result<()> {
+    let scene = Scene::start("crafted-expiry").await?;
+    scene.certify_firm(1)?;
+    scene.certify_firm(2)?;
+    let buyer = RepoClient::new(scene.cluster.connect_as("firm-2")?);
+    let offer = format!(
+        "repo propose --buyer 2 --seller-bank 103 --buyer-bank 104 --instrument CEA --quantity 1 \
+         --opening-price 40 --return-price 41 --return-date {} --time-to-live-ms 1",
+        date_in(3)
+    );
+    scene.run("firm-1", &offer).await?;
+    let accept = AcceptRepoRequest { repo_id: 1, account_id: 2, ..Default::default() };
+    let told = reason(buyer.accept_repo(accept).await);
+    assert!(["REPO_EXPIRED", "REPO_STATE"].contains(&told.as_str()), "{told}");
+    Ok(())
 }

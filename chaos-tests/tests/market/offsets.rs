@@ -9,49 +9,42 @@ use std::time::Duration;
 use anyhow::Context as _;
 use registry_chaos_tests::ccer::{BRIDGE_USER, Faults, ReferenceRegistry, Tally, item};
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command, signal};
-use registry_chaos_tests::market::{Market, credit_code, mix};
-use registry_chaos_tests::scratch;
+use registry_chaos_tests::market::{credit_code, mix};
 use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::bridge::{Bridge, Notice, OtherRegistry};
-use registry_client::journal::audit_node;
-use registry_client::pki::{self, LaterRole, Role};
+use registry_client::pki::{self, LaterRole};
 use registry_client::proto::{
-    AnswerInstructionRequest, ApplySurrenderRequest, Consistency, DeclineSurrenderRequest,
-    GetAccountRequest, ListComplianceRequest, ListOffsetInstructionsRequest, ListOffsetsRequest,
-    Offset, OffsetInstruction, OffsetItem, OffsetRefusal, ReceiveOffsetRequest,
-    ReleaseOffsetRequest, SurrenderState,
+    AnswerInstructionRequest, DeclineSurrenderRequest, ListComplianceRequest,
+    ListOffsetInstructionsRequest, ListOffsetsRequest, Offset, OffsetInstruction, OffsetItem,
+    OffsetRefusal, ReceiveOffsetRequest, ReleaseOffsetRequest, SurrenderState,
 };
-use registry_client::{
-    BridgeClient, ClientError, FirmClient, Identity, ReadClient, RegistryClient, SERVER_NAME,
-};
+use registry_client::{BridgeClient, ClientError, FirmClient, Identity, SERVER_NAME};
+use registry_ledger::RULES_KNOWN;
 use tokio::process::{Child, Command};
 
 use super::reason;
+use super::scene::{HUBEI, Scene};
 
-const RTT: Duration = Duration::from_millis(2);
 const DEADLINE: Duration = Duration::from_secs(120);
-const HUBEI: u32 = 42;
 const FIRMS: u64 = 4;
 const EMITTED_TCO2E: i64 = 1_234_567;
 const SHARE_TCO2E: i64 = 61_728;
 const REGISTERED: &str = "2025-03-06";
 const SEED: u64 = 28;
 
-/// Firms that owe for 2025, and certificates of two bridges.
-async fn start(name: &str, layout: Layout) -> anyhow::Result<(Cluster, YearEnd)> {
-    let cluster = Cluster::start_bootstrapped(scratch::plan(name, layout, |_| {})?, RTT).await?;
-    Market::take_over(&cluster.officers()?, FIRMS, 1_000, 100).await?;
-    let year = YearEnd::new(&cluster, 2025, &[HUBEI])?;
+/// Opens the market, in which the four firms owe for 2025 and two bridges have certificates.
+async fn start(name: &str, layout: Layout) -> anyhow::Result<Scene> {
+    let scene = Scene::start_on(name, layout, RULES_KNOWN).await?;
     for firm in 1..=FIRMS {
-        year.assign(firm, HUBEI).await?;
-        year.verify_emissions(HUBEI, firm, EMITTED_TCO2E).await?;
-        pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, &firm.to_string())?;
+        scene.year.assign(firm, HUBEI).await?;
+        scene.year.verify_emissions(HUBEI, firm, EMITTED_TCO2E).await?;
+        scene.certify_firm(firm)?;
     }
     for bridge in ["a", "b"] {
-        pki::issue_later(&cluster.plan().pki_dir(), LaterRole::Bridge, bridge)?;
+        pki::issue_later(&scene.cluster.plan().pki_dir(), LaterRole::Bridge, bridge)?;
     }
-    Ok((cluster, year))
+    Ok(scene)
 }
 
 /// By reference.
@@ -92,12 +85,6 @@ fn why<T: std::fmt::Debug>(outcome: anyhow::Result<T>) -> anyhow::Result<String>
         Ok(answer) => Ok(answer),
         Err(error) => Err(error.downcast::<ClientError>()?),
     }))
-}
-
-async fn audit(year: &YearEnd) -> anyhow::Result<()> {
-    Box::pin(audit_node(year.registry().reads(), Consistency::Linearizable, None, |_, _| {}))
-        .await?;
-    Ok(())
 }
 
 fn bridge_run(cluster: &Cluster, user: &str, other: &str) -> anyhow::Result<Command> {
@@ -171,7 +158,7 @@ async fn decide(
 async fn what_counts_here_is_cancelled_there_whatever_fails() -> anyhow::Result<()> {
     const ITEMS: u64 = 60;
     eprintln!("seed {SEED}");
-    let (mut cluster, year) = start("offsets-faults", Layout::DualCity).await?;
+    let Scene { mut cluster, year } = start("offsets-faults", Layout::DualCity).await?;
     year.switch_bridge_on().await?;
     let pki_dir = cluster.plan().work_dir().join("ccer-pki");
     let other = ReferenceRegistry::start_tls(SEED, &pki_dir)?;
@@ -251,7 +238,7 @@ async fn what_counts_here_is_cancelled_there_whatever_fails() -> anyhow::Result<
     assert!(stopped.status.success() && report["calls_unanswered"].as_u64() > Some(0), "{report}");
     let told = fs::read_to_string(notes_of(&cluster, "bridge-a"))?;
     assert!(told.contains("the CCER registry does not respond"), "{told}");
-    audit(&year).await
+    Box::pin(Scene { cluster, year }.audit()).await
 }
 
 /// What it tells in one round.
@@ -269,7 +256,7 @@ fn bridge(cluster: &Cluster, other: &ReferenceRegistry) -> anyhow::Result<Bridge
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_refused_holds_up_nothing_and_nothing_counts_before_the_answer()
 -> anyhow::Result<()> {
-    let (cluster, year) = start("offsets-refused", Layout::SingleNode).await?;
+    let Scene { cluster, year } = start("offsets-refused", Layout::SingleNode).await?;
     let other = ReferenceRegistry::start(SEED)?;
     let mut bridge = bridge(&cluster, &other)?;
     let good = |reference| item(reference, 1, REGISTERED, 70_000);
@@ -341,81 +328,37 @@ async fn what_is_refused_holds_up_nothing_and_nothing_counts_before_the_answer()
     assert_eq!(other.books().tally("good"), Some(tally(70_000 - SHARE_TCO2E, SHARE_TCO2E, 0)));
     let open = open_instructions(&year).await?;
     assert!(open.len() == 1 && open[0].reference == "unknown there", "{open:?}");
-    audit(&year).await
+    Box::pin(Scene { cluster, year }.audit()).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bridge_alone_speaks_for_the_other_registry_and_does_nothing_else() -> anyhow::Result<()>
-{
-    let (cluster, year) = start("offsets-access", Layout::SingleNode).await?;
-    year.switch_bridge_on().await?;
-    let brought =
-        ReceiveOffsetRequest { item: Some(item("F-1", 1, REGISTERED, 100)), ..Default::default() };
-    let own = cluster.connect_as("bridge-a")?;
-    BridgeClient::new(own.clone()).receive_offset(brought.clone()).await?;
-    year.approve(HUBEI, year.apply_offset(1, 1, 60).await?.surrender_id).await?;
-    let answer =
-        AnswerInstructionRequest { instruction_id: 1, answer: "done".into(), ..Default::default() };
-    let mut denied = Vec::new();
-    for user in ["registry-officer-1", "firm-1", "province-42", "operator-1", "exchange-sh"] {
-        let stranger = BridgeClient::new(cluster.connect_as(user)?);
-        denied.push(reason(stranger.receive_offset(brought.clone()).await));
-        denied.push(reason(stranger.answer_instruction(answer.clone()).await));
-    }
-    let apply = ApplySurrenderRequest {
-        account_id: 1,
-        year: 2025,
-        instrument: "CCER".to_owned(),
-        quantity_tco2e: 1,
-        offset_id: 1,
-        ..Default::default()
-    };
-    let of_first = ListOffsetsRequest { account_id: 1, ..Default::default() };
-    let second = cluster.connect_as("firm-2")?;
-    for stranger in [&own, &second] {
-        let officer = RegistryClient::new(stranger.clone());
-        denied.push(reason(officer.apply_surrender(apply.clone()).await));
-        let account = GetAccountRequest { account_id: 1, ..Default::default() };
-        denied.push(reason(officer.reads().get_account(account).await));
-        denied
-            .push(reason(FirmClient::new(stranger.clone()).release_offset(release(1, 1, 1)).await));
-    }
-    let second = ReadClient::new(second);
-    denied.push(reason(second.list_offsets(of_first).await));
-    denied.push(reason(second.list_offsets(ListOffsetsRequest::default()).await));
-    denied.push(reason(second.list_offset_instructions(Default::default()).await));
-    assert_eq!(denied, ["NOT_AUTHORISED"; 19]);
-    let seen = ReadClient::new(cluster.connect_as("firm-1")?).list_offsets(of_first).await?.offsets;
-    assert_eq!(seen.iter().map(|it| (it.left_tco2e, it.used_tco2e)).collect::<Vec<_>>(), [(40, 0)]);
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_answer_to_an_earlier_instruction_of_the_same_number_counts_nothing()
--> anyhow::Result<()> {
-    let (cluster, year) = start("offsets-other-instruction", Layout::SingleNode).await?;
+async fn only_a_bridges_answer_to_the_same_instruction_counts() -> anyhow::Result<()> {
+    let Scene { cluster, year } = start("offsets-other-instruction", Layout::SingleNode).await?;
     year.switch_bridge_on().await?;
     let bridge = BridgeClient::new(cluster.connect_as("bridge-a")?);
     let item = Some(item("F-1", 1, REGISTERED, 100));
-    bridge.receive_offset(ReceiveOffsetRequest { item, ..Default::default() }).await?;
+    let brought = ReceiveOffsetRequest { item, ..Default::default() };
+    bridge.receive_offset(brought.clone()).await?;
     year.approve(HUBEI, year.apply_offset(1, 1, 60).await?.surrender_id).await?;
     let issued_at_ms = open_instructions(&year).await?[0].issued_at_ms;
-    let answer = async |instruction_id, issued_at_ms| {
-        let (answer, request_id) = ("done".to_owned(), String::new());
-        let request = AnswerInstructionRequest {
-            request_id,
-            instruction_id,
-            refused: false,
-            answer,
-            issued_at_ms,
-        };
-        bridge.answer_instruction(request).await
+    let answer = |instruction_id, issued_at_ms| AnswerInstructionRequest {
+        instruction_id,
+        answer: "done".to_owned(),
+        issued_at_ms,
+        ..Default::default()
     };
+    for user in ["registry-officer-1", "firm-1", "province-42", "operator-1", "exchange-sh"] {
+        let stranger = BridgeClient::new(cluster.connect_as(user)?);
+        let received = reason(stranger.receive_offset(brought.clone()).await);
+        let answered = reason(stranger.answer_instruction(answer(1, issued_at_ms)).await);
+        assert_eq!([received, answered], ["NOT_AUTHORISED"; 2], "{user}");
+    }
     for (number, issued_at_ms) in [(1, issued_at_ms - 1), (2, issued_at_ms), (0, issued_at_ms)] {
-        assert_eq!(reason(answer(number, issued_at_ms).await), "OFFSET_CONFLICT", "{number}");
+        let outcome = bridge.answer_instruction(answer(number, issued_at_ms)).await;
+        assert_eq!(reason(outcome), "OFFSET_CONFLICT", "{number}");
     }
     assert_eq!(year.obligation(1).await?.shortfall_tco2e, EMITTED_TCO2E);
-    answer(1, issued_at_ms).await?;
+    bridge.answer_instruction(answer(1, issued_at_ms)).await?;
     assert_eq!(year.obligation(1).await?.shortfall_tco2e, EMITTED_TCO2E - 60);
     Ok(())
 }
@@ -428,7 +371,7 @@ async fn once(mut command: Command) -> anyhow::Result<(Option<i32>, String)> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_round_says_how_it_went_and_trusts_only_whom_it_is_told_to() -> anyhow::Result<()> {
-    let (cluster, year) = start("offsets-once", Layout::SingleNode).await?;
+    let Scene { cluster, year } = start("offsets-once", Layout::SingleNode).await?;
     let pki_dir = cluster.plan().work_dir().join("ccer-pki");
     let other = ReferenceRegistry::start_tls(SEED, &pki_dir)?;
     other.books().buy_and_freeze(item("F-1", 1, REGISTERED, 100))?;

@@ -1,13 +1,17 @@
-//! The fixture of the market's tests that cannot be scripts: a cluster with the opening market.
+//! The fixture of the market's tests that cannot be scripts: a cluster with a market.
 
 use std::time::Duration;
 
-use registry_chaos_tests::cluster::{Cluster, Layout};
+use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout};
+use registry_chaos_tests::market::Market;
 pub(super) use registry_chaos_tests::opening_market::HUBEI;
+use registry_chaos_tests::pledging::{self, Close};
 use registry_chaos_tests::year::YearEnd;
 use registry_chaos_tests::{opening_market, scratch};
 use registry_client::journal::audit_node;
+use registry_client::pki::{self, Role};
 use registry_client::proto::{Consistency, GetAccountRequest};
+use registry_client::{BankClient, FirmClient, ReadClient};
 use registry_ledger::RULES_KNOWN;
 use serde_json::Value;
 
@@ -15,6 +19,9 @@ use super::{refused, words};
 
 pub(super) const OFFICER: &str = "registry-officer-1";
 pub(super) const CHECKER: &str = "registry-officer-2";
+pub(super) const SHANGHAI: u32 = 31;
+/// The round-trip time between the cities, unless a test chooses another.
+pub(super) const RTT: Duration = Duration::from_millis(2);
 
 pub(super) struct Scene {
     pub(super) cluster: Cluster,
@@ -29,9 +36,47 @@ impl Scene {
 
     pub(super) async fn start_on(name: &str, layout: Layout, rules: u32) -> anyhow::Result<Self> {
         let plan = scratch::plan(name, layout, |_| {})?;
-        let cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
+        let cluster = Cluster::start(plan, RTT).await?;
         cluster.bootstrap_with_rules(rules).await?;
         Ok(Self { year: opening_market::open(&cluster).await?, cluster })
+    }
+
+    /// Starts a cluster without accounts.
+    pub(super) async fn start_empty(plan: ClusterPlan, rtt: Duration) -> anyhow::Result<Self> {
+        let cluster = Cluster::start_bootstrapped(plan, rtt).await?;
+        Ok(Self { year: YearEnd::new(&cluster, 2025, &[HUBEI, SHANGHAI])?, cluster })
+    }
+
+    /// Opens equal firms in an empty cluster. Each has `tonnes` in trading and a billion yuan.
+    pub(super) async fn open_firms(&self, firms: u64, tonnes: i64) -> anyhow::Result<Market> {
+        Market::take_over(self.year.officers(), firms, tonnes, 100_000_000_000).await
+    }
+
+    /// Settles the latest trading day at 43.06 yuan, with a trade of 1 t among the firms 1 to 4.
+    pub(super) async fn settle_close(&self) -> anyhow::Result<Close> {
+        let close = Close { date: pledging::recent_trading_days(1)?.remove(0), price_fen: 4_306 };
+        let trade = Market::of_firms(4).trades(&close.date, 1, 1)?.remove(0);
+        let exchange = self.cluster.exchange()?;
+        pledging::settle_close(self.year.registry(), &exchange, trade, &close).await?;
+        Ok(close)
+    }
+
+    /// Offers, accepts and activates a pledge. The firm must have its TLS certificate.
+    pub(super) async fn pledge(
+        &self,
+        account: u64,
+        bank_id: u32,
+        tonnes: i64,
+        close: &Close,
+    ) -> anyhow::Result<()> {
+        let firm = FirmClient::new(self.cluster.connect_as(&format!("firm-{account}"))?);
+        let bank = BankClient::new(self.cluster.connect_as(&format!("bank-{bank_id}"))?);
+        let offer = pledging::offer(account, bank_id, tonnes, close);
+        pledging::pledge(&firm, &bank, self.year.officers(), offer).await.map(drop)
+    }
+
+    pub(super) fn reads(&self, user: &str) -> anyhow::Result<ReadClient> {
+        Ok(ReadClient::new(self.cluster.connect_as(user)?))
     }
 
     pub(super) async fn run(&self, user: &str, line: &str) -> anyhow::Result<Value> {
@@ -48,10 +93,9 @@ impl Scene {
         self.run(checker, &approval(&self.run(maker, line).await?)).await
     }
 
-    pub(super) async fn certify(&self, role: &str, name: &str) -> anyhow::Result<Value> {
-        let dir = self.cluster.plan().pki_dir();
-        let line = format!("pki issue --dir {} --role {role} --name {name}", dir.display());
-        self.run(OFFICER, &line).await
+    pub(super) fn certify_firm(&self, account: u64) -> anyhow::Result<()> {
+        pki::issue_user(&self.cluster.plan().pki_dir(), Role::Firm, &account.to_string())?;
+        Ok(())
     }
 
     pub(super) async fn assert_refused(&self, user: &str, line: &str, reason: &str) {

@@ -6,13 +6,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use prost::Message as _;
-use registry_chaos_tests::cluster::{Cluster, Layout};
+use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::Market;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::ReadClient;
-use registry_client::pki::{self, Role};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     ControlledCommand, GetOverviewRequest, GetStatementRequest, GetTradeHistoryRequest,
@@ -22,15 +20,15 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
 use super::reason;
+use super::scene::Scene;
 
 const DAYS: [&str; 2] = ["2021-12-16", "2021-12-17"];
 const DEADLINE: Duration = Duration::from_secs(90);
 /// The log message of a node that has read a damaged file.
 const UNUSABLE: &str = "a file of the statement index is unusable";
 
-async fn start(name: &str, layout: Layout) -> anyhow::Result<Cluster> {
-    let plan = scratch::plan(name, layout, |_| {})?;
-    Cluster::start_bootstrapped(plan, Duration::ZERO).await
+async fn start(name: &str, layout: Layout) -> anyhow::Result<Scene> {
+    Scene::start_empty(scratch::plan(name, layout, |_| {})?, Duration::ZERO).await
 }
 
 /// Reads firm 1's statement of the first day, and returns its trades and the number of pages.
@@ -55,12 +53,12 @@ async fn indexed(file: &Path) -> anyhow::Result<Vec<u8>> {
 }
 
 /// Settles both days. Returns the first day's trades of firm 1, and its other trades.
-async fn settle_days(cluster: &Cluster) -> anyhow::Result<(Vec<Trade>, Vec<Trade>)> {
-    let market = Market::set_up(&cluster.officers()?, 8, 100_000, 1_000_000_000).await?;
-    let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
+async fn settle_days(scene: &Scene) -> anyhow::Result<(Vec<Trade>, Vec<Trade>)> {
+    let market = scene.open_firms(8, 100_000).await?;
+    let (registry, exchange) = (scene.year.registry(), scene.cluster.exchange()?);
     for date in DAYS {
         let day = ExchangeDay::new(date, market.trades(date, 1, 200)?)?;
-        Box::pin(day.settle(&registry, &exchange, 64)).await?;
+        Box::pin(day.settle(registry, &exchange, 64)).await?;
     }
     let is_own = |trade: &Trade| trade.buyer_account == 1 || trade.seller_account == 1;
     Ok(market.trades(DAYS[0], 1, 200)?.into_iter().partition(is_own))
@@ -76,8 +74,9 @@ fn damage(file: &Path, mut bytes: Vec<u8>) -> std::io::Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_overview_finds_proposals_about_a_finished_day_through_the_index() -> anyhow::Result<()>
 {
-    let cluster = start("overview-index", Layout::SingleNode).await?;
-    let (own, others) = settle_days(&cluster).await?;
+    let scene = start("overview-index", Layout::SingleNode).await?;
+    let (own, others) = settle_days(&scene).await?;
+    let cluster = scene.cluster;
     let node = cluster.node_ids()[0];
     let file = cluster.data_dir(node)?.join("statements").join(DAYS[0]);
     let intact = indexed(&file).await?;
@@ -105,13 +104,14 @@ async fn an_overview_finds_proposals_about_a_finished_day_through_the_index() ->
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> anyhow::Result<()> {
-    let mut cluster = start("statement-index", Layout::DualCity).await?;
-    let (own, others) = settle_days(&cluster).await?;
+    let scene = start("statement-index", Layout::DualCity).await?;
+    let (own, others) = settle_days(&scene).await?;
+    scene.certify_firm(1)?;
+    let mut cluster = scene.cluster;
     let node = cluster.node_ids()[0];
     let file = cluster.data_dir(node)?.join("statements").join(DAYS[0]);
     let intact = indexed(&file).await?;
 
-    pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, "1")?;
     let firm = ReadClient::new(cluster.connect_to("firm-1", &[node])?);
     assert_eq!(statement(&firm, 0).await?, (own.clone(), 1));
     assert_eq!(statement(&firm, 7).await?, (own.clone(), own.len().div_ceil(7)));
@@ -146,7 +146,7 @@ async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> an
 
 #[tokio::test(flavor = "multi_thread")]
 async fn calls_that_time_out_during_a_pause_do_not_cost_the_connection() -> anyhow::Result<()> {
-    let cluster = start("cancelled-calls", Layout::SingleCity).await?;
+    let cluster = start("cancelled-calls", Layout::SingleCity).await?.cluster;
     let node = cluster.node_ids()[0];
     let mut health = HealthClient::new(cluster.channel("bank-102", node).await?);
     let mut open_stream = health.watch(HealthCheckRequest::default()).await?.into_inner();

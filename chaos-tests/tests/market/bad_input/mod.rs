@@ -11,19 +11,21 @@ mod days;
 mod evening;
 mod inclusive;
 mod opening;
+mod pledges;
 mod registration;
 mod repo;
-mod served;
 mod settle_stream;
 mod stream;
 mod trades;
 mod trading;
+mod unnamed;
 
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, repository_root};
 use registry_chaos_tests::market::{self, Market, bank_of, open_day, opening_ms};
 use registry_chaos_tests::scratch;
+use registry_client::pki::{self, Role};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     ApproveRequest, ControlledCommand, ProposeRequest, SettleTradeRequest, Trade, TradeKind,
@@ -57,6 +59,8 @@ impl Bench {
         let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
         let officers = cluster.officers()?;
         Market::set_up(&officers, 4, TONNES_EACH, CASH_FEN_EACH).await?;
+        pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, "1")?;
+        pki::issue_user(&cluster.plan().pki_dir(), Role::Province, "42")?;
         registry.open_day(open_day(DATE)).await?;
         exchange.settle_trade(immediate("first", trade(1))).await?;
         let chunks = [vec![trade(101), trade(102)]];
@@ -123,7 +127,9 @@ async fn bad_input_is_refused_by_reason_and_field_and_changes_nothing() -> anyho
     inclusive::tables(&mut bench).await?;
     repo::tables(&mut bench).await?;
     access::tables(&mut bench).await?;
-    compliance::tables(&mut bench).await?;
+    compliance::tables(&mut bench).await;
+    pledges::tables(&mut bench).await?;
+    unnamed::tables(&mut bench).await?;
     trading::tables(&mut bench).await?;
     // Last: it closes the day.
     days::closed_day(&mut bench).await?;

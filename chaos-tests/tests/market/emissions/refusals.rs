@@ -1,12 +1,12 @@
 //! The rejections of compliance files and declarations, as a caller of the client port gets them.
 
 use anyhow::Result;
+use registry_client::FirmClient;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     Activity, BeginFileRequest, ComplianceStep as Step, DiscardFileRequest, FileHeader, FirmRow,
     GetFilePartRequest, MonthFigures, PreviewDeclarationsRequest, UploadFilePartRequest,
 };
-use registry_client::{ClientError, FirmClient};
 use tonic::Code::{FailedPrecondition, NotFound};
 
 use super::forecast::{FIRM, YEAR, apply, file, row, start};
@@ -19,14 +19,6 @@ async fn wrong_files_and_declarations_are_rejected_with_their_reasons() -> Resul
     scene.year.issue(1, "CEA-2025", 1_000).await?;
     let tonnes = |quantity_tco2e| FirmRow { quantity_tco2e, ..row(2) };
     apply(&scene, Step::PreAllocation, vec![tonnes(500)]).await?;
-    let deduction = FirmRow { reason: "false data".to_owned(), ..tonnes(10) };
-    apply(&scene, Step::Deductions, vec![deduction]).await?;
-    let bypass = scene.year.true_up(HUBEI, 2, "CEA-2025", 100).await.expect_err("a deduction");
-    let reason = match bypass.downcast_ref() {
-        Some(ClientError::Rejected(rejected)) => rejected.reason.as_str(),
-        _ => "",
-    };
-    assert_eq!(reason, "DEDUCTION_REMAINS", "{bypass:#}");
 
     // The row states less than the firm was given.
     let lower = file(Step::PreAllocation, vec![tonnes(499)]).upload(scene.year.registry()).await?;

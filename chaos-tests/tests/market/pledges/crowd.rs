@@ -2,11 +2,10 @@
 //! an answer.
 
 use futures::future::join_all;
-use registry_chaos_tests::cluster::Layout;
-use registry_chaos_tests::pledging::{offer, pledge};
 use registry_client::{ClientError, ReadClient};
 
-use super::{Bed, reason, verification};
+use super::{start, verification};
+use crate::reason;
 
 const CALLERS: u64 = 90;
 
@@ -28,22 +27,20 @@ async fn verified_together(reads: &ReadClient) {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_of_many_callers_gets_its_own_answer_also_when_their_node_dies() -> anyhow::Result<()>
 {
-    let mut bed = Bed::start("crowd", Layout::DualCity, 2, 1_000).await?;
-    let bank = bed.bank(105, "wuhan")?;
+    let (mut scene, close) = start("crowd", 4, 1_000).await?;
     for account in [1, 2] {
-        let offered = offer(account, 105, 500, &bed.close);
-        pledge(&bed.firm(account, "wuhan")?, &bank, &bed.officers, offered).await?;
+        scene.pledge(account, 105, 500, &close).await?;
     }
-    let leader = bed.cluster.leader().await?.node_id;
-    let mut followers = bed.cluster.nodes_in("wuhan");
+    let leader = scene.cluster.leader().await?.node_id;
+    let mut followers = scene.cluster.nodes_in("wuhan");
     followers.retain(|node| *node != leader);
-    let reads = ReadClient::new(bed.cluster.connect_to("bank-105", &followers)?);
+    let reads = ReadClient::new(scene.cluster.connect_to("bank-105", &followers)?);
     verified_together(&reads).await;
-    bed.cluster.kill(followers[0])?;
+    scene.cluster.kill(followers[0])?;
     verified_together(&reads).await;
 
     // A refusal of the role names the call that was made.
-    let operator = ReadClient::new(bed.cluster.operator()?.connector().clone());
+    let operator = ReadClient::new(scene.cluster.operator()?.connector().clone());
     let refused = join_all((0..CALLERS).map(|_| operator.verify_pledge(verification(1)))).await;
     let names_stream = |error: &ClientError| error.to_string().contains("VerifyPledges");
     let shared = refused.iter().filter(|answer| answer.as_ref().is_err_and(names_stream));

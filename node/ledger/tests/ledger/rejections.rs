@@ -396,7 +396,8 @@ fn every_reason_of_the_rules_has_a_row() {
         // Since the fifth version of the rules: rules/money.rs.
         Reason::PaymentBooked,
         Reason::UnknownPayment,
-        // Of questions, which no command asks: chaos-tests/tests/market/queries.rs.
+        // Only queries are rejected for these reasons: chaos-tests/tests/scenarios/queries and
+        // chaos-tests/tests/market/queries.rs.
         Reason::PeriodReversed,
         Reason::PositionAhead,
         Reason::PositionBeforeRecords,
