@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use prost::Message;
-use registry_proto::registry::SignedDocument;
+use registry_proto::registry::{EpochStatement, SignedDocument};
 use rustls::SignatureScheme;
 use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::pem::PemObject as _;
@@ -170,6 +170,16 @@ pub fn verify(
             "the certificate belongs to {}/{}, not to a node",
             holder.role, holder.name
         ))),
+    }
+}
+
+impl Statement for EpochStatement {
+    fn format(&self) -> u32 {
+        self.format
+    }
+
+    fn node_id(&self) -> u64 {
+        self.node_id
     }
 }
 

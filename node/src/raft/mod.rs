@@ -51,6 +51,7 @@ mod elections;
 mod erased;
 pub(crate) mod founding;
 pub(crate) mod membership;
+pub(crate) mod messages;
 pub(crate) mod peers;
 #[cfg(feature = "planted")]
 mod planted_answers;

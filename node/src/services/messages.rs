@@ -66,4 +66,80 @@ registry_ledger::messages! {
     repo_money_short() = "the paying party has less money at its bank than the repo requires";
     trade_allowances_short() = "the seller has fewer tradable allowances than the trade requires";
     trade_money_short() = "the buyer has less money at its bank than the trade requires";
+    limit_of_caller(caller: Text, resource: Text, limit: Integer) =
+        "{caller} has reached its limit of {limit} {resource} on this node: close unused \
+         connections and streams, and read every response";
+    limit_of_node(caller: Text, resource: Text, limit: Integer) =
+        "{caller} was refused because all callers together have reached the limit of {limit} \
+         {resource} on this node: retry later or use another node";
+    no_record_so_far(log_index: Integer) =
+        "has no record of the requested item up to log index {log_index}";
+    not_known_to_copy(so_far: Phrase) =
+        "this copy of a node's data folder {so_far} and receives no updates; query a live \
+         node";
+    not_known_at_unknown_age(so_far: Phrase) =
+        "this node {so_far}, does not know how stale its state is, and cannot reach a quorum; \
+         try another node, or retry without STALE_OK";
+    not_known_here(so_far: Phrase, stale_ms: Integer) =
+        "this node {so_far}, may be missing the last {stale_ms} ms of changes, and cannot \
+         reach a quorum; try another node, or retry without STALE_OK";
+    not_leader(id: Integer, address: Text) =
+        "this node is a follower; send the request to the leader, node {id} at {address}";
+    no_leader() =
+        "this node does not know the current leader; this attempt was not applied, but an \
+         earlier attempt with the same request id may still be applied; retry with the same \
+         request id";
+    no_quorum() =
+        "no quorum: this node cannot confirm reads or commit writes until a majority of the \
+         nodes in every city responds; retry, or read with STALE_OK";
+    superseded(by_epoch: Integer) =
+        "the other nodes continued in recovery epoch {by_epoch} without this node: this node \
+         was excluded or has not finished its part of the recovery, so its state is out of \
+         date; try another node";
+    repairing() =
+        "this node serves no requests while its damaged data is being replaced; try another \
+         node";
+    fenced() =
+        "this node is fenced and serves no requests, because it restarted without log entries \
+         that it had acknowledged; try another node";
+    outcome_unknown() = "the command may still commit; retry with the same request id";
+    overloaded() =
+        "too many requests are waiting; this attempt was not applied, but an earlier attempt \
+         with the same request id may still be applied; retry later with the same request id";
+    stopping() = "this node is stopping; try another node";
+    read_only_copy() =
+        "this is a read-only copy of a node's data folder: it accepts no writes and has no \
+         later changes; read with STALE_OK";
+    other_cluster(own: Text, named: Text) =
+        "this node belongs to cluster {own}, but the caller expects cluster {named}";
+    earlier_epoch(own: Integer) =
+        "the cluster has failed over and is now in recovery epoch {own}; connect again";
+    later_epoch(own: Integer) =
+        "this node is in recovery epoch {own}, but the caller has seen a later epoch; try \
+         another node";
+    backup_in_progress(seconds: Integer) =
+        "another backup is in progress on this node; if it stays idle, its checkpoint will be \
+         released in {seconds} s";
+    unknown_backup() =
+        "this node has no checkpoint with this backup id; the backup was ended, or was idle \
+         for ten minutes";
+    log_purged(from_index: Integer, begins_at: Integer) =
+        "log entry {from_index} has been purged on this node: the log begins at {begins_at}";
+    archive_of_other_cluster(cluster: Text, epoch: Integer, requested_cluster: Text, requested_epoch: Integer) =
+        "this node belongs to cluster {cluster}, recovery epoch {epoch}; the request is for \
+         cluster {requested_cluster}, epoch {requested_epoch}";
+    fault() = "internal fault; the node's log has the details";
+    wipe_of_other_node(name: Text, typed: Quoted) =
+        "this is node {name}, not {typed}: nothing was removed";
+    wipe_during_recovery(name: Text) =
+        "node {name} is part of a recovery that has not finished here: run the same \
+         `registryctl failover recover` again";
+    wipe_of_member(name: Text) =
+        "node {name} is a member of the cluster: a node can be wiped only after it was \
+         retired or the cluster was recovered without it";
+    wipe_of_split_ledger(name: Text) =
+        "node {name} has bookings of a split ledger: save them with `registryctl failover \
+         compare`, and then repeat this command with --discard-split-ledger";
+    not_authorised(role: Text, what: Text) = "{role} may not {what}";
+    no_identity(cause: Text) = "{cause}";
 }

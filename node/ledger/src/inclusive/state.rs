@@ -209,7 +209,7 @@ impl Table<record::InclusiveAccount> for Inclusive {
     ) -> Result<(), Problem> {
         follows(key.0.0, self.account_count(), "account")?;
         if let Some(other) = self.account_of(account.platform, account.owner) {
-            return Err(format!("its person has account {} already", other.0));
+            return Err(format!("its person already has account {}", other.0));
         }
         self.put(key, account);
         Ok(())

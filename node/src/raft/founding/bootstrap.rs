@@ -19,6 +19,7 @@ use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::impls::EmptyNode;
 use parking_lot::Mutex;
+use registry_ledger::Message;
 use registry_ledger::next_voters;
 use registry_proto::peer::HelloReply;
 use registry_proto::storage::log_command::Command;
@@ -29,6 +30,7 @@ use crate::config::{Layout, MemberConfig};
 use crate::raft::consensus::Consensus;
 use crate::raft::membership::hello;
 use crate::raft::membership::voters;
+use crate::raft::messages;
 use crate::raft::reads::read_gate::ReadPriority;
 
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
@@ -73,22 +75,13 @@ impl Promise {
 
 /// Why the bootstrap failed.
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.message())]
 pub(crate) enum BootstrapError {
     /// The cluster is already bootstrapped.
-    #[error("cluster {cluster_id} is already bootstrapped; a cluster is bootstrapped only once")]
     AlreadyBootstrapped { cluster_id: String },
     /// Some members did not respond.
-    #[error(
-        "some members do not respond: {0}; no cluster was formed: start every member, then \
-         repeat the request on the same node"
-    )]
     Unreachable(String),
     /// A member has promised to join another node's bootstrap.
-    #[error(
-        "node {node} has promised to join a bootstrap that node {holder} started, so this \
-         request formed no cluster: repeat the request on node {holder} to resume that \
-         bootstrap, or wait {wait_s} s if it was a mistake"
-    )]
     Promised {
         node: String,
         holder: u64,
@@ -96,11 +89,26 @@ pub(crate) enum BootstrapError {
         wait_s: u64,
     },
     /// A member cannot join the bootstrap.
-    #[error("node {node} cannot join the bootstrap: {why}")]
     Foreign { node: String, why: String },
     /// The bootstrap failed for another reason. A retry resumes it.
-    #[error("the bootstrap stopped: {0}; repeat the request on the same node to resume it")]
     Failed(String),
+}
+
+impl BootstrapError {
+    /// Returns the message that the caller gets.
+    pub(crate) fn message(&self) -> Message {
+        match self {
+            Self::AlreadyBootstrapped { cluster_id } => {
+                messages::bootstrap_already_bootstrapped(cluster_id)
+            }
+            Self::Unreachable(members) => messages::bootstrap_unreachable(members),
+            Self::Promised { node, holder, wait_s } => {
+                messages::bootstrap_promised(node, holder, wait_s)
+            }
+            Self::Foreign { node, why } => messages::bootstrap_foreign(node, why),
+            Self::Failed(cause) => messages::bootstrap_failed(cause),
+        }
+    }
 }
 
 fn promised(node: &str, holder: u64) -> BootstrapError {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::async_runtime::WatchReceiver as _;
+use registry_ledger::Message;
 use registry_ledger::{ClusterMember, Standing, VoterSets};
 use registry_proto::peer::HelloReply;
 use tokio::time::Instant;
@@ -12,6 +13,7 @@ use tokio::time::Instant;
 use crate::raft::consensus::{Consensus, Unavailable};
 use crate::raft::membership::hello::{self, HelloError};
 use crate::raft::membership::leadership_transfer;
+use crate::raft::messages;
 use crate::raft::peers::network::epoch_of;
 
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
@@ -24,12 +26,9 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Why a node cannot be added, promoted or moved.
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.message())]
 pub(crate) enum AdmissionError {
     /// The node does not respond.
-    #[error(
-        "node {node_id} at {address} does not respond ({why}): start it with its own \
-         configuration, check the address, then retry"
-    )]
     Unreachable {
         node_id: u64,
         /// The address that was dialled.
@@ -38,29 +37,33 @@ pub(crate) enum AdmissionError {
         why: String,
     },
     /// The node is a learner that has not caught up with the log, or is sick.
-    #[error(
-        "node {node_id} {why}: it was not promoted, and the voters are unchanged. Wait until \
-         `registryctl cluster status` shows that it has caught up and is healthy, then retry"
-    )]
     Behind {
         node_id: u64,
         /// A description of how far the learner lags.
         why: String,
     },
     /// The change of voters could not finish if the new node failed.
-    #[error(
-        "node {node_id} was not promoted, because node {failed} does not respond or lags, or is \
-         sick, and the change would be stuck if the new node failed too. Start or replace node {failed} \
-         first, then retry"
-    )]
     Fragile {
         node_id: u64,
         /// A voter that stays, but is not healthy.
         failed: u64,
     },
     /// The node's configuration or data folder does not allow it to join.
-    #[error("node {node_id} cannot join: {why}")]
     Foreign { node_id: u64, why: String },
+}
+
+impl AdmissionError {
+    /// Returns the message that the caller gets.
+    pub(crate) fn message(&self) -> Message {
+        match self {
+            Self::Unreachable { node_id, address, why } => {
+                messages::admission_unreachable(node_id, address, why)
+            }
+            Self::Behind { node_id, why } => messages::admission_behind(node_id, why),
+            Self::Fragile { node_id, failed } => messages::admission_fragile(node_id, failed),
+            Self::Foreign { node_id, why } => messages::admission_foreign(node_id, why),
+        }
+    }
 }
 
 /// Returns a failed voter that must be repaired before the healthy voter `replaced` may leave. That

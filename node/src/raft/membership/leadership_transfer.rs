@@ -10,11 +10,13 @@ use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::{RaftMetrics, ServerState};
 use registry_core::fitness::Fitness;
+use registry_ledger::Message;
 use tokio::time::Instant;
 
 use crate::consensus_types::TypeConfig;
 use crate::raft::consensus::Consensus;
 use crate::raft::membership::hello;
+use crate::raft::messages;
 
 /// Timeout for in-flight entries to complete before the transfer.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -46,25 +48,28 @@ pub(crate) struct Transferred {
 
 /// Why a leadership transfer failed.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
+#[error("{}", self.message())]
 pub(crate) enum TransferError {
     /// This node is not the leader.
-    #[error("this node is not the leader; send the request to the leader")]
     NotLeader,
     /// No eligible voter is healthy and has caught up with the log.
-    #[error(
-        "no voter that could become the leader has caught up with the log; wait until \
-         `registryctl cluster status` shows that such a voter has caught up, then retry"
-    )]
     NobodyReady,
     /// In-flight entries did not complete, possibly because there is no quorum.
-    #[error(
-        "in-flight entries did not commit in time, so there may be no quorum; the leader is \
-         unchanged, retry later"
-    )]
     Busy,
     /// The candidate was not elected.
-    #[error("none of the chosen nodes was elected; check which node is the leader, then retry")]
     NotElected,
+}
+
+impl TransferError {
+    /// Returns the message that the caller gets.
+    pub(crate) fn message(&self) -> Message {
+        match self {
+            Self::NotLeader => messages::transfer_not_leader(),
+            Self::NobodyReady => messages::transfer_nobody_ready(),
+            Self::Busy => messages::transfer_busy(),
+            Self::NotElected => messages::transfer_not_elected(),
+        }
+    }
 }
 
 /// Returns whether a node recently responded to this leader's heartbeat.

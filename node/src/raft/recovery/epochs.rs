@@ -33,7 +33,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::RwLock;
 use prost::Message as _;
-use registry_core::signed::{PeerAuthority, verify};
+use registry_core::signed::{PeerAuthority, verify_statement};
 use registry_proto::peer::{EpochProofReply, EpochProofRequest};
 use registry_proto::registry::{EpochStatement, Evidence, RecoveryPlan, SignedDocument};
 use tokio::sync::mpsc;
@@ -383,23 +383,18 @@ fn check(
     let not_signed = |why: String| InvalidEpochProof::NotSigned(why);
     let authority = PeerAuthority::from_file(&config.tls.peer_ca);
     let authority = authority.map_err(|e| not_signed(e.to_string()))?;
-    let signer = verify(&document, PURPOSE, &authority).map_err(|e| not_signed(e.to_string()))?;
+    let verified = verify_statement::<EpochStatement>(&document, PURPOSE, &authority);
+    verified.map_err(|e| not_signed(e.to_string()))?;
     let begun = RecoveryEpochRecord::of(document).map_err(not_signed)?;
     let wrong = |what| Err(InvalidEpochProof::Contradiction(what));
     let mut people = begun.approved_by.clone();
     people.sort_unstable();
     people.dedup();
     match () {
-        () if begun.format != FORMAT => {
-            wrong("this release does not support the format of the recovery epoch's proof")
-        }
         () if begun.plan.cluster_id != config.cluster_id => {
             wrong("the proof of the recovery epoch belongs to another cluster")
         }
-        () if signer.node_id != begun.said_by => {
-            wrong("the proof of the recovery epoch names one node, but was signed by another node")
-        }
-        () if !begun.names(signer.node_id) => {
+        () if !begun.names(begun.said_by) => {
             wrong("the signer is not a survivor in the recovery plan")
         }
         () if people.len() < 2 => wrong("the recovery plan was not approved by two people"),

@@ -3,10 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message as _;
+use registry_ledger::Message;
 use registry_ledger::{Standing, Topology, VoterSets};
 use registry_proto::LogPosition;
 use registry_proto::registry::{RecoveryPlan, Survivor};
 use sha2::{Digest as _, Sha256};
+
+use crate::raft::messages;
 
 /// Minimum amount by which a recovery raises the Raft term. It is larger than any increase that
 /// elections in a partitioned city could cause.
@@ -14,23 +17,13 @@ pub(crate) const TERM_STEP: u64 = 1_000;
 
 /// Why this node refuses a recovery plan. Nothing was changed.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
+#[error("{}", self.message())]
 pub(crate) enum RecoveryError {
     /// The bytes are not a valid plan.
-    #[error(
-        "the recovery plan is not valid; create a new plan with `registryctl failover recover`"
-    )]
     Malformed,
     /// This node does not belong to a bootstrapped cluster.
-    #[error(
-        "this node does not belong to a cluster yet, so it is not a survivor: remove it from \
-         --endpoints"
-    )]
     NotBootstrapped,
     /// The plan is for another cluster.
-    #[error(
-        "the plan is for cluster {plan}, but this node belongs to {own}: list only the nodes of \
-         one cluster in --endpoints"
-    )]
     OtherCluster {
         /// The plan's cluster id.
         plan: String,
@@ -38,10 +31,6 @@ pub(crate) enum RecoveryError {
         own: String,
     },
     /// The plan does not begin the next epoch.
-    #[error(
-        "the plan begins recovery epoch {plan}, but this node is in epoch {own}: the plan was \
-         already executed, or was made for a different epoch; check `registryctl cluster status`"
-    )]
     Epoch {
         /// The recovery epoch that the plan begins.
         plan: u64,
@@ -49,28 +38,12 @@ pub(crate) enum RecoveryError {
         own: u64,
     },
     /// The lost city is not one of the two main cities.
-    #[error(
-        "cannot fail over from {0:?}: the lost city must be one of the two main cities, not a \
-         witness site. Run `registryctl cluster record` to list them"
-    )]
     City(String),
     /// The lost city is already out of the quorum.
-    #[error(
-        "{0} is out of the quorum already: the other nodes continue without it, so no recovery \
-         is needed"
-    )]
     CityOut(String),
     /// This node is in the lost city.
-    #[error(
-        "this node is in {0}, the city that the plan declares lost: stop it permanently instead \
-         of recovering it"
-    )]
     OwnCity(String),
     /// Some nodes in the lost city still respond.
-    #[error(
-        "{lost} is not lost, because these nodes still respond: {answering}. Stop every \
-         node in {lost} permanently first; if both cities continued, their ledgers would diverge"
-    )]
     Answering {
         /// The city that the plan declares lost.
         lost: String,
@@ -78,16 +51,8 @@ pub(crate) enum RecoveryError {
         answering: String,
     },
     /// A surviving voter is not in the plan.
-    #[error(
-        "the recovery plan omits {0}, which still responds and may hold log entries that the \
-         other survivors do not have: make a new plan that includes it, or stop it first"
-    )]
     LeftOut(String),
     /// The other city has the right to recover.
-    #[error(
-        "{own} does not have the right to recover, because {holder} holds that right: use a \
-         sealed override that was issued to {own} in this recovery epoch (`--override FILE`)"
-    )]
     NoRight {
         /// The city of the survivors.
         own: String,
@@ -95,23 +60,10 @@ pub(crate) enum RecoveryError {
         holder: String,
     },
     /// The override's secret does not match any override that was issued.
-    #[error(
-        "the override was not issued to {0} in this recovery epoch, or is incomplete: use the \
-         override that was issued most recently. An override can be used only once, and a newer \
-         override for the same city replaces it"
-    )]
     Override(String),
     /// The override was not signed in both cities.
-    #[error(
-        "the override is not sealed: {0}; run `registryctl failover seal FILE` while both \
-         cities are up, so that nodes in both cities sign it"
-    )]
     NotSealed(String),
     /// The recovery plan does not list this node, or lists it with a different log position.
-    #[error(
-        "this node's log ends at term {last_term}, index {last_index}, which does not match the \
-         plan: the state has changed since the plan was made; make a new plan"
-    )]
     Outdated {
         /// The term of this node's last log entry.
         last_term: u64,
@@ -120,24 +72,10 @@ pub(crate) enum RecoveryError {
     },
     /// This node's cluster topology may be out of date, so the other city may have continued
     /// without it.
-    #[error(
-        "{0}: the other city may be running on its own, or may have the right to recover. If \
-         that city is still running, restore contact with it. If it is definitely lost, the \
-         recovery needs a sealed override and --accept-loss"
-    )]
     Uncertain(String),
     /// The plan is internally inconsistent.
-    #[error(
-        "the recovery plan contradicts itself: {0}; make a new plan with `registryctl failover \
-         recover`"
-    )]
     Contradiction(&'static str),
     /// Too few voters survived.
-    #[error(
-        "{survivors} of {voters} voters survived, but {needed} are needed to be sure that no \
-         acknowledged write is lost: bring back another voter, or accept the possible loss with \
-         `--accept-loss`"
-    )]
     TooFew {
         /// The number of survivors in the voter set.
         survivors: usize,
@@ -147,11 +85,6 @@ pub(crate) enum RecoveryError {
         needed: usize,
     },
     /// Some survivors' disks were restored from older copies.
-    #[error(
-        "{names} lost acknowledged log entries, so only {whole} of the survivors have a \
-         complete log, but {needed} are needed: bring back another voter, or accept the loss \
-         with `--accept-loss`"
-    )]
     Lacking {
         names: String,
         /// The number of survivors with a complete log.
@@ -160,22 +93,45 @@ pub(crate) enum RecoveryError {
         needed: usize,
     },
     /// This node cannot sign the statement that begins the new recovery epoch.
-    #[error(
-        "this node cannot sign the statement that begins the new recovery epoch: {0}; correct \
-         the node's peer key"
-    )]
     NotSigned(String),
     /// A rehearsal of the recovery showed that this node could not complete it.
-    #[error(
-        "this node could not complete the recovery, so nothing was changed: {0}. Correct that, or stop this node and recover with the other survivors"
-    )]
     Obstacles(String),
     /// Fewer than two people approved the plan.
-    #[error(
-        "two different people must approve the recovery plan, but so far {0} approved it on \
-         this node: have another operator run `registryctl failover approve`"
-    )]
     Approvals(String),
+}
+
+impl RecoveryError {
+    /// Returns the message that the caller gets.
+    pub(crate) fn message(&self) -> Message {
+        match self {
+            Self::Malformed => messages::recovery_malformed(),
+            Self::NotBootstrapped => messages::recovery_not_bootstrapped(),
+            Self::OtherCluster { plan, own } => messages::recovery_other_cluster(plan, own),
+            Self::Epoch { plan, own } => messages::recovery_epoch(plan, own),
+            Self::City(city) => messages::recovery_city(city),
+            Self::CityOut(city) => messages::recovery_city_out(city),
+            Self::OwnCity(city) => messages::recovery_own_city(city),
+            Self::Answering { lost, answering } => messages::recovery_answering(lost, answering),
+            Self::LeftOut(nodes) => messages::recovery_left_out(nodes),
+            Self::NoRight { own, holder } => messages::recovery_no_right(own, holder),
+            Self::Override(city) => messages::recovery_override(city),
+            Self::NotSealed(cause) => messages::recovery_not_sealed(cause),
+            Self::Outdated { last_term, last_index } => {
+                messages::recovery_outdated(last_term, last_index)
+            }
+            Self::Uncertain(cause) => messages::recovery_uncertain(cause),
+            Self::Contradiction(cause) => messages::recovery_contradiction(cause),
+            Self::TooFew { survivors, voters, needed } => {
+                messages::recovery_too_few(survivors, voters, needed)
+            }
+            Self::Lacking { names, whole, needed } => {
+                messages::recovery_lacking(names, whole, needed)
+            }
+            Self::NotSigned(cause) => messages::recovery_not_signed(cause),
+            Self::Obstacles(cause) => messages::recovery_obstacles(cause),
+            Self::Approvals(approvers) => messages::recovery_approvals(approvers),
+        }
+    }
 }
 
 /// Decodes a plan, and returns it with the SHA-256 of its bytes.

@@ -15,6 +15,7 @@ use crate::raft::{Consensus, Replica, Split, Unavailable};
 use crate::security::Caller;
 use crate::security::signed::sign;
 use crate::services::encode::{self, topology};
+use crate::services::messages;
 use crate::services::query::event::local_events;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::status;
@@ -109,31 +110,18 @@ impl RecoveryService for Recovery {
         let own = &self.0.config.node;
         let typed = &request.get_ref().node_name;
         if *typed != own.name {
-            return Err(status::not_wiped(format!(
-                "this is node {}, not {typed:?}: nothing was removed",
-                own.name
-            )));
+            return Err(status::not_wiped(messages::wipe_of_other_node(&own.name, typed)));
         }
         if !consensus.may_be_wiped() {
             let name = &own.name;
             return Err(status::not_wiped(match consensus.directory().unfinished() {
-                Some(_) => format!(
-                    "node {name} is part of a recovery that has not finished here: run the same \
-                     `registryctl failover recover` again"
-                ),
-                None => format!(
-                    "node {name} is a member of the cluster: a node can be wiped only after it \
-                     was retired or the cluster was recovered without it"
-                ),
+                Some(_) => messages::wipe_during_recovery(name),
+                None => messages::wipe_of_member(name),
             }));
         }
         let discards = request.get_ref().discard_split_ledger;
         if consensus.split() == Some(Split::RivalFailover) && !discards {
-            return Err(status::not_wiped(format!(
-                "node {} has bookings of a split ledger: save them with `registryctl failover \
-                 compare`, and then repeat this command with --discard-split-ledger",
-                own.name
-            )));
+            return Err(status::not_wiped(messages::wipe_of_split_ledger(&own.name)));
         }
         tracing::warn!(actor = caller.principal.actor(), "this node is being wiped");
         consensus.wipe();

@@ -2,6 +2,8 @@
 //!
 //! The ledger's enums of these topics have the same numbers as their proto enums.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use registry_ledger::{
     Activity, CheckedRow, ClassIntensity, ComplianceFile, Declaration, EmissionsFlag, Estimate,
@@ -12,6 +14,7 @@ use registry_proto::registry as proto;
 
 use super::wire_field::{OnWire, on_wire};
 use crate::services::compliance::carry_over;
+use crate::services::rpc::status;
 
 /// Works like `on_wire!`, and also converts the value to an optional message.
 macro_rules! messages {
@@ -159,11 +162,15 @@ messages! {
     RowResult => proto::RowResult: |it| {
         let refusal = it.refusal.as_ref().map(|(reason, message)| (reason.clone(), message.to_string()));
         let (refusal_reason, refusal) = refusal.unwrap_or_default();
+        let mut parts = BTreeMap::new();
+        it.refusal.iter().for_each(|(_, message)| status::describe(message, "", &mut parts));
+        let parts = parts.into_iter().map(|(key, value)| proto::MessagePart { key, value });
         proto::RowResult {
             account_id: it.account.on_wire(),
             changes: it.changes,
             refusal_reason,
             refusal,
+            refusal_parts: parts.collect(),
             allocated_tco2e: it.allocated.0,
             withheld_tco2e: it.withheld.0,
             recalled_tco2e: it.recalled.0,

@@ -17,11 +17,13 @@ use std::time::Duration;
 pub(super) use body::CallQuota;
 pub(super) use connections::admit_connections;
 use parking_lot::Mutex;
+use registry_ledger::Message;
 use tokio::time::Instant;
 
 use crate::config::LimitsConfig;
 use crate::env::open_files;
 use crate::security::{Principal, Role};
+use crate::services::messages;
 
 /// The limits of the exchange, officers, auditors and operators are this many times the limits of a
 /// participant.
@@ -111,15 +113,24 @@ impl Identity {
 
 /// A limit that a caller has reached.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message())]
 pub(crate) enum LimitReached {
-    #[error(
-        "{caller} has reached its limit of {limit} {resource} on this node: close unused connections and streams, and read every response"
-    )]
     Caller { caller: Arc<str>, resource: &'static str, limit: u64 },
-    #[error(
-        "{caller} was refused because all callers together have reached the limit of {limit} {resource} on this node: retry later or use another node"
-    )]
     Node { caller: Arc<str>, resource: &'static str, limit: u64 },
+}
+
+impl LimitReached {
+    /// Returns the message that the caller gets.
+    pub(crate) fn message(&self) -> Message {
+        match self {
+            Self::Caller { caller, resource, limit } => {
+                messages::limit_of_caller(caller, resource, limit)
+            }
+            Self::Node { caller, resource, limit } => {
+                messages::limit_of_node(caller, resource, limit)
+            }
+        }
+    }
 }
 
 /// The usage of all callers of this node.

@@ -157,29 +157,18 @@ pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &LocalRespon
     if !rejection.field.is_empty() {
         metadata.insert("field".to_owned(), rejection.field.clone());
     }
-    let so_far = format!("has no record of the requested item up to log index {}", stamp.log_index);
+    let so_far = messages::no_record_so_far(stamp.log_index);
     let message = match (teller, stamp.stale_ms) {
-        _ if rejection.reason == Reason::NotBootstrapped => rejection.to_string(),
-        (LocalResponder::Copy, _) => {
-            format!(
-                "this copy of a node's data folder {so_far} and receives no updates; query a \
-                 live node"
-            )
-        }
-        (LocalResponder::Node { .. }, ..0) => format!(
-            "this node {so_far}, does not know how stale its state is, and cannot reach a \
-             quorum; try another node, or retry without STALE_OK"
-        ),
-        (LocalResponder::Node { .. }, stale_ms) => format!(
-            "this node {so_far}, may be missing the last {stale_ms} ms of changes, and cannot \
-             reach a quorum; try another node, or retry without STALE_OK"
-        ),
+        _ if rejection.reason == Reason::NotBootstrapped => rejection.message.clone(),
+        (LocalResponder::Copy, _) => messages::not_known_to_copy(so_far),
+        (LocalResponder::Node { .. }, ..0) => messages::not_known_at_unknown_age(so_far),
+        (LocalResponder::Node { .. }, stale_ms) => messages::not_known_here(so_far, stale_ms),
     };
     if let LocalResponder::Node { leader_address: Some(address) } = teller {
         metadata.insert("leader_address".to_owned(), address.clone());
     }
     let reason = transport::NOT_KNOWN_HERE;
-    let mut status = error_details::status(Code::Unavailable, &message, reason, metadata, None);
+    let mut status = with_message(Code::Unavailable, reason, metadata, &message, None);
     status.set_source(Arc::new(NotKnownHere));
     status
 }
@@ -213,10 +202,20 @@ fn rejection_status(rejection: &Rejection, mut metadata: BTreeMap<String, String
     let code = code(rejection.reason);
     let wrong_field = (code == Code::InvalidArgument).then_some(&*rejection.field);
     let reason = rejection.reason.code();
-    let message = visible_message(rejection);
+    with_message(code, reason, metadata, &visible_message(rejection), wrong_field)
+}
+
+/// Builds a status whose metadata also has the message's id and arguments.
+fn with_message(
+    code: Code,
+    reason: &str,
+    mut metadata: BTreeMap<String, String>,
+    message: &Message,
+    wrong_field: Option<&str>,
+) -> Status {
     let sentence = message.to_string();
     if sentence.len() <= ARGUMENTS_LIMIT {
-        describe(&message, "", &mut metadata);
+        describe(message, "", &mut metadata);
     }
     error_details::status(code, &sentence, reason, metadata, wrong_field)
 }
@@ -227,7 +226,11 @@ const ARGUMENTS_LIMIT: usize = 1024;
 
 /// Adds a message's id and arguments to the metadata. The id and the arguments of a phrase follow
 /// the phrase's own key and a hyphen.
-fn describe(message: &Message, prefix: &str, metadata: &mut BTreeMap<String, String>) {
+pub(in crate::services) fn describe(
+    message: &Message,
+    prefix: &str,
+    metadata: &mut BTreeMap<String, String>,
+) {
     metadata.extend(message.id().map(|id| (format!("{prefix}message_id"), id.to_owned())));
     for (name, argument) in message.arguments() {
         let key = format!("{prefix}arg_{name}");
@@ -459,81 +462,50 @@ pub(crate) fn unavailable(
                 Code::Unavailable,
                 transport::NOT_LEADER,
                 &[("leader_id", &id.to_string()), ("leader_address", &address), NOT_APPLIED],
-                format!(
-                    "this node is a follower; send the request to the leader, node {id} at \
-                     {address}"
-                ),
+                messages::not_leader(id, &address),
             )
         }
-        Unavailable::NotLeader { leader_id: None } => status(
-            Code::Unavailable,
-            transport::NO_LEADER,
-            &[NOT_APPLIED],
-            "this node does not know the current leader; this attempt was not applied, but an \
-             earlier attempt with the same request id may still be applied; retry with the same \
-             request id"
-                .to_owned(),
-        ),
-        Unavailable::NoQuorum => status(
-            Code::Unavailable,
-            transport::NO_QUORUM,
-            &[NOT_APPLIED],
-            "no quorum: this node cannot confirm reads or commit writes until a majority of the \
-             nodes in every city responds; retry, or read with STALE_OK"
-                .to_owned(),
-        ),
+        Unavailable::NotLeader { leader_id: None } => {
+            status(Code::Unavailable, transport::NO_LEADER, &[NOT_APPLIED], messages::no_leader())
+        }
+        Unavailable::NoQuorum => {
+            status(Code::Unavailable, transport::NO_QUORUM, &[NOT_APPLIED], messages::no_quorum())
+        }
         Unavailable::Superseded { by_epoch } => status(
             Code::Unavailable,
             transport::SUPERSEDED,
             &[("recovery_epoch", &by_epoch.to_string()), NOT_APPLIED],
-            format!(
-                "the other nodes continued in recovery epoch {by_epoch} without this node: this \
-                 node was excluded or has not finished its part of the recovery, so its state \
-                 is out of date; try another node"
-            ),
+            messages::superseded(by_epoch),
         ),
-        Unavailable::Repairing => status(
-            Code::Unavailable,
-            transport::NO_LEADER,
-            &[NOT_APPLIED],
-            "this node serves no requests while its damaged data is being replaced; try another node"
-                .to_owned(),
-        ),
-        Unavailable::Fenced => status(
-            Code::Unavailable,
-            transport::NO_LEADER,
-            &[NOT_APPLIED],
-            "this node is fenced and serves no requests, because it restarted without log \
-             entries that it had acknowledged; try another node"
-                .to_owned(),
-        ),
+        Unavailable::Repairing => {
+            status(Code::Unavailable, transport::NO_LEADER, &[NOT_APPLIED], messages::repairing())
+        }
+        Unavailable::Fenced => {
+            status(Code::Unavailable, transport::NO_LEADER, &[NOT_APPLIED], messages::fenced())
+        }
         Unavailable::OutcomeUnknown => status(
             Code::Unavailable,
             transport::OUTCOME_UNKNOWN,
             &[("outcome", "unknown")],
-            "the command may still commit; retry with the same request id".to_owned(),
+            messages::outcome_unknown(),
         ),
         Unavailable::Overloaded => status(
             Code::ResourceExhausted,
             transport::OVERLOADED,
             &[NOT_APPLIED],
-            "too many requests are waiting; this attempt was not applied, but an earlier attempt \
-             with the same request id may still be applied; retry later with the same request id"
-                .to_owned(),
+            messages::overloaded(),
         ),
         Unavailable::Stopped => status(
             Code::Unavailable,
             transport::SHUTTING_DOWN,
             &[NOT_APPLIED],
-            "this node is stopping; try another node".to_owned(),
+            messages::stopping(),
         ),
         Unavailable::ReadOnlyCopy => status(
             Code::FailedPrecondition,
             transport::READ_ONLY_COPY,
             &[NOT_APPLIED],
-            "this is a read-only copy of a node's data folder: it accepts no writes and has no \
-             later changes; read with STALE_OK"
-                .to_owned(),
+            messages::read_only_copy(),
         ),
     }
 }
@@ -546,14 +518,14 @@ pub(crate) fn stopped() -> Status {
 /// Converts an authentication or authorisation failure.
 pub(crate) fn access(error: &AccessError) -> Status {
     match error {
-        AccessError::NoIdentity(_) => {
-            status(Code::Unauthenticated, transport::NO_IDENTITY, &[], error.to_string())
+        AccessError::NoIdentity(cause) => {
+            status(Code::Unauthenticated, transport::NO_IDENTITY, &[], messages::no_identity(cause))
         }
-        AccessError::NotAuthorised { role, rpc, .. } => status(
+        AccessError::NotAuthorised { role, rpc, what } => status(
             Code::PermissionDenied,
             transport::NOT_AUTHORISED,
             &[("role", role.as_str()), ("rpc", rpc)],
-            error.to_string(),
+            messages::not_authorised(role, what),
         ),
     }
 }
@@ -566,7 +538,7 @@ impl From<AccessError> for Status {
 
 /// Converts a bootstrap failure.
 pub(crate) fn bootstrap(error: &BootstrapError) -> Status {
-    let message = error.to_string();
+    let message = error.message();
     match error {
         BootstrapError::AlreadyBootstrapped { .. } => {
             status(Code::AlreadyExists, Reason::AlreadyBootstrapped.code(), &[], message)
@@ -596,7 +568,7 @@ pub(crate) fn other_cluster(own: &str, named: &str) -> Status {
         Code::FailedPrecondition,
         transport::OTHER_CLUSTER,
         &[("cluster_id", own), ("outcome", "not_applied")],
-        format!("this node belongs to cluster {own}, but the caller expects cluster {named}"),
+        messages::other_cluster(own, named),
     )
 }
 
@@ -607,7 +579,7 @@ pub(crate) fn earlier_epoch(own: u64) -> Status {
         Code::Unavailable,
         transport::EARLIER_EPOCH,
         &[("recovery_epoch", &epoch), ("outcome", "not_applied")],
-        format!("the cluster has failed over and is now in recovery epoch {own}; connect again"),
+        messages::earlier_epoch(own),
     );
     refused.metadata_mut().insert(RECOVERY_EPOCH, own.into());
     refused
@@ -619,16 +591,13 @@ pub(crate) fn later_epoch(own: u64) -> Status {
         Code::Unavailable,
         transport::SUPERSEDED,
         &[("recovery_epoch", &own.to_string()), ("outcome", "not_applied")],
-        format!(
-            "this node is in recovery epoch {own}, but the caller has seen a later epoch; try \
-             another node"
-        ),
+        messages::later_epoch(own),
     )
 }
 
 /// Converts a failed leadership transfer.
 pub(crate) fn not_transferred(why: &TransferError) -> Status {
-    status(Code::FailedPrecondition, transport::NOT_HANDED_OVER, &[], why.to_string())
+    status(Code::FailedPrecondition, transport::NOT_HANDED_OVER, &[], why.message())
 }
 
 /// Converts the reason why a node cannot be added, promoted or moved.
@@ -636,26 +605,26 @@ pub(crate) fn not_met(why: &AdmissionError) -> Status {
     match why {
         AdmissionError::Unreachable { .. } => {
             let not_applied = [("outcome", "not_applied")];
-            status(Code::Unavailable, transport::MEMBER_UNREACHABLE, &not_applied, why.to_string())
+            status(Code::Unavailable, transport::MEMBER_UNREACHABLE, &not_applied, why.message())
         }
         AdmissionError::Behind { .. } | AdmissionError::Fragile { .. } => {
-            status(Code::FailedPrecondition, transport::NOT_CAUGHT_UP, &[], why.to_string())
+            status(Code::FailedPrecondition, transport::NOT_CAUGHT_UP, &[], why.message())
         }
         AdmissionError::Foreign { .. } => {
-            status(Code::FailedPrecondition, transport::FOREIGN_MEMBER, &[], why.to_string())
+            status(Code::FailedPrecondition, transport::FOREIGN_MEMBER, &[], why.message())
         }
     }
 }
 
 /// Converts the reason why this node refuses a recovery.
 pub(crate) fn not_recovered(why: &RecoveryError) -> Status {
-    status(Code::FailedPrecondition, transport::NOT_RECOVERED, &[], why.to_string())
+    status(Code::FailedPrecondition, transport::NOT_RECOVERED, &[], why.message())
 }
 
 /// Refuses a call or a connection beyond a quota, before any handler has seen it.
 pub(crate) fn refused_at_limit(reached: &LimitReached) -> Status {
     let metadata = [("outcome", "not_applied")];
-    status(Code::ResourceExhausted, transport::OVERLOADED, &metadata, reached.to_string())
+    status(Code::ResourceExhausted, transport::OVERLOADED, &metadata, reached.message())
 }
 
 /// Ends a running call because its caller has reached a resource limit.
@@ -663,11 +632,11 @@ pub(crate) fn refused_at_limit(reached: &LimitReached) -> Status {
 /// Part of the call may have been applied. The status therefore states no outcome, and has a code
 /// that released clients treat as "outcome unknown".
 pub(crate) fn cut_off_at_limit(reached: &LimitReached) -> Status {
-    status(Code::Unavailable, transport::OVERLOADED, &[], reached.to_string())
+    status(Code::Unavailable, transport::OVERLOADED, &[], reached.message())
 }
 
 /// Refuses to wipe this node.
-pub(crate) fn not_wiped(message: String) -> Status {
+pub(crate) fn not_wiped(message: Message) -> Status {
     status(Code::FailedPrecondition, transport::NOT_WIPED, &[], message)
 }
 
@@ -704,38 +673,22 @@ pub(crate) fn backup(refusal: &BackupRefusal<'_>) -> Status {
             Code::FailedPrecondition,
             transport::BACKUP_IN_PROGRESS,
             &[("frees_in_s", &frees_in.as_secs().to_string())],
-            format!(
-                "another backup is in progress on this node; if it stays idle, its checkpoint \
-                 will be released in {} s",
-                frees_in.as_secs()
-            ),
+            messages::backup_in_progress(frees_in.as_secs()),
         ),
-        BackupRefusal::Unknown => status(
-            Code::NotFound,
-            transport::UNKNOWN_BACKUP,
-            &[],
-            "this node has no checkpoint with this backup id; the backup was ended, or was idle \
-             for ten minutes"
-                .to_owned(),
-        ),
+        BackupRefusal::Unknown => {
+            status(Code::NotFound, transport::UNKNOWN_BACKUP, &[], messages::unknown_backup())
+        }
         BackupRefusal::LogPurged { from_index, begins_at } => status(
             Code::FailedPrecondition,
             transport::LOG_PURGED,
             &[("from_index", &from_index.to_string()), ("begins_at", &begins_at.to_string())],
-            format!(
-                "log entry {from_index} has been purged on this node: the log begins at \
-                 {begins_at}"
-            ),
+            messages::log_purged(from_index, begins_at),
         ),
         BackupRefusal::OtherCluster { own, asked } => status(
             Code::FailedPrecondition,
             transport::OTHER_CLUSTER,
             &[("cluster_id", own.0), ("recovery_epoch", &own.1.to_string())],
-            format!(
-                "this node belongs to cluster {}, recovery epoch {}; the request is for cluster \
-                 {}, epoch {}",
-                own.0, own.1, asked.0, asked.1
-            ),
+            messages::archive_of_other_cluster(own.0, own.1, asked.0, asked.1),
         ),
     }
 }
@@ -743,14 +696,14 @@ pub(crate) fn backup(refusal: &BackupRefusal<'_>) -> Status {
 /// Reports an internal fault. The details go only to this node's log, not to the caller.
 pub(crate) fn fault(details: &str) -> Status {
     tracing::error!(details, "internal fault while handling a request");
-    let message = "internal fault; the node's log has the details".to_owned();
+    let message = messages::fault();
     status(Code::Internal, transport::FAULT, &[], message)
 }
 
-fn status(code: Code, reason: &str, metadata: &[(&str, &str)], message: String) -> Status {
+fn status(code: Code, reason: &str, metadata: &[(&str, &str)], message: Message) -> Status {
     let owned = |(key, value): &(&str, &str)| ((*key).to_owned(), (*value).to_owned());
     let metadata = metadata.iter().map(owned).collect();
-    error_details::status(code, &message, reason, metadata, None)
+    with_message(code, reason, metadata, &message, None)
 }
 
 #[cfg(test)]

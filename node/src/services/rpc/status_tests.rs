@@ -23,7 +23,15 @@ fn config() -> Config {
     Config::load(&file).unwrap()
 }
 
+/// Returns the code, the reason and the metadata without the message's id and arguments.
 fn info(status: &Status) -> (Code, String, BTreeMap<String, String>) {
+    let (code, reason, mut metadata) = info_with_message(status);
+    assert!(metadata.remove("message_id").is_some(), "{status:?}");
+    metadata.retain(|key, _| !key.starts_with("arg_"));
+    (code, reason, metadata)
+}
+
+fn info_with_message(status: &Status) -> (Code, String, BTreeMap<String, String>) {
     let info = status.get_details_error_info().expect("every status has an ErrorInfo");
     assert_eq!(info.domain, "carbon-registry");
     assert!(!status.message().is_empty());
@@ -47,7 +55,10 @@ fn a_rejection_tells_reason_field_and_place_in_the_log() {
         ("message_id", "decode.is_negative"),
         ("arg_field", "amount_yuan"),
     ]);
-    assert_eq!(info(&status), (Code::InvalidArgument, "TOO_MANY_DECIMALS".into(), expected));
+    assert_eq!(
+        info_with_message(&status),
+        (Code::InvalidArgument, "TOO_MANY_DECIMALS".into(), expected)
+    );
     let violations = status.get_details_bad_request().unwrap().field_violations;
     assert_eq!(violations.len(), 1);
     assert_eq!(violations[0].field, "amount_yuan");
@@ -67,7 +78,10 @@ fn a_rejection_tells_reason_field_and_place_in_the_log() {
         ("ledger_time_ms", "1639641600000"),
         ("message_id", "services.no_trades"),
     ]);
-    assert_eq!(info(&status), (Code::FailedPrecondition, "DAY_STATE".into(), expected));
+    assert_eq!(
+        info_with_message(&status),
+        (Code::FailedPrecondition, "DAY_STATE".into(), expected)
+    );
     assert!(status.get_details_bad_request().is_none());
     for _ in 0..20 {
         let again = rejected_in_log(&rejection, &answer);
@@ -133,7 +147,7 @@ fn a_refusal_tells_nobody_what_another_party_is_or_holds() {
         let status = rejected(&Rejection::new(reason, field, messages::unknown_trade(7, 1234)));
         let told = status.message();
         assert!(!told.is_empty() && !told.contains(|c: char| c.is_ascii_digit()), "{told}");
-        let (_, _, metadata) = info(&status);
+        let (_, _, metadata) = info_with_message(&status);
         assert!(metadata.keys().eq(["field", "message_id"]), "{metadata:?}");
     }
 }
@@ -141,7 +155,8 @@ fn a_refusal_tells_nobody_what_another_party_is_or_holds() {
 #[test]
 fn the_metadata_has_the_id_and_the_arguments_of_a_phrase() {
     let message = decode::messages::in_trade(7, decode::messages::missing("price_yuan"));
-    let (_, _, metadata) = info(&rejected(&Rejection::new(Reason::FieldMissing, "", message)));
+    let (_, _, metadata) =
+        info_with_message(&rejected(&Rejection::new(Reason::FieldMissing, "", message)));
     let expected = [
         ("message_id", "decode.in_trade"),
         ("arg_trade", "7"),
@@ -155,7 +170,8 @@ fn the_metadata_has_the_id_and_the_arguments_of_a_phrase() {
 #[test]
 fn a_long_sentence_is_sent_without_its_arguments() {
     let message = decode::messages::missing("x".repeat(super::ARGUMENTS_LIMIT));
-    let (_, _, metadata) = info(&rejected(&Rejection::new(Reason::FieldMissing, "", message)));
+    let (_, _, metadata) =
+        info_with_message(&rejected(&Rejection::new(Reason::FieldMissing, "", message)));
     assert_eq!(metadata, pairs(&[]));
 }
 
