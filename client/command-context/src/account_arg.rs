@@ -8,6 +8,7 @@ use anyhow::{Result, bail};
 use registry_client::proto::{Account, FindAccountsReply, FindAccountsRequest};
 use registry_client::sample::uscc::{self, UsccError};
 use registry_client::{ClientError, Holder, ReadClient, RejectedError};
+use registry_presentation::say;
 use registry_support::errors::{Malformed, Usage};
 use registry_support::text::narrow;
 
@@ -51,7 +52,7 @@ impl FromStr for AccountArg {
         if typed.chars().count() != CODE_LENGTH {
             let number = typed.parse().map(Self::Number);
             return number.map_err(|_| {
-                let refused = format!(
+                let refused = say!(
                     "{text} is neither an account number nor an 18-character credit code; use \
                      `account find` to search by name"
                 );
@@ -164,11 +165,11 @@ fn only_account(namesakes: &[Account], name: &str) -> Result<u64> {
         namesakes.iter().filter(|of| !has_exact || of.name == name).map(|of| of.account_id);
     match (numbers.next(), numbers.next()) {
         (Some(only), None) => Ok(only),
-        (None, _) => bail!(Usage(format!(
+        (None, _) => bail!(Usage(say!(
             "no account that you may see has the exact name {name}: use `account find` to search \
              by part of the name"
         ))),
-        (Some(one), Some(other)) => bail!(Usage(format!(
+        (Some(one), Some(other)) => bail!(Usage(say!(
             "accounts {one} and {other} both have the name {name}: give the account number instead"
         ))),
     }
@@ -191,7 +192,7 @@ fn unknown(code: &str) -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_ACCOUNT".to_owned(),
         field: "account_id".to_owned(),
-        message: format!("no account that you may see has the credit code {code}"),
+        message: say!("no account that you may see has the credit code {code}"),
         code: tonic::Code::NotFound,
         metadata: Default::default(),
     }))

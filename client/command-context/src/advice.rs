@@ -2,6 +2,7 @@
 
 use registry_client::{CERTIFICATE_ENDED, ClientError};
 use registry_presentation::reasons;
+use registry_presentation::say;
 use registry_support::errors::Advice;
 
 use crate::global::Global;
@@ -67,7 +68,7 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
         ClientError::Denied { .. } => {
             if let Some(roles) = operations::roles_of_denied_call(error) {
                 let roles = roles.join(", ");
-                return format!(
+                return say!(
                     "only these roles may do this: {roles}; use --as to choose an identity with \
                      one of these roles"
                 );
@@ -120,7 +121,7 @@ pub fn for_older_node(error: ClientError, global: &Global, advice: &str) -> anyh
 pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
     match asked.task {
         Task::Submit => match request_id.split_once(":chunk:") {
-            Some((run, _)) => format!(
+            Some((run, _)) => say!(
                 "repeat the command with --run {run}, the same file and the same \
                  --chunk-trades; no chunk is accepted twice"
             ),
@@ -139,7 +140,7 @@ pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
             "before you repeat the command, check with `cluster status` whether it took effect"
                 .to_owned()
         }
-        _ => format!(
+        _ => say!(
             "repeat the command with --request-id {request_id}; the registry then reports the \
              outcome, and never applies the request twice"
         ),

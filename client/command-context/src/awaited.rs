@@ -4,6 +4,7 @@
 use std::time::{Duration, Instant};
 
 use registry_presentation::output::{self, Format};
+use registry_presentation::say;
 
 use crate::global::Global;
 
@@ -27,7 +28,7 @@ pub async fn awaited<T>(
         }
         if !is_told {
             let seconds = global.timeout;
-            output::note(&format!("waiting up to {seconds} s (--timeout) for {what}: {missing}"));
+            output::note(&say!("waiting up to {seconds} s (--timeout) for {what}: {missing}"));
             is_told = true;
         }
         tokio::time::sleep(POLL_INTERVAL).await;

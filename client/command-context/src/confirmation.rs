@@ -6,6 +6,7 @@ use std::io::{self, BufRead, IsTerminal as _, Write};
 use anyhow::{Result, bail};
 use registry_presentation::language::say;
 use registry_presentation::output::{Format, Page};
+use registry_presentation::say;
 
 use crate::global::{Global, Origin};
 use crate::preview;
@@ -45,13 +46,13 @@ fn ask_on(
         writeln!(told, "{}", printable(&say(effect)))?;
     }
     let word = printable(word);
-    let question = format!("This cannot be undone. Type {word} to continue: ");
+    let question = say!("This cannot be undone. Type {word} to continue: ");
     write!(told, "{}", say(&question))?;
     told.flush()?;
     let mut answer = String::new();
     answers.read_line(&mut answer)?;
     if answer.trim() != word {
-        bail!("cancelled, because you did not type {word}; this run did nothing");
+        bail!(say!("cancelled, because you did not type {word}; this run did nothing"));
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ use std::str::FromStr;
 use anyhow::Result;
 use registry_client::proto::{self, DayState, ListDaysRequest};
 use registry_client::{ClientError, RejectedError};
+use registry_presentation::say;
 use registry_support::date::Day;
 use registry_support::errors::{Malformed, Usage};
 
@@ -67,7 +68,7 @@ impl DaySelector {
 /// Rejects a period that ends before it begins. An empty date leaves that end open.
 pub fn check_range(from: &Day, to: &Day) -> Result<(), Usage> {
     match !from.is_empty() && !to.is_empty() && from > to {
-        true => Err(Usage(format!("--from {from} is later than --to {to}"))),
+        true => Err(Usage(say!("--from {from} is later than --to {to}"))),
         false => Ok(()),
     }
 }

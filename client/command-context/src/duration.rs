@@ -3,6 +3,7 @@
 
 use std::str::FromStr;
 
+use registry_presentation::say;
 use registry_presentation::warnings;
 use registry_support::text::narrow;
 
@@ -102,11 +103,11 @@ impl DurationFlag {
         let Self { name, example, .. } = self;
         let is_short = |ms| (1..self.plausible_from_ms).contains(&ms);
         match with_unit {
-            Some(period) if period.may_mean_months && is_short(period.ms) => Some(format!(
+            Some(period) if period.may_mean_months && is_short(period.ms) => Some(say!(
                 "warning: the unit m in {name} means minutes, not months; give longer periods in \
                  days, such as 30d"
             )),
-            None if is_short(plain_ms) => Some(format!(
+            None if is_short(plain_ms) => Some(say!(
                 "warning: {name}-ms counts milliseconds, so {plain_ms} is unusually short; to use \
                  another unit, write for example {name} {example}"
             )),

@@ -10,6 +10,7 @@ use registry_client::sample::{
     DayTrade, Population, SampleFileError, read_trade_table, write_day_trades,
 };
 use registry_client::workflow::wire_day_trade;
+use registry_presentation::say;
 use registry_support::output_file::{Audience, OutputFile};
 use registry_support::table_file::{Rows, misread, opened, report_notes, rows};
 use registry_tables::{Cell, Fault, Sheet, Table, write_workbook};
@@ -49,11 +50,11 @@ pub fn wire_trade_table(path: &Path) -> Result<Rows<Trade>> {
 pub fn single_trade(path: &Path) -> Result<Trade> {
     match trades(path)?.as_slice() {
         [trade] => Ok(wire_day_trade(trade)),
-        trades => bail!(
+        trades => bail!(say!(
             "{} contains {} trades, but must contain exactly one",
             path.display(),
             trades.len()
-        ),
+        )),
     }
 }
 
@@ -109,7 +110,7 @@ pub fn workbook_name(text: &str) -> Result<PathBuf, String> {
 pub fn table_name(text: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(text);
     match UNSUPPORTED_EXTENSIONS.iter().find(|kind| is_called(&path, kind)) {
-        Some(kind) => Err(format!("this command cannot write a .{kind} file: choose another name")),
+        Some(kind) => Err(say!("this command cannot write a .{kind} file: choose another name")),
         None => Ok(path),
     }
 }

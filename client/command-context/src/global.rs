@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use clap::{Args, FromArgMatches as _};
 use registry_client::Connector;
-use registry_presentation::language::Language;
+use registry_presentation::language::{Language, Reader};
 use registry_presentation::output::{self, Colour, Format};
 
 use crate::context::{self, Caller, Connection};
@@ -124,9 +124,8 @@ impl Global {
     }
 }
 
-/// Returns the language that the raw command-line arguments select, before clap parses them.
-/// `--output json` always selects English.
-pub fn language_of_arguments(typed: impl Iterator<Item = OsString>) -> Language {
+/// Returns the reader that the raw command-line arguments select, before clap parses them.
+pub fn reader_of_arguments(typed: impl Iterator<Item = OsString>) -> Reader {
     let typed: Vec<String> = typed.filter_map(|word| word.into_string().ok()).collect();
     let given = |flag: &str| {
         let is_value =
@@ -134,10 +133,15 @@ pub fn language_of_arguments(typed: impl Iterator<Item = OsString>) -> Language 
         let at = typed.iter().position(|word| word == flag);
         typed.iter().find_map(is_value).or_else(|| typed.get(at? + 1).cloned())
     };
-    match (given("--output").as_deref(), given("--lang").as_deref()) {
-        (Some("json"), _) | (_, Some("en")) => Language::En,
-        (_, Some("zh")) => Language::Zh,
+    let language = || match given("--lang").as_deref() {
+        Some("en") => Language::En,
+        Some("zh") => Language::Zh,
         _ => context::language(given("--context").as_deref()).unwrap_or_else(Language::of_system),
+    };
+    match given("--output").as_deref() {
+        Some("json") => Reader::Program,
+        Some("csv") => Reader::Spreadsheet(language()),
+        _ => Reader::Person(language()),
     }
 }
 
@@ -147,11 +151,11 @@ mod tests {
 
     #[test]
     fn the_flag_overrides_the_systems_language() {
-        let typed = |line: &str| language_of_arguments(line.split(' ').map(OsString::from));
-        assert_eq!(typed("r --lang zh bank list"), Language::Zh);
-        assert_eq!(typed("r bank list --lang=zh --output table"), Language::Zh);
-        assert_eq!(typed("r bank list --lang=zh --output json"), Language::En);
-        assert_eq!(typed("r bank list --lang en"), Language::En);
+        let typed = |line: &str| reader_of_arguments(line.split(' ').map(OsString::from));
+        assert_eq!(typed("r --lang zh bank list"), Reader::Person(Language::Zh));
+        assert_eq!(typed("r bank list --lang=zh --output csv"), Reader::Spreadsheet(Language::Zh));
+        assert_eq!(typed("r bank list --lang=zh --output json"), Reader::Program);
+        assert_eq!(typed("r bank list --lang en --output table"), Reader::Person(Language::En));
     }
 
     #[test]

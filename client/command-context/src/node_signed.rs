@@ -7,6 +7,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_support::errors::Coded;
 use registry_support::text::read_text;
 use serde_json::Value;
@@ -70,7 +71,7 @@ impl NodeSigned {
         };
         Coded {
             reason: CERTIFICATE_REFUSED,
-            text: format!(
+            text: say!(
                 "{} was not verified: this kind of document needs the registry's peer CA instead \
                  of a policy, as in `{command}`",
                 path.display()

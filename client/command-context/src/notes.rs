@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::Result;
 use registry_presentation::language::say;
 use registry_presentation::output::{self, Format, Page};
+use registry_presentation::say;
 use registry_support::reporter::Reporter;
 
 /// Connects a library that reads files to the notes of the running command.
@@ -30,7 +31,7 @@ pub async fn collect(format: Format, command: impl Future<Output = Result<Page>>
 /// Prints a note on standard error if notes are enabled. Write errors are ignored.
 pub fn tell(note: &str) {
     if NOTES_ENABLED.load(Ordering::Relaxed) {
-        output::note(&format!("note: {note}"));
+        output::note(&say!("note: {note}"));
     }
 }
 

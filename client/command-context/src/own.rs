@@ -2,6 +2,7 @@
 //! caller means itself, as named in its TLS certificate.
 
 use anyhow::Result;
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use crate::account_arg::{AccountArg, own_account};
@@ -17,8 +18,7 @@ pub async fn account_in(flag: &str, named: Option<&AccountArg>, global: &Global)
     if let Some(named) = named {
         return named.number(global).await;
     }
-    let refused =
-        || Usage(format!("give {flag}: only a firm can omit it, to mean its own account"));
+    let refused = || Usage(say!("give {flag}: only a firm can omit it, to mean its own account"));
     Ok(global.holder()?.as_ref().and_then(own_account).ok_or_else(refused)?)
 }
 

@@ -1,5 +1,6 @@
 //! Classifies commands. The advice for errors and the permitted flags depend on the class.
 
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use crate::global::Global;
@@ -74,6 +75,6 @@ impl Task {
             Self::Import => IMPORT_NEEDS_NO_ID,
             Self::Read | Self::Prices => "this command sends no write that takes a request id",
         };
-        Err(Usage(format!("--request-id cannot be used here: {why}")))
+        Err(Usage(say!("--request-id cannot be used here: {why}")))
     }
 }

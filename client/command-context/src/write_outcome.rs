@@ -6,6 +6,7 @@ use std::fmt;
 
 use anyhow::Error;
 use registry_client::WriteSummary;
+use registry_presentation::say;
 use registry_support::errors::{Advice, Alarm, Usage};
 
 use crate::advice::{self, AdviceContext};
@@ -49,23 +50,23 @@ pub(crate) fn interrupted(
     let mut request_ids: Vec<String> = writes.unresolved.iter().cloned().collect();
     let reason = if request_ids.is_empty() { "INTERRUPTED" } else { "OUTCOME_UNKNOWN" };
     let text = match (&request_ids[..], &writes.last_applied) {
-        ([id], _) => format!(
+        ([id], _) => say!(
             "interrupted by {name}; the outcome of the write with request id {id} is unknown, and \
              it may still be applied"
         ),
-        ([_, ..], _) => format!(
+        ([_, ..], _) => say!(
             "interrupted by {name}; the outcome of the writes with these request ids is unknown, \
              and they may still be applied: {}",
             request_ids.join(", ")
         ),
         ([], Some(id)) if is_single_write => {
             request_ids.push(id.clone());
-            format!("interrupted by {name} after the write with request id {id} was applied")
+            say!("interrupted by {name} after the write with request id {id} was applied")
         }
         ([], _) if is_single_write => {
-            format!("interrupted by {name}; this attempt changed nothing")
+            say!("interrupted by {name}; this attempt changed nothing")
         }
-        ([], _) => format!("interrupted by {name}; some steps may have been applied"),
+        ([], _) => say!("interrupted by {name}; some steps may have been applied"),
     };
     let advice = interrupt::resume_advice().unwrap_or_else(|| match request_ids.first() {
         Some(id) if !asked.task.is_read() => advice::unknown(id, asked),
@@ -94,14 +95,14 @@ pub fn annotate(error: Error, task: Task, given_id: Option<&str>, writes: &Write
         }
         (Some(id), _) => (
             id,
-            format!(
+            say!(
                 "the write was applied before this error; to finish the command, repeat it with \
                  --request-id {id}"
             ),
         ),
         (None, Some(id)) => (
             id,
-            format!(
+            say!(
                 "this attempt was not applied, but an earlier attempt with request id {id} may \
                  have been applied, or may still take effect; keep this request id when you \
                  retry"

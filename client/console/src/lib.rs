@@ -52,6 +52,7 @@ use registry_command_context::global::{Global, Origin};
 use registry_command_context::stop::stop_asked;
 use registry_presentation::language::{self, Language};
 use registry_presentation::output::{self, Page};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use tokio::net::TcpListener;
 
@@ -160,7 +161,7 @@ impl Console {
             door.print_link(global)?;
         }
         let Holder { role, name, .. } = &site.holder;
-        output::note(&format!(
+        output::note(&say!(
             "the console is running with the identity {role}/{name}; press Ctrl-C to stop it"
         ));
         let is_opened = is_new && tls.is_none() && !self.no_browser;
@@ -209,7 +210,7 @@ impl Console {
         let listener = match (bind(self.port.unwrap_or(USUAL_PORT)).await, self.port) {
             (Ok(listener), _) => listener,
             (Err(_), None) => bind(0).await.context("no port of this machine is free")?,
-            (Err(error), Some(port)) => bail!(Usage(format!(
+            (Err(error), Some(port)) => bail!(Usage(say!(
                 "--port {port} cannot be used: {error}; choose another, or leave it out"
             ))),
         };

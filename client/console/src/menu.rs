@@ -4,6 +4,7 @@
 //! by the nodes.
 
 use anyhow::{Result, bail};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use crate::forms;
@@ -117,7 +118,7 @@ impl Menu {
             pages.splice(1..1, FORM_PAGES);
         }
         if pages.is_empty() {
-            bail!(Usage(format!("the console has no page for the role {role}")));
+            bail!(Usage(say!("the console has no page for the role {role}")));
         }
         Ok(Self { pages, is_wall: false })
     }
@@ -131,7 +132,7 @@ impl Menu {
             WallKind::Public => (&PUBLIC_WALL, "display"),
         };
         if role != needed {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "this wall display needs a certificate with the role {needed}, not {role}: give \
                  that certificate with --identity"
             )));

@@ -17,7 +17,7 @@ use registry_client::ClientError;
 use registry_command_context::exit::client_error;
 use registry_command_context::global::Global;
 use registry_market_commands::proof::verifier_page;
-use registry_presentation::language::{self, Language};
+use registry_presentation::language::{self, Reader};
 use registry_support::errors::Usage;
 use serde_json::{Value, json};
 use tokio::runtime::Handle;
@@ -147,7 +147,7 @@ impl PublicRequest {
         };
         let read = tokio::task::spawn_blocking(move || {
             let _turn = turn;
-            language::reading(Language::En, || {
+            language::read_by(Reader::Program, || {
                 let answer = Handle::current().block_on(Box::pin(self.read(&site)));
                 answer.unwrap_or_else(|error| PublicResponse::of_error(&error, &site))
             })

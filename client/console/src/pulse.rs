@@ -4,6 +4,7 @@
 //! The age of a result is measured with the console's clock, because ledger time does not advance
 //! while nothing is booked.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -13,6 +14,7 @@ use registry_client::proto::{Consistency, GetJournalRequest, ListInstrumentTotal
 use registry_client::{Holder, ReadClient};
 use registry_command_context::global::Global;
 use registry_operator_commands::cluster;
+use registry_presentation::language::{self, Language};
 use registry_presentation::views::stamp;
 use registry_support::clock::now_ms;
 use serde_json::{Value, json};
@@ -40,7 +42,7 @@ pub(crate) struct LedgerStatus {
     confirmed_at: Option<SystemTime>,
     /// The metadata (stamp) of the latest response, plus the field `as_of_ms`. It is null until the
     /// first response arrives.
-    pub(super) stamp: Value,
+    stamp: Option<(Option<Stamp>, i64)>,
     /// A counter that changes whenever the ledger changes in a way that the caller can see.
     pub(super) changes: u64,
     /// The error, if no node responds.
@@ -48,6 +50,15 @@ pub(crate) struct LedgerStatus {
 }
 
 impl LedgerStatus {
+    /// Returns the metadata of the latest response in the reader's language, or null before the
+    /// first response.
+    pub(super) fn stamp(&self) -> Value {
+        let Some((at, asked_at_ms)) = self.stamp else { return Value::Null };
+        let mut shown = stamp(at).into_json().into();
+        told::date(&mut shown, asked_at_ms);
+        shown
+    }
+
     pub(super) fn is_current(&self) -> bool {
         let age = self.confirmed_at.and_then(|at| at.elapsed().ok());
         age.is_some_and(|age| age <= FRESHNESS_TIMEOUT)
@@ -59,7 +70,7 @@ pub(crate) struct StatusPoller {
     ledger: watch::Sender<LedgerStatus>,
     /// The latest output of `cluster status`, or null if the console's role may not run that
     /// command.
-    cluster: watch::Sender<Value>,
+    cluster: watch::Sender<BTreeMap<Language, Value>>,
     expires_at_ms: watch::Sender<i64>,
 }
 
@@ -96,7 +107,7 @@ impl StatusPoller {
     }
 
     pub(crate) fn cluster(&self) -> Value {
-        self.cluster.borrow().clone()
+        self.cluster.borrow().get(&language::chosen()).cloned().unwrap_or_default()
     }
 
     /// Returns the expiry time of the TLS certificate in use.
@@ -137,8 +148,7 @@ impl StatusPoller {
             beat.confirmed_at = confirmed_at;
             match read {
                 Ok((at, changes)) => {
-                    beat.stamp = stamp(at).into_json().into();
-                    told::date(&mut beat.stamp, began_ms);
+                    beat.stamp = Some((at, began_ms));
                     (beat.changes, beat.fault) = (changes, None);
                 }
                 Err(error) => beat.fault = Some(Arc::new(error)),
@@ -149,10 +159,16 @@ impl StatusPoller {
     async fn ask_nodes(&self, global: &Global) {
         let asked = async {
             let operator = global.operator()?.with_timeout(STATUS_TIMEOUT);
-            cluster::status(&operator, None).await
+            cluster::observe(&operator, None).await
         };
-        let status = asked.await.map(|page| page.into_json()).ok();
-        self.cluster.send_modify(|before| *before = merge_with_last_seen(before, status, now_ms()));
+        let observation = asked.await.ok();
+        self.cluster.send_modify(|by_language| {
+            for language in [Language::En, Language::Zh] {
+                let page = || observation.as_ref().map(|seen| cluster::page(seen).into_json());
+                let last = by_language.entry(language).or_default();
+                *last = merge_with_last_seen(last, language::reading(language, page), now_ms());
+            }
+        });
     }
 }
 

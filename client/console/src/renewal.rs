@@ -8,6 +8,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use registry_client::{Holder, Identity};
 use registry_presentation::output;
+use registry_presentation::say;
 
 use crate::Site;
 use crate::server_certificate::ServerCertificate;
@@ -43,7 +44,7 @@ fn reload_identity(site: &Site, current: &mut Identity) -> Result<bool> {
     // that the console started with.
     let Holder { role, name, expires_at_ms, .. } = found.holder()?;
     if (&role, &name) != (&site.holder.role, &site.holder.name) {
-        bail!("the new TLS certificate is for a different identity, {role}/{name}");
+        bail!(say!("the new TLS certificate is for a different identity, {role}/{name}"));
     }
     site.global.connector()?.renew(&found)?;
     site.pulse.set_expires_at_ms(expires_at_ms);
@@ -66,7 +67,7 @@ impl RenewalLog {
     fn record(&mut self, reloaded: Result<bool>) {
         let failure = reloaded.as_ref().err().map(|why| format!("{why:#}"));
         if let Some(why) = failure.as_ref().filter(|_| failure != self.last_failure) {
-            output::note(&format!(
+            output::note(&say!(
                 "the certificate files cannot be loaded, so the previous certificate stays in use: {why}"
             ));
         }

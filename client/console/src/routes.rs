@@ -10,7 +10,7 @@ use axum::middleware::from_fn_with_state;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use registry_command_context::account_arg::own_account;
-use registry_presentation::language::{self, Language};
+use registry_presentation::language::{self, Language, Reader};
 use serde_json::{Value, json};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
@@ -47,10 +47,10 @@ fn api(views: impl Iterator<Item = &'static View>) -> Router<Arc<Site>> {
 /// all.
 async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<QueryParams>) -> Response {
     let beat = site.pulse.look().await;
-    let cluster = site.pulse.cluster();
-    let node = |of: &Value| json!({ "city": of["city"], "raft_state": of["raft_state"] });
-    let nodes = cluster["nodes"].as_array().map(|nodes| nodes.iter().map(node).collect::<Value>());
     language::reading(language_of(&mut asked), || {
+        let cluster = site.pulse.cluster();
+        let node = |of: &Value| json!({ "city": of["city"], "raft_state": of["raft_state"] });
+        let nodes = cluster["nodes"].as_array().map(|all| all.iter().map(node).collect::<Value>());
         let fault = beat.fault.as_deref().map(|error| told::fault(error, &site));
         json(json!({
             "role": site.holder.role,
@@ -60,7 +60,7 @@ async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<QueryParams>
             "expires_at_ms": site.pulse.expires_at_ms(),
             "is_current": beat.is_current(),
             "changes": beat.changes,
-            "stamp": beat.stamp,
+            "stamp": beat.stamp(),
             "error": fault.map(|mut fault| fault["error"].take()),
             "unknown_outcomes": site.forms.as_ref().map_or(0, |forms| forms.overdue_count()),
             "nodes": nodes,
@@ -99,7 +99,8 @@ async fn answer(view: &View, site: &Site, mut asked: QueryParams) -> Result<Resp
     let list = if site.menu.is_wall { None } else { asked.remove("csv") };
     let Some(list) = list else { return Ok(json(view.json(site, &asked).await?)) };
     // A CSV file cannot say that its data is stale, so a quorum must confirm the data.
-    let page = view.confirmed(site, &asked).await?;
+    let reader = Reader::Spreadsheet(language::chosen());
+    let page = language::awaited_by(reader, view.confirmed(site, &asked)).await?;
     let sheet = page.into_sheet(Some(&list))?;
     Ok(([(header::CONTENT_TYPE, assets::CSV)], sheet).into_response())
 }

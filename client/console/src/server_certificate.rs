@@ -6,6 +6,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use anyhow::{Context as _, Result};
 use registry_client::pem;
+use registry_presentation::say;
 use rustls::ServerConfig;
 use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject as _;
@@ -56,12 +57,12 @@ impl ResolvesServerCert for ServerCertificate {
 }
 
 fn read(cert: &Path, key: &Path) -> Result<CertifiedKey> {
-    let text = pem::read(cert).with_context(|| format!("--tls-cert {}", cert.display()))?;
+    let text = pem::read(cert).with_context(|| say!("--tls-cert {}", cert.display()))?;
     let chain = CertificateDer::pem_slice_iter(text.as_bytes()).collect::<Result<Vec<_>, _>>();
-    let chain = chain.with_context(|| format!("--tls-cert {}", cert.display()))?;
-    let text = pem::read(key).with_context(|| format!("--tls-key {}", key.display()))?;
+    let chain = chain.with_context(|| say!("--tls-cert {}", cert.display()))?;
+    let text = pem::read(key).with_context(|| say!("--tls-key {}", key.display()))?;
     let key = PrivateKeyDer::from_pem_slice(text.as_bytes())
-        .with_context(|| format!("--tls-key {}", key.display()))?;
+        .with_context(|| say!("--tls-key {}", key.display()))?;
     CertifiedKey::from_der(chain, key, &default_provider())
         .context("the key in --tls-key does not match the certificate in --tls-cert")
 }

@@ -13,6 +13,7 @@ use registry_command_context::exit::client_error;
 use registry_command_context::files;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::{event, next, stamp};
 use registry_support::clock;
 use registry_support::errors::Usage;
@@ -168,7 +169,7 @@ impl View {
 
     pub(super) fn checked<'a>(&self, asked: &'a QueryParams) -> Result<&'a QueryParams> {
         match asked.keys().find(|key| !self.asks.contains(&key.as_str())) {
-            Some(key) => bail!(Usage(format!("this view has no parameter {key}"))),
+            Some(key) => bail!(Usage(say!("this view has no parameter {key}"))),
             None => Ok(asked),
         }
     }

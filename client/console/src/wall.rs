@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use tokio::net::TcpListener;
 
@@ -70,7 +71,7 @@ impl Wall {
         let certificate = Arc::new(ServerCertificate::load(cert, tls_key)?);
         let key = self.wall_key.as_deref().map(key_in).transpose()?;
         let listener = TcpListener::bind(address).await;
-        let listener = listener.with_context(|| format!("cannot listen on {address}"))?;
+        let listener = listener.with_context(|| say!("cannot listen on {address}"))?;
         // A service's output ends up in logs, so print a placeholder instead of the secret.
         let fragment = if key.is_some() { "#key=WALL_KEY" } else { "" };
         let link = format!("https://{}/{fragment}", listener.local_addr()?);
@@ -85,9 +86,9 @@ impl Wall {
 
 fn key_in(file: &Path) -> Result<Key> {
     let shown = file.display();
-    let text = std::fs::read_to_string(file).with_context(|| format!("cannot read {shown}"))?;
+    let text = std::fs::read_to_string(file).with_context(|| say!("cannot read {shown}"))?;
     let Some(key) = Key::chosen(text.trim_start_matches('\u{feff}').trim()) else {
-        bail!(Usage(format!(
+        bail!(Usage(say!(
             "--wall-key {shown} must hold 32 to 128 letters and digits and nothing else: \
              `openssl rand -hex 32` generates such a secret"
         )));

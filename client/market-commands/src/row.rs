@@ -6,6 +6,7 @@ use std::ops::Range;
 use registry_client::proto::Trade;
 use registry_client::workflow::WorkflowError;
 use registry_client::{ClientError, RejectedError};
+use registry_presentation::say;
 use registry_support::errors::Place;
 use registry_support::table_file::Rows;
 use registry_tables::Lines;
@@ -73,9 +74,9 @@ impl Cut {
         let first = self.first_row(rejected)?;
         let row = first.checked_add(index)?;
         let (number, line, file) = (self.trade_numbers.get(row)?, self.lines.of(row)?, &self.file);
-        let place = format!("line {line} of {file}, trade number {number}");
+        let place = say!("line {line} of {file}, trade number {number}");
         Some(match self.lines.of(first).filter(|_| first > 0) {
-            Some(begin) => format!(
+            Some(begin) => say!(
                 "{place}; the trades above line {begin} are accepted: correct the rejected \
                  trade and submit the whole file again, with the same flags but a different \
                  --run; no trade is recorded twice"
@@ -88,7 +89,7 @@ impl Cut {
 /// Describes the location of a trade in its file.
 pub(crate) fn place_of_trade(file: &Rows<Trade>, row: usize) -> Option<String> {
     let (line, number) = (file.lines.of(row)?, file.rows.get(row)?.trade_number);
-    Some(format!("line {line} of {}, trade number {number}", file.file))
+    Some(say!("line {line} of {}, trade number {number}", file.file))
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ use registry_command_context::progress::bar;
 use registry_command_context::stop::stop_asked;
 use registry_presentation::language::titled;
 use registry_presentation::output::{self, Page, Record};
+use registry_presentation::say;
 use registry_support::errors::{Advice, Usage};
 
 use crate::cluster::health::{Health, describe_unhealthy};
@@ -252,7 +253,7 @@ impl Create {
             false => "",
         };
         let name = &created.manifest.node_name;
-        Ok(Page::default().with_headline(format!("backup of {name}{role}; {next}")).one(record))
+        Ok(Page::default().with_headline(say!("backup of {name}{role}; {next}")).one(record))
     }
 
     /// Chooses the node named by `--node`, or else the best healthy node.
@@ -264,7 +265,7 @@ impl Create {
             None => best_source(&health)?,
         };
         if let Some(ailment) = health.ailment_of(status).filter(|_| status.bootstrapped) {
-            output::note(&format!("{} is not healthy: {ailment}", status.node_name));
+            output::note(&say!("{} is not healthy: {ailment}", status.node_name));
         }
         Ok(Chosen { endpoint: node.endpoint.clone(), leads: status.raft_state == "leader" })
     }
@@ -279,7 +280,7 @@ fn named_source<'a>(
     named.copied().min_by_key(|(_, status)| !status.bootstrapped).ok_or_else(|| {
         let names: Vec<&str> = health.responding().iter().map(|(_, of)| &*of.node_name).collect();
         let names = names.join(", ");
-        Usage(format!("--node {name}: no node of this name responds; responding nodes: {names}"))
+        Usage(say!("--node {name}: no node of this name responds; responding nodes: {names}"))
             .into()
     })
 }
@@ -346,12 +347,12 @@ impl Verify {
             record = with_archive_fields(record, archive);
         }
         let headline = match (backup, archive) {
-            (Some(backup), None) => format!(
+            (Some(backup), None) => say!(
                 "the backup is exactly as node {} signed it; only an audit shows whether its \
                  ledger is correct",
                 backup.manifest.node_name
             ),
-            (Some(backup), Some(archive)) => format!(
+            (Some(backup), Some(archive)) => say!(
                 "the backup is exactly as node {} signed it, and the archive has every later \
                  log entry up to {}; only an audit shows whether its ledger is correct",
                 backup.manifest.node_name,
@@ -367,7 +368,7 @@ impl Verify {
         match (&self.folder, backup) {
             (Some(folder), Some(_)) => {
                 let folder = folder.display();
-                let serve = format!("registry-node --config NODE.toml --serve-copy {folder}");
+                let serve = say!("registry-node --config NODE.toml --serve-copy {folder}");
                 let audit = "registryctl --endpoints … --identity … --stale-ok audit";
                 page.one(Record::default().with("to_audit", format!("{serve} & {audit}")))
             }
@@ -438,7 +439,7 @@ impl Restore {
             record = record.with(key, restored[key].clone());
         }
         let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let headline = format!(
+        let headline = say!(
             "{} now holds the registry of {} as of log index {}; start every node of {}, \
              including this node, then send this node the command: cluster bootstrap",
             text("node_name"),
@@ -453,7 +454,7 @@ impl Restore {
 
 fn authority(path: &Path) -> Result<PeerAuthority> {
     let authority = PeerAuthority::from_file(path);
-    authority.map_err(|error| Usage(format!("--peer-ca: {error}")).into())
+    authority.map_err(|error| Usage(say!("--peer-ca: {error}")).into())
 }
 
 pub(super) fn manifest_record(manifest: &BackupManifest) -> Record {

@@ -5,6 +5,7 @@ use anyhow::{Result, bail};
 use clap::Args;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::pages::{self, BACKGROUND, RUNBOOKS};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 /// Show the runbook for an alarm or a cluster change; works offline.
@@ -18,7 +19,7 @@ impl Runbook {
     pub(crate) fn run(&self) -> Result<Page> {
         let Some(asked) = &self.name else { return Ok(list()) };
         let Some(page) = pages::Page::find(asked) else {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "there is no page or alarm {asked}; `registryctl runbook` lists all pages"
             )));
         };

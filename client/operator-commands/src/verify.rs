@@ -7,6 +7,7 @@ use registry_client::signed::PeerAuthority;
 use registry_command_context::node_signed::NodeSigned;
 use registry_drill::signature;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::{Coded, Usage};
 use serde_json::Value;
 
@@ -30,10 +31,10 @@ pub fn verify_document(kind: &NodeSigned, path: &Path, peer_ca: &Path) -> Result
 
 fn verify_drill_report(report: &Value, path: &Path, peer_ca: &Path) -> Result<Page> {
     let authority = PeerAuthority::from_file(peer_ca);
-    let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
+    let authority = authority.map_err(|error| Usage(say!("--peer-ca: {error}")))?;
     let broken = |why: String| Coded {
         reason: "REPORT_BROKEN",
-        text: format!("do not rely on {}: {why}", path.display()),
+        text: say!("do not rely on {}: {why}", path.display()),
         hint: "check that --peer-ca is the registry's peer CA; if it is, ask the sender for the \
              original file or for a new file",
     };

@@ -3,6 +3,9 @@
 
 #![warn(clippy::print_stderr, reason = "it panics on a closed pipe; use output::note")]
 
+// The macros name this crate, also where they are used inside it.
+extern crate self as registry_presentation;
+
 pub mod language;
 pub mod output;
 pub mod pages;
@@ -10,3 +13,5 @@ pub mod reasons;
 pub mod views;
 pub mod warnings;
 pub mod words;
+
+pub use registry_presentation_macros::{say, sentence};

@@ -4,8 +4,8 @@ use registry_client::sample::BEIJING;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
-use crate::language::say;
 use crate::output;
+use crate::say;
 
 /// The note that follows output with times in it.
 pub const BEIJING_TIME: &str = "times are Beijing time";
@@ -37,7 +37,7 @@ pub fn with_readable_times(message: &str) -> String {
         match timestamp.zip(after_unit) {
             Some((unix_ms, after_unit)) => {
                 let time = moment(unix_ms);
-                readable += &say(&format!("{time} Beijing time"));
+                readable += &say!("{time} Beijing time");
                 rest = after_unit;
             }
             None => {

@@ -40,9 +40,9 @@ fn main() -> ExitCode {
 
 /// Runs a command line, and reports its result or error.
 fn execute(arguments: Vec<OsString>) -> ExitCode {
-    registry_presentation::language::choose(
-        registry_command_context::global::language_of_arguments(arguments.iter().cloned()),
-    );
+    registry_presentation::language::choose(registry_command_context::global::reader_of_arguments(
+        arguments.iter().cloned(),
+    ));
     let mut cli = match help::parse(arguments) {
         Ok(cli) => cli,
         Err(refusal) => return refusal.report(),

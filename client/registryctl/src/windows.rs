@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 
 use registry_presentation::output;
+use registry_presentation::say;
 
 /// The size of the main thread's stack on Linux. Windows gives that thread only 1 or 2 MiB.
 const STACK_BYTES: usize = 8 << 20;
@@ -20,7 +21,7 @@ pub(crate) fn start(execute: fn(Vec<OsString>) -> ExitCode) -> ExitCode {
     let code = match thread.spawn(move || execute(arguments)) {
         Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
         Err(error) => {
-            output::note(&format!("cannot start a thread: {error}"));
+            output::note(&say!("cannot start a thread: {error}"));
             ExitCode::FAILURE
         }
     };

@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use registry_client::Cluster;
 use registry_presentation::language::{Language, worded};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
@@ -71,7 +72,7 @@ pub fn name(text: &str) -> Result<String, String> {
     let is_name = text.chars().all(fits) && !text.is_empty() && !text.starts_with('-');
     match is_name && text.chars().count() <= LONGEST_NAME {
         true => Ok(text.to_owned()),
-        false => Err(format!(
+        false => Err(say!(
             "must be 1 to {LONGEST_NAME} letters, digits, `.`, `_` or `-`, and not begin with `-`"
         )),
     }
@@ -110,7 +111,7 @@ impl Add {
         let (after, headline) = save(name, &settings, global, |before| {
             let is_there = before.all().any(|(other, _)| other == name);
             if is_there && !self.replace {
-                bail!(Usage(format!(
+                bail!(Usage(say!(
                     "context {name} already exists, see `registryctl context show {name}`: \
                      choose another name, or use --replace"
                 )));
@@ -164,7 +165,7 @@ impl Add {
 }
 
 fn whole(path: &Path) -> Result<PathBuf> {
-    std::path::absolute(path).with_context(|| format!("cannot resolve the path {}", path.display()))
+    std::path::absolute(path).with_context(|| say!("cannot resolve the path {}", path.display()))
 }
 
 /// Saves a context if `check` accepts the existing contexts. It becomes the current context if there
@@ -184,7 +185,7 @@ pub fn save(
         Ok(())
     })?;
     let headline = match after.current()? {
-        Some((current, _)) if current != name => format!(
+        Some((current, _)) if current != name => say!(
             "context {name} is saved; the current context is still {current}: switch with \
              `registryctl context use {name}`, or use --context {name}"
         ),
@@ -213,7 +214,7 @@ pub fn write(document: &mut DocumentMut, name: &str, settings: &Settings) -> Res
     ];
     for (key, path) in files {
         let path = path.as_deref().map(|path| {
-            let told = || format!("{}: only paths in UTF-8 can be saved", path.display());
+            let told = || say!("{}: only paths in UTF-8 can be saved", path.display());
             path.to_str().with_context(told)
         });
         set(context, key, path.transpose()?);
@@ -257,11 +258,11 @@ impl Named {
             Ok(())
         })?;
         let headline = match was_current {
-            true => format!(
+            true => say!(
                 "context {name} is removed, so there is no current context: choose one with \
                  `registryctl context use`"
             ),
-            false => format!("context {name} is removed"),
+            false => say!("context {name} is removed"),
         };
         Ok(Page::default().with_headline(headline).one(file(&after)))
     }
@@ -287,8 +288,8 @@ impl Chosen {
 fn is_current(name: &str, global: &Global) -> String {
     let variables = global.connection.variables().join(", ");
     match variables.is_empty() {
-        true => format!("{name} is the current context"),
-        false => format!(
+        true => say!("{name} is the current context"),
+        false => say!(
             "{name} is the current context, but these variables override it: {variables}; unset \
              them, or use --context {name}"
         ),

@@ -18,6 +18,7 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
+use registry_presentation::say;
 use registry_support::errors::{Coded, Place, Usage};
 use serde::Deserialize;
 use tempfile::NamedTempFile;
@@ -55,7 +56,7 @@ impl From<Unreadable> for anyhow::Error {
         let why = of.why;
         let coded = Coded {
             reason: "FILE",
-            text: format!("the contexts file cannot be used: {why}"),
+            text: say!("the contexts file cannot be used: {why}"),
             hint: "correct the file, or move it away and create the contexts again with \
                  `registryctl context add`; a command with --endpoints and --identity does not \
                  need the file",
@@ -85,7 +86,7 @@ impl Contexts {
             let line = before.map_or(1, |before| before.matches('\n').count() + 1);
             // The parser's message can span several lines.
             let why = error.message().replace('\n', ", ");
-            Unreadable { why, place: format!("line {line} of {shown}") }
+            Unreadable { why, place: say!("line {line} of {shown}") }
         })?;
         let folder = path.parent().unwrap_or(Path::new(""));
         let whole = |(name, settings): (String, Settings)| (name, settings.beneath(folder));
@@ -107,11 +108,11 @@ impl Contexts {
             let names: Vec<&str> = self.all.keys().map(String::as_str).collect();
             let names = names.join(", ");
             bail!(Usage(match names.is_empty() {
-                true => format!(
+                true => say!(
                     "there is no context {name:?}, and no contexts are saved yet: create one \
                      with `registryctl context add`"
                 ),
-                false => format!("there is no context {name:?}; the contexts are: {names}"),
+                false => say!("there is no context {name:?}; the contexts are: {names}"),
             }));
         };
         Ok(settings)
@@ -124,7 +125,7 @@ impl Contexts {
         match self.all.get(name) {
             Some(settings) => Ok(Some((name, settings))),
             None => Err(Unreadable {
-                why: format!("the key `current` names the context {name:?}, which does not exist"),
+                why: say!("the key `current` names the context {name:?}, which does not exist"),
                 place: self.path.display().to_string(),
             }
             .into()),
@@ -145,14 +146,14 @@ impl Contexts {
     /// a change would replace with a regular file.
     pub fn writable_path() -> Result<PathBuf> {
         let Some(path) = path() else {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "cannot find your home folder, where contexts are stored: set {VARIABLE} to the \
                  path of a contexts file"
             )));
         };
         if fs::metadata(&path).is_ok_and(|found| !found.is_file() && !found.is_dir()) {
             let path = path.display();
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "contexts cannot be saved in {path}, which is not a regular file: set {VARIABLE} \
                  to the path of a contexts file"
             )));
@@ -169,7 +170,7 @@ impl Contexts {
         // they are.
         let resolved = (cfg!(unix) || path.is_symlink()).then(|| fs::canonicalize(path).ok());
         let path = resolved.flatten().unwrap_or_else(|| path.to_owned());
-        let written = || format!("cannot write {}", path.display());
+        let written = || say!("cannot write {}", path.display());
         let folder = path.parent().with_context(written)?;
         fs::create_dir_all(folder).with_context(written)?;
         // Lock the folder, so that concurrent commands do not overwrite each other's changes.

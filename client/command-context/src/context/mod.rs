@@ -16,6 +16,7 @@ use registry_client::{
     OperatorClient, PlatformClient, ReadClient, RegistryClient, RepoClient,
 };
 use registry_presentation::language::Language;
+use registry_presentation::say;
 use registry_support::errors::{Advice, Usage};
 
 use crate::exit::client_error;
@@ -167,12 +168,12 @@ impl Global {
         };
         let advice = match source {
             Source::Typed => return error,
-            Source::Environment => format!(
+            Source::Environment => say!(
                 "REGISTRY_CLUSTER_ID is {meant}, but the nodes belong to cluster {of}: check \
                  which cluster you mean. To use {of}, give its id with --cluster-id, or choose \
                  a --context for it"
             ),
-            Source::Context(name) | Source::Current(name) => format!(
+            Source::Context(name) | Source::Current(name) => say!(
                 "context {name} expects cluster {meant}, but the nodes belong to cluster {of}: \
                  check which cluster you mean. To use {of}, give its id with --cluster-id, or \
                  choose a --context for it"
@@ -190,7 +191,7 @@ impl Caller {
             Self::User(identity) => {
                 let (dir, user) = parts(identity)?;
                 Identity::from_pki(dir, user)
-                    .with_context(|| format!("identity {}", identity.display()))
+                    .with_context(|| say!("identity {}", identity.display()))
             }
         }
     }
@@ -219,7 +220,7 @@ fn parts(identity: &Path) -> Result<(&Path, &str), Usage> {
     let dir = identity.parent().filter(|dir| !dir.as_os_str().is_empty());
     dir.zip(user).ok_or_else(|| {
         let identity = identity.display();
-        Usage(format!(
+        Usage(say!(
             "identity {identity}: must be DIR/USER, where DIR is a folder made by `pki init` \
              and USER is a user's name, e.g. pki/exchange-sh"
         ))

@@ -12,6 +12,7 @@ use anyhow::{Result, bail};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
 use registry_presentation::language::{Language, worded};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use super::contexts::{Contexts, Unreadable};
@@ -45,9 +46,9 @@ impl Source {
     pub fn words(&self) -> String {
         match self {
             Self::Typed => worded("typed"),
-            Self::Context(name) => format!("context {name}, given with --context"),
+            Self::Context(name) => say!("context {name}, given with --context"),
             Self::Environment => worded("environment"),
-            Self::Current(name) => format!("current context {name}"),
+            Self::Current(name) => say!("current context {name}"),
         }
     }
 }
@@ -219,7 +220,7 @@ impl Connection {
         let own = context.and_then(|settings| settings.identity.as_deref()?.parent());
         let Some(folder) = own else {
             let user = user.display();
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "identity {user}: must be DIR/USER, where DIR is a folder made by `pki init` \
                  and USER is a user's name, e.g. pki/{user}; you can omit DIR only if your \
                  context has an identity"
@@ -303,18 +304,18 @@ impl Connection {
 fn given(file: Option<PathBuf>, key: &str, source: &Source) -> Result<PathBuf, Usage> {
     file.ok_or_else(|| {
         Usage(match source {
-            Source::Typed => format!(
+            Source::Typed => say!(
                 "no --{key} was given: --ca, --cert and --key must be given together; add the \
                  missing flag, or use --identity DIR/USER"
             ),
             Source::Environment => {
                 let variable = format!("REGISTRY_{}", key.to_uppercase());
-                format!(
+                say!(
                     "{variable} is not set: REGISTRY_CA, REGISTRY_CERT and REGISTRY_KEY must be \
                      set together; set it too, or use --identity DIR/USER"
                 )
             }
-            Source::Context(name) | Source::Current(name) => format!(
+            Source::Context(name) | Source::Current(name) => say!(
                 "context {name} has no `{key}`: `ca`, `cert` and `key` must be set together; \
                  create it again with `registryctl context add {name} --replace`"
             ),

@@ -4,8 +4,8 @@ use prost::Message as _;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ControlledCommand, Proposal};
 use registry_client::{ClientError, hex};
-use registry_presentation::language::{self, Language};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::sentence;
 use registry_presentation::views::message;
 use sha2::{Digest as _, Sha256};
 
@@ -57,16 +57,6 @@ fn called(command: &str) -> String {
     }
 }
 
-/// Returns a copy of a command whose description can be translated, whatever its document is called.
-pub fn translatable(command: &Command) -> Command {
-    if language::chosen() == Language::En {
-        return command.clone();
-    }
-    let content = ControlledCommand { command: Some(command.clone()) };
-    let edited = message::with_edited_texts(&content, language::without_separators);
-    edited.unwrap_or(content).command.unwrap_or_else(|| command.clone())
-}
-
 /// Adds the effects to the page, or the reason why they cannot be looked up. Adds nothing if the
 /// caller may not read the affected records.
 pub fn with_looked_up(page: Page, effects: Effects) -> Page {
@@ -75,9 +65,9 @@ pub fn with_looked_up(page: Page, effects: Effects) -> Page {
         Err(ClientError::Denied { .. }) => Vec::new(),
         Err(ClientError::Rejected(refused)) => {
             let why = refused.message;
-            vec![format!("as things stand this would be refused: {why}")]
+            vec![sentence!("as things stand this would be refused: {why}")]
         }
-        Err(error) => vec![format!("the effects cannot be looked up now: {error}")],
+        Err(error) => vec![sentence!("the effects cannot be looked up now: {error}")],
     };
     listing(page, effects)
 }

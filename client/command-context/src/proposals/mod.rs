@@ -14,6 +14,7 @@ use registry_client::proto::{
 };
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
+use registry_presentation::{say, sentence};
 use registry_support::errors::{Advice, Usage};
 use sha2::{Digest as _, Sha256};
 
@@ -80,19 +81,19 @@ pub async fn propose_described(
         let page = Page::default().with_headline(once_approved(does));
         let content_sha256 = Sha256::digest(command.encode_to_vec());
         let page = match OpenProposals::of_maker(global, None).await?.0.get(&content_sha256[..]) {
-            Some(ProposeReply { proposal_id, .. }) => page.with_warning(format!("proposal {proposal_id} has the same content and still waits for approval, so approving both would book it twice")),
+            Some(ProposeReply { proposal_id, .. }) => page.with_warning(sentence!("proposal {proposal_id} has the same content and still waits for approval, so approving both would book it twice")),
             None => page,
         };
         return preview::end_with(with_effects(page).await);
     }
     let (reply, record) = send(global, &command, open, request_id).await?;
     let headline = match is_firm {
-        true => format!(
+        true => sentence!(
             "proposal {} waits for another representative; it would {does}",
             reply.proposal_id
         ),
         false => {
-            format!("proposal {} waits for another officer; it would {does}", reply.proposal_id)
+            sentence!("proposal {} waits for another officer; it would {does}", reply.proposal_id)
         }
     };
     let page = Page::default().with_headline(headline).one(record);
@@ -132,7 +133,7 @@ pub async fn propose_each(global: &Global, page: Page, orders: Vec<Command>) -> 
         proposals.push(record);
         at = reply.stamp;
     }
-    let headline = format!("proposals that wait for another officer: {count}");
+    let headline = say!("proposals that wait for another officer: {count}");
     Ok(page.with_headline(headline).many("proposals", proposals).stamp(stamp(at)))
 }
 
@@ -160,5 +161,5 @@ async fn send(
 
 /// Returns the headline for an order that `does` describes.
 pub fn once_approved(does: &str) -> String {
-    format!("once a second person approves this order, it would {does}")
+    sentence!("once a second person approves this order, it would {does}")
 }

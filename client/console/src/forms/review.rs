@@ -15,6 +15,7 @@ use registry_command_context::preview::Previewed;
 use registry_command_context::task::Task;
 use registry_presentation::language::{self, say};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_support::clock::now_ms;
 use registry_support::errors::Usage;
 use serde::Deserialize;
@@ -180,7 +181,7 @@ impl Review<'_> {
         let path = self.folder.join(&stored);
         let written = File::create(&path)
             .and_then(|mut copy| copy.write_all(&bytes).and_then(|()| copy.sync_all()));
-        written.with_context(|| format!("cannot write {}", path.display()))?;
+        written.with_context(|| say!("cannot write {}", path.display()))?;
         self.request.uploads.push(Upload {
             name: file.name.clone(),
             stored,

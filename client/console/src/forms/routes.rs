@@ -13,6 +13,7 @@ use axum::routing::{MethodFilter, get, on};
 use clap::ValueEnum as _;
 use registry_market_commands::template::Import;
 use registry_presentation::language;
+use registry_presentation::say;
 use registry_support::clock::now_ms;
 use registry_support::errors::Usage;
 use serde::Deserialize;
@@ -225,6 +226,6 @@ impl Call {
         let name = request.outputs.iter().find(|name| *name == self.parameter("name"));
         let name = name.ok_or_else(|| Usage("this request has no such file".to_owned()))?;
         let path = self.forms.store.folder_of(&request.id)?.join(name);
-        std::fs::read(&path).with_context(|| format!("cannot read {}", path.display())).map(file)
+        std::fs::read(&path).with_context(|| say!("cannot read {}", path.display())).map(file)
     }
 }

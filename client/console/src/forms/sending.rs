@@ -11,6 +11,7 @@ use registry_command_context::global::Global;
 use registry_command_context::task::Task;
 use registry_presentation::language;
 use registry_presentation::output::{self, Page};
+use registry_presentation::say;
 use registry_support::clock::now_ms;
 use registry_support::errors::Usage;
 use serde_json::Value;
@@ -119,7 +120,7 @@ pub(super) fn start(forms: &Arc<Forms>, site: &Arc<Site>, id: &str, asked_at_ms:
                 Ok(State::Unknown) => std::thread::sleep(RETRY_DELAY),
                 Ok(_) => break,
                 Err(error) => {
-                    break output::note(&format!("request {id} cannot be continued: {error:#}"));
+                    break output::note(&say!("request {id} cannot be continued: {error:#}"));
                 }
             }
             if (now_ms() - asked_at_ms).abs() > AUTOMATIC_RETRY_MS {
@@ -175,9 +176,9 @@ async fn run(store: &Store, site: &Site, request: &Request, task: Task) -> Resul
     let folder = store.folder_of(&request.id)?;
     for upload in &request.uploads {
         let path = folder.join(&upload.stored);
-        let bytes = fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
+        let bytes = fs::read(&path).with_context(|| say!("cannot read {}", path.display()))?;
         if sha256(&bytes) != upload.sha256 {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "the stored copy of {} has changed since you reviewed it",
                 upload.name
             )));

@@ -12,6 +12,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use registry_client::folder::sync as sync_folder;
 use registry_client::{Identity, new_request_id};
+use registry_presentation::say;
 use registry_support::errors::{Coded, Usage};
 use tempfile::NamedTempFile;
 
@@ -103,7 +104,7 @@ impl Store {
 
     pub(super) fn read(&self, id: &str) -> Result<Request> {
         let path = self.folder_of(id)?.join(REQUEST_FILE);
-        let unreadable = || format!("cannot read {}", path.display());
+        let unreadable = || say!("cannot read {}", path.display());
         let request: Request = match fs::read(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => bail!(unknown_request()),
             read => {
@@ -222,7 +223,7 @@ impl Store {
 }
 
 fn unwritable(path: &Path) -> String {
-    format!("cannot write {}", path.display())
+    say!("cannot write {}", path.display())
 }
 
 fn unknown_request() -> Coded {

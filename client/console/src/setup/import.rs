@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, anyhow};
 use registry_client::proto::{Consistency, ListInstrumentTotalsRequest};
 use registry_client::{Cluster, Holder, Identity, ReadClient, folder, key_file};
 use registry_command_context::context::{Connection, Contexts, Settings, command};
+use registry_presentation::say;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use tempfile::TempDir;
@@ -111,7 +112,7 @@ impl Files {
             folder::sync(&parent)?;
             Ok(folder)
         };
-        write().with_context(|| format!("cannot write {}", parent.display()))
+        write().with_context(|| say!("cannot write {}", parent.display()))
     }
 }
 

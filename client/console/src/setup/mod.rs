@@ -20,8 +20,9 @@ use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_command_context::stop::stop_asked;
 use registry_command_context::task::Task;
-use registry_presentation::language::{self, Language};
+use registry_presentation::language::{self, Language, Reader};
 use registry_presentation::output::{self, Page};
+use registry_presentation::say;
 use registry_presentation::words;
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, watch};
@@ -80,7 +81,7 @@ pub(super) async fn run(console: &Console, global: &Global) -> Result<Page> {
         name = changes.wait_for(Option::is_some) => name?.clone().unwrap_or_default(),
         stopped = stop_asked() => return Ok(stopped.map(|()| Page::default())?),
     };
-    output::note(&format!("context {name} is saved"));
+    output::note(&say!("context {name} is saved"));
     let global = Global { connection: Connection::of_context(&name), ..global.clone() };
     Box::pin(console.serve(&global, Some(frontend))).await
 }
@@ -129,12 +130,11 @@ async fn submit(State(setup): State<Arc<Setup>>, body: Bytes) -> Response {
     };
     let _import = setup.import_lock.lock().await;
     if setup.saved.borrow().is_none() {
-        match Box::pin(import::run(&form, setup.makes_current)).await {
+        let language = Language::of_locale(&form.language);
+        let import = import::run(&form, setup.makes_current);
+        match language::awaited_by(Reader::Person(language), import).await {
             Ok(name) => drop(setup.saved.send_replace(Some(name))),
-            Err(error) => {
-                let language = Language::of_locale(&form.language);
-                return json_response(&language::reading(language, || describe(error)));
-            }
+            Err(error) => return json_response(&language::reading(language, || describe(error))),
         }
     }
     json_response(&json!({ "saved": *setup.saved.borrow() }))

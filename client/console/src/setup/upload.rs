@@ -5,6 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use data_encoding::BASE64;
 use registry_client::{key_file, pem};
+use registry_presentation::say;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
@@ -66,7 +67,7 @@ pub(super) fn text(uploaded: Option<&str>, previous: Option<&Path>) -> Result<St
             Ok(key_file::unprotect(pem::decode(&BASE64.decode(encoded.as_bytes())?))?)
         }
         (None, Some(path)) => {
-            pem::read(path).with_context(|| format!("cannot read {}", path.display()))
+            pem::read(path).with_context(|| say!("cannot read {}", path.display()))
         }
         (None, None) => Err(anyhow!("choose a file")),
     }

@@ -10,6 +10,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::exit::replace_message;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 
 use super::bank_import::Import;
@@ -243,7 +244,7 @@ pub(crate) fn in_yuan(mut error: ClientError, flag: &str, text: &str) -> ClientE
         && rejected.reason == "NOT_POSITIVE"
         && rejected.field.ends_with("_yuan")
     {
-        replace_message(rejected, format!("{flag} {text}: must be greater than 0 yuan"));
+        replace_message(rejected, say!("{flag} {text}: must be greater than 0 yuan"));
     }
     error
 }

@@ -16,6 +16,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_presentation::output::{self, Format, Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 
@@ -582,7 +583,7 @@ impl Report {
         let page = Page::default().one(record).stamp(stamp(reply.stamp));
         Ok(match parse_signed_fen(&reply.difference_yuan) {
             Ok(0) => page,
-            _ => page.with_headline(format!(
+            _ => page.with_headline(say!(
                 "the reported balance was recorded, but it differs from the expected balance by \
                  {} yuan: see `cash reconciliation` for details",
                 reply.difference_yuan

@@ -15,6 +15,7 @@ use registry_command_context::global::Global;
 use registry_command_context::{files, own};
 use registry_presentation::language::{say, worded};
 use registry_presentation::output::{Page, Record, title, under_titles};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
@@ -110,7 +111,7 @@ impl Instructions {
         let page = page.stamp(stamp(found.totals.stamp));
         Ok(match found.totals.held_trades {
             0 => page,
-            held => page.with_headline(format!(
+            held => page.with_headline(say!(
                 "these payments are not final yet, because held trades may still be delivered \
                  (held trades: {held})"
             )),

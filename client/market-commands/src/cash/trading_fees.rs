@@ -11,6 +11,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::{day_arg, exit};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 use registry_support::errors::{Advice, Alarm, Usage};
@@ -93,7 +94,7 @@ impl TradingFees {
         Ok(match left {
             0 => page,
             _ => page.with_alarm(Alarm {
-                text: format!("accounts that could not pay: {left}"),
+                text: say!("accounts that could not pay: {left}"),
                 exit_code: exit::REJECTED,
                 hint: "run the command again when these accounts can pay, or charge an account at \
                      another bank with --account and --bank"

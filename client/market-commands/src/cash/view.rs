@@ -2,6 +2,7 @@
 
 use registry_client::proto::{BankPots, Reconciliation, ReserveClaim, Withdrawal};
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use registry_presentation::views::message::columns;
 
 pub(crate) fn withdrawal(withdrawal: &Withdrawal) -> Record {
@@ -13,7 +14,7 @@ pub(crate) fn withdrawal(withdrawal: &Withdrawal) -> Record {
 
 /// Returns the sentence that says which bank must confirm a withdrawal.
 pub(crate) fn set_aside(bank: u32) -> String {
-    format!(
+    sentence!(
         "set aside, and not paid out yet: bank {bank} confirms the payment with `cash \
          confirm-withdrawal`"
     )

@@ -9,6 +9,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::{confirmation, own};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 
 use super::Tonnes;
 use super::surrender::surrender_page;
@@ -74,7 +75,7 @@ impl AskHelp {
         let reply = global.firm()?.ask_help(request).await?;
         let Surrender { surrender_id: id, helper_account_id: helper, .. } =
             reply.surrender.clone().unwrap_or_default();
-        Ok(surrender_page(&reply).with_headline(format!(
+        Ok(surrender_page(&reply).with_headline(say!(
             "help requested: nothing counts towards the obligation until the holder of account \
              {helper} provides the allowances with `compliance give-help --account {helper} \
              --surrender {id}`"
@@ -97,7 +98,7 @@ impl GiveHelp {
         }
         let reply = global.firm()?.give_help(request).await?;
         let province = reply.surrender.as_ref().map_or(0, |given| given.province);
-        Ok(surrender_page(&reply).with_headline(format!(
+        Ok(surrender_page(&reply).with_headline(say!(
             "help given: the allowances are set aside until province {province} decides with \
              `compliance approve --province {province} --surrender {id}`"
         )))
@@ -114,7 +115,7 @@ impl DeclineHelp {
         };
         let reply = global.firm()?.decline_help(request).await?;
         let account = reply.surrender.as_ref().map_or(0, |declined| declined.account_id);
-        Ok(surrender_page(&reply).with_headline(format!(
+        Ok(surrender_page(&reply).with_headline(say!(
             "the request for help is declined, and no allowances have moved; account {account} \
              must surrender its shortfall itself, or ask for help again"
         )))

@@ -28,6 +28,7 @@ use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{confirmation, own};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 use sha2::{Digest as _, Sha256};
@@ -263,7 +264,7 @@ pub struct RecordEmissions {
     /// Verified emissions, in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     tonnes: i64,
-    /// Code of your own province, such as 42. Registry officers omit it.
+    /// Code of your own province, such as 42. Default for a province: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     #[command(flatten)]
@@ -456,7 +457,7 @@ impl Hashed {
         }
         let path = self.file.as_ref().context("no document was given: use --file or --sha256")?;
         let content =
-            std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+            std::fs::read(path).with_context(|| say!("cannot read {}", path.display()))?;
         Ok(Sha256::digest(content).to_vec())
     }
 }
@@ -515,7 +516,7 @@ impl RecordEmissions {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = RecordEmissionsRequest {
             request_id: global.write_id(),
-            province: self.province,
+            province: own::province_filter(self.province, global)?,
             account_id: self.account.number(global).await?,
             year: self.year,
             verified_tco2e: self.tonnes,

@@ -12,6 +12,7 @@ use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 
 use super::offset_view;
@@ -140,7 +141,7 @@ pub(crate) async fn require(global: &Global, account_id: u64, offset_id: u64) ->
     Err(ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_OFFSET".to_owned(),
         field: "offset_id".to_owned(),
-        message: format!("account {account_id} has no offset {offset_id}"),
+        message: say!("account {account_id} has no offset {offset_id}"),
         code: tonic::Code::NotFound,
         metadata: Default::default(),
     }))

@@ -5,8 +5,8 @@ use registry_client::proto::{
     Allocation, Cancellation, CarryOver, Consent, Emissions, EntrustedDone, NonTradeTransfer,
     Obligation, Surrender, TransferDone,
 };
-use registry_presentation::language::translate;
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use registry_presentation::views::message::columns;
 use serde_json::Value;
 
@@ -197,11 +197,9 @@ pub(crate) fn consent(consent: &Consent) -> Record {
 }
 
 pub(crate) fn transfer(done: &TransferDone) -> Record {
-    let moved = done.moved.iter().map(|of| format!("{} t of {}", of.quantity_tco2e, of.instrument));
-    let moved: Vec<String> = moved.collect();
-    let words: Vec<_> = moved.iter().map(|of| translate(of)).collect();
-    let words = words.join(" ");
-    columns(done, &["from_account_id", "to_account_id"]).with_words("moved", moved, words)
+    let moved =
+        done.moved.iter().map(|of| sentence!("{} t of {}", of.quantity_tco2e, of.instrument));
+    columns(done, &["from_account_id", "to_account_id"]).with("moved", Vec::from_iter(moved))
 }
 
 pub(crate) fn transfer_order(order: &NonTradeTransfer) -> Record {

@@ -2,6 +2,7 @@
 
 use registry_client::proto::{ApproveReply, approve_reply};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::sentence;
 use registry_presentation::views::{cluster, stamp};
 use registry_presentation::words::grouped;
 
@@ -18,7 +19,7 @@ pub(crate) fn approved(page: Page, reply: &ApproveReply) -> Page {
             Record::default().with("first_account_id", opened.first_account_id).with_words(
                 "accounts",
                 opened.account_count,
-                format!("{} in total", grouped(opened.account_count)),
+                sentence!("{} in total", grouped(opened.account_count)),
             ),
         ),
         Some(approve_reply::Result::Day(settled)) => page.one(day::view::day(settled)),

@@ -12,6 +12,7 @@ use registry_client::{hex, unhex};
 use registry_command_context::global::Global;
 use registry_command_context::progress::bar;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::errors::{Coded, Usage};
 use registry_support::output_file::{Audience, OutputFile};
@@ -166,7 +167,7 @@ fn save_state(state: &AuditState, path: &Path) -> Result<()> {
         state.write(&mut file)?;
         file.finish()
     });
-    written.with_context(|| format!("the books are right; cannot write {}", path.display()))
+    written.with_context(|| say!("the books are right; cannot write {}", path.display()))
 }
 
 /// Returns the endpoint's status if it serves a copy of a data folder, and `None` for a node of a
@@ -191,7 +192,7 @@ fn with_copy_fields(
     let last = copy.last_log_index;
     let record = record.with("copy_log_index", log_index).with("copy_last_log_index", last);
     let left_out = (last > log_index).then(|| {
-        format!(
+        say!(
             "the copy of the data folder has not applied log entries {} to {last}, so they were \
              not audited",
             log_index + 1

@@ -15,12 +15,13 @@ use registry_client::proto::{
 use registry_client::{
     ClientError, RegistryClient, RejectedError, TwoOfficers, hex, new_request_id, unhex,
 };
-use registry_command_context::global::{Global, Origin};
+use registry_command_context::global::Global;
 use registry_command_context::proposals::{
     OpenProposals, PAGE_SIZE, display, once_approved, propose_described,
 };
 use registry_command_context::{interrupt, preview};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::errors::Usage;
 use sha2::{Digest as _, Sha256};
@@ -132,10 +133,11 @@ impl Checker {
         if let (Ok(maker), Ok(checker)) = (maker, checker)
             && (&maker.role, &maker.name) == (&checker.role, &checker.name)
         {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "--checker-identity and --identity are both {}/{}: the second officer must be \
                  another person",
-                checker.role, checker.name
+                checker.role,
+                checker.name
             )));
         }
         let checker = RegistryClient::new(global.connector_of(checker_identity)?);
@@ -155,7 +157,7 @@ pub(crate) async fn propose_as(
     request_id: String,
 ) -> Result<Page> {
     let name = Box::pin(present_name(global, &command)).await;
-    let does = proposal_words::does_to(&display::translatable(&command), name.as_deref());
+    let does = proposal_words::does_to(&command, name.as_deref());
     let effects = async |page| with_notice(with_effects(page, global, &command).await, &command);
     let open = OpenProposals::default();
     propose_described(global, &command, &open, request_id, &does, effects).await
@@ -180,7 +182,7 @@ async fn shown(global: &Global, found: &Proposal) -> Result<Page> {
     let page = Page::default().one(display::line(found));
     let page = match &command {
         Some(order @ Command::FirmOrder(_)) => {
-            page.with_headline(once_approved(&proposal_words::does_for_people(order)))
+            page.with_headline(once_approved(&proposal_words::does(order)))
         }
         _ => page,
     };
@@ -235,14 +237,8 @@ impl List {
         let names =
             commands.iter().map(async |command| present_name(global, command.as_ref()?).await);
         let waiting = reply.proposals.iter().zip(join_all(names).await);
-        let waiting = waiting.map(|(open, name)| {
-            proposal_view::waiting(
-                open,
-                &caller,
-                name.as_deref(),
-                global.origin != Origin::CommandLine,
-            )
-        });
+        let waiting =
+            waiting.map(|(open, name)| proposal_view::waiting(open, &caller, name.as_deref()));
         let page = Page::default();
         let page = match reply.proposals.is_empty() {
             true => page.note("no proposal is waiting for approval".to_owned()),
@@ -261,7 +257,7 @@ impl Approve {
     async fn run(&self, global: &Global) -> Result<Page> {
         let seen = self.sha256.to_ascii_lowercase();
         if seen.len() < FEWEST_DIGITS || !seen.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "--sha256 must be at least {FEWEST_DIGITS} hexadecimal digits of the content's hash"
             )));
         }
@@ -275,7 +271,7 @@ impl Approve {
         };
         let content_sha256 = Sha256::digest(&found.content);
         if !hex(&content_sha256).starts_with(&seen) {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "--sha256 does not match proposal {}, whose hash is {}: review it again with \
                  `control show`",
                 self.proposal,
@@ -284,8 +280,7 @@ impl Approve {
         }
         if preview::is_wanted(global) {
             let page = shown(global, &found).await?;
-            let does =
-                display::command(&found).map(|command| proposal_words::does_for_people(&command));
+            let does = display::command(&found).map(|command| proposal_words::does(&command));
             return preview::end_with(
                 does.iter().map(|does| once_approved(does)).fold(page, Page::with_headline),
             );
@@ -294,7 +289,7 @@ impl Approve {
         // A retry needs the full hash, because an approved proposal can no longer be read to
         // complete a shortened hash.
         let sha256 = hex(&content_sha256);
-        interrupt::set_resume_advice(format!(
+        interrupt::set_resume_advice(say!(
             "repeat the command with --request-id {request_id} and --sha256 {sha256}"
         ));
         let request = ApproveRequest {
@@ -304,12 +299,12 @@ impl Approve {
         };
         let reply = match global.registry()?.approve(request).await {
             Err(unknown @ ClientError::Unknown { .. }) => {
-                let how = format!("to repeat this approval, give the full hash --sha256 {sha256}");
+                let how = say!("to repeat this approval, give the full hash --sha256 {sha256}");
                 return Err(anyhow::Error::from(unknown).context(how));
             }
             reply => reply?,
         };
-        let done = Page::default().note(format!("proposal {} is approved", self.proposal));
+        let done = Page::default().note(say!("proposal {} is approved", self.proposal));
         let waits_for = match display::command(&found) {
             Some(Command::FirmOrder(FirmOrder { order: Some(of), .. })) => {
                 order_view::waits_for(&of)
@@ -319,11 +314,11 @@ impl Approve {
         let done = match display::command(&found) {
             Some(Command::FrozenMoneyPayment(of)) => {
                 let yuan = registry_presentation::words::grouped(&of.amount_yuan);
-                done.note(format!("{yuan} yuan of the frozen money were paid out"))
+                done.note(say!("{yuan} yuan of the frozen money were paid out"))
             }
             Some(Command::FileApproval(of)) => {
                 let (province, file) = (of.header.map_or(0, |it| it.province), of.file_id);
-                done.note(format!(
+                done.note(say!(
                     "the registry now applies the file, and `year show --province {province} --file \
                      {file}` shows the results"
                 ))
@@ -366,7 +361,7 @@ fn not_open(id: u64) -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_PROPOSAL".to_owned(),
         field: "proposal_id".to_owned(),
-        message: format!("proposal {id} is not open"),
+        message: say!("proposal {id} is not open"),
         code: tonic::Code::NotFound,
         metadata: Default::default(),
     }))

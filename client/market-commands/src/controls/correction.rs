@@ -16,6 +16,7 @@ use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::lists::item;
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_support::date::Day;
 use registry_support::errors::Usage;
 use time::OffsetDateTime;
@@ -167,7 +168,7 @@ impl Reverse {
             events.first().filter(|it| it.event == self.event).and_then(reversal_of)
         else {
             let event = self.event;
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "event {event} is not a deposit, fee or issuance; find the event with `events list \
                  --account`"
             )));

@@ -8,10 +8,10 @@ use registry_client::proto::{
     AccountSectors, ExcessReturn, MaxSecuredAmount, OfficerOrder, PendingRecall,
     PersonRegistration, Reversal, ReversalKind, SecurityTaking, TopupShortening, TradeReversal,
 };
-use registry_presentation::language;
 use registry_presentation::output::Record;
 use registry_presentation::views::{message, word};
 use registry_presentation::words::{grouped, moment};
+use registry_presentation::{language, sentence};
 
 /// Returns the order's kind and all of its fields, or `None` for a kind of order that only a newer
 /// release knows.
@@ -28,51 +28,53 @@ pub(super) fn order(order: &OfficerOrder) -> String {
         None => "do what this version does not know; upgrade before you approve it".to_owned(),
         Some(Order::BankOpening(of)) => {
             let (bank, name) = (of.bank_id, &of.name);
-            format!("admit settlement bank {bank} ({name})")
+            sentence!("admit settlement bank {bank} ({name})")
         }
         Some(Order::InstrumentRegistration(of)) => {
             let (instrument, price) = (&of.instrument, &of.reference_price_yuan);
-            format!("register {instrument} at the reference price of {price} yuan")
+            sentence!("register {instrument} at the reference price of {price} yuan")
         }
         Some(Order::LastUsableDay(of)) => match (&of.instrument, of.usable_until_date.as_str()) {
-            (instrument, "") => format!("remove the last usable day of {instrument}"),
-            (instrument, date) => format!("make {date} the last usable day of {instrument}"),
+            (instrument, "") => sentence!("remove the last usable day of {instrument}"),
+            (instrument, date) => sentence!("make {date} the last usable day of {instrument}"),
         },
         Some(Order::Holidays(of)) => {
             let dates = of.dates.join(", ");
-            format!("replace the list of holidays with [{dates}]")
+            sentence!("replace the list of holidays with [{dates}]")
         }
         Some(Order::DayOpening(of)) => {
             let (date, minutes) = (&of.date, grouped(of.topup_window_ms / 60_000));
-            format!("open settlement day {date} with a top-up window of {minutes} minutes")
+            sentence!("open settlement day {date} with a top-up window of {minutes} minutes")
         }
         Some(Order::Fee(of)) => {
             let (account, yuan, document) = (of.account_id, grouped(&of.amount_yuan), &of.document);
-            format!("charge account {account} a fee of {yuan} yuan ({document})")
+            sentence!("charge account {account} a fee of {yuan} yuan ({document})")
         }
         Some(Order::SuspenseAllocation(of)) => {
             let (account, yuan, document) = (of.account_id, grouped(&of.amount_yuan), &of.document);
-            format!("credit {yuan} yuan from suspense to account {account} ({document})")
+            sentence!("credit {yuan} yuan from suspense to account {account} ({document})")
         }
         Some(Order::SuspenseReturn(of)) => {
             let (bank, yuan, document) = (of.bank_id, grouped(&of.amount_yuan), &of.document);
-            format!("send back {yuan} yuan from suspense at bank {bank} ({document})")
+            sentence!("send back {yuan} yuan from suspense at bank {bank} ({document})")
         }
         Some(Order::ProvinceAssignment(of)) => {
             let (account, province, document) = (of.account_id, of.province, &of.document);
-            format!("assign account {account} to province {province} ({document})")
+            sentence!("assign account {account} to province {province} ({document})")
         }
         Some(Order::Emissions(of)) => {
             let (account, year, tonnes) = (of.account_id, of.year, grouped(of.verified_tco2e));
-            format!("record emissions of {tonnes} t for account {account} in {year}")
+            sentence!("record emissions of {tonnes} t for account {account} in {year}")
         }
         Some(Order::CarryOverRefusal(of)) => {
             let (application, account, reason) = (of.application_id, of.account_id, &of.reason);
-            format!("decline carry-over application {application} of account {account} ({reason})")
+            sentence!(
+                "decline carry-over application {application} of account {account} ({reason})"
+            )
         }
         Some(Order::PledgeRefusal(of)) => {
             let pledge = of.pledge_id;
-            format!("decline pledge {pledge}, which its bank has accepted")
+            sentence!("decline pledge {pledge}, which its bank has accepted")
         }
     }
 }
@@ -81,15 +83,15 @@ pub(super) fn reversal(of: &Reversal) -> String {
     let Reversal { event, account_id: account, instrument, document, .. } = of;
     let (yuan, tonnes) = (grouped(&of.amount_yuan), grouped(of.quantity_tco2e));
     match of.kind() {
-        ReversalKind::Deposit => format!(
+        ReversalKind::Deposit => sentence!(
             "reverse the deposit of event {event} and take {yuan} yuan from account {account} \
              ({document})"
         ),
-        ReversalKind::Fee => format!(
+        ReversalKind::Fee => sentence!(
             "reverse the fee of event {event} and refund {yuan} yuan to account {account} \
              ({document})"
         ),
-        ReversalKind::Issuance => format!(
+        ReversalKind::Issuance => sentence!(
             "reverse the issuance of event {event} and take {tonnes} t of {instrument} from \
              account {account} ({document})"
         ),
@@ -101,16 +103,18 @@ pub(super) fn reversal(of: &Reversal) -> String {
 
 pub(super) fn trade_reversal(of: &TradeReversal) -> String {
     let TradeReversal { date, trade_number: trade, document } = of;
-    format!("reverse trade {trade} of {date} ({document})")
+    sentence!("reverse trade {trade} of {date} ({document})")
 }
 
 pub(super) fn pending_recall(of: &PendingRecall) -> String {
     let PendingRecall { account_id: account, instrument, document, .. } = of;
     match of.quantity_tco2e {
-        0 => format!("end the pending recall of {instrument} from account {account} ({document})"),
+        0 => {
+            sentence!("end the pending recall of {instrument} from account {account} ({document})")
+        }
         tonnes => {
             let tonnes = grouped(tonnes);
-            format!(
+            sentence!(
                 "record that {tonnes} t of {instrument} are still to be recalled from account \
                  {account} ({document})"
             )
@@ -120,42 +124,46 @@ pub(super) fn pending_recall(of: &PendingRecall) -> String {
 
 pub(super) fn excess_return(of: &ExcessReturn) -> String {
     let (tonnes, surrender, document) = (grouped(of.quantity_tco2e), of.surrender_id, &of.document);
-    format!("return {tonnes} t of surrender {surrender} to their holder ({document})")
+    sentence!("return {tonnes} t of surrender {surrender} to their holder ({document})")
 }
 
 pub(super) fn security_taking(of: &SecurityTaking) -> String {
     let SecurityTaking { account_id: account, bank_id: bank, instrument, document } = of;
     if !instrument.is_empty() {
-        return format!(
+        return sentence!(
             "take the locked proceeds of account {account} at bank {bank} for its debt of \
              {instrument} ({document})"
         );
     }
-    format!(
+    sentence!(
         "take the security of account {account} for its debt to the reserve at bank {bank} ({document})"
     )
 }
 
 pub(super) fn topup_shortening(of: &TopupShortening) -> String {
     let (date, deadline, document) = (&of.date, moment(of.deadline_ms), &of.document);
-    format!("end the top-up window of {date} at {deadline} ({document})")
+    sentence!("end the top-up window of {date} at {deadline} ({document})")
 }
 
 pub(super) fn max_secured_amount(of: &MaxSecuredAmount) -> String {
     let (pledge, yuan, document) = (of.pledge_id, grouped(&of.max_secured_yuan), &of.document);
-    format!("let pledge {pledge} secure up to {yuan} yuan ({document})")
+    sentence!("let pledge {pledge} secure up to {yuan} yuan ({document})")
 }
 
 pub(super) fn sectors(of: &AccountSectors) -> String {
-    // `zh/composed.po` has the sentence for each set of sectors in this order.
     let sorted: BTreeSet<_> = of.sectors().collect();
-    let names = sorted.iter().map(|sector| word(sector.as_str_name(), "SECTOR_").to_lowercase());
-    let (account, sectors, document) =
-        (of.account_id, Vec::from_iter(names).join(", "), &of.document);
-    format!("record the sectors of account {account} as {sectors} ({document})")
+    let names = Vec::from_iter(sorted.iter().map(|sector| sector.as_str_name()));
+    let sectors = match names.iter().map(|name| language::in_result(name)).collect() {
+        Some::<Vec<_>>(translated) => translated.join("、"),
+        None => {
+            Vec::from_iter(names.iter().map(|name| word(name, "SECTOR_"))).join(", ").to_lowercase()
+        }
+    };
+    let (account, document) = (of.account_id, &of.document);
+    sentence!("record the sectors of account {account} as {sectors} ({document})")
 }
 
 pub(super) fn person(of: &PersonRegistration) -> String {
     let (person, identities, document) = (&of.person, of.identities.join(", "), &of.document);
-    format!("register [{identities}] as the identities of person {person} ({document})")
+    sentence!("register [{identities}] as the identities of person {person} ({document})")
 }

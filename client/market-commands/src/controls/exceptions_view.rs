@@ -4,6 +4,7 @@ use registry_client::amount::format_fen;
 use registry_client::journal::exceptions::{Controls, Exception, Level, Report};
 use registry_presentation::language::{self, translate};
 use registry_presentation::output::{Page, Record, moment, title};
+use registry_presentation::say;
 use serde_json::Value;
 
 /// The keys of the values that are printed below the description of an entry in the exceptions
@@ -39,7 +40,7 @@ pub(crate) fn summary(date: &str, report: &Report, is_over: bool) -> Page {
         .with("value_count", value)
         .with("control_count", control)
         .with("routine_count", routine);
-    let found = format!("exceptions that put value at risk on {date}: {value}");
+    let found = say!("exceptions that put value at risk on {date}: {value}");
     Page::default().with_headline(format!("{found}; {controls}")).one(record)
 }
 

@@ -5,8 +5,9 @@ use prost::Message as _;
 use registry_client::hex;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ControlledCommand, Proposal};
-use registry_command_context::proposals::display::{self, command, line};
+use registry_command_context::proposals::display::{command, line};
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use registry_presentation::views::message::{self, columns};
 use registry_presentation::views::word;
 use registry_presentation::words::moment;
@@ -23,31 +24,22 @@ const ACCOUNTS_SHOWN: usize = 20;
 
 /// Returns the record of an open proposal, with its description and the command that the caller can
 /// run next.
-pub(crate) fn waiting(
-    proposal: &Proposal,
-    caller: &str,
-    present_name: Option<&str>,
-    is_for_pages: bool,
-) -> Record {
+pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&str>) -> Record {
     let id = proposal.proposal_id;
     let command = command(proposal);
     let does = command.as_ref().map(|command| proposal_words::does_to(command, present_name));
-    let told = command.as_ref().map(display::translatable);
-    let told = told.map(|command| proposal_words::does_to(&command, present_name));
-    // Only the console's pages translate the value itself. JSON and CSV keep the user's exact text.
-    let does = if is_for_pages { told.clone() } else { does };
-    let told = told.unwrap_or_else(|| {
+    let told = does.clone().unwrap_or_else(|| {
         "do what this version does not know; upgrade before you approve it".to_owned()
     });
     let (maker, until) = (&proposal.maker, moment(proposal.expires_at_ms));
     let sha256 = hex(&Sha256::digest(&proposal.content));
     let next = match caller.split('/').next() {
         _ if proposal.expired => None,
-        _ if caller == maker => Some(format!("registryctl control withdraw --proposal {id}")),
+        _ if caller == maker => Some(sentence!("registryctl control withdraw --proposal {id}")),
         Some(role)
             if command.as_ref().and_then(|command| approver(command, maker)) == Some(role) =>
         {
-            Some(format!(
+            Some(sentence!(
                 "registryctl control approve --proposal {id} --sha256 {}",
                 &sha256[..SHOWN_DIGITS]
             ))
@@ -55,17 +47,17 @@ pub(crate) fn waiting(
         _ => None,
     };
     let sentence = match (proposal.expired, caller == maker) {
-        (true, _) => format!("proposal {id} by {maker} expired at {until}; it would {told}"),
-        (false, true) if is_of_a_firm(maker) => format!(
+        (true, _) => sentence!("proposal {id} by {maker} expired at {until}; it would {told}"),
+        (false, true) if is_of_a_firm(maker) => sentence!(
             "your proposal {id} awaits approval by another representative until {until}; it \
              would {told}; to withdraw it:"
         ),
-        (false, true) => format!(
+        (false, true) => sentence!(
             "your proposal {id} awaits approval by another officer until {until}; it would \
              {told}; to withdraw it:"
         ),
         (false, false) => {
-            format!("proposal {id} by {maker} awaits approval until {until}; it would {told}")
+            sentence!("proposal {id} by {maker} awaits approval until {until}; it would {told}")
         }
     };
     let record = line(proposal)
@@ -202,7 +194,7 @@ mod tests {
             let content = ControlledCommand { command: Some(command.clone()) }.encode_to_vec();
             let proposal =
                 Proposal { content: content.into(), maker: maker.to_owned(), ..Default::default() };
-            let next = waiting(&proposal, caller, None, false).into_json();
+            let next = waiting(&proposal, caller, None).into_json();
             let approves =
                 next["next_command"].as_str().is_some_and(|next| next.contains("control approve"));
             assert_eq!(approves, may, "{command:?} {caller}");

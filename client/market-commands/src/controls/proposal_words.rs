@@ -7,7 +7,7 @@ use registry_client::proto::{
     OpeningHolding, ParameterChange, Payout,
 };
 use registry_command_context::proposals::cluster;
-use registry_command_context::proposals::display::translatable;
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 use registry_support::text::plain;
 
@@ -21,14 +21,16 @@ pub(crate) fn does(command: &Command) -> String {
         Command::Issuance(of) => {
             let (tonnes, instrument, account) =
                 (grouped(of.quantity_tco2e), &of.instrument, of.account_id);
-            format!("create {tonnes} t of {instrument} in account {account} ({})", of.document)
+            sentence!("create {tonnes} t of {instrument} in account {account} ({})", of.document)
         }
         Command::BookLoading(books) => loading(books),
-        Command::Suspension(of) => format!("stop settlement day {}", of.date),
-        Command::Resumption(of) => format!("let settlement day {} go on", of.date),
-        Command::ReserveUse(of) => format!(
+        Command::Suspension(of) => sentence!("stop settlement day {}", of.date),
+        Command::Resumption(of) => sentence!("let settlement day {} go on", of.date),
+        Command::ReserveUse(of) => sentence!(
             "deliver held trade {} of {} with money of the reserve ({})",
-            of.trade_number, of.date, of.document
+            of.trade_number,
+            of.date,
+            of.document
         ),
         Command::AccountChange(change) => renaming(change),
         Command::AccountRestriction(of) => holder::view::restricting(of),
@@ -38,19 +40,22 @@ pub(crate) fn does(command: &Command) -> String {
         Command::FirmOrder(of) => order_view::does(of),
         Command::Allocation(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
-            format!(
+            sentence!(
                 "give {tonnes} t of {instrument} of province {} to account {} ({})",
-                of.province, of.account_id, of.document
+                of.province,
+                of.account_id,
+                of.document
             )
         }
         Command::Recall(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
-            format!(
+            sentence!(
                 "take {tonnes} t of {instrument} back from account {} for good ({})",
-                of.account_id, of.document
+                of.account_id,
+                of.document
             )
         }
-        Command::EmissionsCorrection(of) => format!(
+        Command::EmissionsCorrection(of) => sentence!(
             "replace the emissions of entry {} by {} t ({})",
             of.corrects_emissions_id,
             grouped(of.verified_tco2e),
@@ -60,21 +65,21 @@ pub(crate) fn does(command: &Command) -> String {
             let (tonnes, from, to) =
                 (grouped(of.quantity_tco2e), &of.from_instrument, &of.to_instrument);
             let (account, document) = (of.account_id, &of.document);
-            format!("turn {tonnes} t of {from} in account {account} into {to} ({document})")
+            sentence!("turn {tonnes} t of {from} in account {account} into {to} ({document})")
         }
         Command::CarryOverLimits(of) => {
             let (firms, to, document) = (of.firms.len(), &of.to_instrument, &of.document);
-            format!("fix what firms may carry over into {to}, {firms} of them ({document})")
+            sentence!("fix what firms may carry over into {to}, {firms} of them ({document})")
         }
         Command::CarryOverProcessing(of) => {
             let (count, document) = (of.application_ids.len(), &of.document);
-            format!("carry out applications to carry over, {count} of them ({document})")
+            sentence!("carry out applications to carry over, {count} of them ({document})")
         }
         Command::AuthorityAuction(order) => auctioning(order),
         Command::PreviousClose(of) => {
             let (instrument, date, price) = (&of.instrument, &of.date, &of.price_yuan);
             let document = &of.document;
-            format!("give {instrument} the previous close of {price} yuan on {date} ({document})")
+            sentence!("give {instrument} the previous close of {price} yuan on {date} ({document})")
         }
         Command::EarlierTotals(totals) => counting(totals),
         Command::Payout(payout) => paying_out(payout),
@@ -99,34 +104,36 @@ pub(crate) fn does(command: &Command) -> String {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
             let (province, account, year) = (of.province, of.account_id, of.year);
             let document = &of.document;
-            format!(
+            sentence!(
                 "surrender {tonnes} t of {instrument} that province {province} withheld, for what \
                  account {account} owes for {year} ({document})"
             )
         }
         Command::ParameterChange(change) => setting(change),
         Command::PledgeActivation(of) => {
-            format!("put pledge {} in force (filed as {})", of.pledge_id, of.filing_reference)
+            sentence!("put pledge {} in force (filed as {})", of.pledge_id, of.filing_reference)
         }
         Command::PledgeEnforcement(of) => {
-            format!("let the tonnes of pledge {} be sold ({})", of.pledge_id, of.document)
+            sentence!("let the tonnes of pledge {} be sold ({})", of.pledge_id, of.document)
         }
         Command::CourtRelease(of) => {
             let (pledge, document) = (of.pledge_id, &of.document);
-            format!("give everything of pledge {pledge} back, as a court orders ({document})")
+            sentence!("give everything of pledge {pledge} back, as a court orders ({document})")
         }
         Command::FreezeOrder(order) => freeze(order),
         Command::FreezeRenewal(of) => {
             let (freeze, date, document) = (of.freeze_id, &of.expires_on_date, &of.document);
-            format!("make {date} the last day of freeze {freeze} ({document})")
+            sentence!("make {date} the last day of freeze {freeze} ({document})")
         }
         Command::FrozenMoneyPayment(of) => {
             let (yuan, freeze) = (grouped(&of.amount_yuan), of.freeze_id);
             let (payee, document) = (&of.payee, &of.document);
-            format!("pay {yuan} yuan of freeze {freeze} to {payee}, as a court orders ({document})")
+            sentence!(
+                "pay {yuan} yuan of freeze {freeze} to {payee}, as a court orders ({document})"
+            )
         }
-        Command::FreezeLifting(of) => format!("end freeze {} ({})", of.freeze_id, of.document),
-        Command::FreezeExecution(of) => format!(
+        Command::FreezeLifting(of) => sentence!("end freeze {} ({})", of.freeze_id, of.document),
+        Command::FreezeExecution(of) => sentence!(
             "give {} t of freeze {} to account {}, as a court orders ({})",
             grouped(of.quantity_tco2e),
             of.freeze_id,
@@ -135,38 +142,39 @@ pub(crate) fn does(command: &Command) -> String {
         ),
         Command::InclusiveQuota(of) => {
             let (grams, platform) = (grouped(of.quantity_grams), &of.platform);
-            format!("let platform {platform} credit {grams} g more ({})", of.document)
+            sentence!("let platform {platform} credit {grams} g more ({})", of.document)
         }
         Command::PolicyChange(of) => {
             let sha256 = registry_client::hex(&<sha2::Sha256 as sha2::Digest>::digest(&of.policy));
-            format!("have checkpoints signed as the policy with the hash {sha256} says")
+            sentence!("have checkpoints signed as the policy with the hash {sha256} says")
         }
         Command::SigningKeyRegistration(of) => {
-            format!("let {} sign with the key {} ({})", of.holder, of.public_key, of.document)
+            sentence!("let {} sign with the key {} ({})", of.holder, of.public_key, of.document)
         }
         Command::SigningKeyRevocation(of) => {
-            format!("end the signing key {} for good ({})", of.public_key, of.document)
+            sentence!("end the signing key {} for good ({})", of.public_key, of.document)
         }
         Command::SignatureDemand(of) if of.from_date.is_empty() => {
-            format!("stop demanding signatures of the role {} ({})", of.role, of.document)
+            sentence!("stop demanding signatures of the role {} ({})", of.role, of.document)
         }
         Command::SignatureDemand(of) => {
-            format!(
+            sentence!(
                 "demand signatures of the role {} from {} on ({})",
-                of.role, of.from_date, of.document
+                of.role,
+                of.from_date,
+                of.document
             )
         }
         Command::FileApproval(of) => crate::compliance::files::checker::does(of),
-        Command::Factor(of) => format!(
+        Command::Factor(of) => sentence!(
             "set the factor {} to {} for the years {} to {} ({})",
-            of.name, of.value, of.first_year, of.last_year, of.source
+            of.name,
+            of.value,
+            of.first_year,
+            of.last_year,
+            of.source
         ),
     })
-}
-
-/// Describes the command as `does` does, for a sentence that is not a value in JSON or CSV output.
-pub(crate) fn does_for_people(command: &Command) -> String {
-    does(&translatable(command))
 }
 
 /// Describes the command as `does` does, and appends the account holder's current name if it is
@@ -174,7 +182,7 @@ pub(crate) fn does_for_people(command: &Command) -> String {
 pub(crate) fn does_to(command: &Command, present_name: Option<&str>) -> String {
     let does = does(command);
     match present_name.map(plain) {
-        Some(name) => format!("{does}, whose name is {name} until then"),
+        Some(name) => sentence!("{does}, whose name is {name} until then"),
         None => does,
     }
 }
@@ -185,14 +193,14 @@ fn loading(books: &BookLoading) -> String {
         i128::from(held.registered_tco2e) + i128::from(held.trading_tco2e)
     });
     let (accounts, tonnes) = (grouped(books.accounts.len()), grouped(tonnes.sum::<i128>()));
-    format!("open accounts with what they hold: {accounts}, with {tonnes} t ({})", books.document)
+    sentence!("open accounts with what they hold: {accounts}, with {tonnes} t ({})", books.document)
 }
 
 fn auctioning(order: &AuthorityAuction) -> String {
     let (province, notice) = (order.province, order.notice.clone().unwrap_or_default());
     let (tonnes, instrument) = (grouped(notice.quantity_tco2e), &notice.instrument);
     let (date, price, reference) = (&notice.date, &notice.lowest_price_yuan, &notice.reference);
-    format!(
+    sentence!(
         "let province {province} auction {tonnes} t of {instrument} on {date}, at {price} yuan or \
          more ({reference})"
     )
@@ -202,25 +210,25 @@ fn counting(totals: &EarlierTotals) -> String {
     let EarlierTotals { instrument, through_date: date, document, listed, block, auction } = totals;
     let volumes = [listed, block, auction].into_iter().flatten();
     let tonnes = grouped(volumes.map(|volume| i128::from(volume.quantity_tco2e)).sum::<i128>());
-    format!("count {tonnes} t of {instrument} as traded through {date} ({document})")
+    sentence!("count {tonnes} t of {instrument} as traded through {date} ({document})")
 }
 
 fn paying_out(payout: &Payout) -> String {
     let (yuan, bank, document) = (grouped(&payout.amount_yuan), payout.bank_id, &payout.document);
     match payout.from_reserve {
-        true => format!("pay out {yuan} yuan of the reserve at bank {bank} ({document})"),
-        false => format!("pay out {yuan} yuan of the fees at bank {bank} ({document})"),
+        true => sentence!("pay out {yuan} yuan of the reserve at bank {bank} ({document})"),
+        false => sentence!("pay out {yuan} yuan of the fees at bank {bank} ({document})"),
     }
 }
 
 fn renaming(change: &AccountChange) -> String {
     let AccountChange { account_id, name, uscc, document } = change;
     match (name.as_str(), uscc.as_str()) {
-        (name, "") => format!("call the holder of account {account_id} {name} ({document})"),
+        (name, "") => sentence!("call the holder of account {account_id} {name} ({document})"),
         ("", code) => {
-            format!("give the holder of account {account_id} the credit code {code} ({document})")
+            sentence!("give the holder of account {account_id} the credit code {code} ({document})")
         }
-        (name, code) => format!(
+        (name, code) => sentence!(
             "call the holder of account {account_id} {name}, with the credit code {code} ({document})"
         ),
     }
@@ -235,9 +243,9 @@ fn setting(change: &ParameterChange) -> String {
     };
     match parameters::view::scope(&change.instrument, change.year) {
         Some(scope) => {
-            format!("set {what} to {value} for {scope}, beginning on {day} ({document})")
+            sentence!("set {what} to {value} for {scope}, beginning on {day} ({document})")
         }
-        None => format!("set {what} to {value}, beginning on {day} ({document})"),
+        None => sentence!("set {what} to {value}, beginning on {day} ({document})"),
     }
 }
 
@@ -245,7 +253,7 @@ fn transfer(order: &NonTradeTransfer) -> String {
     let moving = moving(order);
     match order.liable_account_id {
         0 => moving,
-        liable => format!("{moving}, with account {liable} liable for what the giver still owes"),
+        liable => sentence!("{moving}, with account {liable} liable for what the giver still owes"),
     }
 }
 
@@ -253,12 +261,12 @@ fn moving(order: &NonTradeTransfer) -> String {
     let (from, to) = (order.from_account_id, order.to_account_id);
     let document = &order.document;
     match order.instrument.as_str() {
-        "" => format!(
+        "" => sentence!(
             "give everything that is registered in account {from} to account {to} ({document})"
         ),
         instrument => {
             let tonnes = grouped(order.quantity_tco2e);
-            format!(
+            sentence!(
                 "give {tonnes} t of {instrument} of account {from} to account {to} ({document})"
             )
         }
@@ -269,23 +277,23 @@ fn freeze(order: &FreezeOrder) -> String {
     let (court, document) = (&order.court, &order.document);
     match order.target.as_ref().and_then(|target| target.target.as_ref()) {
         Some(Target::AccountId(account)) => {
-            format!("freeze all of account {account} for {court} ({document})")
+            sentence!("freeze all of account {account} for {court} ({document})")
         }
         Some(Target::Tonnes(of)) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
             let account = of.account_id;
-            format!(
+            sentence!(
                 "freeze {tonnes} t of {instrument} in account {account} for {court} ({document})"
             )
         }
         Some(Target::Money(of)) => {
             let (yuan, account, bank) = (grouped(&of.amount_yuan), of.account_id, of.bank_id);
-            format!(
+            sentence!(
                 "freeze {yuan} yuan of account {account} at bank {bank} for {court} ({document})"
             )
         }
         Some(Target::PledgeId(pledge)) => {
-            format!("freeze pledge {pledge} for {court} ({document})")
+            sentence!("freeze pledge {pledge} for {court} ({document})")
         }
         None => "freeze something that this version does not know: do not approve it".to_owned(),
     }

@@ -19,6 +19,7 @@ use registry_command_context::{confirmation, exit, own, preview};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_presentation::words::grouped;
+use registry_presentation::{say, sentence};
 use registry_support::errors::{Advice, Alarm};
 use registry_support::table_file::{self, Rows};
 use sha2::{Digest as _, Sha256};
@@ -117,7 +118,7 @@ impl Declare {
     async fn plan(&self, global: &Global, reads: &ReadClient) -> Result<Plan> {
         // The figures and the hash must come from the same bytes, so the file is read only once.
         let bytes = std::fs::read(&self.file)
-            .with_context(|| format!("cannot read {}", self.file.display()))?;
+            .with_context(|| say!("cannot read {}", self.file.display()))?;
         let account_id = own::account(self.account.as_ref(), global).await?;
         let (year, consistency) = (self.year, global.consistency());
         let found = tokio::try_join!(
@@ -245,7 +246,7 @@ impl Plan {
 fn correction(earlier: &Declaration, month: &ComputedMonth) -> String {
     let (name, month, before) = (&month.installation.name, month.month, view::activity_of(earlier));
     let (tonnes, output) = (grouped(&before.emissions), grouped(&before.output));
-    format!("month {month} of {name} was declared with {tonnes} t and an output of {output}")
+    sentence!("month {month} of {name} was declared with {tonnes} t and an output of {output}")
 }
 
 fn not_sent(text: &str, hint: &str) -> Alarm {

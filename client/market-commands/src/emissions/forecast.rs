@@ -11,6 +11,7 @@ use registry_command_context::global::Global;
 use registry_command_context::{files, own};
 use registry_presentation::language;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::output_file::{self, Audience};
 
@@ -56,7 +57,7 @@ impl Forecast {
             .forecasts
             .iter()
             .find(|it| it.firm.as_ref().is_some_and(|firm| firm.account_id == account_id));
-        let found = found.with_context(|| format!("account {account_id} has no forecast, because it is not an emitter that you may see"))?;
+        let found = found.with_context(|| say!("account {account_id} has no forecast, because it is not an emitter that you may see"))?;
         Ok(forecast_view::page(found).stamp(stamp(reply.stamp)))
     }
 }

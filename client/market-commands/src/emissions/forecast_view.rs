@@ -4,6 +4,7 @@ use anyhow::Result;
 use registry_client::proto::{Estimate, Forecast, ForecastBasis, ForecastMonth, ShortfallRisk};
 use registry_presentation::language::{say, titled};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::message::columns;
 use registry_presentation::words::grouped;
 use registry_tables::{Cell, Sheet, write_workbook};
@@ -89,13 +90,13 @@ fn headline(forecast: &Forecast) -> String {
     let (year, gap) = (forecast.year, forecast.gap.unwrap_or_default());
     let [tonnes, most] = [gap.expected_tco2e, gap.high_tco2e].map(|it| grouped(it.unsigned_abs()));
     match forecast.risk() {
-        ShortfallRisk::Expected => format!("a shortfall of {tonnes} t is expected for {year}"),
-        ShortfallRisk::Possible => format!(
+        ShortfallRisk::Expected => say!("a shortfall of {tonnes} t is expected for {year}"),
+        ShortfallRisk::Possible => say!(
             "no shortfall is expected for {year}, but a shortfall of up to {most} t is possible"
         ),
-        ShortfallRisk::Covered => format!("a surplus of {tonnes} t is expected for {year}"),
+        ShortfallRisk::Covered => say!("a surplus of {tonnes} t is expected for {year}"),
         ShortfallRisk::Unknown | ShortfallRisk::Unspecified => {
-            format!("the gap for {year} cannot be estimated, because figures are missing")
+            say!("the gap for {year} cannot be estimated, because figures are missing")
         }
     }
 }

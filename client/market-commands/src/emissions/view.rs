@@ -3,6 +3,7 @@
 use registry_client::proto::{Activity, Declaration, EmissionsFlag, Emitter, InstallationActivity};
 use registry_presentation::language;
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use registry_presentation::views::message::columns;
 use registry_presentation::views::word;
 use registry_presentation::words::grouped;
@@ -47,9 +48,9 @@ pub(crate) fn doubts(declaration: &Declaration) -> impl Iterator<Item = String> 
     let (month, tonnes, output) = (declaration.month, grouped(emissions), grouped(output));
     declaration.flags().filter_map(move |flag| match flag {
         EmissionsFlag::Unspecified | EmissionsFlag::Late => None,
-        EmissionsFlag::AboveCapacity => Some(format!("in month {month}, the output of {output} is more than {name} can produce")),
-        EmissionsFlag::Intensity => Some(format!("in month {month}, {tonnes} t of emissions are unusual for an output of {output} from {name}")),
-        EmissionsFlag::Jump => Some(format!("in month {month}, the emissions or the output of {name} differ at least fivefold from the month before")),
+        EmissionsFlag::AboveCapacity => Some(sentence!("in month {month}, the output of {output} is more than {name} can produce")),
+        EmissionsFlag::Intensity => Some(sentence!("in month {month}, {tonnes} t of emissions are unusual for an output of {output} from {name}")),
+        EmissionsFlag::Jump => Some(sentence!("in month {month}, the emissions or the output of {name} differ at least fivefold from the month before")),
     })
 }
 

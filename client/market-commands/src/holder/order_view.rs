@@ -8,6 +8,7 @@ use registry_client::proto::{
 };
 use registry_presentation::language;
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use registry_presentation::views::message;
 use registry_presentation::words::grouped;
 use serde_json::Value;
@@ -30,61 +31,65 @@ pub(crate) fn does(of: &FirmOrder) -> String {
     match order {
         Order::Surrender(of) if of.offset_id != 0 => {
             let (tonnes, offset, year) = (grouped(of.quantity_tco2e), of.offset_id, of.year);
-            format!("apply to use {tonnes} t of offset {offset} of account {account} for {year}")
+            sentence!("apply to use {tonnes} t of offset {offset} of account {account} for {year}")
         }
         Order::Surrender(of) => {
             let (tonnes, instrument, year) = (grouped(of.quantity_tco2e), &of.instrument, of.year);
-            format!("apply to surrender {tonnes} t of {instrument} of account {account} for {year}")
+            sentence!(
+                "apply to surrender {tonnes} t of {instrument} of account {account} for {year}"
+            )
         }
         Order::Cancellation(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
             let (beneficiary, reason) = (&of.beneficiary, &of.reason);
-            format!(
+            sentence!(
                 "cancel {tonnes} t of {instrument} of account {account} for good, in favour of \
                  {beneficiary} ({reason})"
             )
         }
         Order::Withdrawal(of) => {
             let (yuan, bank) = (grouped(&of.amount_yuan), of.bank_id);
-            format!("ask bank {bank} to pay {yuan} yuan out of account {account}")
+            sentence!("ask bank {bank} to pay {yuan} yuan out of account {account}")
         }
         Order::Help(of) => {
             let request = of.surrender_id;
-            format!("help another firm with tonnes of account {account}, as request {request} asks")
+            sentence!(
+                "help another firm with tonnes of account {account}, as request {request} asks"
+            )
         }
         Order::Pledge(offer) => pledging(account, offer),
         Order::PledgeAddition(of) => {
             let (tonnes, pledge) = (grouped(of.quantity_tco2e), of.pledge_id);
-            format!("add {tonnes} t of account {account} to pledge {pledge}")
+            sentence!("add {tonnes} t of account {account} to pledge {pledge}")
         }
         Order::Substitution(offer) => substituting(account, offer),
         Order::Repo(offer) => selling(account, &offer.terms.clone().unwrap_or_default()),
         Order::RepoAcceptance(of) => {
             let repo = of.repo_id;
-            format!("accept repo {repo} and pay for it from account {account}")
+            sentence!("accept repo {repo} and pay for it from account {account}")
         }
         Order::Lock(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
             let (house, reference) = (of.house_account_id, &of.reference);
-            format!(
+            sentence!(
                 "lock {tonnes} t of {instrument} of account {account} for clearing house {house} \
                  ({reference})"
             )
         }
         Order::ClaimPayment(of) => {
             let (yuan, pledge) = (grouped(&of.amount_yuan), of.pledge_id);
-            format!("pay {yuan} yuan of account {account} on the claim of pledge {pledge}")
+            sentence!("pay {yuan} yuan of account {account} on the claim of pledge {pledge}")
         }
         Order::Undertaking(of) => undertaking(account, &of.terms.clone().unwrap_or_default()),
         Order::ClaimTakeover(of) => {
             let (yuan, pledge) = (grouped(&of.amount_yuan), of.pledge_id);
-            format!(
+            sentence!(
                 "pay {yuan} yuan of account {account} to take over the claim of pledge {pledge}"
             )
         }
         Order::ClaimWaiver(of) => {
             let pledge = of.pledge_id;
-            format!(
+            sentence!(
                 "waive the claim of account {account} and release all collateral of pledge {pledge}"
             )
         }
@@ -96,7 +101,7 @@ fn pledging(account: u64, offer: &ProposePledgeRequest) -> String {
     let (terms, bank) = (offer.terms.clone().unwrap_or_default(), offer.pledgee_bank);
     let (yuan, maturity) = (grouped(&terms.principal_yuan), &terms.maturity_date);
     let contract = &terms.contract;
-    format!(
+    sentence!(
         "offer {tonnes} t of {instrument} of account {account} to bank {bank} for a loan of {yuan} \
          yuan until {maturity} (contract {contract})"
     )
@@ -106,7 +111,7 @@ fn undertaking(account: u64, terms: &UndertakingTerms) -> String {
     let UndertakingTerms { bank_id: bank, instrument, maturity_date: maturity, contract, .. } =
         terms;
     let (tonnes, yuan) = (grouped(terms.quantity_tco2e), grouped(&terms.principal_yuan));
-    format!(
+    sentence!(
         "bind account {account} to offer {tonnes} t of its future allocation of {instrument} to bank \
          {bank} for a loan of {yuan} yuan until {maturity} (contract {contract}); that offer needs \
          no further approval"
@@ -116,7 +121,7 @@ fn undertaking(account: u64, terms: &UndertakingTerms) -> String {
 fn substituting(account: u64, offer: &OfferSubstitutionRequest) -> String {
     let (terms, pledge) = (offer.offer.clone().unwrap_or_default(), offer.pledge_id);
     let (tonnes, instrument) = (grouped(terms.quantity_tco2e), &terms.instrument);
-    format!(
+    sentence!(
         "offer {tonnes} t of {instrument} of account {account} in place of what pledge {pledge} holds"
     )
 }
@@ -125,7 +130,7 @@ fn selling(account: u64, terms: &RepoTerms) -> String {
     let RepoTerms { buyer_account: buyer, instrument, return_date: date, .. } = terms;
     let (price, back) = (&terms.opening_price_yuan, &terms.return_price_yuan);
     let tonnes = grouped(terms.quantity_tco2e);
-    format!(
+    sentence!(
         "offer {tonnes} t of {instrument} of account {account} to account {buyer} at {price} yuan, \
          to be bought back at {back} yuan on {date}"
     )

@@ -5,6 +5,7 @@ use registry_client::proto::{
     RestrictionLifting, RestrictionScope,
 };
 use registry_presentation::output::{Page, Record};
+use registry_presentation::sentence;
 use registry_presentation::views::message::columns;
 use registry_presentation::words::grouped;
 use serde_json::Value;
@@ -87,7 +88,7 @@ fn authority(by_exchange: bool) -> &'static str {
 pub(crate) fn restricting(order: &AccountRestriction) -> String {
     let AccountRestriction { account_id, reason, document, .. } = order;
     let (what, who) = (restricted(order.scope()), authority(order.by_exchange));
-    format!(
+    sentence!(
         "restrict account {account_id} in {what}, as {who} decided because of {reason} ({document})"
     )
 }
@@ -95,16 +96,18 @@ pub(crate) fn restricting(order: &AccountRestriction) -> String {
 pub(crate) fn lifting(order: &RestrictionLifting) -> String {
     let RestrictionLifting { account_id, restriction_id, document, by_exchange } = order;
     let who = authority(*by_exchange);
-    format!("lift restriction {restriction_id} that {who} put on account {account_id} ({document})")
+    sentence!(
+        "lift restriction {restriction_id} that {who} put on account {account_id} ({document})"
+    )
 }
 
 pub(crate) fn limiting(order: &AccountLimits) -> String {
     let AccountLimits { account_id, limits, document } = order;
     let Some(limits) = limits else {
-        return format!("take the daily limits of account {account_id} away ({document})");
+        return sentence!("take the daily limits of account {account_id} away ({document})");
     };
     let (tonnes, yuan) = (grouped(limits.daily_tco2e), grouped(&limits.daily_yuan));
-    format!(
+    sentence!(
         "let those who act alone commit {tonnes} t and {yuan} yuan a day of account {account_id} \
          ({document})"
     )
@@ -113,8 +116,8 @@ pub(crate) fn limiting(order: &AccountLimits) -> String {
 pub(crate) fn closing(order: &AccountClosure) -> String {
     let AccountClosure { account_id, successor_account_id, document } = order;
     match successor_account_id {
-        0 => format!("close account {account_id} for ever ({document})"),
-        successor => format!(
+        0 => sentence!("close account {account_id} for ever ({document})"),
+        successor => sentence!(
             "close account {account_id} for ever, with account {successor} as its successor \
              ({document})"
         ),

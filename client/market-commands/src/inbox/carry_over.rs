@@ -4,6 +4,7 @@ use anyhow::Result;
 use registry_client::proto::{
     CarryOverApplication, CarryOverState, ListCarryOverApplicationsRequest,
 };
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::action::Action;
@@ -35,7 +36,7 @@ fn item(application: CarryOverApplication, role: Role) -> Item {
     let process = Action::new(&["carry-over", "process"]).flag("applications", id);
     let decline = Action::new(&["carry-over", "decline"]).flag("account", account);
     Item::of_firm(list, "carry_over_application", Party::Account(account), move |firm| {
-        format!(
+        sentence!(
             "application {id} by {firm} to carry {tonnes} t of {from} over into {to} awaits \
              processing by the registry"
         )

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use registry_client::proto::{Day, DayState, ListDaysRequest};
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::action::Action;
@@ -59,7 +60,7 @@ fn next_step(day: &Day, role: Role) -> Option<Item> {
         return None;
     }
     let is_my_turn = roles.contains(&role);
-    let what = format!("settlement day {date} (trades so far: {trades}) is waiting for {step}");
+    let what = sentence!("settlement day {date} (trades so far: {trades}) is waiting for {step}");
     let verbs = if is_my_turn { verbs } else { &[] };
     let item = Item::new(List::by_turn(is_my_turn), "day_step", what)
         .with_actions(verbs.iter().map(|verb| Action::new(&["day", verb]).flag("date", date)));

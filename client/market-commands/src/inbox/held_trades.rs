@@ -3,6 +3,7 @@
 use anyhow::Result;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{AccountTrade, Day, ListTradesRequest, TradeStatus};
+use registry_presentation::sentence;
 use registry_presentation::words::{grouped, moment};
 
 use super::action::Action;
@@ -30,11 +31,11 @@ pub(super) async fn of_day(reader: &Reader, day: &Day) -> Result<Vec<Item>> {
         actions.extend((due <= reader.now_ms).then(|| on_trades("fail-held")));
     }
     let (held, trades, time) = (grouped(day.held_count), grouped(day.trade_count), moment(due));
-    let what = format!(
+    let what = sentence!(
         "settlement day {date} has held trades ({held} of {trades}), which the registry must retry \
          after a top-up or fail after {time}"
     );
-    let deadline = format!("the time to top up for the held trades of {date} ends at {time}");
+    let deadline = sentence!("the time to top up for the held trades of {date} ends at {time}");
     Ok(vec![
         Item::new(List::by_turn(is_officer), "held_trades", what).due(due).with_actions(actions),
         Item::new(List::Deadlines, "topup_deadline", deadline)
@@ -81,7 +82,7 @@ pub(super) fn of_firm(held: AccountTrade, own: u64) -> Item {
         "GOODS_SHORT" | "PLEDGED" => (false, "the seller is short of allowances"),
         _ => (false, "a party's account is frozen or restricted"),
     };
-    let what = format!(
+    let what = sentence!(
         "your trade {number} of {date}, {tonnes} t of {instrument} for {yuan} yuan, is held \
          because {cause}"
     );

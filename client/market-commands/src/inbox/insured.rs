@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use registry_client::proto::{InsuredPledge, ListInsuredPledgesRequest};
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::action::Action;
@@ -34,12 +35,14 @@ fn item(insured: InsuredPledge) -> Option<Item> {
             "recourse",
             parties,
             move |firm, bank| {
-                format!("you have paid {bank} for pledge {id}, and {firm} now owes you {yuan} yuan")
+                sentence!(
+                    "you have paid {bank} for pledge {id}, and {firm} now owes you {yuan} yuan"
+                )
             },
         ));
     }
     let item = Item::of_firm_and_bank(List::ForMe, "insured_claim", parties, move |firm, bank| {
-        format!(
+        sentence!(
             "{firm} has defaulted on pledge {id}, which names you as its insurer, and {bank} has \
              an outstanding claim of {yuan} yuan"
         )

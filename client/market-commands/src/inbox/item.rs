@@ -2,7 +2,6 @@
 
 use registry_client::proto::Stamp;
 use registry_presentation::output::Record;
-use registry_support::text::plain;
 
 use super::action::Action;
 use super::names::{Names, Party};
@@ -133,9 +132,4 @@ pub(super) struct Findings {
     pub(super) is_cut: bool,
     /// The steps that open proposals would take.
     pub(super) proposed: Vec<Step>,
-}
-
-/// Prepares a user's text for use inside a sentence.
-pub(super) fn embedded(text: &str) -> String {
-    registry_presentation::language::without_separators(&plain(text))
 }

@@ -2,10 +2,12 @@
 
 use anyhow::Result;
 use registry_client::proto::{ListLocksRequest, Lock, LockState};
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
+use registry_support::text::plain;
 
 use super::action::Action;
-use super::item::{Findings, Item, List, embedded};
+use super::item::{Findings, Item, List};
 use super::reader::{Entries, PAGE_SIZE, Reader, Role};
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
@@ -34,8 +36,8 @@ fn item(lock: &Lock, role: Role) -> Option<Item> {
     } else {
         return None;
     };
-    let (tonnes, reference) = (grouped(lock.quantity_tco2e), embedded(&lock.reference));
-    let what = format!(
+    let (tonnes, reference) = (grouped(lock.quantity_tco2e), plain(&lock.reference));
+    let what = sentence!(
         "in lock {id}, account {account} offers {tonnes} t of {instrument} to the clearing house \
          with account {house}, under the reference {reference}"
     );

@@ -10,8 +10,9 @@ use registry_client::proto::{
     ComplianceDocumentKind, GetAccountRequest, GetComplianceDocumentRequest, GetOverviewRequest,
     ListBanksRequest, VerifyPledgeRequest,
 };
+use registry_presentation::sentence;
+use registry_support::text::plain;
 
-use super::item::embedded;
 use super::reader::{Reader, Role};
 
 /// The maximum number of names that are looked up concurrently.
@@ -48,20 +49,20 @@ impl Names {
     pub(super) fn firm(&self, party: Party) -> String {
         match (self.firms.get(&party), party) {
             (Some((account, name)), _) => {
-                let name = embedded(name);
-                format!("{name} (account {account})")
+                let name = plain(name);
+                sentence!("{name} (account {account})")
             }
             (None, Party::Account(account) | Party::Emitter { account, .. }) => {
-                format!("account {account}")
+                sentence!("account {account}")
             }
-            (None, Party::PledgorOf(pledge)) => format!("the pledgor of pledge {pledge}"),
+            (None, Party::PledgorOf(pledge)) => sentence!("the pledgor of pledge {pledge}"),
         }
     }
 
     pub(super) fn bank(&self, bank: u32) -> String {
-        match self.banks.get(&bank).map(|name| embedded(name)) {
-            Some(name) => format!("{name} (bank {bank})"),
-            None => format!("bank {bank}"),
+        match self.banks.get(&bank).map(|name| plain(name)) {
+            Some(name) => sentence!("{name} (bank {bank})"),
+            None => sentence!("bank {bank}"),
         }
     }
 }

@@ -6,9 +6,11 @@ use anyhow::Result;
 use registry_client::proto::event::What;
 use registry_client::proto::event_filter::About;
 use registry_client::proto::{EventFilter, ListDaysRequest, ListEventsRequest};
+use registry_presentation::sentence;
+use registry_support::text::plain;
 
 use super::action::Action;
-use super::item::{Findings, Item, List, embedded};
+use super::item::{Findings, Item, List};
 use super::names::Party;
 use super::reader::{Entries, PAGE_SIZE, Reader, Role, least_fresh};
 
@@ -56,10 +58,10 @@ async fn objection_events(reader: &Reader, date: &str) -> Result<Entries<(u64, O
 }
 
 pub(super) fn item(date: String, account: u64, text: &str, role: Role) -> Item {
-    let (is_officer, text) = (role == Role::Registry, embedded(text));
+    let (is_officer, text) = (role == Role::Registry, plain(text));
     let resolve = Action::new(&["day", "objection", "resolve"]).flag("date", &date);
     Item::of_firm(List::by_turn(is_officer), "objection", Party::Account(account), move |firm| {
-        format!(
+        sentence!(
             "the objection of {firm} to its statement for {date} awaits the registry's answer and \
              reads “{text}”"
         )

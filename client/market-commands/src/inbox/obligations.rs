@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use futures::future::try_join_all;
 use registry_client::proto::{ListObligationsRequest, Obligation};
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 use time::OffsetDateTime;
 
@@ -29,11 +30,11 @@ pub(super) fn of_firm(obligation: &Obligation) -> Option<Item> {
     let missing = Some(not_applied_for(obligation)).filter(|missing| *missing > 0)?;
     let (tonnes, shortfall) = (grouped(missing), grouped(obligation.shortfall_tco2e));
     let what = match obligation.deadline_passed {
-        true => format!(
+        true => sentence!(
             "your shortfall for {year} is {shortfall} t and the deadline of {date} has passed, so \
              apply to surrender {tonnes} t now"
         ),
-        false => format!(
+        false => sentence!(
             "your shortfall for {year} is {shortfall} t, so apply to surrender {tonnes} t by {date}"
         ),
     };
@@ -60,7 +61,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     }
     for ((year, date), (firms, tonnes)) in totals {
         let tonnes = grouped(tonnes);
-        let what = format!(
+        let what = sentence!(
             "the deadline to surrender for {year} is {date}, and {firms} of your province's firms \
              must still apply for a total of {tonnes} t"
         );

@@ -5,6 +5,7 @@ use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{
     ListPledgesRequest, Pledge, PledgeStatus, PledgeTerms, PledgeValue, PledgeWithValue,
 };
+use registry_presentation::sentence;
 use registry_presentation::words::{grouped, moment};
 
 use super::action::Action;
@@ -95,13 +96,15 @@ impl OpenPledge {
         let (date, time) = (self.terms.maturity_date.clone(), moment(self.pledge.expires_at_ms));
         let verbs: &[&str] = if self.is_bank() { &["accept", "decline"] } else { &["take-back"] };
         let offer = self.item(List::by_turn(self.is_bank()), "pledge_offer", move |firm, bank| {
-            format!(
+            sentence!(
                 "{firm} offers {tonnes} t of {instrument} to {bank} as pledge {id}, for a loan of \
                  {yuan} yuan until {date}"
             )
         });
         let expiry = self.item(List::Deadlines, "pledge_offer_expiry", move |firm, bank| {
-            format!("the offer of pledge {id} by {firm} expires at {time} unless {bank} accepts it")
+            sentence!(
+                "the offer of pledge {id} by {firm} expires at {time} unless {bank} accepts it"
+            )
         });
         [offer, expiry].map(|item| {
             item.due(self.pledge.expires_at_ms)
@@ -113,7 +116,7 @@ impl OpenPledge {
         let (id, tonnes, instrument, yuan) = self.facts();
         let list = List::by_turn(self.role == Role::Registry);
         let item = self.item(list, "pledge_activation", move |firm, bank| {
-            format!(
+            sentence!(
                 "pledge {id} of {tonnes} t of {instrument} by {firm}, for a loan of {yuan} yuan, \
                  was accepted by {bank} and awaits activation by the registry"
             )
@@ -138,13 +141,13 @@ impl OpenPledge {
             false => &["take-back-substitution"],
         };
         let offer = self.item(List::by_turn(self.is_bank()), "substitution", move |firm, bank| {
-            format!(
+            sentence!(
                 "{firm} offers {new_tonnes} t of {new_instrument} to {bank} as a substitute for \
                  the {tonnes} t of {instrument} in pledge {id}"
             )
         });
         let expiry = self.item(List::Deadlines, "substitution_expiry", move |firm, bank| {
-            format!(
+            sentence!(
                 "the substitute collateral that {firm} offers for pledge {id} is returned at \
                  {time} unless {bank} accepts it"
             )
@@ -162,7 +165,7 @@ impl OpenPledge {
         let required_fen = self.pledge.contract_quantity_tco2e.saturating_mul(warning_fen);
         let (required, time) = (grouped(format_fen(required_fen)), moment(due));
         let item = self.item(list, "margin_call", move |firm, bank| {
-            format!(
+            sentence!(
                 "{firm} must meet the margin call on pledge {id} to {bank} by {time}, because the \
                  {tonnes} t of {instrument} are worth {worth} yuan and must be worth {required} \
                  yuan"
@@ -194,11 +197,11 @@ impl OpenPledge {
         let list = List::by_turn(!self.is_bank());
         // The sentences name no creditor, because an insurer may have taken over the bank's claim.
         let item = self.item(list, "pledge_default", move |firm, bank| match is_enforced {
-            true => format!(
+            true => sentence!(
                 "{firm} still owes {yuan} yuan after the default on its pledge {id} to {bank}, and \
                  the exchange may now sell the {tonnes} t of {instrument}"
             ),
-            false => format!(
+            false => sentence!(
                 "{firm} owes {yuan} yuan after the default on its pledge {id} to {bank}, and the \
                  registry can allow the sale of the {tonnes} t of {instrument}"
             ),
@@ -216,7 +219,7 @@ impl OpenPledge {
         let (id, tonnes, instrument, yuan) = self.facts();
         let (date, due) = (self.terms.maturity_date.clone(), end_of(&self.terms.maturity_date));
         let item = self.item(List::Deadlines, "loan_maturity", move |firm, bank| {
-            format!(
+            sentence!(
                 "the loan of {yuan} yuan from {bank} to {firm} has the maturity date {date}, and \
                  pledge {id} secures it with {tonnes} t of {instrument}"
             )

@@ -9,6 +9,7 @@ use registry_client::proto::firm_order::Order;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{Consistency, ListProposalsRequest, Proposal};
 use registry_command_context::proposals::display;
+use registry_presentation::sentence;
 use registry_presentation::words::moment;
 use sha2::{Digest as _, Sha256};
 
@@ -88,23 +89,24 @@ fn items(
         (List::by_turn(is_checker), vec![action("show")])
     };
     let until = moment(proposal.expires_at_ms);
-    let expiry = format!("proposal {id} by {maker} expires at {until} unless it is approved");
+    let expiry = sentence!("proposal {id} by {maker} expires at {until} unless it is approved");
     let expiry = Item::new(List::Deadlines, "proposal_expiry", expiry);
     let told = command.map_or_else(
         || "do what this version does not know; upgrade before you approve it".to_owned(),
-        proposal_words::does_for_people,
+        proposal_words::does,
     );
     let may_read_names = matches!(reader.role, Role::Registry | Role::Auditor);
     let item = match command.and_then(party).filter(|_| may_read_names) {
         Some(party) => Item::of_firm(list, "proposal", party, move |firm| {
-            format!(
+            sentence!(
                 "proposal {id} by {maker} concerns {firm} and awaits approval until {until}; it \
                  would {told}"
             )
         }),
         None => {
-            let awaits =
-                format!("proposal {id} by {maker} awaits approval until {until}; it would {told}");
+            let awaits = sentence!(
+                "proposal {id} by {maker} awaits approval until {until}; it would {told}"
+            );
             let sentences: Vec<String> = [awaits].into_iter().chain(file_totals).collect();
             Item::new(list, "proposal", sentences.join("; "))
         }

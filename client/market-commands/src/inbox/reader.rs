@@ -7,6 +7,7 @@ use registry_client::{ClientError, Holder, ReadClient};
 use registry_command_context::account_arg::own_account;
 use registry_command_context::global::Global;
 use registry_command_context::operations::is_unknown_call;
+use registry_presentation::say;
 use registry_support::clock::now_ms;
 use time::Date;
 use time::macros::format_description;
@@ -84,7 +85,7 @@ impl Reader {
     pub(super) fn new(global: &Global, holder: &Holder, days: u16) -> Result<Self> {
         let caller = format!("{}/{}", holder.role, holder.name);
         let role = Role::of(holder).with_context(|| {
-            format!(
+            say!(
                 "the TLS certificate of {caller} names no account, bank or province by its \
                  number; ask the registry for a new certificate"
             )

@@ -7,6 +7,7 @@ use registry_client::proto::Stamp;
 use registry_command_context::exit;
 use registry_presentation::language::titled;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::sentence;
 use registry_presentation::views::stamp;
 use registry_support::errors::Alarm;
 use serde_json::{Value, json};
@@ -95,7 +96,7 @@ impl Report {
             };
             page = page.told(key, records);
             for ((_, kind), count) in self.left_out.iter().filter(|((of, _), _)| *of == list) {
-                let what = format!(
+                let what = sentence!(
                     "items of the kind {kind} that are not shown: {count}; the limit is {limit} \
                      per kind, and --limit raises it"
                 );
@@ -106,7 +107,7 @@ impl Report {
         }
         for source in &self.cut {
             let (_, source) = source.names();
-            let what = format!("the inbox read only a part of {source}, so more items may exist");
+            let what = sentence!("the inbox read only a part of {source}, so more items may exist");
             more.push(json!({ "list": null, "kind": null, "count": null, "what": what }));
             page = page.note(what);
         }
@@ -146,7 +147,7 @@ fn texts(list: List) -> (&'static str, &'static str, &'static str) {
 fn alarm(source: Source, error: &Error) -> Alarm {
     let (_, source) = source.names();
     Alarm {
-        text: format!("the inbox is incomplete, because {source} could not be read: {error}"),
+        text: sentence!("the inbox is incomplete, because {source} could not be read: {error}"),
         exit_code: exit::code(error),
         hint: "run `registryctl inbox` again; until it succeeds, items may be missing".to_owned(),
     }

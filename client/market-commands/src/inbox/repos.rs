@@ -3,6 +3,7 @@
 use anyhow::Result;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{ListReposRequest, Repo, RepoState, RepoTerms};
+use registry_presentation::sentence;
 use registry_presentation::words::{grouped, moment};
 
 use super::action::Action;
@@ -41,11 +42,11 @@ fn offer(repo: &Repo, terms: &RepoTerms, own: u64) -> Vec<Item> {
     let (id, tonnes, date) = (repo.repo_id, grouped(terms.quantity_tco2e), &terms.return_date);
     let (price, back) = (&terms.opening_price_yuan, &terms.return_price_yuan);
     let (is_buyer, time) = (*buyer == own, moment(repo.expires_at_ms));
-    let what = format!(
+    let what = sentence!(
         "in repo {id}, account {seller} offers to sell {tonnes} t of {instrument} to account \
          {buyer} at {price} yuan per tonne, and to buy them back at {back} yuan on {date}"
     );
-    let expiry = format!(
+    let expiry = sentence!(
         "the offer of repo {id} by account {seller} expires at {time} unless account {buyer} \
          accepts the repo"
     );
@@ -65,7 +66,7 @@ fn return_leg(repo: &Repo, terms: &RepoTerms, own: u64) -> Vec<Item> {
     let price_fen = parse_fen(&terms.return_price_yuan).unwrap_or_default();
     let yuan = grouped(format_fen(price_fen.saturating_mul(terms.quantity_tco2e)));
     if repo.shortage.is_empty() {
-        let what = format!(
+        let what = sentence!(
             "the return leg of repo {id} is due on {date}, when account {seller} pays {yuan} yuan \
              and account {buyer} returns {tonnes} t of {instrument}"
         );
@@ -75,14 +76,14 @@ fn return_leg(repo: &Repo, terms: &RepoTerms, own: u64) -> Vec<Item> {
     let (late, what) = match repo.shortage.as_str() {
         "CASH_SHORT" => (
             seller,
-            format!(
+            sentence!(
                 "the return leg of repo {id} is overdue, and fails at {time} unless account \
                  {seller} can pay {yuan} yuan"
             ),
         ),
         _ => (
             buyer,
-            format!(
+            sentence!(
                 "the return leg of repo {id} is overdue, and fails at {time} unless account \
                  {buyer} can return {tonnes} t of {instrument}"
             ),

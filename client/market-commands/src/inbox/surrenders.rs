@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use registry_client::proto::{ListComplianceRequest, Surrender, SurrenderState};
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::action::Action;
@@ -36,7 +37,7 @@ pub(super) fn item(surrender: Surrender, role: Role) -> Option<Item> {
             let verbs: &[&str] =
                 if own == helper { &["give-help", "decline-help"] } else { &["decline-help"] };
             Item::of_firm(List::by_turn(own == helper), "help_request", party, move |firm| {
-                format!(
+                sentence!(
                     "in request {id}, {firm} asks account {helper} to surrender {tonnes} t of \
                      {instrument} on its behalf for {year}"
                 )
@@ -48,7 +49,7 @@ pub(super) fn item(surrender: Surrender, role: Role) -> Option<Item> {
             let decides = role == Role::Province(province);
             let verbs: &[&str] = if decides { &["approve", "decline"] } else { &[] };
             Item::of_firm(List::by_turn(decides), "surrender", party, move |firm| {
-                format!(
+                sentence!(
                     "surrender {id} of {tonnes} t of {instrument} for the {year} obligation of \
                      {firm} awaits the decision of province {province}"
                 )
@@ -57,7 +58,7 @@ pub(super) fn item(surrender: Surrender, role: Role) -> Option<Item> {
         }
         (SurrenderState::Confirming, _) => {
             Item::of_firm(List::Waiting, "offset_confirmation", party, move |firm| {
-                format!(
+                sentence!(
                     "surrender {id} of {tonnes} t of offsets for the {year} obligation of {firm} \
                      is approved and awaits confirmation by the CCER registry"
                 )

@@ -5,7 +5,7 @@ use registry_client::ClientError;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{FreezeLifting, Stamp};
 use registry_command_context::exit;
-use registry_presentation::language::Language;
+use registry_presentation::language::{Language, reading};
 use serde_json::{Value, json};
 
 use super::Source;
@@ -109,19 +109,17 @@ fn a_command_line_has_placeholders_for_unknown_required_flags() {
 fn a_name_with_separators_is_translated_around() {
     let mut names = Names::default();
     names.firms.insert(Party::Account(7), (7, "A; B: C\n".to_owned()));
-    let firm = names.firm(Party::Account(7));
-    assert_eq!(Language::Zh.say(&firm), "A；B：C\\n（账户 7）");
+    let firm = reading(Language::Zh, || names.firm(Party::Account(7)));
+    assert_eq!(firm, "A; B: C\\n（账户 7）");
 }
 
 #[test]
 fn a_proposal_is_translated_even_if_its_document_has_separators() {
     let lifting = FreezeLifting { freeze_id: 3, document: "A: 7; 8".to_owned() };
     let command = Command::FreezeLifting(lifting);
-    let describe = || crate::controls::proposal_words::does_for_people(&command);
-    assert_eq!(describe(), "end freeze 3 (A: 7; 8)");
-    let effect = registry_presentation::language::reading(Language::Zh, describe);
+    let effect = reading(Language::Zh, || crate::controls::proposal_words::does(&command));
     let chinese = Language::Zh.say(&effect);
-    assert!(chinese.contains("A：7；8") && !chinese.contains("freeze"), "{chinese}");
+    assert!(chinese.contains("A: 7; 8") && !chinese.contains("freeze"), "{chinese}");
 }
 
 #[test]

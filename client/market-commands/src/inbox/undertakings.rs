@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use registry_client::proto::{ListUndertakingsRequest, Undertaking};
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::action::Action;
@@ -28,7 +29,7 @@ fn item(Undertaking { undertaking_id: id, account_id, terms }: Undertaking) -> I
     let (tonnes, instrument) = (grouped(terms.quantity_tco2e), terms.instrument);
     let parties = (account_id, terms.bank_id);
     let item = Item::of_firm_and_bank(List::Waiting, "undertaking", parties, move |firm, bank| {
-        format!(
+        sentence!(
             "in undertaking {id}, {firm} promises {bank} a pledge of {tonnes} t of its future \
              allocation of {instrument}, which secures nothing yet"
         )

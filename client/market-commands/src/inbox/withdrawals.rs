@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use registry_client::proto::{ListWithdrawalsRequest, Withdrawal};
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::action::Action;
@@ -35,7 +36,7 @@ fn item(withdrawal: &Withdrawal, is_frozen: bool, role: Role) -> Item {
             "frozen_withdrawal",
             parties,
             move |firm, bank| {
-                format!(
+                sentence!(
                     "withdrawal {id} of {yuan} yuan by {firm} must not be paid by {bank} while a court \
                  has frozen the account"
                 )
@@ -48,7 +49,7 @@ fn item(withdrawal: &Withdrawal, is_frozen: bool, role: Role) -> Item {
         Action::new(&["cash", verb]).flag("bank", withdrawal.bank_id).flag("withdrawal", id)
     };
     Item::of_firm_and_bank(List::by_turn(pays), "withdrawal", parties, move |firm, bank| {
-        format!("withdrawal {id} of {yuan} yuan by {firm} awaits payment by {bank}")
+        sentence!("withdrawal {id} of {yuan} yuan by {firm} awaits payment by {bank}")
     })
     .with_actions(verbs.iter().map(action))
 }

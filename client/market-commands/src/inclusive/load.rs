@@ -14,6 +14,7 @@ use registry_command_context::exit::client_error;
 use registry_command_context::global::Global;
 use registry_command_context::{files, interrupt, notes, progress};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::{Advice, Place, Usage};
 use registry_support::table_file::Rows;
 
@@ -100,7 +101,7 @@ impl Load {
         Ok(Page::default().one(match platform.platform(&self.platform).await {
             Ok(after) => record.and(view::platform(&after)),
             Err(error) => {
-                notes::warn(&format!(
+                notes::warn(&say!(
                     "all lines are credited, but the platform's totals cannot be read: {error}"
                 ));
                 record
@@ -123,7 +124,7 @@ impl Load {
         lines: &[ReductionRow],
     ) -> Result<Option<u64>, ClientError> {
         let flags = self.flags(run, None);
-        interrupt::set_resume_advice(format!("submit the file again with {flags}"));
+        interrupt::set_resume_advice(say!("submit the file again with {flags}"));
         let batches = lines.len().div_ceil(INCLUSIVE_LINES_PER_REQUEST);
         let first_lines = lines.iter().take(INCLUSIVE_LINES_PER_REQUEST);
         let credits: Vec<_> = first_lines.map(|line| (line.owner, line.grams)).collect();
@@ -160,7 +161,7 @@ impl Load {
         });
         let stopped = |error| {
             let flags = self.flags(run, self.first_batch);
-            let again = format!("submit the file again with {flags}");
+            let again = say!("submit the file again with {flags}");
             self.stopped(file, lines, done.get(), Step::Open).explain(error, again)
         };
         let opened = opened.await.map_err(stopped)?;
@@ -183,8 +184,8 @@ impl Load {
         let again = match step {
             // Advise `inclusive credit` instead of another `inclusive load`, because the accounts
             // are already open. A corrected file may also list different people.
-            Step::CreditOpened => format!("submit the file to `inclusive credit` with {flags}"),
-            Step::Open | Step::Credit => format!("submit the file again with {flags}"),
+            Step::CreditOpened => say!("submit the file to `inclusive credit` with {flags}"),
+            Step::Open | Step::Credit => say!("submit the file again with {flags}"),
         };
         interrupt::set_resume_advice(again.clone());
         let bar = progress::bar("credits");
@@ -196,7 +197,7 @@ impl Load {
         });
         let stopped = |error: ClientError| {
             if error.reason() == Some(REUSED) {
-                return Error::new(error).context(Advice(format!(
+                return Error::new(error).context(Advice(say!(
                     "the load named {run} was already credited, wholly or in part: check its \
                      progress (`inclusive platforms` shows the last batch); to finish an \
                      interrupted load, give the --first-batch from its error message; use \
@@ -222,12 +223,12 @@ impl Load {
 
     /// Returns the flags with which this load can be resumed.
     fn flags(&self, run: &str, first_batch: Option<u64>) -> String {
-        let mut flags = format!("--run {run}");
+        let mut flags = say!("--run {run}");
         if let Some(first) = first_batch {
-            flags += &format!(" --first-batch {first}");
+            flags += &say!(" --first-batch {first}");
         }
         if self.from_line > 1 {
-            flags += &format!(" --from-line {}", self.from_line);
+            flags += &say!(" --from-line {}", self.from_line);
         }
         flags
     }
@@ -237,8 +238,8 @@ impl Load {
 /// had opened other accounts of the file.
 fn check_once(file: &Rows<ReductionRow>) -> Result<()> {
     let Some((saved, above)) = file::twice(&file.rows) else { return Ok(()) };
-    let message = format!("the person already appears in line {above}");
-    let place = format!("line {} of {}, person {}", saved.line, file.file, hex(&saved.owner));
+    let message = say!("the person already appears in line {above}");
+    let place = say!("line {} of {}, person {}", saved.line, file.file, hex(&saved.owner));
     Err(Error::new(opening::exists("owner_ids".to_owned(), message))
         .context(Advice(
             "nothing was sent: put each person's total into one line, and submit the file again"

@@ -15,6 +15,7 @@ use registry_client::proto::{
 use registry_client::{
     ClientError, INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, RejectedError, hex,
 };
+use registry_presentation::say;
 use sha2::{Digest as _, Sha256};
 
 use super::file::ReductionRow;
@@ -197,7 +198,7 @@ fn lacking(
             None => lacking.push(saved.owner),
             Some(account) if saved.grams > 0 && was_credited(account) => {
                 let number = account.inclusive_account_id;
-                let message = format!(
+                let message = say!(
                     "this person already has account {number}, which has been credited before"
                 );
                 return Err(exists(format!("owner_ids[{at}]"), message));

@@ -2,6 +2,7 @@
 
 use anyhow::Error;
 use registry_client::{ClientError, INCLUSIVE_LINES_PER_REQUEST, hex};
+use registry_presentation::say;
 use registry_support::errors::{Advice, Place};
 
 use super::file::ReductionRow;
@@ -60,7 +61,7 @@ impl Stopped<'_> {
                     Step::Open => error.context(Place(self.refused(&place))),
                     _ if is_kept => error.context(Place(self.refused(&place))),
                     _ => error
-                        .context(Advice(format!("correct the line, then {again}")))
+                        .context(Advice(say!("correct the line, then {again}")))
                         .context(Place(place)),
                 }
             }
@@ -84,12 +85,12 @@ impl Stopped<'_> {
         let at_fault = index(field).and_then(|index| request.get(index));
         match (at_fault, request) {
             (Some(saved), _) => {
-                format!("line {} of {file}, person {}", saved.line, hex(&saved.owner))
+                say!("line {} of {file}, person {}", saved.line, hex(&saved.owner))
             }
             (None, [first, .., last]) => {
-                format!("lines {} to {} of {file}", first.line, last.line)
+                say!("lines {} to {} of {file}", first.line, last.line)
             }
-            (None, [only]) => format!("line {} of {file}", only.line),
+            (None, [only]) => say!("line {} of {file}", only.line),
             (None, []) => file.to_owned(),
         }
     }
@@ -106,30 +107,30 @@ impl Stopped<'_> {
         };
         let left_out_above = Some(self.from_line).filter(|line| *line > 1);
         match (self.step, credited_above, left_out_above) {
-            (Step::CreditOpened, Some(line), _) => format!(
+            (Step::CreditOpened, Some(line), _) => say!(
                 "{place}; all accounts are open, and the lines above line {line} are credited: \
                  fix the cause, then submit the file to `inclusive credit` with --from-line \
                  {line} and under another --run"
             ),
-            (Step::CreditOpened, None, Some(line)) => format!(
+            (Step::CreditOpened, None, Some(line)) => say!(
                 "{place}; all accounts are open, and this command credited nobody: fix the \
                  cause, then submit the file to `inclusive credit` with --from-line {line} and \
                  under another --run"
             ),
-            (Step::CreditOpened, None, None) => format!(
+            (Step::CreditOpened, None, None) => say!(
                 "{place}; all accounts are open, and this command credited nobody: fix the \
                  cause, then submit the file to `inclusive credit` under another --run"
             ),
-            (_, Some(line), _) => format!(
+            (_, Some(line), _) => say!(
                 "{place}; the lines above line {line} are credited, and must not be submitted \
                  again: fix the cause, then submit the file again with --from-line {line} and \
                  under another --run"
             ),
-            (_, None, Some(line)) => format!(
+            (_, None, Some(line)) => say!(
                 "{place}; this command credited nobody: fix the cause, then submit the file \
                  again with --from-line {line} and under another --run"
             ),
-            (_, None, None) => format!(
+            (_, None, None) => say!(
                 "{place}; this command credited nobody: fix the cause, then submit the file \
                  again under another --run"
             ),

@@ -15,6 +15,7 @@ use registry_command_context::global::Global;
 use registry_command_context::paging::{Paging, paged};
 use registry_command_context::{confirmation, own};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_presentation::words::grouped;
 
@@ -164,7 +165,7 @@ impl Take {
         if confirmation::is_asked(global) {
             let (tonnes, to) = (grouped(quantity), self.to.unwrap_or(house_account_id));
             let effect =
-                format!("{tonnes} t are taken from lock {lock_id} and transferred to account {to}");
+                say!("{tonnes} t are taken from lock {lock_id} and transferred to account {to}");
             confirmation::ask(global, &[effect], &quantity.to_string())?;
         }
         let request = TakeLockRequest {

@@ -4,6 +4,7 @@
 use registry_client::proto::{Parameter, ParameterChange, ParameterName as Name};
 use registry_presentation::language::say;
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use registry_presentation::views::word;
 use registry_presentation::words::grouped;
 
@@ -93,7 +94,7 @@ pub(crate) fn measured(name: Name, value: &str) -> String {
     match form(name) {
         Form::Percent => format!("{value}%"),
         Form::Tonnes => format!("{} t", grouped(value)),
-        Form::Minutes => format!("{value} minutes"),
+        Form::Minutes => sentence!("{value} minutes"),
         _ => value.to_owned(),
     }
 }

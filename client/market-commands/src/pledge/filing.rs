@@ -8,6 +8,7 @@ use registry_client::proto::{FindPledgesRequest, VerifyPledgeReply};
 use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_presentation::views::{next, stamp};
 use registry_support::errors::Alarm;
 use registry_support::text::narrow;
@@ -52,15 +53,13 @@ pub(super) fn mismatch(reply: &VerifyPledgeReply, expected: &str) -> Option<Alar
     let (text, exit_code, hint) = match filed {
         // A reference never changes, but a stale node may not have applied it yet.
         "" if reply.stamp.is_some_and(|at| at.stale) => (
-            format!("this node's data may be stale, and has no filing reference for pledge {id}"),
+            say!("this node's data may be stale, and has no filing reference for pledge {id}"),
             exit::UNAVAILABLE,
             "the pledge may still have a filing reference: retry without --stale-ok",
         ),
-        "" => (format!("no: pledge {id} has no filing reference"), exit::BROKEN, hint),
+        "" => (say!("no: pledge {id} has no filing reference"), exit::BROKEN, hint),
         _ if compared(filed).eq(compared(expected)) => return None,
-        _ => {
-            (format!("no: pledge {id} was filed as {filed}, not as {expected}"), exit::BROKEN, hint)
-        }
+        _ => (say!("no: pledge {id} was filed as {filed}, not as {expected}"), exit::BROKEN, hint),
     };
     Some(Alarm { text, exit_code, hint: hint.to_owned() })
 }

@@ -16,6 +16,7 @@ use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{confirmation, files, own};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 use sha2::{Digest as _, Sha256};
@@ -314,7 +315,7 @@ impl Pay {
 impl Default {
     pub(super) async fn run(&self, global: &Global) -> Result<PledgeReply> {
         let evidence = std::fs::read(&self.evidence)
-            .with_context(|| format!("cannot read {}", self.evidence.display()))?;
+            .with_context(|| say!("cannot read {}", self.evidence.display()))?;
         if confirmation::is_asked(global) {
             let effects = effect::defaulted(global, self.seen.pledge, &self.claim).await?;
             confirmation::ask(global, &effects, &self.claim)?;

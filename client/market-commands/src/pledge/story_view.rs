@@ -4,6 +4,7 @@ use registry_client::proto::event::What;
 use registry_client::proto::{Event, PledgeProposed, PledgeReleased, SubstitutionOffered};
 use registry_presentation::language::say;
 use registry_presentation::output::Record;
+use registry_presentation::say;
 use registry_presentation::views::event;
 use registry_presentation::words::{grouped, moment};
 use serde_json::Value;
@@ -24,7 +25,7 @@ pub(crate) fn step(found: &Event, maker: Option<&str>) -> Record {
         .with_detail("content", Value::Object(content))
         .with_text(format!("{time}  {actor}  {}", say(&told)));
     match maker {
-        Some(maker) => record.with_text(format!("proposed by {maker}, approved by {actor}")),
+        Some(maker) => record.with_text(say!("proposed by {maker}, approved by {actor}")),
         None => record,
     }
 }
@@ -48,36 +49,37 @@ fn sentence(what: &What) -> String {
                 .to_owned()
         }
         What::PledgeActivated(of) => {
-            format!("in force in both cities (filing reference {})", of.filing_reference)
+            say!("in force in both cities (filing reference {})", of.filing_reference)
         }
         What::PledgeCertified(_) => {
             "a proof certificate of the pledge's status was issued".to_owned()
         }
         What::PledgeCeilingSet(of) => {
             let yuan = grouped(&of.max_secured_yuan);
-            format!("the maximum secured amount is {yuan} yuan")
+            say!("the maximum secured amount is {yuan} yuan")
         }
-        What::PledgeAdded(of) => format!("{} t more were pledged", grouped(of.quantity_tco2e)),
+        What::PledgeAdded(of) => say!("{} t more were pledged", grouped(of.quantity_tco2e)),
         What::PledgeReleased(of) => released(of),
-        What::MarginCalled(of) => format!(
+        What::MarginCalled(of) => say!(
             "margin call: the closing price on {} was {} yuan, below the warning line; more \
              collateral is due by {}",
             of.date,
             of.price_yuan,
             moment(of.cure_deadline_ms)
         ),
-        What::MarginCured(of) => format!(
+        What::MarginCured(of) => say!(
             "the margin call is over: the closing price on {} was {} yuan, so the collateral is \
              sufficient again",
-            of.date, of.price_yuan
+            of.date,
+            of.price_yuan
         ),
         What::PledgeDefaulted(of) => {
-            format!("default declared: the bank claims {} yuan", grouped(&of.claim_yuan))
+            say!("default declared: the bank claims {} yuan", grouped(&of.claim_yuan))
         }
         What::PledgeEnforcing(of) => {
-            format!("the sale of the collateral was authorised ({})", of.document)
+            say!("the sale of the collateral was authorised ({})", of.document)
         }
-        What::PledgedSold(of) => format!(
+        What::PledgedSold(of) => say!(
             "{} t were sold in trade {} of {}; {} t are left",
             grouped(of.quantity_tco2e),
             of.trade_number,
@@ -85,22 +87,21 @@ fn sentence(what: &What) -> String {
             grouped(of.left_tco2e)
         ),
         What::ProceedsPaid(of) => match of.disposed {
-            true => format!(
+            true => say!(
                 "{} yuan went to the bank: the proceeds were applied to the claim, and the \
                  pledge has ended",
                 grouped(&of.amount_yuan)
             ),
-            false => format!(
-                "{} yuan of the sale proceeds were paid to the bank",
-                grouped(&of.amount_yuan)
-            ),
+            false => {
+                say!("{} yuan of the sale proceeds were paid to the bank", grouped(&of.amount_yuan))
+            }
         },
         What::ClaimPaid(of) => {
             let (yuan, left) = (grouped(&of.amount_yuan), grouped(&of.left_yuan));
-            format!("the firm paid {yuan} yuan towards the bank's claim; {left} yuan remain unpaid")
+            say!("the firm paid {yuan} yuan towards the bank's claim; {left} yuan remain unpaid")
         }
         What::SubstitutionOffered(offer) => other_offered(offer),
-        What::Substituted(of) => format!(
+        What::Substituted(of) => say!(
             "the bank accepted the substitute collateral; {} t of {} were released",
             grouped(of.quantity_tco2e),
             of.instrument
@@ -108,12 +109,14 @@ fn sentence(what: &What) -> String {
         What::SubstitutionEnded(_) => {
             "the offer of substitute collateral ended without being accepted".to_owned()
         }
-        What::Frozen(of) => format!(
+        What::Frozen(of) => say!(
             "frozen by {}: the collateral cannot be released or sold (freeze {}, {})",
-            of.court, of.freeze_id, of.document
+            of.court,
+            of.freeze_id,
+            of.document
         ),
-        What::FreezeExpired(of) => format!("freeze {} expired", of.freeze_id),
-        What::FreezeLifted(of) => format!("freeze {} was lifted ({})", of.freeze_id, of.document),
+        What::FreezeExpired(of) => say!("freeze {} expired", of.freeze_id),
+        What::FreezeLifted(of) => say!("freeze {} was lifted ({})", of.freeze_id, of.document),
         other => of_insurer(other).unwrap_or_else(unknown),
     }
 }
@@ -123,20 +126,20 @@ fn of_insurer(what: &What) -> Option<String> {
     Some(match what {
         What::InsurerNamed(of) => {
             let (insurer, policy) = (of.insurer_account_id, &of.insurance_policy);
-            format!("the firm named account {insurer} as the insurer (insurance policy {policy})")
+            say!("the firm named account {insurer} as the insurer (insurance policy {policy})")
         }
         What::InsurerRemoved(of) => {
-            format!("the bank removed account {} as the insurer", of.insurer_account_id)
+            say!("the bank removed account {} as the insurer", of.insurer_account_id)
         }
         What::ClaimTakenOver(of) => {
             let (insurer, yuan) = (of.insurer_account_id, grouped(&of.amount_yuan));
-            format!(
+            say!(
                 "the insurer, account {insurer}, paid the bank {yuan} yuan and took over the claim"
             )
         }
         What::ProceedsForwarded(of) => {
             let (insurer, yuan) = (of.insurer_account_id, grouped(&of.amount_yuan));
-            format!("these {yuan} yuan were passed on to the insurer, account {insurer}")
+            say!("these {yuan} yuan were passed on to the insurer, account {insurer}")
         }
         _ => return None,
     })
@@ -147,7 +150,7 @@ fn offered(offer: &PledgeProposed) -> String {
     let (yuan, maturity) = (grouped(&offer.principal_yuan), &offer.maturity_date);
     let bank = offer.pledge.map(|parties| parties.pledgee_bank).unwrap_or_default();
     let contract = &offer.contract;
-    format!(
+    say!(
         "offered {tonnes} t of {instrument} to bank {bank} for a loan of {yuan} yuan until {maturity} \
          (contract {contract})"
     )
@@ -156,13 +159,13 @@ fn offered(offer: &PledgeProposed) -> String {
 fn released(of: &PledgeReleased) -> String {
     let (tonnes, left) = (grouped(of.quantity_tco2e), grouped(of.left_tco2e));
     match (of.left_tco2e, of.document.as_str()) {
-        (0, "") => format!("{tonnes} t were released: the pledge has ended"),
-        (_, "") => format!("{tonnes} t were released; {left} t are left"),
-        (0, document) => format!(
-            "{tonnes} t were released by order of a court: the pledge has ended ({document})"
-        ),
+        (0, "") => say!("{tonnes} t were released: the pledge has ended"),
+        (_, "") => say!("{tonnes} t were released; {left} t are left"),
+        (0, document) => {
+            say!("{tonnes} t were released by order of a court: the pledge has ended ({document})")
+        }
         (_, document) => {
-            format!("{tonnes} t were released by order of a court; {left} t are left ({document})")
+            say!("{tonnes} t were released by order of a court; {left} t are left ({document})")
         }
     }
 }
@@ -170,7 +173,7 @@ fn released(of: &PledgeReleased) -> String {
 fn other_offered(offer: &SubstitutionOffered) -> String {
     let (tonnes, instrument) = (grouped(offer.quantity_tco2e), &offer.instrument);
     let until = moment(offer.expires_at_ms);
-    format!("offered {tonnes} t of {instrument} as substitute collateral, until {until}")
+    say!("offered {tonnes} t of {instrument} as substitute collateral, until {until}")
 }
 
 #[cfg(test)]

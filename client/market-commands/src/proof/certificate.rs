@@ -18,6 +18,7 @@ use registry_command_context::exit::UNAVAILABLE;
 use registry_command_context::global::Global;
 use registry_command_context::{files, own};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::date::Day;
 use registry_support::errors::Alarm;
 use registry_support::output_file;
@@ -304,7 +305,7 @@ impl Files {
         // A log checkpoint without any signature is not a valid note, so there is nothing to save.
         if read.is_none() && !reply.lacking.is_empty() {
             return Ok(Page::default().with_alarm(Alarm {
-                text: format!(
+                text: say!(
                     "no node can sign now, so no proof certificate was saved: {}",
                     reply.lacking
                 ),
@@ -329,7 +330,7 @@ impl Files {
         let page = claim().on(page);
         if !reply.lacking.is_empty() {
             return Ok(page.with_alarm(Alarm {
-                text: format!(
+                text: say!(
                     "the proof certificate is saved, but cannot be verified yet, so no page for \
                      printing was created: {}",
                     reply.lacking

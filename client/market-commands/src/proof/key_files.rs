@@ -10,6 +10,7 @@ use registry_client::keys::{self, KeyReference, ModuleError, SigningKey, Uri, Ur
 use registry_client::pki::new_signing_key;
 use registry_client::proof::PublicKey;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 /// How long a hardware module may take for one key, including the login.
@@ -70,7 +71,7 @@ impl CheckKey {
                 SigningKey::Module(reference) => {
                     let name = reference.uri.key_name().to_owned();
                     let checked = call_module(move || keys::check_key(&reference)).await;
-                    checked.with_context(|| format!("the key {name} cannot sign"))?;
+                    checked.with_context(|| say!("the key {name} cannot sign"))?;
                     name
                 }
             };
@@ -93,13 +94,13 @@ async fn write_reference(
     obtain: fn(&Uri) -> Result<KeyReference, ModuleError>,
 ) -> Result<Page> {
     let uri: Uri = uri.trim().parse().map_err(|why: UriError| {
-        Usage(format!("--pkcs11 is invalid at column {}: {why}", why.column))
+        Usage(say!("--pkcs11 is invalid at column {}: {why}", why.column))
     })?;
     // Check first, so that this mistake leaves no unused key in the token.
-    ensure!(!out.exists(), "{} already exists: choose another file for --out", out.display());
+    ensure!(!out.exists(), say!("{} already exists: choose another file for --out", out.display()));
     let reference = call_module(move || obtain(&uri)).await?;
     reference.write_new(out).with_context(|| {
-        format!(
+        say!(
             "the key is in the token, and `signing link-key` can still write its file, but {} \
              cannot be written",
             out.display()

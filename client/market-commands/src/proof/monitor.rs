@@ -10,6 +10,7 @@ use clap::Args;
 use registry_client::proof::{Policy, SignedCheckpoint, Unmet, Witness};
 use registry_command_context::exit::LOG_BROKEN;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::words::moment;
 use registry_support::errors::{Alarm, Coded};
 use registry_support::text::{decode_text, read_text};
@@ -54,10 +55,7 @@ impl FetchedCheckpoint<'_> {
         let (source, signed) = (Source::Published(self.place), &self.signed.checkpoint);
         if source.with_tree(signed.size, |tree| tree.root_at(signed.size)).await? != signed.root {
             let differ = tiles_differ();
-            bail!(Coded {
-                text: format!("do not rely on {}: {}", self.place, differ.text),
-                ..differ
-            });
+            bail!(Coded { text: say!("do not rely on {}: {}", self.place, differ.text), ..differ });
         }
         Ok(())
     }
@@ -74,9 +72,9 @@ async fn fetch<'a>(
 ) -> Result<Option<FetchedCheckpoint<'a>>, Coded> {
     let signed = match source::file(place, CHECKPOINT).await {
         Ok(Some(bytes)) => decode_text(&bytes).parse::<SignedCheckpoint>().map_err(|_| {
-            format!("{place} serves something other than a checkpoint, such as a maintenance page")
+            say!("{place} serves something other than a checkpoint, such as a maintenance page")
         }),
-        Ok(None) => Err(format!("{place} has no checkpoint")),
+        Ok(None) => Err(say!("{place} has no checkpoint")),
         Err(why) => Err(format!("{why:#}")),
     };
     let Ok(signed) = signed.map_err(|why| alarms.push(outage(why))) else { return Ok(None) };
@@ -105,7 +103,7 @@ async fn fetch<'a>(
     {
         return Err(Coded {
             reason: LOG_BROKEN,
-            text: format!("do not rely on {place}: {unmet}"),
+            text: say!("do not rely on {place}: {unmet}"),
             hint: "if the registry has published a newer policy (file of verification keys), find \
                  its proof in the folder `policies`, check the proof with `verify --out`, and \
                  use the policy that this saves; otherwise notify the registry",
@@ -113,7 +111,7 @@ async fn fetch<'a>(
     }
     let hint = "do not rely on this checkpoint yet; if this persists, ask the witness why it does \
                 not cosign";
-    let text = format!(
+    let text = say!(
         "the checkpoint of {place} still needs the cosignature of an external witness: {unmet}"
     );
     alarms.push(Alarm { hint: hint.to_owned(), ..outage(text) });
@@ -169,7 +167,7 @@ impl Monitor {
         };
         alarms.extend(seen.iter().filter(is_old).map(|it| {
             let (place, when) = (it.place, moment(it.at_s.saturating_mul(1_000)));
-            outage(format!(
+            outage(say!(
                 "the checkpoint of {place} is older than --max-age: it was signed at {when}"
             ))
         }));
@@ -198,7 +196,7 @@ impl Monitor {
     fn kept(&self) -> Result<Option<SignedCheckpoint>> {
         let read = || Ok::<_, anyhow::Error>(read_text(&self.state)?.parse()?);
         let kept = self.state.exists().then(read).transpose();
-        kept.with_context(|| format!("cannot read {}", self.state.display()))
+        kept.with_context(|| say!("cannot read {}", self.state.display()))
     }
 
     /// Checks that `latest` extends all other checkpoints, and then stores it.
@@ -215,7 +213,7 @@ impl Monitor {
         let kept = self.kept()?;
         if let Some(kept) = kept.as_ref().filter(|kept| kept.checkpoint.origin != now.origin) {
             let (state, other) = (self.state.display(), &kept.checkpoint.origin);
-            bail!(registry_support::errors::Usage(format!(
+            bail!(registry_support::errors::Usage(say!(
                 "{state} belongs to the log {other}: choose another --state"
             )));
         }
@@ -233,7 +231,7 @@ impl Monitor {
         latest.check_tiles().await?;
         match kept.map(|kept| kept.checkpoint.size).filter(|size| *size > now.size) {
             Some(size) if is_all => {
-                bail!(broken(format!(
+                bail!(broken(say!(
                     "the published log has shrunk from {size} to {} events",
                     now.size
                 )))
@@ -246,7 +244,7 @@ impl Monitor {
 }
 
 fn two_histories(evidence: &Path) -> Coded {
-    broken(format!(
+    broken(say!(
         "TWO HISTORIES were signed: two log checkpoints contradict each other, and both are \
          saved in {}",
         evidence.display()

@@ -13,6 +13,7 @@ use registry_client::proto::{GetStatusReply, ListPoliciesRequest, PolicyChange, 
 use registry_command_context::files;
 use registry_command_context::global::Global;
 use registry_presentation::output::{self, Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::errors::Usage;
 use sha2::{Digest as _, Sha256};
@@ -133,10 +134,10 @@ impl Draft {
             recorded.iter().filter(|it| it.standing == "voter").map(|it| it.node_id).collect();
         nodes.retain(|node| voters.contains(&node.node_id));
         if let Some(id) = voters.iter().find(|id| nodes.iter().all(|node| node.node_id != **id)) {
-            bail!(
+            bail!(say!(
                 "node {id} does not respond, so its key is not known: restart or replace that \
                  node"
-            );
+            ));
         }
         let mut text = draft_policy(&self.origin, &nodes)?;
         let policies =
@@ -144,8 +145,9 @@ impl Draft {
         if let Some(before) = policies.last() {
             text = format!("{FOLLOWS}{}\n{text}", before.event);
         }
-        text.parse::<Policy>()
-            .map_err(|why| anyhow::anyhow!("the nodes' keys do not form a valid policy: {why}"))?;
+        text.parse::<Policy>().map_err(|why| {
+            anyhow::anyhow!(say!("the nodes' keys do not form a valid policy: {why}"))
+        })?;
         text::save_policy(&self.out, &text)?;
         let record = Record::default().with("file", self.out.display().to_string());
         let headline =
@@ -167,7 +169,7 @@ impl Set {
         let bytes = self.file.is_file().then(|| std::fs::read(&self.file).ok()).flatten();
         let file_sha256 = bytes.map(|bytes| hex(&Sha256::digest(bytes)));
         if let Some(file_sha256) = file_sha256.filter(|hash| *hash != policy_sha256) {
-            output::note(&format!(
+            output::note(&say!(
                 "the policy is converted to UTF-8 with Unix line endings and trimmed lines, so \
                  nodes identify it by the hash {policy_sha256}, not by the file's own hash \
                  {file_sha256}; use `journal policy hash` to get the line for the nodes' list \
@@ -198,7 +200,7 @@ fn check_satisfiable(policy: &Policy, nodes: &[GetStatusReply]) -> Result<(), Us
     let keys: Vec<_> = nodes.iter().filter(has_log_key).map(|node| &node.cosigner_key).collect();
     let able = policy.witnesses().iter().filter(|it| keys.contains(&&it.key.public().to_string()));
     policy.is_met_by(&able.map(|it| it.name.as_str()).collect()).map_err(|why| {
-        Usage(format!(
+        Usage(say!(
             "the responding nodes cannot provide the signatures that this policy requires \
              ({why}); draft the policy again, or use --force"
         ))

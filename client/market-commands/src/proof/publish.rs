@@ -15,6 +15,7 @@ use registry_client::proto::{GetCheckpointRequest, GetProofRequest, ListPolicies
 use registry_command_context::exit::UNAVAILABLE;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::{Alarm, Usage};
 use registry_support::output_file::{self, Audience};
 use registry_support::text::decode_text;
@@ -45,7 +46,7 @@ pub struct Publish {
 /// Replaces a public file atomically, and creates its folder if necessary.
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
     let folder = path.parent().map_or(Ok(()), fs::create_dir_all);
-    folder.with_context(|| format!("cannot write {}", path.display()))?;
+    folder.with_context(|| say!("cannot write {}", path.display()))?;
     output_file::replace(path, bytes, Audience::Public)
 }
 
@@ -59,15 +60,12 @@ fn not_yet(text: String) -> Alarm {
 async fn newest(nodes: &ProofClient) -> Result<(SignedCheckpoint, u64)> {
     let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await?;
     if !reply.lacking.is_empty() {
-        bail!(not_yet(format!(
-            "the newest log checkpoint cannot be verified yet: {}",
-            reply.lacking
-        )));
+        bail!(not_yet(say!("the newest log checkpoint cannot be verified yet: {}", reply.lacking)));
     }
     let signed: SignedCheckpoint = reply.checkpoint.parse()?;
     let (size, first) = (signed.checkpoint.size, reply.first_public_leaf);
     if size < first {
-        let text = format!(
+        let text = say!(
             "the log has only {size} events, and cannot be published before it reaches event \
              {first}"
         );
@@ -150,12 +148,12 @@ impl Publish {
             let name = &witness.name;
             let text = match reuse_cosignature(witness, published.as_ref(), &mut signed) {
                 true => {
-                    format!(
+                    say!(
                         "the checkpoint is published with the earlier cosignature of the \
                          witness {name}, because requesting a new one failed: {why:#}"
                     )
                 }
-                false => format!(
+                false => say!(
                     "the checkpoint is published without the cosignature of the witness {name}: \
                      {why:#}"
                 ),
@@ -184,11 +182,11 @@ impl Publish {
     fn lock(&self) -> Result<File> {
         let folder = fs::create_dir_all(&self.out)
             .and_then(|()| registry_client::folder::open_lock(Path::new(&self.out)));
-        let folder = folder.with_context(|| format!("cannot write {}", self.out))?;
+        let folder = folder.with_context(|| say!("cannot write {}", self.out))?;
         folder
             .try_lock()
             .ok()
-            .with_context(|| format!("another command is publishing to {}", self.out))?;
+            .with_context(|| say!("another command is publishing to {}", self.out))?;
         Ok(folder)
     }
 
@@ -201,20 +199,21 @@ impl Publish {
         let Some(bytes) = source::file(&self.out, CHECKPOINT).await? else { return Ok(None) };
         let before = decode_text(&bytes).parse::<SignedCheckpoint>();
         let published =
-            before.with_context(|| format!("cannot read {}", self.path(CHECKPOINT).display()))?;
+            before.with_context(|| say!("cannot read {}", self.path(CHECKPOINT).display()))?;
         let before = &published.checkpoint;
         if before.origin != now.origin {
             let (folder, other) = (&self.out, &before.origin);
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "{folder} contains the log {other}: keep it, and choose another --out"
             )));
         }
         match source.is_consistent(before, now).await? {
             true => Ok(Some(published)),
-            false => bail!(broken(format!(
+            false => bail!(broken(say!(
                 "the registry's log of {} events is not a continuation of the {} events that \
                  are already published",
-                now.size, before.size
+                now.size,
+                before.size
             ))),
         }
     }
@@ -260,7 +259,7 @@ impl Publish {
         let text = policies.last().map_or("", |last| &last.policy);
         let met = text.parse::<Policy>()?.check(signed);
         met.map_err(|why| {
-            not_yet(format!("the newest log checkpoint cannot be verified yet: {why}"))
+            not_yet(say!("the newest log checkpoint cannot be verified yet: {why}"))
         })?;
         for it in policies.iter().filter(|it| it.handed_over) {
             let path = self.path(&format!("policies/{}.tlog-proof", it.event));

@@ -11,6 +11,7 @@ use registry_client::proof::merkle::{Hash, extends};
 use registry_client::proof::{Checkpoint, ProofClient, Tile, TiledTree};
 use registry_client::proto::GetTileRequest;
 use registry_command_context::exit::{LOG_BROKEN, UNAVAILABLE};
+use registry_presentation::say;
 use registry_support::errors::{Alarm, Coded};
 
 use super::web;
@@ -31,13 +32,13 @@ pub(super) async fn file(place: &str, path: &str) -> Result<Option<Vec<u8>>> {
         return match web::ask(place, path, None).await? {
             (StatusCode::OK, bytes) => Ok(Some(bytes.into())),
             (StatusCode::NOT_FOUND, _) => Ok(None),
-            (status, _) => bail!("{place} returned the HTTP status {status} for {path}"),
+            (status, _) => bail!(say!("{place} returned the HTTP status {status} for {path}")),
         };
     }
     let path = Path::new(place).join(path);
     match std::fs::read(&path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        read => read.map(Some).with_context(|| format!("cannot read {}", path.display())),
+        read => read.map(Some).with_context(|| say!("cannot read {}", path.display())),
     }
 }
 
@@ -79,7 +80,7 @@ async fn published_tile(place: &str, tile: Tile) -> Result<Vec<Hash>, Alarm> {
         }
     }
     let missing =
-        || format!("the log's hash file {} is missing or incomplete at {place}", tile.path());
+        || say!("the log's hash file {} is missing or incomplete at {place}", tile.path());
     Err(outage(failure.unwrap_or_else(missing)))
 }
 
@@ -96,7 +97,7 @@ impl Source<'_> {
                 let reply =
                     nodes.get_tile(GetTileRequest { level, index: tile.index, width }).await?;
                 let damaged =
-                    || broken(format!("the log's hash file {} is missing or damaged", tile.path()));
+                    || broken(say!("the log's hash file {} is missing or damaged", tile.path()));
                 Ok(tile.hashes_in(&reply.hashes).ok_or_else(damaged)?)
             }
             Self::Published(place) => Ok(published_tile(place, tile).await?),

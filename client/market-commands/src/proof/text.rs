@@ -5,6 +5,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use registry_client::proof::{Certificate, Malformed, Policy};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
 use registry_support::text::read_text;
@@ -56,7 +57,7 @@ pub(super) fn certificate(text: &str) -> Result<Certificate, String> {
     let lines = unwrapped(lines(text));
     let first = lines.iter().position(|(_, line)| line.starts_with("c2sp.org/tlog-proof@"));
     if let Some((number, _)) = first.filter(|first| *first > 0).map(|first| &lines[first]) {
-        return Err(format!(
+        return Err(say!(
             "the text before line {number} is not part of the certificate, and is not signed: \
              delete it"
         ));
@@ -65,7 +66,7 @@ pub(super) fn certificate(text: &str) -> Result<Certificate, String> {
     let mut kept: Vec<&str> = lines.iter().map(|(_, line)| line.as_str()).collect();
     if let Some(signatures @ 3..) = first.and(lines.iter().position(is_signature)) {
         if let Some((number, _)) = lines[signatures..].iter().find(|line| !is_signature(line)) {
-            return Err(format!(
+            return Err(say!(
                 "the text from line {number} on is not part of the certificate, and is not \
                  signed: delete it"
             ));
@@ -88,7 +89,7 @@ pub(super) fn policy(path: &Path) -> Result<(Policy, String)> {
     let text = normalized(&read_text(path)?);
     let policy = text
         .parse()
-        .map_err(|why| Usage(format!("{} is not a valid policy: {why}", path.display())))?;
+        .map_err(|why| Usage(say!("{} is not a valid policy: {why}", path.display())))?;
     Ok((policy, text))
 }
 

@@ -14,6 +14,7 @@ use registry_command_context::files;
 use registry_command_context::node_signed::{NodeSigned, VerifyDocument};
 use registry_presentation::language::say;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::words::moment;
 use registry_support::errors::{Coded, Usage};
 use registry_support::text::read_text;
@@ -79,7 +80,7 @@ pub(super) fn age(text: &str) -> Result<Duration, String> {
 pub(super) fn refused(file: &Path, why: &dyn Display) -> Coded {
     Coded {
         reason: CERTIFICATE_REFUSED,
-        text: format!("do not rely on {}: {why}", file.display()),
+        text: say!("do not rely on {}: {why}", file.display()),
         hint: "check that your policy file is the one that the registry used when it issued the \
              certificate; if so, ask for the original certificate file, or for a new or renewed \
              certificate",
@@ -113,7 +114,7 @@ impl Verify {
             };
         }
         let policy = self.policy.as_deref().ok_or_else(|| {
-            Usage(format!(
+            Usage(say!(
                 "{} is not a document that --peer-ca can verify; for a proof certificate, give \
                  --policy",
                 self.file.display()
@@ -163,7 +164,7 @@ impl Verify {
             .is_some_and(|most| u64::try_from(age_s).is_ok_and(|age| age > most.as_secs()))
         {
             let when = moment(event.ledger_time_ms);
-            return Err(refused(format!(
+            return Err(refused(say!(
                 "the certificate shows the state at {when}, which is older than --max-age allows"
             ))
             .into());
@@ -186,7 +187,7 @@ impl Verify {
             }
             (None, _) => {}
         }
-        let headline = format!("genuine: {}", say(claim.title));
+        let headline = say!("genuine: {}", say(claim.title));
         Ok(claim.on(Page::default().with_headline(headline)).many("cosigned", signers(&cosigned)))
     }
 }

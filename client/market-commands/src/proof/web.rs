@@ -11,6 +11,7 @@ use hyper::header::{CACHE_CONTROL, HOST};
 use hyper::{Method, Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use registry_client::BoxedDuplex;
+use registry_presentation::say;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
@@ -38,7 +39,7 @@ pub(super) async fn ask(
     let address = format!("{}/{path}", base.trim_end_matches('/'));
     let answer = tokio::time::timeout(RESPONSE_TIMEOUT, Box::pin(exchange(&address, posted))).await;
     let answer = answer.unwrap_or_else(|_| Err(anyhow!("the request timed out")));
-    answer.with_context(|| format!("cannot read {address}"))
+    answer.with_context(|| say!("cannot read {address}"))
 }
 
 async fn exchange(address: &str, posted: Option<String>) -> Result<(StatusCode, Bytes)> {

@@ -7,6 +7,7 @@ use data_encoding::BASE64;
 use hyper::StatusCode;
 use hyper::body::Bytes;
 use registry_client::proof::{NamedKey, NoteSignature, SignedCheckpoint};
+use registry_presentation::say;
 
 use super::source::Source;
 use super::web;
@@ -54,7 +55,7 @@ pub(super) async fn cosignature(
             (StatusCode::CONFLICT, Ok(_)) | (StatusCode::UNPROCESSABLE_ENTITY, _) => {
                 bail!("the witness has signed a conflicting history of this log")
             }
-            (status, _) => bail!("the witness returned the HTTP status {status}"),
+            (status, _) => bail!(say!("the witness returned the HTTP status {status}")),
         }
     }
     bail!("other publishers keep sending the witness newer checkpoints of this log")

@@ -14,6 +14,7 @@ use registry_client::proto::{Event, WatchEventsReply};
 use registry_client::{ClientError, WatchReport};
 use registry_presentation::language::say;
 use registry_presentation::output::{self, Format, Lines};
+use registry_presentation::say;
 use registry_presentation::views::event;
 use serde_json::json;
 use tokio::time::Instant;
@@ -60,7 +61,7 @@ impl Feed {
         let (state, message) = match is_cut_off {
             true => (
                 "CUT_OFF",
-                format!(
+                say!(
                     "the feed is cut off: for {} s no node could confirm whether there are new \
                      events after event {through}; the feed resumes automatically",
                     age.as_secs()
@@ -69,7 +70,7 @@ impl Feed {
             false => ("CURRENT", "the feed is current again; no event was missed".to_owned()),
         };
         Some(match format {
-            Format::Table | Format::Csv => format!("warning: {message}"),
+            Format::Table | Format::Csv => say!("warning: {message}"),
             Format::Json => {
                 json!({ "feed": state, "through_event": through, "message": message }).to_string()
             }

@@ -7,6 +7,7 @@ use registry_client::proto::{
     Volumes,
 };
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::message::columns;
 use registry_presentation::views::next;
 use serde_json::Value;
@@ -29,7 +30,7 @@ pub(crate) fn report(reply: &GetDailyReportReply) -> Page {
         );
     match reply.counted_from_date.as_str() {
         "" => page,
-        first => page.note(format!("the totals since 2021 exclude trades before {first}")),
+        first => page.note(say!("the totals since 2021 exclude trades before {first}")),
     }
 }
 

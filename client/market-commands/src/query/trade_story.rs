@@ -4,6 +4,7 @@ use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{Trade, TradeRecord, TradeStatus, TradeStep};
 use registry_presentation::language::say;
 use registry_presentation::output::Record;
+use registry_presentation::say;
 use registry_presentation::words::{grouped, moment};
 
 use super::view;
@@ -54,7 +55,7 @@ fn amount(trade: &Trade) -> String {
 fn taken(trade: &Trade, sequence: u64) -> String {
     let Trade { buyer_account: buyer, seller_account: seller, instrument, .. } = trade;
     let (tonnes, price, yuan) = (grouped(trade.quantity_tco2e), &trade.price_yuan, amount(trade));
-    format!(
+    say!(
         "accepted as number {sequence} of the day: account {buyer} buys {tonnes} t of \
          {instrument} from account {seller} at {price} yuan per tonne, {yuan} yuan in all"
     )
@@ -63,7 +64,7 @@ fn taken(trade: &Trade, sequence: u64) -> String {
 fn replaced(trade: &Trade) -> String {
     let Trade { buyer_account: buyer, seller_account: seller, instrument, .. } = trade;
     let (tonnes, price, yuan) = (grouped(trade.quantity_tco2e), &trade.price_yuan, amount(trade));
-    format!(
+    say!(
         "corrected: account {buyer} buys {tonnes} t of {instrument} from account {seller} at \
          {price} yuan per tonne, {yuan} yuan in all"
     )
@@ -73,7 +74,7 @@ fn settled(trade: &Trade) -> String {
     let Trade { buyer_account: buyer, seller_account: seller, instrument, .. } = trade;
     let (tonnes, yuan) = (grouped(trade.quantity_tco2e), amount(trade));
     let (from, to) = (trade.buyer_bank, trade.seller_bank);
-    format!(
+    say!(
         "settled immediately: {tonnes} t of {instrument} went from account {seller} to account \
          {buyer}, {yuan} yuan from bank {from} to bank {to}"
     )
@@ -84,11 +85,11 @@ fn delivered(trade: &Trade, again: bool) -> String {
     let (tonnes, yuan) = (grouped(trade.quantity_tco2e), amount(trade));
     let (from, to) = (trade.buyer_bank, trade.seller_bank);
     match again {
-        false => format!(
+        false => say!(
             "delivered: {tonnes} t of {instrument} went from account {seller} to account {buyer}, \
              {yuan} yuan from bank {from} to bank {to}"
         ),
-        true => format!(
+        true => say!(
             "tried again and delivered: {tonnes} t of {instrument} went from account {seller} to \
              account {buyer}, {yuan} yuan from bank {from} to bank {to}"
         ),
@@ -98,7 +99,7 @@ fn delivered(trade: &Trade, again: bool) -> String {
 fn covered(trade: &Trade) -> String {
     let Trade { buyer_account: buyer, seller_account: seller, instrument, .. } = trade;
     let (tonnes, yuan) = (grouped(trade.quantity_tco2e), amount(trade));
-    format!(
+    say!(
         "delivered with money from the reserve: {tonnes} t of {instrument} went from account \
          {seller} to account {buyer} for {yuan} yuan; the buyer owes the shortfall to the \
          reserve"
@@ -109,39 +110,39 @@ fn held(trade: &Trade, reason: &str, again: bool) -> String {
     let Trade { buyer_account: buyer, seller_account: seller, instrument, .. } = trade;
     let (tonnes, yuan, bank) = (grouped(trade.quantity_tco2e), amount(trade), trade.buyer_bank);
     match (reason, again) {
-        ("GOODS_SHORT", false) => format!(
+        ("GOODS_SHORT", false) => say!(
             "held, nothing moved: account {seller} had less than {tonnes} t of {instrument} in \
              its trading position"
         ),
-        ("GOODS_SHORT", true) => format!(
+        ("GOODS_SHORT", true) => say!(
             "tried again and still held: account {seller} had less than {tonnes} t of \
              {instrument} in its trading position"
         ),
         ("CASH_SHORT", false) => {
-            format!("held, nothing moved: account {buyer} had less than {yuan} yuan at bank {bank}")
+            say!("held, nothing moved: account {buyer} had less than {yuan} yuan at bank {bank}")
         }
-        ("CASH_SHORT", true) => format!(
+        ("CASH_SHORT", true) => say!(
             "tried again and still held: account {buyer} had less than {yuan} yuan at bank {bank}"
         ),
-        ("PLEDGED", false) => format!(
-            "held, nothing moved: account {seller} has pledged the {instrument} that it sold"
-        ),
-        ("PLEDGED", true) => format!(
+        ("PLEDGED", false) => {
+            say!("held, nothing moved: account {seller} has pledged the {instrument} that it sold")
+        }
+        ("PLEDGED", true) => say!(
             "tried again and still held: account {seller} has pledged the {instrument} that it \
              sold"
         ),
         ("ACCOUNT_FROZEN", false) => {
-            format!(
+            say!(
                 "held, nothing moved: a court froze account {seller} or {buyer}, or its \
                  allowances"
             )
         }
-        ("ACCOUNT_FROZEN", true) => format!(
+        ("ACCOUNT_FROZEN", true) => say!(
             "tried again and still held: a court froze account {seller} or {buyer}, or its \
              allowances"
         ),
-        (reason, false) => format!("held, nothing moved: {reason}"),
-        (reason, true) => format!("tried again and still held: {reason}"),
+        (reason, false) => say!("held, nothing moved: {reason}"),
+        (reason, true) => say!("tried again and still held: {reason}"),
     }
 }
 

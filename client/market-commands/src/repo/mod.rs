@@ -18,6 +18,7 @@ use registry_command_context::instrument_arg::instrument;
 use registry_command_context::proposals::display;
 use registry_command_context::{own, preview};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_presentation::words::grouped;
 use registry_support::date::Day;
@@ -290,7 +291,7 @@ async fn previewed(global: &Global, terms: &RepoTerms) -> Result<Page> {
     };
     let totals = total(&terms.opening_price_yuan).zip(total(&terms.return_price_yuan));
     let date = &terms.return_date;
-    let payments = totals.map(|(opening, back)| format!("the buyer pays {opening} yuan when it accepts, and the seller pays {back} yuan on {date}"));
+    let payments = totals.map(|(opening, back)| say!("the buyer pays {opening} yuan when it accepts, and the seller pays {back} yuan on {date}"));
     let page = display::listing(Page::default(), Vec::from_iter(payments));
     let warning = closed_return_period(&global.reads()?, date, terms.grace_ms).await;
     preview::end_with(warning.into_iter().fold(page, Page::with_warning))

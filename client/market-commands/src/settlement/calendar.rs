@@ -3,6 +3,7 @@
 
 use registry_client::ReadClient;
 use registry_client::proto::{ListDaysRequest, ListParametersRequest, ParameterName};
+use registry_presentation::say;
 use time::{Date, Weekday, macros::format_description};
 
 const DAY_MS: i64 = 24 * 3_600 * 1_000;
@@ -16,7 +17,7 @@ pub(crate) async fn skipped_days(reads: &ReadClient, date: &str) -> Option<Strin
     let last = parse(&reads.list_days(request).await.ok()?.days.first()?.date)?;
     let skipped =
         first_trading_day(reads, last.next_day()?, parse(date)?.previous_day()?).await??;
-    Some(format!(
+    Some(say!(
         "warning: opening {date} skips the trading day {skipped}, and a skipped day cannot be \
          settled later"
     ))
@@ -32,7 +33,7 @@ pub(crate) async fn closed_return_period(
     let first = parse(return_date)?;
     let last = first.checked_add(time::Duration::days((grace_ms.max(1) - 1) / DAY_MS))?;
     first_trading_day(reads, first, last).await?.is_none().then(|| {
-        format!(
+        say!(
             "warning: the return period from {first} to {last} has no trading day, so a party \
              that is short of allowances or money cannot buy or sell in time"
         )

@@ -11,6 +11,7 @@ use registry_client::sample::{
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{files, notes};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::date::Day;
 
 /// Generate sample firms with invented names and valid credit codes.
@@ -89,10 +90,10 @@ impl GenerateDay {
         let names_others = rows.iter().any(|day| day.instrument != DEFAULT_INSTRUMENT);
         rows.retain(|day| date.is_none_or(|date| day.figures.date.to_string() == date));
         let Some(date) = rows.first().map(|day| day.figures.date) else {
-            bail!("{} has no row for {}", file, date.unwrap_or("any day"));
+            bail!(say!("{} has no row for {}", file, date.unwrap_or("any day")));
         };
         if rows.iter().any(|day| day.figures.date != date) {
-            bail!("{} contains several days: choose one with --date", file);
+            bail!(say!("{} contains several days: choose one with --date", file));
         }
         let named: Vec<&str> = rows.iter().map(|day| day.instrument.as_str()).collect();
         let named = named.join(", ");
@@ -103,14 +104,14 @@ impl GenerateDay {
             named == DEFAULT_INSTRUMENT || asked.is_none_or(|asked| *asked == day.instrument)
         });
         let [day @ PublishedDay { instrument, .. }] = rows.as_slice() else {
-            bail!(
+            bail!(say!(
                 "for {date}, {file} has figures for {named}: choose one of these with \
                  --instrument"
-            );
+            ));
         };
         let asked = asked.unwrap_or(instrument);
         if names_others && asked != instrument {
-            notes::tell(&format!(
+            notes::tell(&say!(
                 "the figures of {instrument} are used to generate trades of {asked}"
             ));
         }

@@ -13,6 +13,7 @@ use registry_command_context::files;
 use registry_command_context::global::Global;
 use registry_command_context::progress::StageBars;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::date::Day;
 
 use super::day;
@@ -88,8 +89,8 @@ impl SettleDay {
 /// Returns the headline: either the day is final, or it is waiting for top-ups.
 fn how_far(report: &SettleReport) -> String {
     match (report.day.state(), report.still_held.len()) {
-        (DayState::Final, _) => format!("day {} is final", report.date),
-        (_, held) => format!(
+        (DayState::Final, _) => say!("day {} is final", report.date),
+        (_, held) => say!(
             "day {} is not final; held trades that are waiting for a top-up: {held}. Top up \
              their accounts and run this command again, or add --cover-shortfall to top up and \
              retry automatically",

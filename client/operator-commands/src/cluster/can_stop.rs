@@ -11,6 +11,7 @@ use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::cluster;
+use registry_presentation::{say, sentence};
 use registry_support::errors::{Alarm, Usage};
 
 use super::health::{Health, describe_unhealthy};
@@ -38,7 +39,7 @@ impl CanStop {
             let is_it = |(id, name): &(&u64, &String)| *name == asked || id.to_string() == *asked;
             let Some((id, name)) = known.iter().find(is_it) else {
                 let names: Vec<&str> = known.values().map(String::as_str).collect();
-                bail!(Usage(format!(
+                bail!(Usage(say!(
                     "{asked} is not a node of this cluster, whose nodes are {}",
                     names.join(", ")
                 )));
@@ -81,8 +82,8 @@ impl StopAssessment<'_> {
         let names = names.join(", ");
         let is_safe = found.is_safe();
         let headline = match is_safe {
-            true => format!("yes: {names} can be stopped, and the cluster keeps serving"),
-            false => format!("no: do not stop {names} now"),
+            true => sentence!("yes: {names} can be stopped, and the cluster keeps serving"),
+            false => sentence!("no: do not stop {names} now"),
         };
         let leader = self.stopped.get(&found.leader_id);
         let page = Page::default()
@@ -103,7 +104,7 @@ impl StopAssessment<'_> {
     fn objection_and_advice(&self, found: &Stopping) -> (String, String) {
         let faults = self.observation.health().faults();
         if !faults.is_empty() {
-            let why = format!("the cluster does not serve: {}", faults.join("; "));
+            let why = sentence!("the cluster does not serve: {}", faults.join("; "));
             return (why, "restore the service first: see `cluster status`".to_owned());
         }
         let failed: Vec<_> = found.checks.iter().filter(|check| !check.passed).collect();
@@ -132,7 +133,7 @@ impl StopAssessment<'_> {
         let missing: Vec<&str> =
             short.iter().flat_map(|of| &of.missing).map(String::as_str).collect();
         match (&missing[..], &short[..]) {
-            ([], [city]) if city.left == 0 && left.len() > 1 => format!(
+            ([], [city]) if city.left == 0 && left.len() > 1 => sentence!(
                 "take {0} out of the quorum first: `failover leave --city {0}`",
                 city.cities
             ),
@@ -140,7 +141,7 @@ impl StopAssessment<'_> {
                  previous node is back and `cluster status` shows that its applied log index \
                  has caught up"
                 .to_owned(),
-            (missing, _) => format!(
+            (missing, _) => sentence!(
                 "these nodes are unreachable from here or are not healthy: {}. Bring them back \
                  first, or run the command from a host that can reach them",
                 missing.join(", ")
@@ -152,14 +153,14 @@ impl StopAssessment<'_> {
     fn cautions(&self, found: &Stopping, leader: Option<&String>) -> Vec<String> {
         let mut cautions = Vec::new();
         if let Some(leader) = leader {
-            cautions.push(format!(
+            cautions.push(sentence!(
                 "{leader} is the leader and transfers leadership before it stops; if you stop \
                  several nodes, stop it last"
             ));
         }
         for VotersLeft { cities, voters, left, needed, .. } in &found.left {
             if left == needed && left < voters {
-                cautions.push(format!(
+                cautions.push(sentence!(
                     "until the stopped nodes are back, one more failure in {cities} would stop \
                      the service"
                 ));

@@ -3,6 +3,7 @@
 use registry_client::hex;
 use registry_client::proto::{GetStatusReply, ServedCertificate};
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use serde_json::{Value, json};
 
 /// The number of hash digits that are shown to distinguish certificates.
@@ -52,7 +53,7 @@ fn files(of: &ServedCertificate) -> String {
     match of.not_taken_because.as_str() {
         "" if of.files_differ => "changed a moment ago".to_owned(),
         "" => "in use".to_owned(),
-        why => format!("NOT IN USE: {why}"),
+        why => sentence!("NOT IN USE: {why}"),
     }
 }
 

@@ -7,6 +7,7 @@ use registry_client::health::Ailment;
 pub(crate) use registry_client::health::Health;
 use registry_client::proto::GetStatusReply;
 use registry_client::{NodeStatus, comparable};
+use registry_presentation::sentence;
 
 /// Returns the value of a node's field `health`.
 pub(crate) fn health_name(ailment: Option<Ailment>) -> &'static str {
@@ -17,7 +18,7 @@ pub(crate) fn health_name(ailment: Option<Ailment>) -> &'static str {
 pub(crate) fn describe_unhealthy(health: &Health<'_>) -> Vec<String> {
     let describe = |status: &GetStatusReply| {
         let (name, ailment) = (&status.node_name, health.ailment_of(status)?);
-        Some(format!("{name} is not healthy: {ailment}"))
+        Some(sentence!("{name} is not healthy: {ailment}"))
     };
     let mut sentences: Vec<String> =
         health.responding().iter().filter_map(|(_, status)| describe(status)).collect();

@@ -22,6 +22,7 @@ use registry_command_context::global::Global;
 use registry_presentation::language::worded;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::cluster;
+use registry_presentation::{say, sentence};
 use registry_support::errors::{Alarm, Usage};
 use registry_support::statuses::error_if_all_unreachable;
 use serde_json::Value;
@@ -228,7 +229,7 @@ pub fn record_page(
     let page = Page::default().one(record).many("nodes", nodes.collect());
     match names.is_empty() {
         true => page,
-        false => page.with_headline(format!(
+        false => page.with_headline(say!(
             "no response from {}: see `cluster status` for the reason",
             names.join(", ")
         )),
@@ -265,7 +266,7 @@ pub async fn observe(operator: &OperatorClient, at_index: Option<u64>) -> Result
 pub fn ensure_no_other_city_is_out(topology: &Topology, city: &str) -> Result<()> {
     if let Some(one) = topology.one_city.as_ref().filter(|one| one.city_out != city) {
         let other = &one.city_out;
-        bail!(Usage(format!("{other} is out of the quorum, not {city}: correct --city")));
+        bail!(Usage(say!("{other} is out of the quorum, not {city}: correct --city")));
     }
     Ok(())
 }
@@ -273,11 +274,12 @@ pub fn ensure_no_other_city_is_out(topology: &Topology, city: &str) -> Result<()
 /// Returns the verdict for a cluster that serves, with the facts that limit its service.
 fn serving_headline(health: &Health<'_>, one_city: &str) -> String {
     let silent = health.silent_cities().into_iter();
-    let silent = silent.map(|city| format!("a majority of {city} is unreachable from here"));
+    let silent = silent.map(|city| sentence!("a majority of {city} is unreachable from here"));
     let told = Some(one_city.to_owned()).filter(|told| !told.is_empty());
     let fenced = health.fenced().join(", ");
-    let fenced = (!fenced.is_empty())
-        .then(|| format!("{fenced} has lost acknowledged log entries and cannot vote: replace it"));
+    let fenced = (!fenced.is_empty()).then(|| {
+        sentence!("{fenced} has lost acknowledged log entries and cannot vote: replace it")
+    });
     let all = std::iter::once(worded("serving")).chain(fenced).chain(told).chain(silent);
     all.collect::<Vec<String>>().join("; ")
 }
@@ -329,10 +331,10 @@ pub fn page(observation: &Observation) -> Page {
     }
     page = describe_unhealthy(&health).into_iter().fold(page, Page::note);
     for fault in faults {
-        page = page.with_alarm(alarm(format!("the cluster does not serve: {fault}")));
+        page = page.with_alarm(alarm(sentence!("the cluster does not serve: {fault}")));
     }
     if agree == Some(false) {
-        let text = format!("nodes hold different states at log index {at_index}");
+        let text = sentence!("nodes hold different states at log index {at_index}");
         page = page.with_alarm(alarm(text));
     }
     page

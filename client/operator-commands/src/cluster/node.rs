@@ -11,6 +11,7 @@ use registry_command_context::awaited::awaited;
 use registry_command_context::global::Global;
 use registry_command_context::{confirmation, exit};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_presentation::views::{cluster, stamp};
 use registry_support::errors::Alarm;
 
@@ -96,7 +97,7 @@ impl Admit {
             peer_address: self.peer_address.clone(),
             client_address: self.client_address.clone(),
         };
-        let headline = format!(
+        let headline = say!(
             "node {} is admitted and is receiving the log; it has no vote: run `cluster seat` \
              once `cluster status` shows that its applied log index has caught up",
             self.node_id
@@ -115,7 +116,7 @@ impl Seat {
         let operator = global.operator()?;
         let reply = operator.seat_node(request).await?;
         let mut newest = reply.topology.clone().unwrap_or_default();
-        let what = format!("the leader to make node {} a voter", self.node_id);
+        let what = say!("the leader to make node {} a voter", self.node_id);
         let in_force = awaited(global, &what, async || {
             if let Some(topology) = record_since(&operator, log_index(reply.stamp)).await {
                 newest = topology;
@@ -130,7 +131,7 @@ impl Seat {
         Ok(match in_force {
             Ok(()) => page.with_headline(seated(self.node_id, &newest)),
             Err(changing) => {
-                let text = format!("node {} is not a voter yet: {changing}", self.node_id);
+                let text = say!("node {} is not a voter yet: {changing}", self.node_id);
                 let hint = "see `registryctl runbook node-replaced`";
                 page.with_headline(changing).with_alarm(not_done(text, hint))
             }
@@ -149,15 +150,15 @@ fn seated(node_id: u64, topology: &Topology) -> String {
     let votes = topology.in_force.iter().any(|set| set.node_ids.contains(&node_id));
     match &topology.one_city {
         Some(one) if !votes => {
-            format!("node {node_id} will become a voter when {} rejoins the quorum", one.city_out)
+            say!("node {node_id} will become a voter when {} rejoins the quorum", one.city_out)
         }
-        _ => format!("node {node_id} is now a voter"),
+        _ => say!("node {node_id} is now a voter"),
     }
 }
 
 fn retired(node: &NodeRecord) -> String {
     let NodeRecord { node_id, node_name, city, .. } = node;
-    format!(
+    say!(
         "{node_name} in {city} will be retired permanently: it stops receiving the log, and its \
          id {node_id}, name and data folder can never be used again"
     )
@@ -192,7 +193,7 @@ impl Move {
         };
         let operator = global.operator()?;
         let reply = operator.move_node(request).await?;
-        let what = format!("node {} to resume replication at its new addresses", self.node_id);
+        let what = say!("node {} to resume replication at its new addresses", self.node_id);
         let follows = awaited(global, &what, async || {
             let nodes = operator.statuses_of_all(0).await;
             let answer = operator.status(&self.client_address, 0).await;
@@ -202,7 +203,7 @@ impl Move {
         Ok(match follows.await {
             Ok(told) => page.with_headline(told),
             Err(missing) => {
-                let text = format!("the new addresses are recorded, but {missing}");
+                let text = say!("the new addresses are recorded, but {missing}");
                 let hint = "`cluster status` shows when the node has caught up; see `registryctl \
                      runbook operation`";
                 page.with_headline(text.clone()).with_alarm(not_done(text, hint))
@@ -221,20 +222,18 @@ impl Move {
         match answer {
             Ok(status) if status.node_id == *node_id => {}
             Ok(status) => {
-                return Err(format!(
+                return Err(say!(
                     "a different node, node {}, responds at {client_address}",
                     status.node_id
                 ));
             }
             Err(error) => {
-                return Err(format!(
-                    "node {node_id} does not respond at {client_address}: {error}"
-                ));
+                return Err(say!("node {node_id} does not respond at {client_address}: {error}"));
             }
         }
         let health = Health::new(nodes);
         let Some(leader) = health.leader() else {
-            return Err(format!(
+            return Err(say!(
                 "no leader responds, so it is unknown whether node {node_id} receives the log"
             ));
         };
@@ -243,8 +242,8 @@ impl Move {
         if leader.node_id != *node_id && !has_it {
             let name = &leader.node_name;
             return Err(match self.outdated_dial_address(leader) {
-                None => format!("the leader {name} cannot reach node {node_id} yet"),
-                Some(address) => format!(
+                None => say!("the leader {name} cannot reach node {node_id} yet"),
+                Some(address) => say!(
                     "the leader {name} cannot reach node {node_id}: it dials {address}, because \
                      its configuration file overrides the cluster topology; correct \
                      `[[members]]` or `[[dial]]` in that file, and restart the leader"
@@ -254,12 +253,12 @@ impl Move {
         let answers = nodes.iter().filter_map(|node| node.status.as_ref().ok());
         let elsewhere = answers.filter(|by| self.outdated_dial_address(by).is_some());
         let elsewhere: Vec<&str> = elsewhere.map(|by| by.node_name.as_str()).collect();
-        let followed = format!(
+        let followed = say!(
             "node {node_id} is replicating the log, and clients can reach it at {client_address}"
         );
         Ok(match &elsewhere[..] {
             [] => followed,
-            names => format!(
+            names => say!(
                 "{followed}; the configuration of {} still has an address other than \
                  {peer_address} for this node: correct that configuration before the old \
                  address is shut down",

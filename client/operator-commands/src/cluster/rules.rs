@@ -10,6 +10,7 @@ use registry_command_context::lists::item;
 use registry_command_context::proposals::cluster::rules;
 use registry_command_context::proposals::{self, display};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 
 use crate::failover::{check_lines, failed_checks};
 
@@ -67,9 +68,9 @@ impl Activate {
         if self.dry_run {
             let but = match &self.without[..] {
                 [] => String::new(),
-                without => format!(" except {}", without.join(", ")),
+                without => say!(" except {}", without.join(", ")),
             };
-            let headline = format!("every node{but} supports version {} of the rules", self.to);
+            let headline = say!("every node{but} supports version {} of the rules", self.to);
             let changes = rules::changes_for_callers(self.to);
             return Ok(display::listing(looked.with_headline(headline), changes));
         }

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use registry_drill::target::is_target_command;
+use registry_presentation::say;
 
 use super::hosts::RENDERED_KEYS;
 use super::topology::{Host, Layout, Mistake, Runtime, Topology};
@@ -31,7 +32,7 @@ fn require_plain(key: &str, value: &str, limit: usize, signs: &str) -> Outcome {
     let is_valid = value.len() <= limit
         && value.starts_with(|first: char| first.is_ascii_alphanumeric())
         && value.chars().all(|letter| letter.is_ascii_alphanumeric() || signs.contains(letter));
-    let text = format!(
+    let text = say!(
         "{value:?} is not allowed here: use 1 to {limit} letters, digits and characters of \
          \"{signs}\", and begin with a letter or a digit"
     );
@@ -44,12 +45,12 @@ fn require_name(key: &str, name: &str) -> Outcome {
         && name.starts_with(|first: char| first.is_ascii_lowercase())
         && !name.ends_with('-')
         && name.chars().all(is_allowed);
-    let text = format!(
+    let text = say!(
         "{name:?} is not a valid name: use up to {MAX_NAME_LENGTH} lower-case letters, digits and \
          hyphens, begin with a letter, and do not end with a hyphen"
     );
     require(is_valid, key, text)?;
-    let text = format!("the name {name:?} is reserved by Ansible: choose another name");
+    let text = say!("the name {name:?} is reserved by Ansible: choose another name");
     require(!RESERVED_NAMES.contains(&name), key, text)
 }
 
@@ -60,11 +61,7 @@ struct UniqueValues(BTreeSet<(&'static str, String)>);
 impl UniqueValues {
     fn add(&mut self, key: &str, kind: &'static str, value: &str) -> Outcome {
         let is_new = self.0.insert((kind, value.to_ascii_lowercase()));
-        require(
-            is_new,
-            key,
-            format!("{value} appears twice, but must be unique: change one of them"),
-        )
+        require(is_new, key, say!("{value} appears twice, but must be unique: change one of them"))
     }
 }
 
@@ -147,7 +144,7 @@ impl Topology {
         unique.add(&name, "name", &host.name)?;
         let address = host.ip;
         let is_local = address.is_loopback() || address.is_unspecified() || address.is_multicast();
-        let text = format!("other hosts cannot connect to {address}: give the host's own address");
+        let text = say!("other hosts cannot connect to {address}: give the host's own address");
         require(!is_local, &ip, text)?;
         let is_same_family =
             self.hosts().take(1).all(|(_, of)| of.ip.is_ipv4() == address.is_ipv4());
@@ -172,7 +169,7 @@ impl Topology {
         let found = listed.join(", ");
         match self.layout {
             Layout::DualCity => {
-                let text = format!(
+                let text = say!(
                     "the layout dual-city needs two cities with 3 hosts each, not counting spare \
                      hosts, but the file has [{found}]"
                 );
@@ -180,7 +177,7 @@ impl Topology {
             }
             // Drills treat the first two cities as the main cities.
             Layout::Witnessed => {
-                let text = format!(
+                let text = say!(
                     "the layout witnessed needs two cities with 2 hosts each, followed by a \
                      witness site with 1 host, not counting spare hosts, but the file has [{found}]"
                 );
@@ -192,7 +189,7 @@ impl Topology {
     fn check_settings(&self) -> Outcome {
         for (section, settings) in &self.settings {
             let derived = |name: &str| {
-                format!("{name} is derived from the topology: remove it from the settings")
+                say!("{name} is derived from the topology: remove it from the settings")
             };
             let key = format!("settings.{section}");
             require_plain(&key, section, 64, "_")?;
@@ -213,7 +210,7 @@ impl Topology {
         }
         for name in self.drill.commands.keys() {
             let text =
-                format!("drills have no command {name:?}: `registryctl runbook drills` lists them");
+                say!("drills have no command {name:?}: `registryctl runbook drills` lists them");
             require(is_target_command(name), &format!("drill.commands.{name}"), text)?;
         }
         Ok(())

@@ -7,6 +7,7 @@ use std::path::{Component, Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 use diffy::{DiffOptions, PatchFormatter};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
 use serde::{Deserialize, Serialize};
@@ -33,7 +34,7 @@ impl Manifest {
         let Some(text) = read_if_present(&path)? else {
             ensure!(
                 !fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()),
-                Usage(format!(
+                Usage(say!(
                     "the folder {shown} contains files that this command did not write: give a \
                      new or empty folder with --out"
                 ))
@@ -42,7 +43,7 @@ impl Manifest {
         };
         let manifest =
             serde_json::from_str(&text).ok().filter(Self::is_valid).ok_or_else(|| {
-                Usage(format!(
+                Usage(say!(
                     "{} is damaged, or was written by a newer release: give a new or empty folder \
                  with --out",
                     path.display()
@@ -110,7 +111,7 @@ impl Plan {
         if let Some(Manifest { cluster_id, layout, files, .. }) = &previous {
             ensure!(
                 *cluster_id == manifest.cluster_id && *layout == manifest.layout,
-                Usage(format!(
+                Usage(say!(
                     "the folder {} belongs to the cluster {cluster_id} with the layout {layout}, \
                      and a cluster's id and layout never change: correct the topology file, or \
                      give another folder with --out for a new cluster",
@@ -134,7 +135,7 @@ impl Plan {
     pub(super) fn apply(&self) -> Result<()> {
         for change in self.changes.iter().filter(|change| change.after.is_none()) {
             let path = self.folder.join(&change.path);
-            fs::remove_file(&path).with_context(|| format!("cannot remove {}", path.display()))?;
+            fs::remove_file(&path).with_context(|| say!("cannot remove {}", path.display()))?;
             if let Some(parent) = path.parent().filter(|parent| *parent != self.folder) {
                 // This fails while the folder contains other files, which is intended.
                 let _ = fs::remove_dir(parent);
@@ -154,13 +155,13 @@ fn read_if_present(path: &Path) -> Result<Option<String>> {
     match fs::read(path) {
         Ok(bytes) => Ok(Some(String::from_utf8_lossy(&bytes).into_owned())),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(error).with_context(|| format!("cannot read {}", path.display())),
+        Err(error) => Err(error).with_context(|| say!("cannot read {}", path.display())),
     }
 }
 
 fn write(path: &Path, text: &str) -> Result<()> {
     if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder).with_context(|| format!("cannot write {}", path.display()))?;
+        fs::create_dir_all(folder).with_context(|| say!("cannot write {}", path.display()))?;
     }
     output_file::replace(path, text.as_bytes(), Audience::Public)
 }

@@ -21,6 +21,7 @@ use clap::{Args, Subcommand};
 use registry_command_context::global::Global;
 use registry_presentation::language::say;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 
 use self::folder::{Change, Plan};
 use self::topology::Topology;
@@ -81,9 +82,9 @@ impl Render {
     fn page(&self, plan: &Plan) -> Page {
         let (folder, count) = (self.out.display(), plan.changes.len());
         let summary = match (count, self.dry_run) {
-            (0, _) => format!("the folder {folder} is up to date"),
-            (_, true) => format!("files that would change in {folder}: {count}"),
-            (_, false) => format!("files changed in {folder}: {count}"),
+            (0, _) => say!("the folder {folder} is up to date"),
+            (_, true) => say!("files that would change in {folder}: {count}"),
+            (_, false) => say!("files changed in {folder}: {count}"),
         };
         // The first rendering adds every file, so its diff would only repeat the files.
         let diff: String = match plan.is_first && !self.dry_run {

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use registry_presentation::say;
 use serde::Deserialize;
 
 /// A network such as `10.3.0.0/24`, or a single address.
@@ -24,8 +25,7 @@ impl TryFrom<String> for Network {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let invalid =
-            || format!("{text:?} is not an IP address or a network such as \"10.3.0.0/24\"");
+        let invalid = || say!("{text:?} is not an IP address or a network such as \"10.3.0.0/24\"");
         let Some((address, prefix)) = text.split_once('/') else {
             return text.parse::<IpAddr>().map(Self::from).map_err(|_| invalid());
         };
@@ -33,7 +33,7 @@ impl TryFrom<String> for Network {
         let prefix: u32 = prefix.parse().map_err(|_| invalid())?;
         let first = first_address(address, prefix).ok_or_else(invalid)?;
         if first != address {
-            return Err(format!(
+            return Err(say!(
                 "{text:?} is ambiguous: write \"{address}\" for one machine, or \
                  \"{first}/{prefix}\" for the whole network"
             ));

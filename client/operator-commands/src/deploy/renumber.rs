@@ -10,6 +10,7 @@ use registry_client::health::{Sickness, fitness};
 use registry_client::proto::{self, NodeRecord};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
 use registry_support::statuses::error_if_all_unreachable;
@@ -40,10 +41,10 @@ impl Renumber {
         let mut statuses = health.responding().iter().map(|(_, status)| *status);
         let split = statuses.find(|it| fitness(it).sickness() == Some(Sickness::LedgerSplit));
         if let Some(name) = split.map(|status| &status.node_name) {
-            bail!(
+            bail!(say!(
                 "{name} reports a split ledger, so nothing was changed: follow `registryctl \
                  runbook ledger-split` first"
-            );
+            ));
         }
         let leader = health.leader().context("no leader responds: see `cluster status`")?;
         let cluster = leader.topology.clone().unwrap_or_default();
@@ -51,7 +52,7 @@ impl Renumber {
             (&leader.cluster_id, Topology::parse(&source, &self.topology)?.cluster_id);
         ensure!(
             *found == own,
-            Usage(format!("the topology file describes the cluster {own}, not {found}"))
+            Usage(say!("the topology file describes the cluster {own}, not {found}"))
         );
         let renumbered = renumbered(&source, &self.topology, city, &cluster)?;
         if renumbered != source {
@@ -88,7 +89,7 @@ pub(super) fn renumbered(
     let topology = Topology::parse(source, path)?;
     ensure_no_other_city_is_out(cluster, city)?;
     let Some(city_index) = topology.cities.iter().position(|of| of.name == city) else {
-        bail!(Usage(format!("the topology file has no city {city:?}")));
+        bail!(Usage(say!("the topology file has no city {city:?}")));
     };
     let of_file = topology.hosts().map(|(_, host)| (host.id, host.name.clone()));
     let of_cluster = cluster.nodes.iter().map(|node| (node.node_id, node.node_name.clone()));
@@ -102,7 +103,7 @@ pub(super) fn renumbered(
         let old = &host.name;
         ensure!(
             cluster.one_city.is_some(),
-            Usage(format!(
+            Usage(say!(
                 "{old} is retired, but {city} is in the quorum: list the city's current nodes in \
                  the topology file"
             ))

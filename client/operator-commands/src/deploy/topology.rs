@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use anyhow::{Error, Result};
+use registry_presentation::say;
 use registry_support::errors::{Advice, Place, Usage};
 use registry_support::text::read_text;
 use serde::Deserialize;
@@ -189,7 +190,7 @@ impl Topology {
                  every key";
             Error::new(Usage(text))
                 .context(Advice(advice.to_owned()))
-                .context(Place(format!("line {line}, column {column} of {file}")))
+                .context(Place(say!("line {line}, column {column} of {file}")))
         };
         let topology: Self = de::from_str(source).map_err(|error| {
             // The parser's message can span several lines.

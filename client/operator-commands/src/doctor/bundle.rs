@@ -10,6 +10,7 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::proto::{DiagnoseReply, GetStatusReply};
 use registry_command_context::global::Global;
+use registry_presentation::language::{self, Reader};
 use registry_presentation::output::{Page, Record};
 use registry_support::output_file::{self, Audience};
 use serde_json::{Value, json};
@@ -63,7 +64,8 @@ pub struct SupportBundle {
 impl SupportBundle {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         output_file::must_be_new(&self.out)?;
-        let (files, missing) = contents(Survey::take(&global.operator()?, true).await?);
+        let survey = Survey::take(&global.operator()?, true).await?;
+        let (files, missing) = language::read_by(Reader::Program, || contents(survey));
         let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
         for (name, text) in &files {
             archive.start_file(name.as_str(), SimpleFileOptions::default())?;

@@ -8,6 +8,7 @@ use registry_client::health::Ailment;
 use registry_client::proto::{Topology, VoterSet};
 use registry_presentation::language::worded;
 use registry_presentation::output::Record;
+use registry_presentation::{say, sentence};
 
 use super::finding::{Code, Finding, Findings, Severity};
 use super::survey::{Node, Survey};
@@ -61,7 +62,7 @@ fn judge(
     sealed: &OverrideFile,
 ) -> Result<String, Finding> {
     let unsafe_because =
-        |why: &str| Code::CityLossUnsafe.because(format!("if {lost} were lost, {why}"));
+        |why: &str| Code::CityLossUnsafe.because(sentence!("if {lost} were lost, {why}"));
     let other = topology.cities.iter().find(|city| city.city != lost && !city.is_witness);
     let is_only_copy = topology.one_city.as_ref().is_some_and(|it| it.durable_city == lost);
     let Some(other) = other.map(|city| &city.city).filter(|_| !is_only_copy) else {
@@ -83,7 +84,9 @@ fn judge(
             for node in &survivors {
                 if let Some(obstacle) = node.diagnosis.and_then(|it| it.obstacles.first()) {
                     let name = node.name();
-                    return Err(unsafe_because(&format!("{name} could not fail over: {obstacle}")));
+                    return Err(unsafe_because(&sentence!(
+                        "{name} could not fail over: {obstacle}"
+                    )));
                 }
             }
             authorization(other, topology, sealed)
@@ -91,7 +94,7 @@ fn judge(
     };
     match survivors.iter().find(|node| node.diagnosis.is_none()).map(|node| node.name()) {
         Some(name) if how.is_ok() => Err(Code::NodeNotChecked
-            .because(format!("it is unknown whether {name} could continue without {lost}"))),
+            .because(sentence!("it is unknown whether {name} could continue without {lost}"))),
         _ => how,
     }
 }
@@ -113,20 +116,20 @@ fn authorization(
     sealed: &OverrideFile,
 ) -> Result<String, Finding> {
     if topology.recovery_city == city {
-        return Ok(format!("two operators can fail over to {city}, the recovery city"));
+        return Ok(sentence!("two operators can fail over to {city}, the recovery city"));
     }
     if !topology.overrides.iter().any(|issued| issued.city == city) {
         let cause =
-            format!("{city} is not the recovery city, and has no override to fail over with");
+            sentence!("{city} is not the recovery city, and has no override to fail over with");
         return Err(Code::NoOverride.because(cause));
     }
     match sealed {
         OverrideFile::ValidFor(holder) if holder == city => {
-            Ok(format!("two operators can fail over to {city} with the verified override"))
+            Ok(sentence!("two operators can fail over to {city} with the verified override"))
         }
         OverrideFile::Invalid(finding) => Err(finding.clone()),
         OverrideFile::ValidFor(_) | OverrideFile::NotVerified => Err(Code::OverrideNotChecked
-            .because(format!("an override was issued to {city}, but its file was not verified"))),
+            .because(sentence!("an override was issued to {city}, but its file was not verified"))),
     }
 }
 
@@ -139,7 +142,7 @@ fn verify(file: &Path, topology: &Topology, members: &[Node<'_>]) -> OverrideFil
             Ok(Some(city)) => result = OverrideFile::ValidFor(city),
             Err(error) => {
                 let (file, why) = (file.display(), format!("{error:#}"));
-                let cause = format!("the override {file} would be refused: {why}");
+                let cause = sentence!("the override {file} would be refused: {why}");
                 return OverrideFile::Invalid(Code::OverrideInvalid.because(cause));
             }
         }
@@ -159,7 +162,10 @@ fn verify_for(node: Node<'_>, file: &Path, topology: &Topology) -> Result<Option
     ensure!(is_current, "it was used or replaced, or belongs to another cluster");
     let signers = || topology.nodes.iter().filter(|it| verified.signed_by.contains(&it.node_id));
     for city in topology.cities.iter().filter(|city| !city.is_witness).map(|city| &city.city) {
-        ensure!(signers().any(|it| it.city == *city), "no node in {city} signed the override");
+        ensure!(
+            signers().any(|it| it.city == *city),
+            say!("no node in {city} signed the override")
+        );
     }
     Ok(Some(stated.city))
 }

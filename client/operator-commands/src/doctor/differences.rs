@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use registry_client::hex;
+use registry_presentation::sentence;
 
 use super::finding::{Code, Findings};
 use super::survey::{Node, Survey};
@@ -67,7 +68,7 @@ impl Comparison<'_> {
         let deviating: Vec<&str> = minorities.flatten().copied().collect();
         let values = groups.iter().map(|(value, names)| format!("{value} ({})", names.join(" ")));
         let values = values.collect::<Vec<String>>().join(", ");
-        let cause = format!("{key} differs between the nodes: {values}");
+        let cause = sentence!("{key} differs between the nodes: {values}");
         self.findings.add_for(&deviating, code.because(cause));
     }
 }

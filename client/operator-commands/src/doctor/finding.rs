@@ -2,6 +2,7 @@
 
 use registry_presentation::language::{say, worded};
 use registry_presentation::output::Record;
+use registry_presentation::say;
 
 /// How serious a finding is, the most serious first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -175,7 +176,7 @@ impl Findings {
             Record::default()
                 .with_text(heading.trim_end().to_owned())
                 .with_text(cause.clone())
-                .with_text(format!("remedy: {remedy}"))
+                .with_text(say!("remedy: {remedy}"))
                 .with("severity", severity.name())
                 .with("code", code)
                 .with("nodes", nodes)

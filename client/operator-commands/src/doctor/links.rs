@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use registry_client::proto::PeerLink;
 use registry_presentation::language::worded;
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use serde_json::Value;
 
 use super::finding::{Code, Findings};
@@ -51,10 +52,10 @@ fn check_link(survey: &Survey, from: Node<'_>, link: &PeerLink, findings: &mut F
     let is_slow = |heartbeat_ms: &u64| link.round_trip_us / 500 >= *heartbeat_ms;
     let finding = if !failure.is_empty() {
         let code = if link.rejected { Code::LinkRejected } else { Code::LinkDown };
-        code.because(format!("cannot call {to} at {peer_address}: {failure}"))
+        code.because(sentence!("cannot call {to} at {peer_address}: {failure}"))
     } else if let Some(heartbeat_ms) = heartbeat_ms.filter(is_slow) {
         let ms = milliseconds(link.round_trip_us);
-        Code::LinkSlow.because(format!(
+        Code::LinkSlow.because(sentence!(
             "a round trip to {to} takes {ms} ms, at least half of the heartbeat interval of \
              {heartbeat_ms} ms"
         ))
@@ -73,8 +74,8 @@ fn check_clock(node: Node<'_>, findings: &mut Findings) {
     let Some(offset_ms) = nearest.filter(|_| far.count() * 2 > offsets.len()) else { return };
     let ms = offset_ms.saturating_abs();
     let cause = match *offset_ms < 0 {
-        true => format!("the node's clock is at least {ms} ms ahead of most other nodes"),
-        false => format!("the node's clock is at least {ms} ms behind most other nodes"),
+        true => sentence!("the node's clock is at least {ms} ms ahead of most other nodes"),
+        false => sentence!("the node's clock is at least {ms} ms behind most other nodes"),
     };
     findings.add_for(&[node.name()], Code::ClockOffset.because(cause));
 }
@@ -85,7 +86,7 @@ fn check_local_clock(survey: &Survey, findings: &mut Findings) {
     let nearest = responding.map(|node| node.clock_offset_ms.saturating_abs()).min();
     if let Some(ms) = nearest.filter(|ms| *ms > MAX_LOCAL_CLOCK_OFFSET_MS) {
         let cause =
-            format!("this machine's clock differs from every node's clock by {ms} ms or more");
+            sentence!("this machine's clock differs from every node's clock by {ms} ms or more");
         findings.add(Code::LocalClockOffset.because(cause));
     }
 }

@@ -21,6 +21,7 @@ use registry_command_context::duration::Period;
 use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Alarm;
 
 pub(crate) use self::bundle::SupportBundle;
@@ -87,7 +88,7 @@ impl Doctor {
             None => ("healthy", false),
         };
         let page = Page::default()
-            .with_headline(format!("errors {errors}, warnings {warnings}, not checked {unchecked}"))
+            .with_headline(say!("errors {errors}, warnings {warnings}, not checked {unchecked}"))
             .one(Record::default().with_detail("result", result).and(precautions))
             .many("nodes", nodes)
             .many("links", links)

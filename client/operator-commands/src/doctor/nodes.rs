@@ -4,6 +4,7 @@ use registry_client::health::{Sickness, fitness};
 use registry_client::proto::{Alarm, GetStatusReply};
 use registry_command_context::operations::is_unknown_call;
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use serde_json::Value;
 
 use super::finding::{Code, Finding, Findings, Severity};
@@ -44,7 +45,7 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
         let fsync_us = average_fsync_us(status);
         if let Some(us) = fsync_us.filter(|us| *us > max_fsync_ms.saturating_mul(1_000)) {
             let ms = milliseconds(us);
-            let cause = format!("an fsync takes {ms} ms on average, more than {max_fsync_ms} ms");
+            let cause = sentence!("an fsync takes {ms} ms on average, more than {max_fsync_ms} ms");
             findings.add_for(&name, Code::FsyncSlow.because(cause));
         }
         rows.push(
@@ -78,11 +79,11 @@ fn check_service(survey: &Survey, findings: &mut Findings) {
         return findings.add(Code::NotBootstrapped.because(cause));
     }
     for fault in survey.health().faults() {
-        findings.add(Code::NotServing.because(format!("the cluster does not serve: {fault}")));
+        findings.add(Code::NotServing.because(sentence!("the cluster does not serve: {fault}")));
     }
     let at_index = survey.compared_index;
     if digests_agree(&survey.nodes, at_index) == Some(false) {
-        let cause = format!("nodes hold different states at log index {at_index}");
+        let cause = sentence!("nodes hold different states at log index {at_index}");
         findings.add(Code::StatesDiffer.because(cause));
     }
 }
@@ -106,7 +107,8 @@ fn check_responses(survey: &Survey, findings: &mut Findings) {
                     true => "it runs an older release, or the caller is not an operator".to_owned(),
                     false => error.to_string(),
                 };
-                let cause = format!("the node's host, settings and links were not checked: {why}");
+                let cause =
+                    sentence!("the node's host, settings and links were not checked: {why}");
                 findings.add_for(&[&status.node_name], Code::NodeNotChecked.because(cause));
             }
             (Ok(_), _) => {}
@@ -139,6 +141,6 @@ fn from_alarm(alarm: &Alarm) -> Finding {
         severity: if is_warning { Severity::Warning } else { Severity::Error },
         code: alarm.code.clone(),
         cause: alarm.text.clone(),
-        remedy: format!("follow `registryctl runbook {runbook}`"),
+        remedy: sentence!("follow `registryctl runbook {runbook}`"),
     }
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use registry_drill::history::{self, PastDrill};
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 
 use super::finding::{Code, Findings};
 use super::survey::{Node, Survey};
@@ -77,7 +78,8 @@ fn check_backups(backup: LastTime, archive: LastTime, verified: LastTime, findin
         LastTime::Never => findings.add(Code::BackupOld.because("no backup has been taken")),
         LastTime::AgeMs(age_ms) if age_ms > MAX_BACKUP_AGE_MS => {
             let hours = age_ms / HOUR_MS;
-            findings.add(Code::BackupOld.because(format!("the last backup is {hours} hours old")));
+            findings
+                .add(Code::BackupOld.because(sentence!("the last backup is {hours} hours old")));
         }
         LastTime::AgeMs(_) => {}
     }
@@ -123,12 +125,13 @@ pub(super) fn check_drills(drills: &[PastDrill], now_ms: i64, findings: &mut Fin
         }
         Some(age_ms) if age_ms > MAX_DRILL_AGE_MS => {
             let days = age_ms / DAY_MS;
-            findings.add(Code::DrillOld.because(format!("the last drill was {days} days ago")));
+            findings.add(Code::DrillOld.because(sentence!("the last drill was {days} days ago")));
         }
         Some(_) => {}
     }
     let latest: BTreeMap<&str, bool> = drills.iter().map(|it| (&*it.name, it.passed)).collect();
     for (name, _) in latest.into_iter().filter(|(_, passed)| !passed) {
-        findings.add(Code::DrillFailed.because(format!("the last run of the drill {name} failed")));
+        findings
+            .add(Code::DrillFailed.because(sentence!("the last run of the drill {name} failed")));
     }
 }

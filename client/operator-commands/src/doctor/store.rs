@@ -5,6 +5,7 @@ use std::path::Path;
 use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_offsite::probe::{Access, Probe};
+use registry_presentation::sentence;
 
 use super::finding::{Code, Findings};
 use super::survey::Survey;
@@ -26,7 +27,7 @@ pub(super) async fn check(file: &Path, global: &Global, survey: &Survey, finding
     if let Some(offset_ms) = clock_offset_ms.map(i64::abs).filter(|ms| *ms > MAX_CLOCK_OFFSET_MS) {
         let seconds = offset_ms / 1_000;
         let cause =
-            format!("the clocks of the object store and of this machine differ by {seconds} s");
+            sentence!("the clocks of the object store and of this machine differ by {seconds} s");
         findings.add(Code::StoreClockOffset.because(cause));
     }
     match access {

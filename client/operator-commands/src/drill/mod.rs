@@ -24,6 +24,7 @@ use registry_drill::session::Session;
 use registry_drill::target::{LAYOUTS, Target};
 use registry_presentation::language::Language;
 use registry_presentation::output::{self, Page, Record};
+use registry_presentation::say;
 use registry_support::errors::{Alarm, Coded, Usage};
 
 use self::readiness::{Evidence, ReadinessOptions};
@@ -210,22 +211,23 @@ impl DrillCommand {
         let typed = match &self.confirm {
             Some(typed) => typed.clone(),
             None if std::io::stdin().is_terminal() => {
-                output::ask(&format!(
+                output::ask(&say!(
                     "This kills processes and cuts the network of {:?}, a {} cluster.\nType its \
                      name to continue: ",
-                    target.name, target.layout
+                    target.name,
+                    target.layout
                 ));
                 let mut line = String::new();
                 std::io::stdin().lock().read_line(&mut line)?;
                 line.trim().to_owned()
             }
-            None => bail!(Usage(format!(
+            None => bail!(Usage(say!(
                 "a drill on {:?} kills its processes: give its name with --confirm",
                 target.name
             ))),
         };
         if typed != target.name {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "{typed:?} is not the target's name {:?}: nothing was done",
                 target.name
             )));
@@ -372,14 +374,11 @@ impl DrillCommand {
 
 fn announce(drill: Drill, conditions: &Conditions) {
     let Conditions { target, layout, runs, .. } = conditions;
-    output::note(&format!(
-        "drill {}, layout {layout}, cluster {target}, runs: {runs}",
-        drill.name()
-    ));
+    output::note(&say!("drill {}, layout {layout}, cluster {target}, runs: {runs}", drill.name()));
 }
 
 fn not_here(drill: Drill, why: &str) -> Usage {
-    Usage(format!("{} cannot run on this cluster: {why}; nothing was done", drill.name()))
+    Usage(say!("{} cannot run on this cluster: {why}; nothing was done", drill.name()))
 }
 
 fn left_out(drill: Drill, place: &Place, why: String) -> LeftOut {
@@ -387,7 +386,7 @@ fn left_out(drill: Drill, place: &Place, why: String) -> LeftOut {
         Place::Given(target) => target.layout.clone(),
         Place::Local { layout } => layout.clone(),
     };
-    output::note(&format!("skipping the drill {} for the layout {layout}: {why}", drill.name()));
+    output::note(&say!("skipping the drill {} for the layout {layout}: {why}", drill.name()));
     LeftOut { name: drill.name(), layout, why }
 }
 
@@ -395,7 +394,7 @@ fn note(session: Result<Session>, sessions: &mut Vec<Session>, failures: &mut Ve
     match session {
         Ok(session) => sessions.push(session),
         Err(error) => {
-            output::note(&format!("  failed: {error:#}"));
+            output::note(&say!("  failed: {error:#}"));
             failures.push(format!("{error:#}"));
         }
     }
@@ -417,12 +416,12 @@ fn page(
     let headline = match (failed.len(), kept.len()) {
         (0, 0) => "no drill took place".to_owned(),
         (0, 1) => "the drill passed".to_owned(),
-        (0, all) => format!("all {all} drills passed"),
-        (failed, all) => format!("{failed} of {all} drills failed"),
+        (0, all) => say!("all {all} drills passed"),
+        (failed, all) => say!("{failed} of {all} drills failed"),
     };
     let headline = match left_out.len() {
         0 => headline,
-        count => format!("{headline}; {count} skipped"),
+        count => say!("{headline}; {count} skipped"),
     };
     let optional = |ms: Option<u64>| ms.map_or_else(String::new, |ms| ms.to_string());
     let lines = kept.iter().map(|kept| {

@@ -6,6 +6,7 @@ use registry_client::recovery::{Branch, Comparison, SplitError};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views;
+use registry_presentation::{say, sentence};
 use registry_support::errors::Usage;
 
 #[derive(Debug, Args)]
@@ -40,17 +41,17 @@ impl Compare {
             .with("common_events", common_events)
             .with("next_after_event", if is_complete { 0 } else { last_listed });
         let mut page = Page::default()
-            .with_headline(format!("the two ledgers differ after event {common_events}"))
+            .with_headline(say!("the two ledgers differ after event {common_events}"))
             .one(summary)
             .many("ledgers", ledgers)
             .told("events", events);
         if !is_complete {
-            page = page.with_warning(format!(
+            page = page.with_warning(sentence!(
                 "the list is incomplete: continue with --after-event {last_listed}"
             ));
         }
         if !unreachable.is_empty() {
-            page = page.with_warning(format!(
+            page = page.with_warning(sentence!(
                 "these nodes did not respond, and may have further bookings: {}",
                 unreachable.join(", ")
             ));

@@ -17,6 +17,7 @@ use registry_client::proto::{CityLeave, CityReturn, PreferCityRequest, RecoveryR
 use registry_command_context::global::Global;
 use registry_command_context::proposals;
 use registry_presentation::output::Page;
+use registry_presentation::say;
 
 use crate::cluster::health::Health;
 use crate::cluster::node;
@@ -179,11 +180,11 @@ impl Prefer {
 fn preferred(city: &str, leads_in: Option<&str>) -> String {
     match leads_in {
         _ if city.is_empty() => "the leader may be in any city".to_owned(),
-        Some(leads_in) if leads_in == city => format!("the leader is in {city}, as preferred"),
-        other => format!(
+        Some(leads_in) if leads_in == city => say!("the leader is in {city}, as preferred"),
+        other => say!(
             "{city} is preferred, and the leader is {}: the leadership moves to {city} once a \
              voter there has been up to date for five seconds; check with `cluster status`",
-            other.map_or("not yet elected".to_owned(), |other| format!("in {other}"))
+            other.map_or("not yet elected".to_owned(), |other| say!("in {other}"))
         ),
     }
 }

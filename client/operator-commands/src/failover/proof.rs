@@ -7,6 +7,7 @@ use anyhow::{Result, bail};
 use registry_client::backup::archive::end_of_archive;
 use registry_client::proto::RecoveryPlan;
 use registry_client::recovery::Proof;
+use registry_presentation::{say, sentence};
 use registry_support::errors::Usage;
 use serde_json::{Value, json};
 
@@ -18,7 +19,7 @@ pub(super) fn archived(folder: &Path, plan: &RecoveryPlan) -> Result<Option<(u64
     let end = end_of_archive(folder)?;
     let before = plan.recovery_epoch.saturating_sub(1);
     if (end.cluster_id.as_str(), end.recovery_epoch) != (plan.cluster_id.as_str(), before) {
-        bail!(Usage(format!(
+        bail!(Usage(say!(
             "{} is an archive of {} in recovery epoch {}, but the survivors belong to {} in \
              epoch {before}",
             folder.display(),
@@ -44,9 +45,9 @@ pub(super) fn may_be_lost(proof: &Proof) -> String {
     match (proof.is_proven, proof.acknowledged_through) {
         (true, _) => String::new(),
         (false, Some(last)) => {
-            format!("log entries {} to {last}, and any later entries", proof.kept_through + 1)
+            sentence!("log entries {} to {last}, and any later entries", proof.kept_through + 1)
         }
-        (false, None) => format!("any entries after log entry {}", proof.kept_through),
+        (false, None) => sentence!("any entries after log entry {}", proof.kept_through),
     }
 }
 
@@ -65,14 +66,14 @@ pub(super) fn told(proof: &Proof) -> Value {
 pub(super) fn risks(proof: &Proof) -> Vec<String> {
     let mut risks = Vec::new();
     if !proof.lacking.is_empty() {
-        risks.push(format!(
+        risks.push(sentence!(
             "{}: the node's log is missing acknowledged entries, because its disk was rolled \
              back to an older copy; the recovery uses the log of the other survivors",
             proof.lacking.join(", ")
         ));
     }
     if !proof.is_proven && !proof.doubtful.is_empty() {
-        risks.push(format!(
+        risks.push(sentence!(
             "the disks of {} may have been rolled back to an older copy: these nodes cannot \
              rule it out, because they were started after the city was lost or run an older \
              release. After such a rollback, {} may be lost. To check a log archive for later \
@@ -82,7 +83,7 @@ pub(super) fn risks(proof: &Proof) -> Vec<String> {
         ));
     }
     if let Some(last) = proof.acknowledged_through {
-        risks.push(format!(
+        risks.push(sentence!(
             "at least log entries {} to {last} were acknowledged, but no surviving node has \
              them: these entries would be lost, and their request ids would be treated as new",
             proof.kept_through + 1

@@ -14,6 +14,7 @@ use registry_command_context::awaited::awaited;
 use registry_command_context::global::Global;
 use registry_command_context::{confirmation, exit};
 use registry_presentation::output::{self, Page, Record};
+use registry_presentation::{say, sentence};
 use registry_support::errors::{Alarm, Coded, Usage};
 
 use super::proof::{self, may_be_lost, rpo_entries};
@@ -107,21 +108,21 @@ impl PreparedRecovery {
     fn success(&self, after: &RecoveryOutcome) -> String {
         let Self { survey, plan, .. } = self;
         let mut parts =
-            vec![format!("recovered: {} continues without {}", after.city, plan.lost_city)];
+            vec![sentence!("recovered: {} continues without {}", after.city, plan.lost_city)];
         let (absent, not_resumed) = (survey.absent(plan).join(", "), after.not_resumed.join(", "));
         if !absent.is_empty() {
-            parts.push(format!(
+            parts.push(sentence!(
                 "{absent} did not respond: start each such node and run this command again"
             ));
         }
         if !not_resumed.is_empty() {
-            parts.push(format!(
+            parts.push(sentence!(
                 "{not_resumed} did not resume service: read the node's log, then restart the \
                  node and run this command again, or replace the node"
             ));
         }
         for (name, _) in survey.omitted_as_sick(plan) {
-            parts.push(format!("{name} was left out: stop that node and replace it"));
+            parts.push(sentence!("{name} was left out: stop that node and replace it"));
         }
         parts.push("until `failover rebuild`, writes are stored in one city only".to_owned());
         parts.join("; ")
@@ -222,12 +223,12 @@ impl Recover {
         // reveals a further loss, which the operator must accept too.
         if let (true, Some(last)) = (is_new, proof.acknowledged_through) {
             if !self.accept_loss {
-                bail!(
+                bail!(say!(
                     "the archive ends at log entry {last}, but the surviving nodes' logs end at \
                      entry {}: restore from the archive (`registryctl runbook \
                      restore-from-backup`), or accept the loss with --accept-loss",
                     proof.kept_through
-                );
+                ));
             }
             plan.with_possible_loss = true;
         }
@@ -267,7 +268,7 @@ impl Recover {
         let (lost, sha256) = (output::word(&self.lost), hex(&plan_sha256(plan)));
         let with_override = if plan.with_override { " --with-override" } else { "" };
         let accept_loss = if plan.with_possible_loss { " --accept-loss" } else { "" };
-        output::note(&format!(
+        output::note(&say!(
             "the plan waits for a second operator: registryctl failover approve --lost {lost} \
              --plan {sha256}{with_override}{accept_loss}"
         ));
@@ -298,7 +299,7 @@ impl Approve {
         }
         let sha256 = hex(&plan_sha256(&plan));
         if seen.len() < 16 || !sha256.starts_with(&seen) {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "the surviving nodes' current state results in a different plan, with the hash \
                  {sha256}: compare the two plans with `failover recover --dry-run`"
             )));
@@ -315,12 +316,12 @@ impl Approve {
         if let Some(ApproveRecoveryReply { approved_by, is_repeated, .. }) = &first {
             let alone = approved_by.join(", ");
             if *is_repeated {
-                bail!(Usage(format!(
+                bail!(Usage(say!(
                     "{alone} has already approved this plan: a different person must give the \
                      second approval, with their own identity"
                 )));
             }
-            let next = format!(
+            let next = sentence!(
                 "so far only {alone} has approved the plan: a different person must run \
                  `failover recover`"
             );
@@ -340,21 +341,21 @@ impl Wipe {
         let (node_name, discard_split_ledger) = (self.node.clone(), self.discard_split_ledger);
         let request = registry_client::proto::WipeNodeRequest { node_name, discard_split_ledger };
         operator.wipe_node_with(endpoint, request).await?;
-        let what = format!("{} to exit", self.node);
+        let what = sentence!("{} to exit", self.node);
         let ended = awaited(global, &what, async || match operator.status(endpoint, 0).await {
             // A node that responds but is not bootstrapped also counts as exited, because its
             // service manager restarted it without data.
-            Ok(status) if status.bootstrapped => Err(format!("{} still responds", self.node)),
+            Ok(status) if status.bootstrapped => Err(sentence!("{} still responds", self.node)),
             Ok(_) | Err(_) => Ok(()),
         });
         if let Err(missing) = ended.await {
             let text =
-                format!("{missing}: the node was asked to erase its data, but has not exited");
+                sentence!("{missing}: the node was asked to erase its data, but has not exited");
             let hint = "check the node's log, and stop the node".to_owned();
             let alarm = Alarm { text: text.clone(), exit_code: exit::OTHER, hint };
             return Ok(Page::default().with_headline(text).with_alarm(alarm));
         }
-        let headline = format!(
+        let headline = say!(
             "{} has stopped serving, and will erase its data and exit; give the node a new id \
              and new TLS certificates before it joins again with `cluster admit`",
             self.node
@@ -371,7 +372,7 @@ fn check_obstacles(survey: &Survey, plan: &RecoveryPlan) -> Result<()> {
             let (name, obstacles) = (&reply.node_name, reply.obstacles.join("; "));
             bail!(Coded {
                 reason: "NO_PLAN",
-                text: format!(
+                text: sentence!(
                     "{name} could not complete the recovery, so nothing was changed: {obstacles}"
                 ),
                 hint: "fix the cause on the node's machine, or stop that node and recover with \
@@ -393,7 +394,7 @@ async fn rehearse(
     let rehearsals = survey.waiting(plan).map(async |survivor| {
         let (at, name) = (endpoint(survey, survivor.node_id)?, survivor.node_name.as_str());
         let rehearsed = operator.rehearse_recovery(at, plan, sealed).await;
-        anyhow::Ok((!rehearsed.with_context(|| format!("node {name}"))?).then_some(name))
+        anyhow::Ok((!rehearsed.with_context(|| say!("node {name}"))?).then_some(name))
     });
     let older: Result<Vec<Option<&str>>> = join_all(rehearsals).await.into_iter().collect();
     let older = older?.into_iter().flatten().collect::<Vec<&str>>().join(", ");
@@ -404,14 +405,14 @@ async fn rehearse(
         let ailment = Ailment::Sick(*sickness);
         bail!(Coded {
             reason: "NO_PLAN",
-            text: format!(
+            text: sentence!(
                 "{name} could not complete the recovery, so nothing was changed: {ailment}"
             ),
             hint: "stop that node and run this command again, because a survivor of an older \
                    release cannot leave out a node that responds",
         });
     }
-    Ok(Some(format!(
+    Ok(Some(sentence!(
         "{older} runs an older release, which checks the plan and the override only when the plan \
          is executed"
     )))
@@ -451,7 +452,7 @@ async fn recover_at(
 ) -> Result<()> {
     let endpoint = endpoint(survey, survivor.node_id)?;
     let carried_out = operator.recover(endpoint, plan, sealed).await;
-    carried_out.with_context(|| format!("node {}", survivor.node_name))
+    carried_out.with_context(|| say!("node {}", survivor.node_name))
 }
 
 /// Returns whether the error means that a survivor rejected the plan.
@@ -473,7 +474,7 @@ async fn approve(
         let reply = operator
             .record_recovery_approval(at, plan)
             .await
-            .with_context(|| format!("node {}", survivor.node_name))?;
+            .with_context(|| say!("node {}", survivor.node_name))?;
         if reply.approved_by.len() < 2 && alone.as_ref().is_none_or(|of| of.is_repeated) {
             alone = Some(reply);
         }
@@ -482,7 +483,7 @@ async fn approve(
 }
 
 fn endpoint(survey: &Survey, node_id: u64) -> Result<&str> {
-    survey.endpoint_of(node_id).with_context(|| format!("node {node_id} was not queried"))
+    survey.endpoint_of(node_id).with_context(|| say!("node {node_id} was not queried"))
 }
 
 fn described(plan: &RecoveryPlan) -> Record {
@@ -512,7 +513,7 @@ fn abandonment_warning(plan: &RecoveryPlan) -> String {
     let lost = &plan.lost_city;
     let survivors: Vec<&str> = plan.survivors.iter().map(|of| of.node_name.as_str()).collect();
     let survivors = survivors.join(", ");
-    format!(
+    sentence!(
         "{lost} will be abandoned: {survivors} continue alone, and no node of {lost} can ever \
          rejoin them"
     )
@@ -525,19 +526,19 @@ fn risks(plan: &RecoveryPlan, survey: &Survey) -> Vec<String> {
     if plan.with_possible_loss {
         let left_out = survey.left_out(plan).join(", ");
         let (whose, where_) = match left_out.is_empty() {
-            true => ("its nodes".to_owned(), format!("in {lost}")),
-            false => (format!("its nodes and {left_out} together"), format!("on {left_out}")),
+            true => ("its nodes".to_owned(), sentence!("in {lost}")),
+            false => (sentence!("its nodes and {left_out} together"), sentence!("on {left_out}")),
         };
-        risks.push(format!(
+        risks.push(sentence!(
             "if {lost} is in fact still running, {whose} can continue to acknowledge writes: \
              stop all of them permanently before executing this plan"
         ));
-        risks.push(format!(
+        risks.push(sentence!(
             "some acknowledged log entries may exist only {where_}: an unknown number of \
              entries would be lost, and their request ids would be treated as new"
         ));
     } else {
-        risks.push(format!(
+        risks.push(sentence!(
             "even if {lost} is in fact still running, its nodes can neither commit writes nor \
              elect a leader without the surviving nodes; never start that city's nodes again, \
              except to wipe them"
@@ -546,18 +547,20 @@ fn risks(plan: &RecoveryPlan, survey: &Survey) -> Vec<String> {
     let records = survey.survivors.iter().filter_map(|(_, reply)| reply.topology.as_ref());
     let has_right = records.into_iter().any(|record| record.recovery_city == *lost);
     if plan.with_override && has_right {
-        risks.push(format!(
+        risks.push(sentence!(
             "{lost} is the recovery city, which may continue alone: if it has also run a \
              recovery, there would be two ledgers with conflicting holdings"
         ));
     }
     for (name, sickness) in survey.omitted_as_sick(plan) {
         let ailment = Ailment::Sick(sickness);
-        risks.push(format!("{name} is left out of this recovery, and must be replaced: {ailment}"));
+        risks.push(sentence!(
+            "{name} is left out of this recovery, and must be replaced: {ailment}"
+        ));
     }
     let absent = survey.absent(plan);
     if !absent.is_empty() {
-        risks.push(format!(
+        risks.push(sentence!(
             "{} is part of this recovery but does not respond: do not wipe it, but start it and \
              run this command again",
             absent.join(", ")

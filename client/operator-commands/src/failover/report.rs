@@ -14,6 +14,7 @@ use registry_client::{hex, unhex};
 use registry_command_context::global::Global;
 use registry_presentation::language::titled;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
 use serde_json::{Value, json};
@@ -55,7 +56,7 @@ impl Report {
         let absent = [survey.absent(&plan), after.not_resumed.clone()].concat();
         let headline = match &absent[..] {
             [] => "every survivor signed".to_owned(),
-            absent => format!("every survivor except {} signed", absent.join(", ")),
+            absent => say!("every survivor except {} signed", absent.join(", ")),
         };
         let record = Record::default()
             .with("lost_city", plan.lost_city.as_str())
@@ -111,32 +112,33 @@ pub fn write(
 impl VerifyReport {
     pub fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
-        let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
+        let authority = authority.map_err(|error| Usage(say!("--peer-ca: {error}")))?;
         let text = std::fs::read_to_string(&self.file)
-            .with_context(|| format!("reading {}", self.file.display()))?;
+            .with_context(|| say!("reading {}", self.file.display()))?;
         let report: Value = serde_json::from_str(&text).map_err(|error| {
-            Usage(format!("{} is not a valid recovery report: {error}", self.file.display()))
+            Usage(say!("{} is not a valid recovery report: {error}", self.file.display()))
         })?;
         let documents = documents(&report)
-            .ok_or_else(|| Usage(format!("{} holds no signed reports", self.file.display())))?;
+            .ok_or_else(|| Usage(say!("{} holds no signed reports", self.file.display())))?;
         let verified = verify_reports(&documents, &authority)?;
         let record = described(&verified);
         let said = told(&verified);
         for key in REPEATED {
             if report[key] != said[key] {
-                bail!(registry_client::recovery_report::ReportError::Contradiction(format!(
+                bail!(registry_client::recovery_report::ReportError::Contradiction(say!(
                     "the file gives {key} as {}, but the survivors signed {}",
-                    report[key], said[key]
+                    report[key],
+                    said[key]
                 )));
             }
         }
         let who = match &verified.not_signed[..] {
             [] => "every survivor".to_owned(),
             absent => {
-                format!("every survivor except {}, which was unreachable,", absent.join(", "))
+                say!("every survivor except {}, which was unreachable,", absent.join(", "))
             }
         };
-        let headline = format!(
+        let headline = say!(
             "{who} signed this plan and held the same state afterwards; the rest of the file is \
              not covered by the signatures"
         );

@@ -10,6 +10,7 @@ use futures::future::join_all;
 use registry_client::proto::{GetStatusReply, RecoveryPlan, SignedDocument};
 use registry_client::recovery::Survey;
 use registry_client::{OperatorClient, hex};
+use registry_presentation::say;
 
 /// Timeout for the first survivor to resume service.
 const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
@@ -61,11 +62,11 @@ pub(super) async fn serving(
             at_log_index = resumed.iter().map(|(_, of)| of.applied_log_index).min().unwrap_or(0);
         }
         match resumed_at {
-            None if began.elapsed() >= SERVING_TIMEOUT => bail!(
+            None if began.elapsed() >= SERVING_TIMEOUT => bail!(say!(
                 "the surviving nodes did not resume service within {SERVING_TIMEOUT:?}: read \
                  their logs, and see `registryctl runbook city-lost`; {}",
                 describe_silent(operator, survey, plan).await
-            ),
+            )),
             Some(at) if at.elapsed() >= SERVING_TIMEOUT => bail!(
                 "the recovery is recorded, but no survivor has signed its report: check `cluster \
                  status`, then run `failover report`"
@@ -165,7 +166,7 @@ async fn describe_silent(
     let silent: Vec<&str> = join_all(asked).await.into_iter().flatten().collect();
     match silent.is_empty() {
         true => "every survivor responds".to_owned(),
-        false => format!("these survivors do not respond: {}", silent.join(", ")),
+        false => say!("these survivors do not respond: {}", silent.join(", ")),
     }
 }
 

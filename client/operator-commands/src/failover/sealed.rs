@@ -15,6 +15,7 @@ use registry_client::{hex, unhex};
 use registry_command_context::global::Global;
 use registry_command_context::proposals::{self, OpenProposals};
 use registry_presentation::output::{self, Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
 use serde_json::{Value, json};
@@ -63,7 +64,7 @@ impl Override {
         let (order, open) = (self.order(newest)?, OpenProposals::read(global).await?);
         let page = proposals::cluster::propose_unless_open(global, order, &open).await?;
         let file = output::word(&self.out.display().to_string());
-        let headline = format!(
+        let headline = say!(
             "{file} is not usable yet: another operator must approve the proposal, then \
              `failover seal {file}` has nodes of both cities sign it"
         );
@@ -162,17 +163,17 @@ impl Seal {
         let silent = leading.filter(|of| !cities.contains(&of.city.as_str()));
         let silent: Vec<&str> = silent.map(|of| of.city.as_str()).collect();
         if !silent.is_empty() {
-            bail!(
+            bail!(say!(
                 "no node of {} signed the override: check that a second operator has approved \
                  it, that no recovery has happened since it was created, and that a node of \
                  each city responds; the file is unchanged",
                 silent.join(" and ")
-            );
+            ));
         }
         let count = signed.len();
         sealed.content["signed"] = signed.into();
         sealed.write()?;
-        let headline = format!(
+        let headline = say!(
             "sealed: {count} nodes of {} signed the override",
             distinct(&cities).join(" and ")
         );
@@ -183,7 +184,7 @@ impl Seal {
 impl VerifyOverride {
     pub fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
-        let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
+        let authority = authority.map_err(|error| Usage(say!("--peer-ca: {error}")))?;
         let verified = verify_file(&self.file, &authority)?;
         let said = &verified.statement;
         let signed_by: Vec<String> = verified.signed_by.iter().map(u64::to_string).collect();
@@ -195,9 +196,11 @@ impl VerifyOverride {
             .with("issued_at_ms", said.issued_at_ms)
             .with("signed_by_nodes", signed_by.join(", "))
             .with("signed_in", cities.join(", "));
-        let headline = format!(
+        let headline = say!(
             "this override lets {} fail over once, in recovery epoch {} of the cluster {}",
-            said.city, said.recovery_epoch, said.cluster_id
+            said.city,
+            said.recovery_epoch,
+            said.cluster_id
         );
         Ok(Page::default().with_headline(headline).one(record))
     }
@@ -211,7 +214,7 @@ pub(crate) fn verify_file(file: &Path, authority: &PeerAuthority) -> Result<Veri
     let said = &verified.statement;
     let differs = |what: &str| OverrideError::Contradiction {
         place: 1,
-        why: format!("the {what} in the file differs from the one that the nodes signed"),
+        why: say!("the {what} in the file differs from the one that the nodes signed"),
     };
     let own: [u8; 32] = Sha256::digest(&opened.secret).into();
     if own[..] != said.secret_sha256[..] {
@@ -237,9 +240,9 @@ fn distinct<'a>(cities: &[&'a str]) -> Vec<&'a str> {
 impl SealedFile {
     pub(super) fn read(path: &Path) -> Result<Self> {
         let text = std::fs::read_to_string(path)
-            .with_context(|| format!("reading the override {}", path.display()))?;
+            .with_context(|| say!("reading the override {}", path.display()))?;
         let content = serde_json::from_str(&text).map_err(|error| {
-            Usage(format!("{} is not a valid sealed override: {error}", path.display()))
+            Usage(say!("{} is not a valid sealed override: {error}", path.display()))
         })?;
         Ok(Self { path: path.to_owned(), content })
     }
@@ -252,7 +255,7 @@ impl SealedFile {
         let statements: Option<Vec<SignedDocument>> = documents.collect();
         let path = self.path.display();
         let statements =
-            statements.ok_or_else(|| Usage(format!("{path} contains damaged signatures")))?;
+            statements.ok_or_else(|| Usage(say!("{path} contains damaged signatures")))?;
         Ok(SealedOverride { secret: self.secret()?, statements })
     }
 
@@ -271,7 +274,7 @@ impl SealedFile {
         match unhex(digits).filter(|bytes| bytes.len() == SECRET_BYTES) {
             Some(bytes) => Ok(bytes),
             None => {
-                bail!(Usage(format!("the secret in {} is missing or damaged", self.path.display())))
+                bail!(Usage(say!("the secret in {} is missing or damaged", self.path.display())))
             }
         }
     }

@@ -10,6 +10,7 @@ use registry_client::{ClientError, OperatorClient};
 use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::{say, sentence};
 use registry_support::errors::Alarm;
 use tokio::time::Instant;
 
@@ -42,8 +43,9 @@ impl Switchover {
             return Ok(page.with_headline(headline).with_alarm(alarm));
         }
         if self.dry_run {
-            return Ok(page
-                .with_headline(format!("all checks passed: the leader can move to {}", self.to)));
+            return Ok(
+                page.with_headline(say!("all checks passed: the leader can move to {}", self.to))
+            );
         }
         if !self.for_now {
             let request = PreferCityRequest { request_id: String::new(), city: self.to.clone() };
@@ -52,8 +54,8 @@ impl Switchover {
         let moved = self.handed_over(&operator).await?;
         let after = self.settled(&operator).await;
         let headline = match moved.from_node_id == moved.to_node_id {
-            true => format!("the leader, node {}, is already in {}", moved.to_node_id, self.to),
-            false => format!("the leader is now node {} in {}", moved.to_node_id, self.to),
+            true => sentence!("the leader, node {}, is already in {}", moved.to_node_id, self.to),
+            false => sentence!("the leader is now node {} in {}", moved.to_node_id, self.to),
         };
         let record = Record::default()
             .with("from_node_id", moved.from_node_id)

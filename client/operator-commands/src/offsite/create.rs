@@ -14,6 +14,7 @@ use registry_offsite::keys::Recipients;
 use registry_offsite::record::{Content, RecordWriter, members};
 use registry_offsite::{Store, transfer};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_support::clock::now_ms;
 
 use super::stop::Stop;
@@ -39,7 +40,7 @@ pub(crate) async fn run(
         .with("backup", name.as_str())
         .with("bytes", bytes)
         .with("signature_checked", true);
-    let headline = format!("backup of {} is stored encrypted as {name}", manifest.node_name);
+    let headline = say!("backup of {} is stored encrypted as {name}", manifest.node_name);
     Ok(Page::default().with_headline(headline).one(record))
 }
 

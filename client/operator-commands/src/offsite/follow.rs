@@ -19,6 +19,7 @@ use registry_offsite::log::{self, Span, Tail};
 use registry_offsite::record::{Content, RecordWriter};
 use registry_offsite::{Store, transfer};
 use registry_presentation::output::{self, Page, Record};
+use registry_presentation::say;
 use registry_proto::peer::Entry;
 use registry_proto::peer::entry::Payload;
 use registry_support::errors::{Advice, Coded};
@@ -60,10 +61,7 @@ pub(crate) async fn run(global: &Global, store_file: &Path, once: bool) -> Resul
         if once || archiver.stored.is_none() || !is_outage(&error) {
             return Err(advise(error));
         }
-        output::note(&format!(
-            "archiving is interrupted, and will resume: {}",
-            exit::message(&error)
-        ));
+        output::note(&say!("archiving is interrupted, and will resume: {}", exit::message(&error)));
         tokio::select! {
             () = sleep(RETRY_DELAY) => {}
             () = stop.requested() => return Err(error),
@@ -135,7 +133,7 @@ impl Archiver<'_> {
                     && self.segment.indexes().end <= backup.last_index =>
             {
                 let gap = exit::message(&error);
-                output::note(&format!("the archive continues after the newest backup: {gap}"));
+                output::note(&say!("the archive continues after the newest backup: {gap}"));
                 self.segment = after_backup;
                 self.stream(true).await
             }

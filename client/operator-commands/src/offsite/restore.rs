@@ -18,6 +18,7 @@ use registry_offsite::keys::PrivateKeys;
 use registry_offsite::log::Continuation;
 use registry_offsite::transfer::{self, Checksum, Decryption, Object};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::words::moment;
 use registry_support::errors::Advice;
 use serde_json::Value;
@@ -69,7 +70,7 @@ impl Source {
     pub(crate) async fn verify(&self, global: &Global, store_file: &Path) -> Result<Page> {
         let selection = self.select(Store::open(store_file, global.timeout)?, None).await?;
         selection.read(None).await?;
-        let headline = format!(
+        let headline = say!(
             "the backup and its archive are intact, and contain every write until {} Beijing \
              time; check that this time is as late as you expect",
             moment(selection.log.anchor.at_ms)
@@ -114,7 +115,7 @@ pub(super) fn work_folder(parent: &Path) -> Result<TempDir> {
     #[cfg(unix)]
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
     let created = builder.tempdir_in(parent);
-    created.with_context(|| format!("cannot create a temporary folder in {}", parent.display()))
+    created.with_context(|| say!("cannot create a temporary folder in {}", parent.display()))
 }
 
 impl Selection {
@@ -129,7 +130,7 @@ impl Selection {
         if self.log.anchor.at_ms >= expected_ms {
             return Ok(());
         }
-        let message = format!(
+        let message = say!(
             "the store contains every write only until {} Beijing time, not until {}",
             moment(self.log.anchor.at_ms),
             moment(expected_ms)
@@ -159,7 +160,7 @@ impl Selection {
             && restored["log_index"] == anchor.log_index
             && restored["state_digest"] != signed.as_str()
         {
-            let message = format!(
+            let message = say!(
                 "the restored ledger differs from the ledger that a node signed at log index {}",
                 anchor.log_index
             );

@@ -8,6 +8,7 @@ use registry_client::pki::{self, Applicant, AuthorityOf, Certificates};
 use registry_command_context::context::{Contexts, Settings, command};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::{Place, Usage};
 
 use super::files::{self, HolderFolder, LOG_KEY, Readers, authority_file};
@@ -88,7 +89,7 @@ impl Accept {
             let current = folder.key(*port);
             if *key != current {
                 std::fs::rename(key, &current)
-                    .with_context(|| format!("cannot write {}", current.display()))?;
+                    .with_context(|| say!("cannot write {}", current.display()))?;
             }
             let pem = chain.to_pem();
             changed |= files::install(&folder.certificate(*port), &pem, Readers::Everyone)?;
@@ -133,15 +134,17 @@ impl Accept {
             Some((Ok(fingerprint), _)) => fingerprint == found.fingerprint(),
             Some((Err(_), path)) => Certificates::read(Path::new(path))? == *found,
             None if installed.exists() && Certificates::read(&installed)? == *found => true,
-            None => bail!(Usage(format!(
+            None => bail!(Usage(say!(
                 "the reply has a CA that this folder does not trust yet: ask the signer for the \
                  CA's fingerprint by another channel, and give it with {flag}"
             ))),
         };
         ensure!(
             is_expected,
-            "the reply's CA differs from {flag}, so nothing was installed: check the option, and \
+            say!(
+                "the reply's CA differs from {flag}, so nothing was installed: check the option, and \
              find out who sent this reply"
+            )
         );
         Ok(())
     }
@@ -195,8 +198,10 @@ impl Accept {
             let ids = before.cluster_id.as_ref().zip(reply.cluster_id.as_ref());
             ensure!(
                 before.identity == identity && ids.is_none_or(|(old, new)| old == new),
-                "the context {name} exists for another identity or cluster: choose a name with \
+                say!(
+                    "the context {name} exists for another identity or cluster: choose a name with \
                  --save-context"
+                )
             );
         }
         let before = before.unwrap_or_default();
@@ -208,7 +213,7 @@ impl Accept {
 }
 
 fn no_key(dir: &Path) -> String {
-    format!(
+    say!(
         "{} has no private key for this reply: run this command on the computer that created the \
          request and with the same --dir, or have the latest request signed",
         dir.display()

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use registry_client::pki::{self, Applicant, AuthorityOf, Certificates, SigningRequest};
+use registry_presentation::say;
 use registry_support::errors::Place;
 
 use super::holders::Approval;
@@ -30,11 +31,11 @@ pub(super) fn read(
     for path in paths {
         let is_of = |it: &Approval| path.file_stem().is_some_and(|stem| stem == it.holder.stem());
         let Some(index) = approvals.iter().position(|it| is_single || is_of(it)) else {
-            bail!(
+            bail!(say!(
                 "{} is not the request of an approved holder: approve the holder, or remove the \
                  file",
                 path.display()
-            );
+            ));
         };
         let approved = Approved::read(&path, approvals.remove(index));
         all.push(approved.with_context(|| Place(path.display().to_string()))?);
@@ -47,14 +48,16 @@ fn request_files(source: &Path) -> Result<Vec<PathBuf>> {
         return Ok(vec![source.to_owned()]);
     }
     let entries = std::fs::read_dir(source).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let entries = entries.with_context(|| format!("cannot read {}", source.display()))?;
+    let entries = entries.with_context(|| say!("cannot read {}", source.display()))?;
     let mut paths: Vec<_> = entries.iter().map(std::fs::DirEntry::path).collect();
     paths.retain(|path| path.extension().is_some_and(|it| it == "request"));
     paths.sort();
     ensure!(
         !paths.is_empty(),
-        "{} has no .request file: copy the holders' requests into this folder",
-        source.display()
+        say!(
+            "{} has no .request file: copy the holders' requests into this folder",
+            source.display()
+        )
     );
     Ok(paths)
 }
@@ -75,8 +78,10 @@ impl Approved {
         let found = request::fingerprint(&requests);
         ensure!(
             fingerprint.is_none_or(|expected| expected == found),
-            "the request has the fingerprint {found}, which you did not approve: find out who \
+            say!(
+                "the request has the fingerprint {found}, which you did not approve: find out who \
              sent this file"
+            )
         );
         Ok(Self { holder, file: path.to_owned(), requests })
     }
@@ -132,11 +137,11 @@ pub(super) fn check_node_ids(dir: &Path, all: &[Approved]) -> Result<()> {
         for node in &nodes {
             let is_same_id = issued.holder.name.parse().ok() == node.holder.node_id();
             if is_same_id != (issued.path == node.holder.file_in(dir, AuthorityOf::Peer)) {
-                let error = anyhow!(
+                let error = anyhow!(say!(
                     "{} belongs to another node with the same id or name: give a new node a new \
                      id and a new name",
                     issued.path.display()
-                );
+                ));
                 return Err(error.context(node.place()));
             }
         }

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 use registry_client::pki::{Applicant, AuthorityOf, Certificates, SigningRequest};
+use registry_presentation::say;
 
 use super::files::{self, Readers};
 
@@ -72,8 +73,10 @@ impl Order<'_> {
         let said = said.trim();
         ensure!(
             output.status.success(),
-            "`openssl ca` failed with {config}; correct the cause, and run this command again: \
+            say!(
+                "`openssl ca` failed with {config}; correct the cause, and run this command again: \
              {said}"
+            )
         );
         Ok(Certificates::read(&certificate)?)
     }

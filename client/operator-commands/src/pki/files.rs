@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result};
 use registry_client::pki::{Applicant, AuthorityOf};
 use registry_client::{folder, key_file, pem};
 use registry_command_context::context::Contexts;
+use registry_presentation::say;
 
 /// The key that all nodes share for signing log checkpoints.
 pub(super) const LOG_KEY: &str = "log.key";
@@ -86,15 +87,15 @@ pub(super) fn lock(dir: &Path) -> Result<File> {
         lock.lock()?;
         Ok(lock)
     };
-    lock().with_context(|| format!("cannot write {}", dir.display()))
+    lock().with_context(|| say!("cannot write {}", dir.display()))
 }
 
 pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>> {
-    fs::read(path).with_context(|| format!("cannot read {}", path.display()))
+    fs::read(path).with_context(|| say!("cannot read {}", path.display()))
 }
 
 pub(super) fn read_text(path: &Path) -> Result<String> {
-    pem::read(path).with_context(|| format!("cannot read {}", path.display()))
+    pem::read(path).with_context(|| say!("cannot read {}", path.display()))
 }
 
 /// Gives a file this content, and returns whether the file has changed.
@@ -119,7 +120,7 @@ pub(super) fn install(path: &Path, text: &str, readers: Readers) -> Result<bool>
         fs::rename(&new, path)?;
         folder::sync(parent)
     };
-    write().with_context(|| format!("cannot write {}", path.display()))?;
+    write().with_context(|| say!("cannot write {}", path.display()))?;
     Ok(true)
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::ValueEnum as _;
 use registry_client::pki::Applicant;
+use registry_presentation::say;
 use registry_support::errors::{Place, Usage};
 
 use super::{IssueRole, files};
@@ -29,7 +30,7 @@ pub(super) fn applicant(role: IssueRole, name: &str, id: Option<u64>) -> Result<
 /// Like [`applicant`], for a role's name in a file.
 pub(super) fn named(role: &str, name: &str, id: Option<u64>) -> Result<Applicant> {
     let known = IssueRole::from_str(role, false).map_err(|_| {
-        anyhow!("{role:?} is not a role: `registryctl pki sign --help` lists the roles")
+        anyhow!(say!("{role:?} is not a role: `registryctl pki sign --help` lists the roles"))
     })?;
     applicant(known, name, id)
 }
@@ -54,7 +55,7 @@ pub(super) fn read(path: &Path) -> Result<Vec<Approval>> {
         }
         let (line, shown) = (index + 1, path.display());
         let approval = parse_line(&words, &approvals);
-        approvals.push(approval.with_context(|| Place(format!("line {line} of {shown}")))?);
+        approvals.push(approval.with_context(|| Place(say!("line {line} of {shown}")))?);
     }
     Ok(approvals)
 }

@@ -8,6 +8,7 @@ use clap::Args;
 use registry_client::pki::{self, AuthorityOf, InventoryEntry};
 use registry_presentation::language::worded;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::sentence;
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -39,7 +40,7 @@ impl Inventory {
         let rows = found.entries.iter().filter(is_listed).map(|entry| row(entry, now_ms));
         let mut page = Page::default().many("certificates", rows.collect());
         for path in &found.unverified_lists {
-            page = page.with_warning(format!(
+            page = page.with_warning(sentence!(
                 "the revocation list {} is ignored, because its CA was not found: add that CA's \
                  certificate to the paths",
                 path.display()

@@ -27,6 +27,7 @@ use registry_client::pki::{self, AuthorityOf, LaterRole, Layout, Renewal, Role};
 use registry_command_context::global::Global;
 use registry_presentation::language::titled;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 #[derive(Debug, Subcommand)]
@@ -232,7 +233,7 @@ impl IssueRole {
 
 fn node(text: &str) -> Result<(u64, String), String> {
     let (id, name) = text.split_once(':').ok_or("must be ID:NAME, e.g. 11:sh-1")?;
-    let id = id.parse().map_err(|_| format!("node id {id:?} is not a number"))?;
+    let id = id.parse().map_err(|_| say!("node id {id:?} is not a number"))?;
     Ok((id, name.to_owned()))
 }
 
@@ -282,9 +283,11 @@ impl PkiCommand {
         let has_no_key = |pem: &Path| pem.exists() && !pem.with_extension("key").exists();
         ensure!(
             !trust::PORTS.iter().all(|port| has_no_key(&files::authority_file(dir, *port))),
-            "{} has no CA keys: if your organisation's CA signs, use `pki sign` and revoke at \
+            say!(
+                "{} has no CA keys: if your organisation's CA signs, use `pki sign` and revoke at \
              that CA, as `registryctl runbook certificates` describes",
-            dir.display()
+                dir.display()
+            )
         );
         if let Self::Renew(Renew { holder: Holder { role, name, .. }, new_key: false, .. }) = self
             && let Ok(holder) =

@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use data_encoding::BASE64;
 use registry_client::proof::SecretKey;
+use registry_presentation::say;
 use registry_support::errors::Place;
 use serde::{Deserialize, Serialize};
 
@@ -75,11 +76,11 @@ impl Reply {
             let before = error.span().and_then(|span| text.get(..span.start));
             let line = before.map_or(1, |before| before.matches('\n').count() + 1);
             let (shown, why) = (path.display(), error.message().replace('\n', ", "));
-            anyhow!(
+            anyhow!(say!(
                 "the file is not a complete reply ({why}): use the .reply file that `registryctl \
                  pki sign` wrote"
-            )
-            .context(Place(format!("line {line} of {shown}")))
+            ))
+            .context(Place(say!("line {line} of {shown}")))
         })?;
         ensure!(
             reply.reply_format == FORMAT,
@@ -108,7 +109,7 @@ pub(super) fn check_endpoints(endpoints: &[String]) -> Result<()> {
         let parts = endpoint.rsplit_once(':');
         ensure!(
             parts.is_some_and(|(host, port)| is_host(host) && port.parse::<u16>().is_ok()),
-            "the endpoint {endpoint:?} is not HOST:PORT: correct --endpoints of `pki sign`"
+            say!("the endpoint {endpoint:?} is not HOST:PORT: correct --endpoints of `pki sign`")
         );
     }
     Ok(())

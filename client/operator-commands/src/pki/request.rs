@@ -8,6 +8,7 @@ use clap::Args;
 use registry_client::pki::{self, Applicant, AuthorityOf, Certificates, SigningRequest};
 use registry_client::proof::SecretKey;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use sha2::{Digest as _, Sha256};
 
 use super::files::{self, DELIVERY_KEY, HolderFolder, Readers};
@@ -48,15 +49,14 @@ pub(super) fn fingerprint(requests: &[SigningRequest]) -> String {
 
 pub(super) fn delivery_key(dir: &Path) -> Result<age::x25519::Identity> {
     let path = dir.join(DELIVERY_KEY);
-    files::read_text(&path)?
-        .trim()
-        .parse()
-        .map_err(|_| anyhow!("{} is damaged: delete it, and create a new request", path.display()))
+    files::read_text(&path)?.trim().parse().map_err(|_| {
+        anyhow!(say!("{} is damaged: delete it, and create a new request", path.display()))
+    })
 }
 
 /// Writes a key unless the file exists, and returns whether it did.
 fn create(path: &Path, readers: Readers, key: impl FnOnce() -> Result<String>) -> Result<bool> {
-    let exists = path.try_exists().with_context(|| format!("cannot read {}", path.display()))?;
+    let exists = path.try_exists().with_context(|| say!("cannot read {}", path.display()))?;
     Ok(!exists && files::install(path, &key()?, readers)?)
 }
 
@@ -80,7 +80,7 @@ impl Request {
             // The peer key signs the recipient, so nobody can redirect the log key in transit.
             let unit = recipient.as_deref().filter(|_| port == AuthorityOf::Peer);
             let request = holder.request(port, &files::read_text(&path)?, unit);
-            text += &request.with_context(|| format!("cannot read {}", path.display()))?;
+            text += &request.with_context(|| say!("cannot read {}", path.display()))?;
         }
         let requests = SigningRequest::parse_file(text.as_bytes()).map_err(|why| anyhow!(why))?;
         let path = self.out.join(holder.stem()).with_extension("request");
@@ -116,8 +116,10 @@ fn check_same_node(folder: &HolderFolder<'_>, holder: &Applicant) -> Result<()> 
         let (dir, id) = (folder.dir.display(), &found.name);
         ensure!(
             id.parse().ok() == holder.node_id(),
-            "{dir} has the keys of node {id}, which another node must not use: correct --id, or \
+            say!(
+                "{dir} has the keys of node {id}, which another node must not use: correct --id, or \
              empty the folder"
+            )
         );
     }
     Ok(())

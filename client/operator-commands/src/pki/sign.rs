@@ -10,6 +10,7 @@ use registry_command_context::context::Source;
 use registry_command_context::global::Global;
 use registry_presentation::language::worded;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use super::approved::{self, Approved};
@@ -214,7 +215,7 @@ impl Sign {
         }
         let key = authority_file(&self.dir, port).with_extension("key");
         if !key.exists() {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "there is no CA key {}: to sign with your organisation's CA, add --openssl-client \
                  and --openssl-peer, or --external",
                 key.display()
@@ -228,7 +229,7 @@ impl Sign {
         let folder = self.external.as_ref()?.display();
         let waiting = all.iter().zip(signed).filter(|(_, signed)| signed.is_none());
         let rows: Vec<_> = waiting.map(|(approved, _)| row(approved)).collect();
-        let headline = format!(
+        let headline = say!(
             "no reply was written yet: have your CA sign the .csr files in {folder} with the \
              extensions in the .ext files, save each certificate there under the same name with \
              .pem, and run this command again"

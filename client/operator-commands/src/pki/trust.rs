@@ -5,6 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Result, anyhow, ensure};
 use registry_client::pki::{self, AuthorityOf, Certificates};
+use registry_presentation::say;
 
 use super::files::{self, Readers, authority_file};
 
@@ -29,9 +30,11 @@ impl Trust {
             let Some((first, rest)) = given.split_first() else {
                 ensure!(
                     stored.exists(),
-                    "{} does not exist: add --create-ca to create the built-in CAs, or give your \
+                    say!(
+                        "{} does not exist: add --create-ca to create the built-in CAs, or give your \
                      organisation's CAs with --client-ca and --peer-ca",
-                    stored.display()
+                        stored.display()
+                    )
                 );
                 return Ok(Certificates::read(&stored)?);
             };
@@ -63,9 +66,11 @@ impl Trust {
                 chain.is_below(self.of(issued.of))
                     || issued.holder.expires_at_ms < now_ms
                     || chain.is_revoked_in(dir, issued.of)?,
-                "{} was issued by a CA that would no longer be trusted: give both the new and the \
+                say!(
+                    "{} was issued by a CA that would no longer be trusted: give both the new and the \
                  old CA until this certificate is renewed or revoked",
-                issued.path.display()
+                    issued.path.display()
+                )
             );
         }
         Ok(())

@@ -12,6 +12,7 @@ use registry_client::sample::{
     BEIJING, DEFAULT_INSTRUMENT, DayFigures, DayTrade, PublishedDay, SessionPrices,
 };
 use registry_command_context::files;
+use registry_presentation::say;
 use time::macros::format_description;
 use time::{Date, OffsetDateTime, Weekday};
 
@@ -97,7 +98,7 @@ pub(super) fn trade_file(folder: &Folder, date: Date) -> PathBuf {
 /// stays, because the user may have edited or submitted it.
 pub(super) fn write_trade_files(folder: &Folder, first: Date, close_fen: i64) -> Result<()> {
     let parent = folder.join(TRADES);
-    fs::create_dir_all(&parent).with_context(|| format!("cannot write {}", parent.display()))?;
+    fs::create_dir_all(&parent).with_context(|| say!("cannot write {}", parent.display()))?;
     let last = first.max(today());
     for date in weekdays_from(first).take_while(|date| *date <= last).take(TRADE_FILES_LIMIT) {
         let path = trade_file(folder, date);

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use registry_client::{hex, pki, random_bytes};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
 use serde::{Deserialize, Serialize};
@@ -71,7 +72,7 @@ pub(super) struct Folder {
 impl Folder {
     /// Creates the folder if it is missing, and locks it.
     pub(super) fn open(path: &Path) -> Result<Self> {
-        let unusable = || format!("cannot use {} as the folder of a sandbox", path.display());
+        let unusable = || say!("cannot use {} as the folder of a sandbox", path.display());
         let mut builder = fs::DirBuilder::new();
         #[cfg(unix)]
         std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
@@ -80,7 +81,7 @@ impl Folder {
         let lock = registry_client::folder::open_lock(&path).with_context(unusable)?;
         match lock.try_lock() {
             Ok(()) => Ok(Self { path, lock }),
-            Err(TryLockError::WouldBlock) => bail!(Usage(format!(
+            Err(TryLockError::WouldBlock) => bail!(Usage(say!(
                 "{} is in use by a running sandbox or node: stop it first, or give another --dir",
                 path.display()
             ))),
@@ -105,7 +106,7 @@ impl Folder {
     /// is not a sandbox.
     pub(super) fn settings(&self) -> Result<Option<Settings>> {
         let (folder, marker) = (self.path.display(), self.join(MARKER));
-        let unreadable = || format!("cannot read {}", marker.display());
+        let unreadable = || say!("cannot read {}", marker.display());
         if fs::read_dir(&self.path).with_context(unreadable)?.next().is_none() {
             return Ok(None);
         }
@@ -116,11 +117,11 @@ impl Folder {
         let header = serde_json::from_slice::<Header>(&text).ok();
         match header.filter(|header| header.format == FORMAT).map(|header| header.version) {
             Some(VERSION) => Ok(Some(serde_json::from_slice(&text).with_context(unreadable)?)),
-            Some(_) => bail!(Usage(format!(
+            Some(_) => bail!(Usage(say!(
                 "the sandbox in {folder} was created by a newer registryctl: use that program, or \
                  give another --dir"
             ))),
-            None => bail!(Usage(format!(
+            None => bail!(Usage(say!(
                 "{folder} is not empty and has no valid sandbox.json, so it is not a sandbox and \
                  was left unchanged: give a new or empty folder with --dir"
             ))),
@@ -139,7 +140,7 @@ impl Folder {
     pub(super) fn require_ledger(&self) -> Result<()> {
         let ledger = self.join(LEDGER);
         if !fs::read_dir(&ledger).is_ok_and(|mut entries| entries.next().is_some()) {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "the sandbox's ledger in {} is missing: add --reset to load new sample data",
                 ledger.display()
             )));
@@ -156,7 +157,7 @@ impl Folder {
             // For a symbolic link, this removes the link and not its target.
             match fs::remove_dir_all(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
-                removed => removed.with_context(|| format!("cannot delete {}", path.display()))?,
+                removed => removed.with_context(|| say!("cannot delete {}", path.display()))?,
             }
         }
         let (unfinished, finished) = (self.join(UNFINISHED_PKI), self.join(PKI));
@@ -164,7 +165,7 @@ impl Folder {
             let nodes = vec![(node::ID, node::NAME.to_owned())];
             pki::init(&unfinished, &pki::Layout { nodes, users: parties::users() })?;
             fs::rename(&unfinished, &finished)
-                .with_context(|| format!("cannot write {}", finished.display()))?;
+                .with_context(|| say!("cannot write {}", finished.display()))?;
         }
         Ok(())
     }

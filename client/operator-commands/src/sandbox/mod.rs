@@ -18,6 +18,7 @@ use clap::Args;
 use registry_command_context::global::Global;
 use registry_command_context::interrupt::Signals;
 use registry_presentation::output::{self, Format, Page};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use self::folder::{Folder, Settings};
@@ -92,7 +93,7 @@ impl Sandbox {
             let port = settings.ports.client;
             // The ledger records the node's address, and clients learn it from there.
             if self.port.is_some_and(|given| given != 0 && given != port) {
-                bail!(Usage(format!(
+                bail!(Usage(say!(
                     "this sandbox was created with port {port}: leave out --port, or add --reset \
                      to delete its ledger and change the port"
                 )));

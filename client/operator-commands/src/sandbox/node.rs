@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Error, Result, anyhow, bail};
 use registry_client::proto::GetStatusReply;
 use registry_client::{ClientError, OperatorClient};
+use registry_presentation::say;
 use registry_support::errors::{Advice, Usage};
 use serde::{Deserialize, Serialize};
 use tokio::process::{Child, Command};
@@ -61,7 +62,7 @@ impl Ports {
     pub(super) fn require_free(self) -> Result<()> {
         for port in [self.client, self.peer] {
             if let Err(error) = TcpListener::bind(address(port)) {
-                bail!(Usage(format!(
+                bail!(Usage(say!(
                     "the sandbox cannot listen on port {port}: {error}; stop the program that \
                      uses the port, or choose another with --port"
                 )));
@@ -76,7 +77,7 @@ impl Ports {
 pub(super) fn find_program(given: Option<&Path>) -> Result<PathBuf> {
     if let Some(given) = given {
         if !given.is_file() {
-            bail!(Usage(format!("--node-program {} is not a file", given.display())));
+            bail!(Usage(say!("--node-program {} is not a file", given.display())));
         }
         return Ok(std::path::absolute(given)?);
     }
@@ -115,8 +116,7 @@ impl Node {
         );
         folder.write(CONFIG, &config)?;
         let log = folder.join(LOG);
-        let output =
-            File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
+        let output = File::create(&log).with_context(|| say!("cannot write {}", log.display()))?;
         let mut node = command(program);
         node.arg("--config").arg(folder.join(CONFIG)).current_dir(folder.path());
         // The node holds the folder's lock as its input, so nothing resets the folder under a node
@@ -145,12 +145,12 @@ impl Node {
         };
         let text = fs::read_to_string(&self.log).unwrap_or_default();
         let last_line = text.lines().last().unwrap_or_default().to_owned();
-        let advice = format!(
+        let advice = say!(
             "read {}, then start the sandbox again; if its files are damaged, delete its folder",
             self.log.display()
         );
         anyhow!(last_line)
-            .context(format!("the sandbox's node ended unexpectedly ({status})"))
+            .context(say!("the sandbox's node ended unexpectedly ({status})"))
             .context(Advice(advice))
     }
 
@@ -180,7 +180,7 @@ fn command(program: &Path) -> Command {
 
 fn spawn(command: &mut Command) -> Result<Child> {
     let program = command.as_std().get_program().to_owned();
-    command.spawn().with_context(|| format!("cannot start {}", program.display()))
+    command.spawn().with_context(|| say!("cannot start {}", program.display()))
 }
 
 /// Waits until the node responds, and returns its status.
@@ -198,7 +198,7 @@ pub(super) async fn wait_until_responding(
             status => {
                 let log = folder.join(LOG);
                 return status.with_context(|| {
-                    format!("cannot connect to the sandbox's node, whose log is {}", log.display())
+                    say!("cannot connect to the sandbox's node, whose log is {}", log.display())
                 });
             }
         }

@@ -12,6 +12,7 @@ use registry_client::sample::DEFAULT_INSTRUMENT;
 use registry_client::{Identity, ReadClient, SERVER_NAME};
 use registry_presentation::language::titled;
 use registry_presentation::output::{self, Page, Record};
+use registry_presentation::say;
 use serde_json::Value;
 use time::Date;
 
@@ -87,13 +88,13 @@ impl Overview {
     fn warning(&self, today: Date) -> Option<String> {
         let (next_day, close_date) = (self.next_day, self.close_date);
         if (today - close_date).whole_days() > CLOSE_LIFE_DAYS {
-            return Some(format!(
+            return Some(say!(
                 "the last close is from {close_date}, which is too old for a new pledge: settle \
                  the days since then, or start the sandbox with --reset"
             ));
         }
         (next_day > today).then(|| {
-            format!(
+            say!(
                 "all days are settled, and {next_day} cannot be opened before its date: start the \
                  sandbox with --reset to settle more days now"
             )

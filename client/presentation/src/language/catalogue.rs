@@ -9,16 +9,16 @@ use polib::po_file::{self, POParseError, POParseOptions};
 
 use super::index::Index;
 use super::template::{ENDS, Template};
-use super::{messages, system};
+use super::{Language, messages, system};
 
-/// The Chinese catalogues of sentences. There is one each for help, this program, the client
-/// library, the nodes, `bank import` and the exceptions report.
+/// The Chinese catalogues of sentences. There is one each for help, the commands, the libraries,
+/// the nodes, the readers of bank statements and the exceptions report.
 ///
 /// The last two catalogues are edited by hand. One has the sentences that only nodes of older
 /// releases send, and the other has the sentences that are composed from single words.
 pub const SENTENCES: [(&str, &str); 8] = [
     ("help.po", include_str!("../../zh/help.po")),
-    ("registryctl.po", include_str!("../../zh/registryctl.po")),
+    (COMMANDS, include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
     ("bank-import.po", include_str!("../../zh/bank-import.po")),
@@ -26,13 +26,15 @@ pub const SENTENCES: [(&str, &str); 8] = [
     (OLDER_NODES, include_str!("../../zh/older-nodes.po")),
     ("composed.po", include_str!("../../zh/composed.po")),
 ];
+/// The catalogue whose templates are looked up by `say!` and `sentence!`, and are never matched.
+pub const COMMANDS: &str = "registryctl.po";
 pub const OLDER_NODES: &str = "older-nodes.po";
 /// The titles of fields by key, and the names of enum values by wire name.
 pub const FIELDS: &str = include_str!("../../zh/fields.po");
 /// The catalogue for the console's pages. The pages substitute the arguments themselves, in the
 /// browser.
 pub const PAGES: &str = include_str!("../../zh/console.po");
-/// Plain English for sentences that are also JSON or CSV values.
+/// Plain English for the commands' sentences that are also JSON or CSV values.
 pub const RELEASED: &str = include_str!("../../en/released.po");
 
 /// The catalogue for the texts that describe the console's forms.
@@ -43,28 +45,29 @@ pub const VERIFIER: &str = include_str!("../../zh/verifier.po");
 /// The maximum nesting depth of translated arguments.
 const DEPTH: usize = 6;
 
-static CHINESE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue {
-    fields: entries(FIELDS).into_iter().collect(),
-    translates_system_errors: true,
-    words: messages::chinese_words(),
-    ..Catalogue::load(chinese_sentences())
+static CHINESE: LazyLock<Catalogue> = LazyLock::new(|| {
+    let (commands, others): (Vec<_>, _) =
+        SENTENCES.into_iter().partition(|(name, _)| *name == COMMANDS);
+    let all = |files: Vec<(&'static str, &'static str)>| {
+        files.into_iter().flat_map(|(_, file)| entries(file))
+    };
+    Catalogue {
+        fields: entries(FIELDS).into_iter().collect(),
+        translates_system_errors: true,
+        words: messages::chinese_words(),
+        ..Catalogue::load(all(commands), all(others).chain(messages::chinese_by_sentence()))
+    }
 });
-static PLAIN_ENGLISH: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::load(reworded_sentences()));
-
-/// Returns every English sentence or template with its Chinese.
-pub fn chinese_sentences() -> Vec<(String, String)> {
-    let files = SENTENCES.into_iter().flat_map(|(_, file)| entries(file));
-    files.chain(messages::chinese_by_sentence()).collect()
-}
-
-/// Returns every sentence or template that people read in other words, with those words.
-pub fn reworded_sentences() -> Vec<(String, String)> {
-    [entries(RELEASED), messages::english_by_sentence()].concat()
-}
+static PLAIN_ENGLISH: LazyLock<Catalogue> =
+    LazyLock::new(|| Catalogue::load(entries(RELEASED), messages::english_by_sentence()));
 
 #[derive(Default)]
 struct Catalogue {
+    /// The texts without arguments.
     whole: HashMap<String, String>,
+    /// The commands' templates, by their source text.
+    own: HashMap<String, String>,
+    /// The templates against which finished texts are matched.
     templates: Index,
     /// Single words, which are translated only where a template expects a phrase. Elsewhere they
     /// could be values that a user typed.
@@ -91,20 +94,24 @@ pub fn entries(text: &str) -> Vec<(String, String)> {
 }
 
 impl Catalogue {
-    fn load(entries: Vec<(String, String)>) -> Self {
-        let (mut whole, mut templates) = (HashMap::new(), Vec::new());
-        let has_braces = |text: &str| text.contains('{') || text.contains('}');
-        for (en, zh) in entries {
-            if !has_braces(&en) && !has_braces(&zh) {
-                whole.insert(en, zh);
+    fn load(
+        own: impl IntoIterator<Item = (String, String)>,
+        matched: impl IntoIterator<Item = (String, String)>,
+    ) -> Self {
+        let (mut loaded, mut templates) = (Self::default(), Vec::new());
+        let own = own.into_iter().map(|entry| (entry, true));
+        for ((en, zh), is_own) in own.chain(matched.into_iter().map(|entry| (entry, false))) {
+            if !en.contains(['{', '}']) && !zh.contains(['{', '}']) {
+                loaded.whole.insert(en, zh);
                 continue;
             }
-            match (Template::parse(&en), Template::parse(&zh)) {
-                (Some(en), Some(zh)) if en.has_arguments() => templates.push((en, zh)),
-                _ => drop(whole.insert(unescaped(&en), unescaped(&zh))),
+            match Template::parse(&en).filter(Template::has_arguments) {
+                Some(_) if is_own => drop(loaded.own.insert(en, zh)),
+                Some(source) => templates.extend(Template::parse(&zh).map(|zh| (source, zh))),
+                None => drop(loaded.whole.insert(unescaped(&en), unescaped(&zh))),
             }
         }
-        Self { whole, templates: Index::new(templates), ..Self::default() }
+        Self { templates: Index::new(templates), ..loaded }
     }
 
     /// Splits a composed text at a separator and translates each part.
@@ -214,6 +221,15 @@ pub fn sentence(text: &str) -> Option<String> {
 
 pub(super) fn plain_english(text: &str) -> Option<String> {
     PLAIN_ENGLISH.sentence(text, DEPTH)
+}
+
+/// Returns the template that people read instead of a command's source text, if the two differ.
+pub(super) fn own_template(language: Language, source: &str) -> Option<&'static str> {
+    let catalogue = match language {
+        Language::En => &PLAIN_ENGLISH,
+        Language::Zh => &CHINESE,
+    };
+    catalogue.own.get(source).map(String::as_str)
 }
 
 pub(super) fn field(name: &str) -> Option<&'static str> {

@@ -1,18 +1,21 @@
 //! Selects the user's language, and translates English texts into Chinese.
 //!
-//! A node sends a rejection's message as an id with arguments, which [`messages`] translates.
+//! A text is translated in one of three ways:
 //!
-//! Other texts are English until they are printed. They are then looked up in the catalogue in
-//! `zh/*.po`, which maps each English text, with its arguments in braces, to the Chinese. This also
-//! translates messages from the client library and from nodes of older releases. A text that is not
-//! in the catalogue is shown in English. JSON output is always English.
+//! - A node sends a message as an id with arguments, which [`messages`] translates.
+//! - The commands format their texts with `say!` and `sentence!`, which [`own`] translates.
+//! - Any other text is finished English when it arrives, and [`say`](say()) looks it up. A text
+//!   without arguments is a key of the catalogue. A text from an older node, a stored report or a
+//!   library is matched against templates.
 //!
-//! Some English sentences cannot change, because they are JSON or CSV values. `en/released.po` maps
-//! them to the plain English that people read.
+//! The catalogues are in `zh/*.po`. A text that they lack is shown in English. JSON output is always
+//! English. Some English sentences cannot change, because they are JSON or CSV values, so
+//! `en/released.po` maps them to the plain English that people read.
 
 pub mod catalogue;
 mod index;
 pub mod messages;
+pub mod own;
 #[cfg(test)]
 mod pages_tests;
 mod system;
@@ -31,6 +34,8 @@ use std::sync::OnceLock;
     Default,
     PartialEq,
     Eq,
+    PartialOrd,
+    Ord,
     serde::Deserialize,
     serde::Serialize,
     clap::ValueEnum,
@@ -44,33 +49,64 @@ pub enum Language {
     Zh,
 }
 
-static CHOSEN: OnceLock<Language> = OnceLock::new();
+/// Who reads the output, which decides the wording of its texts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reader {
+    /// A person reads tables or pages.
+    Person(Language),
+    /// A spreadsheet reads CSV, whose values keep their source text. A person reads the errors and
+    /// notes.
+    Spreadsheet(Language),
+    /// A program reads JSON, in which every text keeps its source text.
+    Program,
+}
 
-/// Sets the language for the whole process. Only the first call has an effect.
-pub fn choose(language: Language) {
-    let _ = CHOSEN.set(language);
+static CHOSEN: OnceLock<Reader> = OnceLock::new();
+
+/// Sets the reader for the whole process. Only the first call has an effect.
+pub fn choose(reader: Reader) {
+    let _ = CHOSEN.set(reader);
 }
 
 thread_local! {
-    static READ_HERE: Cell<Option<Language>> = const { Cell::new(None) };
+    static READ_HERE: Cell<Option<Reader>> = const { Cell::new(None) };
 }
 
+fn reader() -> Reader {
+    READ_HERE.get().or(CHOSEN.get().copied()).unwrap_or(Reader::Person(Language::En))
+}
+
+/// Returns the reader's language.
 pub fn chosen() -> Language {
-    READ_HERE.get().or(CHOSEN.get().copied()).unwrap_or_default()
+    match reader() {
+        Reader::Person(language) | Reader::Spreadsheet(language) => language,
+        Reader::Program => Language::En,
+    }
 }
 
 /// Returns the language of a file that is written for people. It follows `--lang` even with
 /// `--output json`, which selects English for everything else.
 pub fn of_files(flag: Option<Language>) -> Language {
-    READ_HERE.get().or(flag).unwrap_or_else(chosen)
+    flag.filter(|_| READ_HERE.get().is_none()).unwrap_or_else(chosen)
 }
 
-/// Runs `work` with a different language on this thread, for example for a console request.
+/// Runs `work` for a person who reads `language`, for example for a console request.
 pub fn reading<T>(language: Language, work: impl FnOnce() -> T) -> T {
-    let before = READ_HERE.replace(Some(language));
+    read_by(Reader::Person(language), work)
+}
+
+/// Runs `work` for a different reader on this thread.
+pub fn read_by<T>(reader: Reader, work: impl FnOnce() -> T) -> T {
+    let before = READ_HERE.replace(Some(reader));
     let done = work();
     READ_HERE.set(before);
     done
+}
+
+/// Runs a future for a different reader, on whichever threads poll it.
+pub async fn awaited_by<T>(reader: Reader, work: impl Future<Output = T>) -> T {
+    let mut work = Box::pin(work);
+    std::future::poll_fn(|context| read_by(reader, || work.as_mut().poll(context))).await
 }
 
 /// Returns the two Chinese catalogues for the console's web pages. The first translates sentences,
@@ -150,10 +186,18 @@ pub fn translate(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Replaces `: ` and `; ` with their full-width forms. The translation splits a sentence at these
-/// separators, so a user's text that contains them would leave the sentence in English.
-pub fn without_separators(text: &str) -> String {
-    text.replace(": ", "：").replace("; ", "；")
+/// Returns the language of the sentences in a result, or `None` if they keep their source text.
+pub fn of_results() -> Option<Language> {
+    match reader() {
+        Reader::Person(language) => Some(language),
+        Reader::Spreadsheet(_) | Reader::Program => None,
+    }
+}
+
+/// Returns the translated name of an enum value, for use inside a `sentence!`. Returns `None` if
+/// that sentence is English.
+pub fn in_result(wire_name: &str) -> Option<&'static str> {
+    of_results()?.field(wire_name)
 }
 
 /// Marks a single word as needing a translation. The test for missing translations finds sentences

@@ -9,6 +9,7 @@ use super::page::Page;
 use super::record::Record;
 use super::{Format, Options, json, notes, stdout, tables, words};
 use crate::language::say;
+use crate::say;
 
 /// Prints the result of a completed command. Fails if the result has an alarm, or if the result of
 /// a read-only command (`only_looks`) cannot be written.
@@ -31,7 +32,7 @@ pub fn answer(page: Page, options: Options<'_>, only_looks: bool) -> Result<()> 
 /// Prints the result to standard error when standard output cannot be written. The command must
 /// still succeed, because a failure would make the user repeat a write that was applied.
 fn print_to_stderr_instead(lost: &Coded, text: &str) {
-    notes::note(&format!("the command was executed; {lost}. The result is:"));
+    notes::note(&say!("the command was executed; {lost}. The result is:"));
     notes::tell(text.trim_end());
 }
 

@@ -10,6 +10,7 @@ use super::page::{Many, Page, Section};
 use super::record::{Cell, Record};
 use super::words;
 use crate::language::{self, Language, say};
+use crate::say;
 
 /// The most rows of a list that are shown. It exceeds the size of every proposal, because a checker
 /// must see all of a proposal.
@@ -143,7 +144,7 @@ pub fn period(ms: i64) -> String {
     const DAY_MS: i64 = 86_400_000;
     match (ms / DAY_MS, ms % DAY_MS) {
         (1, 0) => say("1 day").into_owned(),
-        (days @ 2.., 0) => say(&format!("{days} days")).into_owned(),
+        (days @ 2.., 0) => say!("{days} days"),
         _ => words::period(ms),
     }
 }

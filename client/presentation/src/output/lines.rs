@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::next::Next;
 use super::record::{Cell, Record};
 use super::{Format, grid, notes, row, sheet, stdout, words};
-use crate::language::say;
+use crate::say;
 
 /// Prints the records of a stream.
 pub struct Lines {
@@ -49,7 +49,7 @@ impl Lines {
             Format::Table => {
                 let title =
                     |cell: &Cell| match (words::title(&cell.key), words::is_moment(&cell.key)) {
-                        (title, true) => say(&format!("{title} (Beijing)")).into_owned(),
+                        (title, true) => say!("{title} (Beijing)"),
                         (title, false) => title,
                     };
                 let titles: Vec<String> = self.columns.shown.iter().map(title).collect();
@@ -97,11 +97,11 @@ pub fn stale_end(stamp: &Stamp, format: Format) -> String {
             json!({ "served_by_node": node, "log_index": log_index, "stale_ms": age_ms })
                 .to_string()
         }
-        (_, ..0) => format!(
+        (_, ..0) => say!(
             "this is the local state of node {node} up to log index {log_index}; it may be out \
              of date, and the node cannot tell by how much"
         ),
-        (_, ms) => format!(
+        (_, ms) => say!(
             "this is the local state of node {node} up to log index {log_index}; changes of the \
              last {ms} ms may be missing"
         ),

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::record::Cell;
 use super::shell;
 use crate::language;
+use crate::say;
 
 /// The flag and value that select the next page.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,8 +56,8 @@ impl Next {
     /// Returns the line that shows the user the command for the next page.
     pub fn told(&self) -> String {
         let next = match self.command(std::env::args_os()) {
-            Some(command) => format!("next: {command}"),
-            None => format!("for the next page, repeat the command with {}", self.argument()),
+            Some(command) => say!("next: {command}"),
+            None => say!("for the next page, repeat the command with {}", self.argument()),
         };
         language::say(&next).into_owned()
     }

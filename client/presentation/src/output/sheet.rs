@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::page::{Many, Page, Section};
 use super::record::Record;
 use super::row;
+use crate::say;
 
 /// The byte order mark, by which Excel and WPS recognise UTF-8.
 pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -37,15 +38,15 @@ impl Page {
         let mut meant = lists.into_iter().filter(is_meant);
         match (meant.next(), meant.next(), chosen) {
             (Some(list), None, _) => Ok(list),
-            (Some(_), Some(_), _) => Err(Usage(format!(
+            (Some(_), Some(_), _) => Err(Usage(say!(
                 "the result has several lists, and CSV can hold only one: choose with --list \
                  from {names}"
             ))),
             (None, _, Some(name)) if names.is_empty() => {
-                Err(Usage(format!("--list {name}: the result has no list; remove --list")))
+                Err(Usage(say!("--list {name}: the result has no list; remove --list")))
             }
             (None, _, Some(name)) => {
-                Err(Usage(format!("--list {name}: the result has no such list, only {names}")))
+                Err(Usage(say!("--list {name}: the result has no such list, only {names}")))
             }
             (None, _, None) => Ok(Many {
                 name: "",

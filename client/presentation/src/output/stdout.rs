@@ -5,6 +5,8 @@ use std::ops::ControlFlow;
 
 use registry_support::errors::Coded;
 
+use crate::say;
+
 /// Writes the whole text. A closed pipe, as with `registryctl ... | head`, is not an error, but
 /// returns `Break` so that the caller stops.
 pub(super) fn write(text: &str) -> Result<ControlFlow<()>, Coded> {
@@ -14,7 +16,7 @@ pub(super) fn write(text: &str) -> Result<ControlFlow<()>, Coded> {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(ControlFlow::Break(())),
         Err(error) => Err(Coded {
             reason: "FILE",
-            text: format!("the result cannot be written to standard output: {error}"),
+            text: say!("the result cannot be written to standard output: {error}"),
             hint: "free some disk space or send the output elsewhere, and run the command again: \
                  nothing was changed",
         }),

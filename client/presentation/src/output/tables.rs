@@ -10,6 +10,7 @@ use super::page::{Many, Page, Section};
 use super::record::{Cell, Record};
 use super::words;
 use crate::language::say;
+use crate::say;
 
 /// The kind of a block of output. A blank line separates blocks.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -56,8 +57,8 @@ pub(super) fn text(page: &Page, look: Look) -> String {
             Section::Many(Many { name, records, .. }) if records.is_empty() => {
                 let name = words::title(name);
                 let nothing = match is_stale {
-                    true => format!("this node knows of no {name}"),
-                    false => format!("no {name}"),
+                    true => say!("this node knows of no {name}"),
+                    false => say!("no {name}"),
                 };
                 told.add(Kind::Nothing, &format!("{}\n", say(&nothing)));
             }
@@ -150,7 +151,7 @@ fn many(name: String, table: &Table) -> String {
     let rows = &table.text;
     let heading = match table.left_out {
         0 => name + &say(":"),
-        _ => say(&format!("{name} (more columns with --wide):")).into_owned(),
+        _ => say!("{name} (more columns with --wide):"),
     };
     format!("{heading}\n{rows}")
 }
@@ -162,12 +163,12 @@ pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
         ["ledger_time_ms", "log_index", "term", "served_by_node"].map(|key| stamp.words(key));
     let position = match (&*time, &*log_index) {
         ("", "0" | "") => String::new(),
-        ("", _) => format!("log index {log_index}, term {term}, answered by node {node}"),
+        ("", _) => say!("log index {log_index}, term {term}, answered by node {node}"),
         // Label this time as the time of the last log entry. It says nothing about how fresh the
         // result is, because the ledger's time does not advance while nothing is written.
-        _ => format!(
-            "last entry {time} Beijing time, log index {log_index}, term {term}, node {node}"
-        ),
+        _ => {
+            say!("last entry {time} Beijing time, log index {log_index}, term {term}, node {node}")
+        }
     };
     let mut lines = match position.is_empty() {
         true => position,
@@ -180,13 +181,13 @@ pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
     if is_stale {
         warn(match stamp.get("stale_ms").and_then(|age| age.value.as_u64()) {
             Some(ms) => {
-                format!(
+                say!(
                     "node {node} answered from its local state: changes of the last {ms} ms may \
                      be missing"
                 )
             }
             None => {
-                format!(
+                say!(
                     "node {node} answered from its local state: the result may be out of date, \
                      and the node cannot tell by how much"
                 )

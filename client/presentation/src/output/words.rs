@@ -7,6 +7,7 @@ use time::OffsetDateTime;
 use time::macros::format_description;
 
 use crate::language::{self, titled};
+use crate::say;
 use crate::words::with_readable_times;
 
 /// The suffixes that mark a key as holding a count or a quantity. Only such values get thousands
@@ -103,7 +104,7 @@ pub fn line(key: &str, value: &str) -> String {
     let title = title(key);
     let moment = value.parse().ok().filter(|_| is_moment(key)).and_then(beijing);
     match moment {
-        Some(moment) => language::say(&format!("{title}: {moment} Beijing time")).into_owned(),
+        Some(moment) => say!("{title}: {moment} Beijing time"),
         None if is_figure(key) => format!("{title}: {}", grouped(&plain(value))),
         None if is_period(key) => {
             format!("{title}: {}", value.parse().map_or_else(|_| plain(value), period))
@@ -141,11 +142,11 @@ pub(super) fn period(ms: i64) -> String {
     let hours = ms / HOUR_MS;
     match ms % HOUR_MS {
         0 if hours == 1 => language::say("1 hour").into_owned(),
-        0 => language::say(&format!("{hours} hours")).into_owned(),
-        _ if ms % 60_000 == 0 => language::say(&format!("{} min", ms / 60_000)).into_owned(),
+        0 => say!("{hours} hours"),
+        _ if ms % 60_000 == 0 => say!("{} min", ms / 60_000),
         _ if ms == 1_000 => language::say("1 second").into_owned(),
-        _ if ms % 1_000 == 0 => language::say(&format!("{} seconds", ms / 1_000)).into_owned(),
-        _ => language::say(&format!("{ms} ms")).into_owned(),
+        _ if ms % 1_000 == 0 => say!("{} seconds", ms / 1_000),
+        _ => say!("{ms} ms"),
     }
 }
 

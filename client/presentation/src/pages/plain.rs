@@ -1,6 +1,7 @@
 //! Adapts Markdown for a terminal. Only links need to change.
 
 use super::{BACKGROUND, RUNBOOKS};
+use crate::say;
 
 /// Replaces each link to an embedded page with the command that prints it. Any other link is
 /// replaced by its text.
@@ -39,7 +40,7 @@ fn command(target: &str) -> Option<String> {
         stem => {
             let file = format!("/{stem}.md");
             let page = RUNBOOKS.iter().chain(BACKGROUND).find(|page| page.path.ends_with(&file));
-            page.map(|page| format!("registryctl runbook {}", page.name))
+            page.map(|page| say!("registryctl runbook {}", page.name))
         }
     }
 }

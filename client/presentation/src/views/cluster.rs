@@ -6,6 +6,7 @@ use registry_client::proto::{CityRecord, NodeRecord, OneCity, Restoration, Topol
 use super::message::columns;
 use crate::language;
 use crate::output::Record;
+use crate::sentence;
 
 pub fn topology(topology: &Topology) -> Record {
     topology_with_unreachable(topology, &[])
@@ -31,12 +32,12 @@ pub fn topology_with_unreachable(topology: &Topology, silent: &[&NodeRecord]) ->
         let names: Vec<&str> = names.map(|node| node.node_name.as_str()).collect();
         let silent = match names.is_empty() {
             true => String::new(),
-            false => format!(", no answer from {}", names.join(" and ")),
+            false => sentence!(", no answer from {}", names.join(" and ")),
         };
-        let told = format!("{} ({taken} of {seats} voters{json_witness}{json_out})", of.city);
+        let told = sentence!("{} ({taken} of {seats} voters{json_witness}{json_out})", of.city);
         let words =
-            format!("{} ({taken} of {seats} voter slots filled{silent}{witness}{out})", of.city);
-        (told, language::say(&words).into_owned())
+            sentence!("{} ({taken} of {seats} voter slots filled{silent}{witness}{out})", of.city);
+        (told, words)
     };
     let (cities, words): (Vec<String>, Vec<String>) = topology.cities.iter().map(city).unzip();
     let overrides: Vec<&str> = topology.overrides.iter().map(|of| of.city.as_str()).collect();
@@ -75,14 +76,14 @@ pub fn one_city(topology: &Topology) -> String {
         return String::new();
     };
     match part(topology) {
-        CityPhase::Leaving => format!(
+        CityPhase::Leaving => sentence!(
             "{city_out} is on its way out ({document}): commits need not be durable there any \
              more, but its nodes are needed until the voters in force are those commanded"
         ),
         CityPhase::Out => {
-            format!("commits are durable in {durable_city} only: {city_out} is out ({document})")
+            sentence!("commits are durable in {durable_city} only: {city_out} is out ({document})")
         }
-        CityPhase::Returning => format!(
+        CityPhase::Returning => sentence!(
             "commits are durable in {durable_city} only: {city_out} is out, on its way back \
              ({document})"
         ),
@@ -94,17 +95,17 @@ pub fn one_city(topology: &Topology) -> String {
 pub fn next_step(topology: &Topology) -> String {
     let Some(OneCity { city_out, .. }) = &topology.one_city else { return String::new() };
     match part(topology) {
-        CityPhase::Leaving => format!(
+        CityPhase::Leaving => sentence!(
             "decided, not done yet: stop no node of {city_out} until `cluster record` shows \
              `voters in force` equal to `voters commanded`"
         ),
-        CityPhase::Out => format!("{city_out} is out; its nodes may be stopped"),
-        CityPhase::Returning if topology.preferred_city.is_empty() => format!(
+        CityPhase::Out => sentence!("{city_out} is out; its nodes may be stopped"),
+        CityPhase::Returning if topology.preferred_city.is_empty() => sentence!(
             "{city_out} is rejoining the quorum; it has rejoined when `cluster record` shows an \
              empty `one city`. No city is preferred since it left: choose the leader's city \
              with `failover prefer --city`"
         ),
-        CityPhase::Returning => format!(
+        CityPhase::Returning => sentence!(
             "{city_out} is rejoining the quorum; it has rejoined when `cluster record` shows an \
              empty `one city`"
         ),

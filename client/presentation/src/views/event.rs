@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 use super::{event_chinese, message};
 use crate::language::{self, Language};
 use crate::output::{Record, moment};
+use crate::sentence;
 
 /// Returns the record of one event. JSON has its full content and postings, and text output has a
 /// summary.
@@ -72,7 +73,7 @@ pub fn posting_line(of: &Posting, amount: impl Fn(&str) -> String) -> String {
         (None, amount) => {
             let (bank, part) = (get("bank_id"), get("part"));
             let amount = amount.unwrap_or_default();
-            format!("{} {} {amount} yuan", bank.unwrap_or_default(), part.unwrap_or_default())
+            sentence!("{} {} {amount} yuan", bank.unwrap_or_default(), part.unwrap_or_default())
         }
     }
 }

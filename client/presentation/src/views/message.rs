@@ -53,23 +53,6 @@ pub fn is_absent(message: &impl Message) -> bool {
     message.encoded_len() == 0
 }
 
-/// Returns a copy of a message in which `edit` has rewritten each text field, including those of
-/// nested messages. Repeated fields are unchanged.
-pub fn with_edited_texts<M: Name + Default>(message: &M, edit: fn(&str) -> String) -> Option<M> {
-    fn rewrite(message: &mut DynamicMessage, edit: fn(&str) -> String) {
-        for (_, field) in message.fields_mut() {
-            match field {
-                Field::String(text) => *text = edit(text),
-                Field::Message(inner) => rewrite(inner, edit),
-                _ => {}
-            }
-        }
-    }
-    let mut message = described(message)?;
-    rewrite(&mut message, edit);
-    message.transcode_to().ok()
-}
-
 /// Returns the name of the variant that is set in a `oneof`, and all fields of that variant's
 /// message.
 pub fn alternative(message: &impl Name, one_of: &str) -> Option<(String, Vec<(String, Value)>)> {

@@ -4,6 +4,7 @@ use anyhow::{Result, bail};
 use clap::Args;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::reasons::{self, Explained};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 /// Explain a reason code and how to resolve it; works offline.
@@ -22,7 +23,7 @@ impl Explain {
         let asked = asked.trim().trim_end_matches(':').to_uppercase().replace('-', "_");
         match reasons::explained(&asked) {
             Some((reason, explained)) => Ok(Page::default().one(record(reason, explained))),
-            None => bail!(Usage(format!(
+            None => bail!(Usage(say!(
                 "there is no reason code {asked}; `registryctl explain` lists all codes, and \
                  `registryctl runbook {asked}` explains the code of an alarm"
             ))),

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use clap::Args;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 
 use crate::help;
 
@@ -27,7 +28,7 @@ impl Man {
             clap_mangen::Man::new(help::command()).render(&mut page)?;
             return Ok(Page::default().verbatim("page", String::from_utf8(page)?));
         };
-        let pages = write(folder).with_context(|| format!("cannot write {}", folder.display()))?;
+        let pages = write(folder).with_context(|| say!("cannot write {}", folder.display()))?;
         let record =
             Record::default().with("folder", folder.display().to_string()).with("pages", pages);
         Ok(Page::default().one(record))

@@ -16,6 +16,7 @@ use registry_command_context::task::Task;
 use registry_operator_commands::cluster::ClusterCommand;
 use registry_operator_commands::command::OperatorCommand;
 use registry_presentation::output::Format;
+use registry_presentation::say;
 use registry_support::errors::{Advice, Malformed, Usage};
 
 use super::line::Line;
@@ -100,7 +101,7 @@ impl InvalidLine<'_> {
             ErrorKind::InvalidSubcommand => self.no_command(&name),
             ErrorKind::UnknownArgument if flag.starts_with('-') => self.no_flag(&name, &flag),
             ErrorKind::UnknownArgument => {
-                let message = format!(
+                let message = say!(
                     "`{name}` got the unexpected argument {flag:?}: put the name of a flag \
                          before each value"
                 );
@@ -112,25 +113,25 @@ impl InvalidLine<'_> {
                     ([one], None) => self.meaning(without_value(one)),
                     _ => self.example(),
                 };
-                (format!("`{name}` also needs {}", missing.join(", ")), advice)
+                (say!("`{name}` also needs {}", missing.join(", ")), advice)
             }
             ErrorKind::MissingSubcommand | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-                (format!("`{name}` needs a subcommand"), self.most_wanted(&name))
+                (say!("`{name}` needs a subcommand"), self.most_wanted(&name))
             }
             ErrorKind::InvalidValue if value.is_empty() => {
-                (format!("{flag} needs a value"), self.meaning(&flag))
+                (say!("{flag} needs a value"), self.meaning(&flag))
             }
             ErrorKind::InvalidValue => self.no_such_value(&flag, &value),
             ErrorKind::ValueValidation => (self.unfit(&flag, &value), self.meaning(&flag)),
             ErrorKind::TooManyValues => {
-                (format!("{flag} takes no value, but got {value:?}"), self.meaning(&flag))
+                (say!("{flag} takes no value, but got {value:?}"), self.meaning(&flag))
             }
             ErrorKind::ArgumentConflict => {
                 let other = self.texts(ContextKind::PriorArg).join(", ");
                 let message = match other.is_empty() || other == self.text(ContextKind::InvalidArg)
                 {
-                    true => format!("{flag} can be given once only"),
-                    false => format!("{flag} cannot be given together with {other}"),
+                    true => say!("{flag} can be given once only"),
+                    false => say!("{flag} cannot be given together with {other}"),
                 };
                 (message, self.example())
             }
@@ -152,35 +153,35 @@ impl InvalidLine<'_> {
 
     fn no_command(&self, name: &str) -> (String, String) {
         let typed = self.text(ContextKind::InvalidSubcommand);
-        let message = format!("`{name}` has no command {typed:?}");
+        let message = say!("`{name}` has no command {typed:?}");
         let meant = meant::commands(self.tree, &self.line);
         let Some(first) = meant.first() else { return (message, self.most_wanted(name)) };
         let all = quoted(&meant);
         let advice = match example_of(first) {
-            Some(example) => format!("did you mean {all}? For example: `{example}`"),
-            None if first.starts_with('-') => format!("did you mean {all}?"),
-            None => format!("did you mean {all}? `registryctl {first} --help` has examples"),
+            Some(example) => say!("did you mean {all}? For example: `{example}`"),
+            None if first.starts_with('-') => say!("did you mean {all}?"),
+            None => say!("did you mean {all}? `registryctl {first} --help` has examples"),
         };
         (message, advice)
     }
 
     fn no_flag(&self, name: &str, flag: &str) -> (String, String) {
-        let message = format!("`{name}` has no flag {flag:?}");
+        let message = say!("`{name}` has no flag {flag:?}");
         let meant = quoted(&meant::flags(self.tree, self.line.command, flag));
         let advice = match meant.is_empty() {
-            true => format!("`{name} --help` explains every flag"),
-            false => format!("did you mean {meant}? `{name} --help` explains every flag"),
+            true => say!("`{name} --help` explains every flag"),
+            false => say!("did you mean {meant}? `{name} --help` explains every flag"),
         };
         (message, advice)
     }
 
     fn no_such_value(&self, flag: &str, value: &str) -> (String, String) {
         let values = self.texts(ContextKind::ValidValue).join(", ");
-        let message = format!("{flag} cannot be {value:?}: it must be one of {values}");
+        let message = say!("{flag} cannot be {value:?}: it must be one of {values}");
         let name = self.line.name();
         let advice = match self.text(ContextKind::SuggestedValue) {
-            meant if meant.is_empty() => format!("`{name} --help` says what each value means"),
-            meant => format!("did you mean {meant}? `{name} --help` says what each value means"),
+            meant if meant.is_empty() => say!("`{name} --help` says what each value means"),
+            meant => say!("did you mean {meant}? `{name} --help` says what each value means"),
         };
         (message, advice)
     }
@@ -191,11 +192,11 @@ impl InvalidLine<'_> {
         let number = source.and_then(|source| source.downcast_ref::<ParseIntError>());
         match (number.map(ParseIntError::kind), source) {
             (Some(IntErrorKind::PosOverflow | IntErrorKind::NegOverflow), _) => {
-                format!("{flag} {value:?}: the number is too large")
+                say!("{flag} {value:?}: the number is too large")
             }
-            (Some(_), _) => format!("{flag} {value:?}: must be a whole number, digits only"),
+            (Some(_), _) => say!("{flag} {value:?}: must be a whole number, digits only"),
             (None, Some(source)) => format!("{flag} {value:?}: {source}"),
-            (None, None) => format!("{flag} {value:?} cannot be read"),
+            (None, None) => say!("{flag} {value:?} cannot be read"),
         }
     }
 
@@ -218,9 +219,9 @@ impl InvalidLine<'_> {
         let name = self.line.name();
         match example_of(&self.line.path) {
             Some(example) => {
-                format!("for example: `{example}`; `{name} --help` explains every flag")
+                say!("for example: `{example}`; `{name} --help` explains every flag")
             }
-            None => format!("`{name} --help` explains every flag, and has examples"),
+            None => say!("`{name} --help` explains every flag, and has examples"),
         }
     }
 
@@ -228,8 +229,8 @@ impl InvalidLine<'_> {
         let section = examples::SECTIONS.get(self.line.path.as_str());
         let wanted = section.map(|section| section.wanted.as_slice()).unwrap_or_default();
         match quoted(wanted) {
-            wanted if wanted.is_empty() => format!("`{name} --help` lists its commands"),
-            wanted => format!("`{name} --help` lists its commands, such as {wanted}"),
+            wanted if wanted.is_empty() => say!("`{name} --help` lists its commands"),
+            wanted => say!("`{name} --help` lists its commands, such as {wanted}"),
         }
     }
 

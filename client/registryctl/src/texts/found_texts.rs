@@ -54,11 +54,28 @@ pub(super) type Found = BTreeMap<String, String>;
 /// Collects the sentences in a folder's Rust sources, excluding tests and the files whose path
 /// contains one of `skipped`.
 pub(super) fn in_folder(root: &Path, folder: &str, skipped: &[&str], found: &mut Found) {
+    in_folder_except(root, folder, skipped, &[], found);
+}
+
+/// Collects the sentences as [`in_folder`] does, except the templates of `say!` and `sentence!`.
+pub(super) fn outside_macros(root: &Path, folder: &str, skipped: &[&str], found: &mut Found) {
+    in_folder_except(root, folder, skipped, &["say", "sentence"], found);
+}
+
+fn in_folder_except(
+    root: &Path,
+    folder: &str,
+    skipped: &[&str],
+    macros: &[&str],
+    found: &mut Found,
+) {
     each_source(root, folder, ".rs", &mut |path, source| {
         if skipped.iter().any(|part| path.contains(part)) {
             return;
         }
-        for text in in_source(source) {
+        // The arguments of a logging macro are skipped.
+        let silence = |source: String, name: &&str| source.replace(&format!("{name}!("), "trace!(");
+        for text in in_source(&macros.iter().fold(source.to_owned(), silence)) {
             found.entry(text).or_insert_with(|| path.to_owned());
         }
     });
@@ -173,7 +190,8 @@ fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
                     let first = group.stream().into_iter().next().filter(|_| name == "check");
                     let what = first.and_then(|first| text_of(&first.to_string()));
                     texts.extend(what.filter(|what| !is_sentence(what)));
-                    collect(group.stream(), name == "say" || name == "worded", texts);
+                    let is_said = !is_macro && (name == "say" || name == "worded");
+                    collect(group.stream(), is_said, texts);
                 }
                 is_test &= group.delimiter() != Delimiter::Brace;
                 name.clear();

@@ -8,7 +8,6 @@ use registry_command_context::task::Task;
 use registry_presentation::language::catalogue::{self, OLDER_NODES, RELEASED, SENTENCES};
 use registry_presentation::language::template::Template;
 use registry_presentation::language::{Language, messages, say};
-use registry_presentation::output::Record;
 
 /// Returns the sentences of the current sources. Another test keeps the Chinese catalogues in step
 /// with the sources.
@@ -38,11 +37,18 @@ fn every_reworded_sentence_is_in_the_sources_and_keeps_its_placeholders() {
     }
 }
 
+/// Returns the finished sentences that people read in other words, with those words.
+fn reworded_sentences() -> Vec<(String, String)> {
+    let mut sentences = catalogue::entries(RELEASED);
+    sentences.retain(|(released, _)| !released.contains('{'));
+    [sentences, messages::english_by_sentence()].concat()
+}
+
 /// Some texts pass through `say` twice, so the plain wording must not match an entry itself.
 #[test]
 fn every_reworded_sentence_is_found_and_is_reworded_only_once() {
     let mut wrong = Vec::new();
-    for (released, plain) in catalogue::reworded_sentences() {
+    for (released, plain) in reworded_sentences() {
         let [released, plain] = [&released, &plain].map(|text| example(text).expect(text));
         let shown = [&released, &plain].map(|text| Language::En.say(text).into_owned());
         wrong.extend(shown.into_iter().filter(|shown| *shown != plain));
@@ -52,7 +58,7 @@ fn every_reworded_sentence_is_found_and_is_reworded_only_once() {
 
 #[test]
 fn other_sentences_are_not_reworded() {
-    let reworded = catalogue::reworded_sentences().into_iter().map(|(released, _)| released);
+    let reworded = reworded_sentences().into_iter().map(|(released, _)| released);
     let reworded: BTreeSet<String> = reworded.collect();
     let current = current_sentences();
     let others = current.difference(&reworded).filter_map(|text| example(text));
@@ -61,14 +67,8 @@ fn other_sentences_are_not_reworded() {
 }
 
 #[test]
-fn sentences_inside_other_sentences_are_reworded() {
+fn a_sentence_after_a_separator_is_reworded() {
     let cases = [
-        (
-            "proposal 4 waits for another officer; it would set the base of carry-over to 10000, \
-             beginning on the first day that is not decided (D-1)",
-            "proposal 4 waits for another officer; it would set the carry-over base quantity to \
-             10000, beginning on the first day for which the value can still change (D-1)",
-        ),
         (
             "the cluster does not serve: NO LEADER; MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS",
             "the cluster does not serve: NO LEADER; THE VOTERS DO NOT MATCH THE LAYOUT",
@@ -81,15 +81,6 @@ fn sentences_inside_other_sentences_are_reworded() {
     for (released, plain) in cases {
         assert_eq!(say(released), plain);
     }
-}
-
-#[test]
-fn a_table_has_the_plain_sentence_and_json_has_the_released_sentence() {
-    let released = "commits are durable in wuhan only: shanghai is out (D-1)";
-    let record = Record::default().with("one_city", released);
-    let plain = "commits are durable in wuhan only: shanghai is out of the quorum (D-1)";
-    assert_eq!(record.words("one_city"), plain);
-    assert_eq!(record.into_json()["one_city"], released);
 }
 
 #[test]

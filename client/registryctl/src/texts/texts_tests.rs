@@ -3,7 +3,7 @@
 //! `WRITE_TEXTS=1 make test ARGS=texts::` adds an empty entry to `zh/*.po`
 //! for each new text, and removes unused entries. Then translate the empty entries.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use polib::catalog::Catalog;
@@ -11,29 +11,27 @@ use polib::message::Message;
 use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
-use registry_presentation::language::catalogue::{self, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER};
+use registry_presentation::language::catalogue::{
+    self, COMMANDS, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER,
+};
 use registry_presentation::language::template::Template;
 use registry_presentation::language::{Language, messages};
 
 use super::found_texts::{self, Found};
 use crate::help;
 
-/// The sources of the command line.
+/// The sources that format their texts with `say!` and `sentence!`.
 const COMMAND_LINE: &[&str] = &[
     "client/registryctl/src",
-    "client/support/src",
     "client/presentation/src",
     "client/command-context/src",
     "client/market-commands/src",
-    "client/bank-statements/src",
     "client/operator-commands/src",
-    "client/drill/src",
-    "client/offsite/src",
     "client/console/src",
 ];
-/// Which sources each file of sentences is made from.
+/// The sources of each catalogue of sentences.
 const SOURCES: [(&str, &[&str]); 3] = [
-    ("registryctl.po", COMMAND_LINE),
+    (COMMANDS, COMMAND_LINE),
     (
         "client.po",
         &[
@@ -43,6 +41,10 @@ const SOURCES: [(&str, &[&str]); 3] = [
             "client/keys/src",
             "client/proof/src",
             "client/tables/src",
+            "client/support/src",
+            "client/bank-statements/src",
+            "client/drill/src",
+            "client/offsite/src",
         ],
     ),
     ("node.po", &["node/ledger/src", "node/src"]),
@@ -121,23 +123,30 @@ fn told() -> Vec<(&'static str, Found)> {
         }
         told.push((name, found));
     }
-    let is_of_import = |_: &String, source: &mut String| {
-        source.replace('_', " ").contains("bank import") || source.contains("bank-statements")
-    };
-    let of_import = told.iter_mut().flat_map(|(_, found)| found.extract_if(.., is_of_import));
-    let of_import = of_import.collect();
-    told.push(("bank-import.po", of_import));
-    // The exceptions report has its own file, for its help and for the sentences of its sources.
-    let mut exceptions = Found::new();
-    for (_, found) in &mut told {
-        exceptions.extend(found.extract_if(.., |_, source| source.contains("exceptions")));
+    // Two subjects have their own files. The commands' texts stay together, because they are the
+    // only templates that are not matched.
+    let subjects = [
+        ("bank-import.po", ["bank import", "bank-statements"].as_slice()),
+        ("exceptions.po", &["exceptions"]),
+    ];
+    for (name, places) in subjects {
+        let is_about =
+            |_: &String, source: &mut String| places.iter().any(|it| source.contains(it));
+        let others = told.iter_mut().filter(|(file, _)| *file != COMMANDS);
+        let found = others.flat_map(|(_, found)| found.extract_if(.., is_about)).collect();
+        told.push((name, found));
     }
-    told.push(("exceptions.po", exceptions));
     told
 }
 
 fn catalog(text: &str) -> Catalog {
     catalogue::read(text).expect("a catalogue as gettext has it")
+}
+
+/// Iterates over every English sentence or template with its Chinese.
+fn chinese_sentences() -> impl Iterator<Item = (String, String)> {
+    let files = SENTENCES.into_iter().flat_map(|(_, file)| catalogue::entries(file));
+    files.chain(messages::chinese_by_sentence())
 }
 
 fn chinese_catalog() -> Catalog {
@@ -146,8 +155,10 @@ fn chinese_catalog() -> Catalog {
     Catalog::new(metadata)
 }
 
-/// The file with what is told, and nothing else; by where it is told.
+/// Returns a catalogue of exactly the found texts, sorted by their source. A text that has moved
+/// from another catalogue keeps its translation.
 fn written(found: &Found, before: &Catalog) -> Catalog {
+    let elsewhere: BTreeMap<String, String> = chinese_sentences().collect();
     let mut texts: Vec<(&String, &String)> = found.iter().collect();
     texts.sort_by_key(|(text, source)| (*source, *text));
     let mut after = chinese_catalog();
@@ -155,7 +166,9 @@ fn written(found: &Found, before: &Catalog) -> Catalog {
         let zh = before.find_message(None, text, None).and_then(|found| found.msgstr().ok());
         let mut message = Message::build_singular();
         message.with_source(source.clone()).with_msgid(text.clone());
-        message.with_msgstr(zh.unwrap_or_default().to_owned());
+        message.with_msgstr(
+            zh.or(elsewhere.get(text).map(String::as_str)).unwrap_or_default().to_owned(),
+        );
         after.append_or_update(message.done());
     }
     after
@@ -194,6 +207,17 @@ fn whatever_is_told_has_a_chinese_text() {
         })
         .collect();
     assert_translated(&files);
+}
+
+/// The commands' templates are not matched, so one in `format!` would stay English.
+#[test]
+fn a_command_formats_its_sentences_with_the_translating_macros() {
+    let mut found = Found::new();
+    for folder in COMMAND_LINE {
+        found_texts::outside_macros(&root(), folder, NOT_HEARD, &mut found);
+    }
+    found.retain(|text, _| Template::parse(text).is_some_and(|it| !it.arguments().is_empty()));
+    assert_eq!(found, Found::new(), "use say! or sentence!");
 }
 
 /// A node's test keeps `proto/messages.txt` in step with the declarations.
@@ -327,10 +351,6 @@ fn every_field_and_state_has_a_chinese_title() {
 #[test]
 fn composed_texts_are_told_sentence_by_sentence() {
     let cases = [
-        (
-            "the cluster does not serve: NO QUORUM IN wuhan; the cluster does not serve: NO LEADER",
-            "集群无法提供服务：wuhan 没有法定多数（NO QUORUM IN wuhan）; 集群无法提供服务：没有主节点（NO LEADER）",
-        ),
         ("UNKNOWN_PLEDGE (pledge_id): no pledge 3", "UNKNOWN_PLEDGE (pledge_id): 质押 3 不存在"),
         (
             "deposit to account 17: UNKNOWN_BANK (bank_id): no settlement bank 102",
@@ -355,10 +375,6 @@ fn composed_texts_are_told_sentence_by_sentence() {
         (
             "line 6 of /home/clerk/the books of last year/books-total.csv",
             "/home/clerk/the books of last year/books-total.csv 第 6 行",
-        ),
-        (
-            "next: registryctl --lang zh account list --page-size 2 --after 2",
-            "下一页：registryctl --lang zh account list --page-size 2 --after 2",
         ),
         ("17 or 18", "17 或 18"),
     ];
@@ -400,7 +416,9 @@ fn every_cluster_change_has_a_chinese_name() {
 fn every_text_is_found_again_with_long_arguments() {
     const LONG: &str = "/home/clerk/2021/december/books-of-2021-12-16.csv";
     let mut lost = Vec::new();
-    for (en, _) in catalogue::chinese_sentences() {
+    let matched = SENTENCES.into_iter().filter(|(name, _)| *name != COMMANDS);
+    let matched = matched.flat_map(|(_, file)| catalogue::entries(file));
+    for (en, _) in matched.chain(messages::chinese_by_sentence()) {
         let Some(template) = Template::parse(&en) else { continue };
         let arguments: Vec<_> = template.arguments().into_iter().map(|name| (name, LONG)).collect();
         if catalogue::sentence(&template.filled(&arguments, str::to_owned)).is_none() {

@@ -6,6 +6,7 @@ use registry_client::ClientError;
 use registry_client::health::{Health, most_specific_error};
 use registry_client::preflight::Planned;
 use registry_client::proto::Topology;
+use registry_presentation::sentence;
 
 use super::Lookup;
 use crate::proposals::display::Effects;
@@ -26,18 +27,18 @@ impl Lookup {
     pub(super) async fn city_leave(&self, city: &str) -> Effects {
         let (topology, _) = self.cluster().await?;
         if topology.one_city.as_ref().is_some_and(|one| one.city_out == city && one.returning) {
-            return Ok(vec![format!(
+            return Ok(vec![sentence!(
                 "the pending return of {city} is cancelled, so that city stays out of the quorum"
             )]);
         }
-        let mut effects = vec![format!(
+        let mut effects = vec![sentence!(
             "after the approval, acknowledged writes are no longer guaranteed to be stored in \
              {city}: if the other city is then lost, those writes are lost too"
         )];
         let checks = self.operator.observe(None).await.preflight(Planned::Leave(city));
         effects.extend(checks.into_iter().filter(|check| !check.passed).map(|check| {
             let (what, found) = (check.what, check.found);
-            format!("this check currently fails: {what}: {found}")
+            sentence!("this check currently fails: {what}: {found}")
         }));
         Ok(effects)
     }
@@ -49,7 +50,7 @@ impl Lookup {
 
     pub(super) async fn recovery_right(&self, city: &str) -> Effects {
         let holder = self.cluster().await?.0.recovery_city;
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{city} may continue alone if the other city is lost; {holder} will need a sealed \
              override to continue alone"
         )])
@@ -61,12 +62,12 @@ fn returned(topology: &Topology, answered: &BTreeSet<u64>, city: &str) -> String
     let (there, silent): (Vec<_>, Vec<_>) = voters.partition(|of| answered.contains(&of.node_id));
     match there.len() > silent.len() {
         true => {
-            format!("{city} rejoins the quorum once a majority of its voters has the whole log")
+            sentence!("{city} rejoins the quorum once a majority of its voters has the whole log")
         }
         false => {
             let silent: Vec<&str> = silent.iter().map(|of| of.node_name.as_str()).collect();
             let silent = silent.join(", ");
-            format!(
+            sentence!(
                 "{city} cannot rejoin the quorum until a majority of its voters respond, and no \
                  other change of voters would be possible until then; voters that do not \
                  respond: {silent}"

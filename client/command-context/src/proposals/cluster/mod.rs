@@ -9,11 +9,12 @@ use anyhow::Result;
 use registry_client::proto::controlled_command::Command;
 use registry_client::{OperatorClient, ReadClient};
 use registry_presentation::output::Page;
+use registry_presentation::sentence;
 use registry_presentation::words::moment;
 use registry_support::text::plain;
 
 use self::rules::changes_for_callers;
-use super::display::{Effects, translatable, with_looked_up};
+use super::display::{Effects, with_looked_up};
 use super::{OpenProposals, propose_described};
 use crate::global::Global;
 
@@ -34,7 +35,7 @@ pub async fn propose_unless_open(
     command: Command,
     open: &OpenProposals,
 ) -> Result<Page> {
-    let does = plain(&does(&translatable(&command)));
+    let does = plain(&does(&command));
     let effects = async |page| with_looked_up(page, Box::pin(effects(global, &command)).await);
     propose_described(global, &command, open, global.write_id(), &does, effects).await
 }
@@ -45,25 +46,25 @@ pub fn does(command: &Command) -> String {
     match command {
         Command::CityLeave(of) => {
             let (city, document) = (&of.city, &of.document);
-            format!("take {city} out of the quorum: commits count without it ({document})")
+            sentence!("take {city} out of the quorum: commits count without it ({document})")
         }
         Command::CityReturn(of) => {
-            format!("bring {} back into the quorum ({})", of.city, of.document)
+            sentence!("bring {} back into the quorum ({})", of.city, of.document)
         }
         Command::RecoveryRight(of) => {
             let (city, document) = (&of.city, &of.document);
-            format!("give {city} the right to go on alone after a loss ({document})")
+            sentence!("give {city} the right to go on alone after a loss ({document})")
         }
         Command::RecoveryOverride(of) => {
             let (city, document) = (&of.city, &of.document);
-            format!("let {city} go on alone once, with a sealed override ({document})")
+            sentence!("let {city} go on alone once, with a sealed override ({document})")
         }
         Command::RulesActivation(of) => {
-            format!("put version {} of the rules in force ({})", of.rules_version, of.document)
+            sentence!("put version {} of the rules in force ({})", of.rules_version, of.document)
         }
         Command::TimeSetback(of) => {
             let (time, document) = (moment(of.now_ms), &of.document);
-            format!(
+            sentence!(
                 "set ledger time back, because the true time of this proposal is {time} ({document})"
             )
         }

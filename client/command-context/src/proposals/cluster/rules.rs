@@ -1,5 +1,7 @@
 //! Describes how activating a rules version affects callers.
 
+use registry_presentation::sentence;
+
 /// The changes of each version that can be activated, beginning with version 2.
 const CHANGES: [&[&str]; 15] = [
     // Version 2.
@@ -138,7 +140,7 @@ pub fn changes_for_callers(version: u32) -> Vec<String> {
     let index = version.checked_sub(2).and_then(|index| usize::try_from(index).ok());
     let mut sentences = match index.and_then(|index| CHANGES.get(index)) {
         Some(changes) => changes.iter().map(|change| (*change).to_owned()).collect(),
-        None => vec![format!(
+        None => vec![sentence!(
             "This registryctl does not know what version {version} changes. Use the registryctl \
              of the nodes' release."
         )],

@@ -1,6 +1,7 @@
 //! The effects of setting ledger time back.
 
 use registry_client::proto::{ListProposalsRequest, TimeSetback};
+use registry_presentation::sentence;
 use registry_presentation::words::moment;
 use registry_support::clock::now_ms;
 
@@ -23,19 +24,19 @@ impl Lookup {
 fn describe(stated_ms: i64, ledger_ms: i64, own_clock_ms: i64) -> Vec<String> {
     let (ledger, deadline_ms) = (moment(ledger_ms), stated_ms.saturating_add(HOUR_MS));
     if ledger_ms.saturating_sub(stated_ms) <= MINUTE_MS {
-        return vec![format!(
+        return vec![sentence!(
             "Ledger time is {ledger}, which is not ahead of the stated time. The approval would \
              be refused, so withdraw this proposal."
         )];
     }
     let deadline = moment(deadline_ms);
-    let mut effects = vec![format!(
+    let mut effects = vec![sentence!(
         "Ledger time is {ledger}. It goes back to the time of the approval, which is possible \
          only until {deadline}."
     )];
     if !(stated_ms.saturating_sub(5 * MINUTE_MS)..=deadline_ms).contains(&own_clock_ms) {
         let own = moment(own_clock_ms);
-        effects.push(format!(
+        effects.push(sentence!(
             "This computer's clock shows {own}. If that is correct, the approval would be \
              refused, so withdraw this proposal and state the current time."
         ));
@@ -46,7 +47,7 @@ fn describe(stated_ms: i64, ledger_ms: i64, own_clock_ms: i64) -> Vec<String> {
         "Every booking stays. Offers that have expired and defaults that were declared are not \
          undone."
             .to_owned(),
-        format!(
+        sentence!(
             "A request from before {forgotten} must not be retried, even after the setback. The \
              registry may have forgotten its request id, and would then book it twice."
         ),

@@ -13,6 +13,7 @@ use registry_client::proto::{
 use registry_client::{BankClient, ClientError, RegistryClient};
 use registry_command_context::global::Global;
 use registry_command_context::progress;
+use registry_presentation::say;
 use registry_support::text;
 
 use super::history::History;
@@ -46,7 +47,7 @@ impl Booker {
         bar.set_length(total as u64);
         for (done, item) in items.iter_mut().filter(|item| item.outcome.is_booking()).enumerate() {
             self.book_once(item, history).await.map_err(|error| {
-                let stopped = format!("the import stopped after {done} of {total} new payments");
+                let stopped = say!("the import stopped after {done} of {total} new payments");
                 error.context(stopped).context(item.entry.position.place())
             })?;
             bar.inc(1);

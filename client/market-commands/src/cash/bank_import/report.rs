@@ -7,6 +7,7 @@ use registry_client::amount::{format_fen, parse_signed_fen};
 use registry_client::proto::ReportBalanceReply;
 use registry_command_context::exit::REJECTED;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::Alarm;
 
 use crate::dry_run;
@@ -38,7 +39,7 @@ pub(super) fn imported(
             .with("expected_yuan", balance.expected_yuan.as_str())
             .with("difference_yuan", balance.difference_yuan.as_str());
         if parse_signed_fen(&balance.difference_yuan) != Ok(0) {
-            page = page.with_headline(format!(
+            page = page.with_headline(say!(
                 "the closing balance differs from the registry's books by {} yuan, see `cash \
                  reconciliation`",
                 balance.difference_yuan
@@ -49,7 +50,7 @@ pub(super) fn imported(
     match count(items, needs_review) {
         0 => page,
         count => page.with_alarm(Alarm {
-            text: format!("the import is complete, but left {count} of its entries for review"),
+            text: say!("the import is complete, but left {count} of its entries for review"),
             exit_code: REJECTED,
             hint: "follow the explanation of each entry. All other payments are booked and must \
                    not be booked by hand"

@@ -14,6 +14,7 @@ use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{exit, files, own, preview, proposals};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
+use registry_presentation::{say, sentence};
 use registry_support::errors::{Alarm, Place, Usage};
 
 use super::{MAX_ITEMS_PER_PROPOSAL, file, view};
@@ -86,7 +87,7 @@ fn exclusion(standing: &GetCarryOverLimitReply) -> Option<(&'static str, String)
     let year = standing.missed_years.first()?;
     Some((
         "DEADLINE_MISSED",
-        format!(
+        sentence!(
             "the firm missed the surrender deadline for {year}, so it cannot carry allowances \
              over"
         ),
@@ -128,7 +129,7 @@ impl FixLimits {
         for (row, firm) in table.rows.into_iter().enumerate() {
             let (line, file) = (table.lines.of(row).unwrap_or_default(), &table.file);
             let standing = standing(global, firm.account_id, &self.to).await;
-            let standing = standing.with_context(|| Place(format!("line {line} of {file}")))?;
+            let standing = standing.with_context(|| Place(say!("line {line} of {file}")))?;
             compared.add(firm, &standing);
             cut_off_date = standing.cut_off_date;
         }
@@ -142,7 +143,7 @@ impl FixLimits {
             Page::default().one(summary).many("excluded", excluded).many("differing", differing);
         if unequal > 0 {
             return Ok(page.with_alarm(Alarm {
-                text: format!(
+                text: sentence!(
                     "nothing was proposed; firms whose net sales differ from the registry's \
                      figures: {unequal}"
                 ),

@@ -9,6 +9,7 @@ use prost::Message as _;
 use registry_client::proto::{ComplianceDocumentKind as Kind, ComplianceStatement, SignedDocument};
 use registry_client::signed::{PeerAuthority, StatementError};
 use registry_client::verify_compliance;
+use registry_presentation::say;
 
 use super::text;
 
@@ -34,7 +35,7 @@ pub(super) enum InvalidDocument {
     UnknownKind,
     #[error(transparent)]
     Signed(#[from] StatementError),
-    #[error("line {0} of the file does not match the signed content")]
+    #[error("{}", say!("line {} of the file does not match the signed content", .0))]
     Text(usize),
 }
 

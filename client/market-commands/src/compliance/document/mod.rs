@@ -23,6 +23,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::message::columns;
 use registry_presentation::views::stamp;
 use registry_support::errors::{Coded, Usage};
@@ -101,14 +102,14 @@ pub(crate) fn signed_text(
 impl Verify {
     pub fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
-        let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
+        let authority = authority.map_err(|error| Usage(say!("--peer-ca: {error}")))?;
         let (mut bytes, path) = (Vec::new(), self.file.display());
         File::open(&self.file)
             .and_then(|opened| opened.take(file::MAX_FILE_BYTES + 1).read_to_end(&mut bytes))
-            .with_context(|| format!("cannot read {path}"))?;
+            .with_context(|| say!("cannot read {path}"))?;
         let (said, signed_at_ms) = file::checked(&bytes, &authority).map_err(|why| Coded {
             reason: "REPORT_BROKEN",
-            text: format!("do not rely on {path}: {why}"),
+            text: say!("do not rely on {path}: {why}"),
             hint: "check that --peer-ca is the registry's peer CA; if it is, ask the sender for \
                  the original file or for a new file",
         })?;

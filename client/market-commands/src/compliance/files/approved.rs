@@ -9,6 +9,7 @@ use anyhow::{Result, bail};
 use registry_client::proto::{ComplianceFile, Consistency, FileState};
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::notes;
+use registry_presentation::say;
 use tokio::time::{Instant, sleep};
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -31,15 +32,15 @@ where
         let current: Vec<_> = applying.map(|it| (it.file_id, it.applied_parts)).collect();
         let Some(&(id, _)) = current.first() else { return Ok(()) };
         if progress.is_empty() {
-            notes::tell(&format!("waiting until the registry has applied the approved file {id}"));
+            notes::tell(&say!("waiting until the registry has applied the approved file {id}"));
         }
         if current != progress {
             (progress, progressed_at) = (current, Instant::now());
         } else if progressed_at.elapsed() >= PROGRESS_TIMEOUT {
-            bail!(
+            bail!(say!(
                 "this command did nothing, because the approved file {id} is still not applied; \
                  check `cluster status`, and run the command again later"
-            );
+            ));
         }
         sleep(POLL_INTERVAL).await;
     }

@@ -3,7 +3,7 @@
 use registry_client::proto::{ComplianceStep, Consistency, FileApproval, FileState};
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::{Global, Origin};
-use registry_presentation::language::without_separators;
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::review::{self, Kind, Review};
@@ -27,7 +27,7 @@ pub(crate) fn does(approval: &FileApproval) -> String {
     };
     let (file, province, year) = (approval.file_id, header.province, header.year);
     let (rows, document) = (grouped(header.row_count), &header.document);
-    format!(
+    sentence!(
         "apply {step} of province {province} for {year} from file {file}, with a row count of \
          {rows} ({document})"
     )
@@ -47,12 +47,12 @@ pub(crate) async fn effects(
     let findings = review.findings();
     sentences.extend(findings.iter().take(FINDINGS_SHOWN).map(|finding| {
         let (row, sentence) = (&finding.row.row, &finding.sentence);
-        let (line, uscc, name) = (row.line, &row.uscc, without_separators(&finding.row.name));
-        format!("in line {line}, for {name} ({uscc}), {sentence}")
+        let (line, uscc, name) = (row.line, &row.uscc, &finding.row.name);
+        sentence!("in line {line}, for {name} ({uscc}), {sentence}")
     }));
     let (province, file) = (review.header.province, approval.file_id);
     sentences.push(match global.origin {
-        Origin::CommandLine => format!("to see every row, run `year show --province {province} --file {file} --out review.xlsx`"),
+        Origin::CommandLine => sentence!("to see every row, run `year show --province {province} --file {file} --out review.xlsx`"),
         _ => "the form for showing a compliance file saves the results of all rows".to_owned(),
     });
     Ok(sentences)
@@ -77,7 +77,7 @@ async fn reviewed(
     let (province, id) = (approval.header.as_ref().map_or(0, |it| it.province), approval.file_id);
     let file = review::file(reads, province, id, consistency).await?;
     if matches!(file.state(), FileState::Applying | FileState::Applied) {
-        return Ok(Err(format!("file {id} is already approved, so decline this proposal")));
+        return Ok(Err(sentence!("file {id} is already approved, so decline this proposal")));
     }
     let is_described = (&file.header, &file.rows_sha256, file.state())
         == (&approval.header, &approval.rows_sha256, FileState::Uploaded);
@@ -85,21 +85,22 @@ async fn reviewed(
         true => Review::read(reads, file, None, consistency).await?,
         false => None,
     };
-    Ok(review.ok_or_else(|| format!("this proposal does not match file {id}, so decline it")))
+    Ok(review.ok_or_else(|| sentence!("this proposal does not match file {id}, so decline it")))
 }
 
 fn totals(review: &Review) -> Vec<String> {
     let (changed, rows) = (grouped(review.count(|it| it.result.changes)), review.rows.len());
     let rows = grouped(rows);
-    let mut sentences = vec![format!("{changed} of {rows} rows change the books"), booked(review)];
+    let mut sentences =
+        vec![sentence!("{changed} of {rows} rows change the books"), booked(review)];
     let [refused, differing, correcting] =
         [Kind::Refusal, Kind::Difference, Kind::Correction].map(|it| grouped(review.count_of(it)));
-    sentences.push(format!(
+    sentences.push(sentence!(
         "the review finds {refused} refused, {differing} differing and {correcting} correcting rows"
     ));
     if let unchecked @ 1.. = review.unchecked() {
         let unchecked = grouped(unchecked);
-        sentences.push(format!("the registry cannot recompute {unchecked} of the rows"));
+        sentences.push(sentence!("the registry cannot recompute {unchecked} of the rows"));
     }
     sentences.extend(review.shortage());
     sentences
@@ -113,14 +114,14 @@ fn booked(review: &Review) -> String {
         ComplianceStep::Emitters => {
             let opened = grouped(changed().filter(|it| it.result.account_id == 0).count());
             let keys = grouped(changed().filter(|it| !it.row.signing_key.is_empty()).count());
-            format!("of these rows, {opened} open an account and {keys} have a signing key")
+            sentence!("of these rows, {opened} open an account and {keys} have a signing key")
         }
         ComplianceStep::PreAllocation | ComplianceStep::FinalAllocation => {
             let allocated = grouped(review.sum(|it| it.result.allocated_tco2e));
             let withheld = grouped(review.sum(|it| it.result.withheld_tco2e));
             let recalled = grouped(review.sum(|it| it.result.recalled_tco2e));
             let pending = grouped(review.sum(|it| it.result.recall_pending_tco2e));
-            format!(
+            sentence!(
                 "firms receive {allocated} t, {withheld} t are withheld for deductions, \
                  {recalled} t are recalled, and {pending} t remain to be recalled"
             )
@@ -130,8 +131,8 @@ fn booked(review: &Review) -> String {
             let tonnes =
                 grouped(approved.map(|it| i128::from(it.row.quantity_tco2e)).sum::<i128>());
             let declined = grouped(changed().filter(|it| !it.row.reason.is_empty()).count());
-            format!("these rows approve surrenders of {tonnes} t, and {declined} of them decline")
+            sentence!("these rows approve surrenders of {tonnes} t, and {declined} of them decline")
         }
-        _ => format!("these rows state {stated} t in total"),
+        _ => sentence!("these rows state {stated} t in total"),
     }
 }

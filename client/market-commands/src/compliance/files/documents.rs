@@ -14,6 +14,7 @@ use registry_client::proto::{
 use registry_command_context::global::Global;
 use registry_command_context::{exit, files, own, progress};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::errors::{Alarm, Usage};
 use registry_support::output_file::{self, Audience};
 use zip::ZipWriter;
@@ -106,7 +107,7 @@ fn save(out: &Path, documents: &[(String, String)]) -> Result<()> {
         }
         return output_file::replace(out, &archive.finish()?.into_inner(), Audience::Owner);
     }
-    fs::create_dir_all(out).with_context(|| format!("cannot write {}", out.display()))?;
+    fs::create_dir_all(out).with_context(|| say!("cannot write {}", out.display()))?;
     documents.iter().try_for_each(|(name, text)| {
         output_file::replace(&out.join(name), text.as_bytes(), Audience::Owner)
     })

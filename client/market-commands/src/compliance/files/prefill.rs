@@ -9,6 +9,7 @@ use registry_client::proto::{
 };
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use super::approved::wait_until_applied;
@@ -68,7 +69,7 @@ pub(super) async fn entries(
             for surrender in pending(reads, province, year).await? {
                 match entry(surrender.account_id, Some(surrender.quantity_tco2e)) {
                     Some(entry) => entries.push(Entry { surrender: Some(surrender), ..entry }),
-                    None => registry_command_context::notes::warn(&format!(
+                    None => registry_command_context::notes::warn(&say!(
                         "application {} is left out, because its firm has moved to another \
                          province; decide it with `compliance approve` or `compliance decline`",
                         surrender.surrender_id
@@ -101,7 +102,7 @@ pub(super) async fn content(
     let rows =
         (2..).zip(entries).map(|(line, Entry { uscc, name, quantity_tco2e, surrender, .. })| {
             let Some(quantity_tco2e) = quantity_tco2e else {
-                bail!(Usage(format!(
+                bail!(Usage(say!(
                     "the registry cannot compute the allocation of {uscc}, because a factor or the \
                  verified figures of its installations are missing; complete the file from `year \
                  prepare`, and submit that file"

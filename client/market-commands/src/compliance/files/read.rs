@@ -6,6 +6,7 @@ use std::io::Read;
 use registry_client::proto::{Activity, FirmRow, Installation, VerifiedFigures};
 use registry_client::sample::credit_code;
 use registry_client::unhex;
+use registry_presentation::say;
 use registry_tables::{Fault, Problem, Row, Table};
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -85,10 +86,10 @@ impl FirmLines {
             return Err(match step {
                 Step::SurrenderDecisions => row.refuse(
                     SURRENDER,
-                    format!("list each application once: line {first} already has it"),
+                    say!("list each application once: line {first} already has it"),
                 ),
                 _ if name.is_empty() => {
-                    row.refuse(USCC, format!("list each firm once: line {first} already has it"))
+                    row.refuse(USCC, say!("list each firm once: line {first} already has it"))
                 }
                 _ => row.refuse(INSTALLATION, "list each installation of a firm once"),
             });
@@ -194,7 +195,7 @@ fn set_once<T: Default + PartialEq>(stored: &mut T, value: T) -> Option<()> {
 }
 
 fn differs(row: &Row<'_>, column: &str, first: u32) -> Fault {
-    let remedy = format!(
+    let remedy = say!(
         "write the same value in all lines of the firm that begins in line {first}, because it \
          applies to the whole firm"
     );

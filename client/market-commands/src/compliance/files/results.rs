@@ -7,6 +7,7 @@ use registry_client::proto::{ComplianceFile, ComplianceStep};
 use registry_command_context::global::{Global, Origin};
 use registry_presentation::language::{say, titled, worded};
 use registry_presentation::output::{Format, Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::message::columns;
 use registry_tables::Cell;
 
@@ -95,14 +96,12 @@ pub(super) fn page(
     if is_for_people && findings.is_empty() {
         return Ok(page);
     }
-    page = page.note(format!("these lines of {source} need attention:"));
+    page = page.note(say!("these lines of {source} need attention:"));
     let listed = findings.iter().take(shown).map(|it| finding(it, source));
     page = page.many("findings", listed.collect());
     Ok(match findings.len().saturating_sub(shown) {
         0 => page,
-        more => {
-            page.note(format!("the results workbook lists all findings, including {more} more"))
-        }
+        more => page.note(say!("the results workbook lists all findings, including {more} more")),
     })
 }
 
@@ -157,7 +156,7 @@ fn remarks(row: &ReviewedRow) -> String {
     let mut sentences: Vec<String> = row.findings().into_iter().map(|it| it.sentence).collect();
     if !row.result.missing_factors.is_empty() {
         let factors = row.result.missing_factors.join(", ");
-        sentences.push(format!("the row cannot be recomputed without the factors {factors}"));
+        sentences.push(say!("the row cannot be recomputed without the factors {factors}"));
     }
     sentences.iter().map(|sentence| say(sentence)).collect::<Vec<_>>().join("; ")
 }

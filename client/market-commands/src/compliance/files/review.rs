@@ -5,7 +5,8 @@ use registry_client::proto::{
     GetFileRequest, GetProvinceRequest, RowResult,
 };
 use registry_client::{ClientError, ReadClient};
-use registry_presentation::language::without_separators;
+use registry_presentation::language::{self, messages};
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::content::{Content, comparable};
@@ -138,7 +139,7 @@ impl Review {
         let (province, vintage) = (self.header.province, self.vintage());
         let tonnes = grouped(self.lacking_tco2e);
         (self.lacking_tco2e > 0).then(|| {
-            format!("province {province} needs {tonnes} t more of {vintage} for this file")
+            sentence!("province {province} needs {tonnes} t more of {vintage} for this file")
         })
     }
 }
@@ -162,16 +163,23 @@ impl ReviewedRow {
         self.result.is_recomputed.then_some(difference)
     }
 
+    /// Returns why the row is refused. A node of an older release sends only the sentence.
+    fn refusal(&self) -> String {
+        let parts = self.result.refusal_parts.iter().map(|it| (it.key.clone(), it.value.clone()));
+        let translate = |language| messages::say(language, &parts.collect());
+        language::of_results().and_then(translate).unwrap_or_else(|| self.result.refusal.clone())
+    }
+
     pub(super) fn findings(&self) -> Vec<Finding<'_>> {
         let finding = |kind, sentence| Finding { kind, row: self, sentence };
         if self.is_refused() {
-            return vec![finding(Kind::Refusal, self.result.refusal.clone())];
+            return vec![finding(Kind::Refusal, self.refusal())];
         }
         let mut differences = Vec::new();
         if self.difference_tco2e().is_some_and(|tonnes| tonnes != 0) {
             let stated = grouped(self.row.quantity_tco2e);
             let computed = grouped(self.result.recomputed_tco2e);
-            differences.push(format!(
+            differences.push(sentence!(
                 "the file states {stated} t, but the registry computes {computed} t"
             ));
         }
@@ -179,8 +187,8 @@ impl ReviewedRow {
             let unusual = "the emissions per unit of output are unusual, as with a wrong unit";
             differences.push(unusual.to_owned());
         }
-        differences.extend(self.other_name.as_deref().map(without_separators).map(|name| {
-            format!("the file calls the firm {name}, which is not the name of its account")
+        differences.extend(self.other_name.as_deref().map(|name| {
+            sentence!("the file calls the firm {name}, which is not the name of its account")
         }));
         let correction = "the row replaces figures that are already recorded";
         let correction = self.result.corrects.then(|| finding(Kind::Correction, correction.into()));

@@ -11,6 +11,7 @@ use registry_command_context::global::Global;
 use registry_command_context::{exit, files, own};
 use registry_presentation::language::say;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_presentation::words::grouped;
 use registry_support::errors::Alarm;
@@ -81,7 +82,7 @@ impl FileRef {
         let (province, file_id) = (own::province(self.province, global)?, self.file);
         let request = DiscardFileRequest { request_id: global.write_id(), province, file_id };
         let reply = global.registry()?.discard_file(request).await?;
-        let headline = format!("file {file_id} is discarded, and can no longer be approved");
+        let headline = say!("file {file_id} is discarded, and can no longer be approved");
         let page = Page::default().with_headline(headline);
         Ok(page.one(Record::default().with("file_id", file_id)).stamp(stamp(reply.stamp)))
     }
@@ -103,21 +104,21 @@ impl Show {
         let source = say("the submitted file");
         let page = results::page(&review, &source, self.out.as_deref(), global)?;
         let page = page.with_headline(match state {
-            FileState::Applied => format!("file {id} is applied"),
+            FileState::Applied => say!("file {id} is applied"),
             FileState::Applying => {
-                format!("file {id} is approved, and the registry is applying it")
+                say!("file {id} is approved, and the registry is applying it")
             }
             FileState::Uploading => {
-                format!("file {id} is incomplete; run its `year submit` again to upload the rest")
+                say!("file {id} is incomplete; run its `year submit` again to upload the rest")
             }
-            _ => format!(
-                "file {id} is not approved, and these are the results that it would have now"
-            ),
+            _ => {
+                say!("file {id} is not approved, and these are the results that it would have now")
+            }
         });
         let page = review.shortage().into_iter().fold(page, Page::with_warning);
         Ok(match (state, review.file.refused_rows) {
             (FileState::Applied, refused @ 1..) => page.with_alarm(Alarm {
-                text: format!(
+                text: say!(
                     "the registry refused {} of the rows, and applied the other rows",
                     grouped(refused)
                 ),
@@ -128,7 +129,7 @@ impl Show {
             }),
             (FileState::Applied, _) => page,
             _ if self.wait.is_some() => page.with_alarm(Alarm {
-                text: format!("file {id} is not applied yet"),
+                text: say!("file {id} is not applied yet"),
                 exit_code: exit::OTHER,
                 hint: "run this command again later".to_owned(),
             }),

@@ -13,6 +13,7 @@ use registry_command_context::global::Global;
 use registry_command_context::{exit, files, notes, own};
 use registry_presentation::language::say;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::words::grouped;
 use registry_support::errors::{Alarm, Usage};
 
@@ -98,7 +99,7 @@ impl Submit {
         let file = upload::upload(&client, &header, &content).await?;
         let id = file.file_id;
         let Some(review) = Review::read(client.reads(), file, Some(&content), FRESH).await? else {
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "nothing was proposed, because the registry has other rows under file {id}; \
                  inspect them with `year show`, and remove them with `year discard`"
             )));
@@ -214,7 +215,7 @@ fn obstacle(review: &Review) -> Option<Alarm> {
             "have the registry issue the allowances to the province, and then run the same command again",
         ),
         (refused, _) => (
-            format!("the registry would refuse {} of the rows", grouped(refused)),
+            say!("the registry would refuse {} of the rows", grouped(refused)),
             "remove the causes, and then run the same command again; if you change the file, \
              remove this upload with `year discard`",
         ),
@@ -224,7 +225,7 @@ fn obstacle(review: &Review) -> Option<Alarm> {
 
 fn waiting(page: Page, open: &OpenProposal, review: &Review) -> Page {
     let (proposal, file) = (open.id, review.file.file_id);
-    let page = page.one(open.record()).with_headline(format!(
+    let page = page.one(open.record()).with_headline(say!(
         "proposal {proposal} waits for a registry officer, and file {file} has no effect before \
          the approval"
     ));
@@ -235,9 +236,9 @@ fn approved(page: Page, file: &ComplianceFile) -> Page {
     let id = file.file_id;
     page.with_headline(match file.state() {
         FileState::Applied => {
-            format!("file {id} was already applied, and nothing was booked again")
+            say!("file {id} was already applied, and nothing was booked again")
         }
-        _ => format!("file {id} is approved, and the registry is applying it"),
+        _ => say!("file {id} is approved, and the registry is applying it"),
     })
 }
 
@@ -258,11 +259,11 @@ async fn warn_about_other_files(client: &RegistryClient, review: &Review) -> Res
     for other in files_of_step(client, &review.header).await? {
         let id = other.file_id;
         match other.state() {
-            FileState::Uploading | FileState::Uploaded if id != own => notes::warn(&format!(
+            FileState::Uploading | FileState::Uploaded if id != own => notes::warn(&say!(
                 "file {id} of the same step is not approved; if this file replaces it, remove it \
                  with `year discard --file {id}`"
             )),
-            FileState::Applied if id > own && review.is_approved() => notes::warn(&format!(
+            FileState::Applied if id > own && review.is_approved() => notes::warn(&say!(
                 "the later file {id} of the same step may have changed these figures"
             )),
             _ => {}

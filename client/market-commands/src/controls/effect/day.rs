@@ -6,6 +6,8 @@ use registry_client::proto::{
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::language;
+use registry_presentation::sentence;
 use registry_presentation::views::word;
 
 use super::{EffectLookup, named};
@@ -22,7 +24,7 @@ impl EffectLookup<'_> {
         let state = state_name(day.state());
         let settled = day.delivered_count.saturating_add(day.failed_count);
         let open = day.trade_count.saturating_sub(settled);
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "day {date} is suspended in the state {state}, and no later day can be opened until \
              two registry officers resume it; trades waiting for delivery: {open}"
         )])
@@ -30,7 +32,7 @@ impl EffectLookup<'_> {
 
     pub(super) async fn resumption(&self, date: &str) -> Effects {
         let state = state_name(self.day(date).await?.suspended_from());
-        Ok(vec![format!("day {date} resumes in its previous state: {state}")])
+        Ok(vec![sentence!("day {date} resumes in its previous state: {state}")])
     }
 
     pub(super) async fn reserve_use(&self, order: &ReserveUse) -> Effects {
@@ -38,7 +40,7 @@ impl EffectLookup<'_> {
         let buyer = named(&self.account(trade.buyer_account).await?);
         let (bank, quantity, price) = (trade.buyer_bank, trade.quantity_tco2e, trade.price_yuan);
         let instrument = trade.instrument;
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "the reserve at bank {bank} pays the money that {buyer} is short of to buy \
              {quantity} t of {instrument} at {price} yuan; the account then owes the reserve \
              that sum"
@@ -51,7 +53,7 @@ impl EffectLookup<'_> {
         let seller = named(&self.account(trade.seller_account).await?);
         let (quantity, instrument, price) =
             (trade.quantity_tco2e, trade.instrument, trade.price_yuan);
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{buyer} returns {quantity} t of {instrument} to {seller}, and is refunded {price} yuan \
              a tonne"
         )])
@@ -59,7 +61,8 @@ impl EffectLookup<'_> {
 }
 
 fn state_name(state: DayState) -> String {
-    word(state.as_str_name(), "DAY_STATE_")
+    let name = state.as_str_name();
+    language::in_result(name).map_or_else(|| word(name, "DAY_STATE_"), str::to_owned)
 }
 
 /// Returns the current version of a trade.
@@ -79,7 +82,7 @@ pub(crate) async fn voided(
     let trade = trade(&global.reads()?, date, number).await?;
     let (buyer, seller, instrument) = (trade.buyer_account, trade.seller_account, trade.instrument);
     let (quantity, price) = (trade.quantity_tco2e, trade.price_yuan);
-    Ok(vec![format!(
+    Ok(vec![sentence!(
         "trade {number} of day {date} is voided: account {buyer} does not get {quantity} t of \
          {instrument} at {price} yuan from account {seller}"
     )])

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use registry_client::proto::{Factor, ListFactorsRequest};
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 
 use super::EffectLookup;
 
@@ -16,12 +17,12 @@ impl EffectLookup<'_> {
             let factors = self.reads.list_factors(request).await?.factors;
             effects.push(match factors.into_iter().find(|it| it.name == *name) {
                 Some(Factor { value: before, source, .. }) => {
-                    format!(
+                    sentence!(
                         "for {year}, the factor {name} changes from {before} ({source}) to {value}"
                     )
                 }
                 None => {
-                    format!("for {year}, the factor {name} has no value yet, and becomes {value}")
+                    sentence!("for {year}, the factor {name} has no value yet, and becomes {value}")
                 }
             });
         }

@@ -6,6 +6,7 @@ use registry_client::proto::{
     Freeze, FreezeExecution, FreezeOrder, FreezeRenewal, FrozenMoneyPayment, ListFreezesRequest,
 };
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 
 use super::goods::holding;
 use super::{EffectLookup, named};
@@ -16,7 +17,7 @@ impl EffectLookup<'_> {
             None => return Ok(Vec::new()),
             Some(Target::AccountId(account_id)) => {
                 let who = named(&self.account(*account_id).await?);
-                format!(
+                sentence!(
                     "the holder of {who} can no longer dispose of its assets: its trades are \
                      held, and it cannot move, pledge, surrender or withdraw"
                 )
@@ -27,7 +28,7 @@ impl EffectLookup<'_> {
                 let held = holding(&account, instrument);
                 let free = held.registered_tco2e.saturating_add(held.trading_tco2e);
                 let quantity = tonnes.quantity_tco2e;
-                format!(
+                sentence!(
                     "{who} can no longer use {quantity} t of {instrument}; it currently has \
                      {free} t of that instrument available"
                 )
@@ -37,7 +38,7 @@ impl EffectLookup<'_> {
                 let (who, bank, yuan) = (named(&account), money.bank_id, &money.amount_yuan);
                 let there = account.cash.iter().find(|cash| cash.bank_id == bank);
                 let available = there.map_or("0.00", |cash| &cash.available_yuan);
-                format!(
+                sentence!(
                     "{who} can no longer use {yuan} yuan at bank {bank}; {available} yuan are \
                      available there now"
                 )
@@ -53,11 +54,11 @@ impl EffectLookup<'_> {
         let (court, frozen) = (&freeze.court, frozen(&freeze));
         let yuan = &freeze.frozen_yuan;
         let mut effects = vec![match yuan.is_empty() {
-            true => format!(
+            true => sentence!(
                 "{who} gets back the assets that {court} froze; this freeze currently covers \
                  {frozen} t"
             ),
-            false => format!("{who} gets back the {yuan} yuan that {court} froze"),
+            false => sentence!("{who} gets back the {yuan} yuan that {court} froze"),
         }];
         let account_id = freeze.account_id;
         let consistency = self.global.consistency();
@@ -65,7 +66,7 @@ impl EffectLookup<'_> {
             ListFreezesRequest { account_id, page_size: 1_000, consistency, ..Default::default() };
         let all = self.reads.list_freezes(request).await?.freezes;
         for Freeze { freeze_id, court, .. } in all.iter().filter(|it| queues_behind(it, &freeze)) {
-            effects.push(format!(
+            effects.push(sentence!(
                 "freeze {freeze_id} of {court} is waiting for the same assets, and will \
                      freeze them before the holder can use them"
             ));
@@ -80,11 +81,13 @@ impl EffectLookup<'_> {
         let who = named(&self.account(freeze.account_id).await?);
         let (court, new) = (&freeze.court, &order.expires_on_date);
         Ok(vec![match freeze.expires_on_date.as_str() {
-            "" => format!(
+            "" => sentence!(
                 "the freeze of {who} by {court} currently has no end date, and would end after \
                  {new}"
             ),
-            old => format!("the freeze of {who} by {court} would end after {new} instead of {old}"),
+            old => {
+                sentence!("the freeze of {who} by {court} would end after {new} instead of {old}")
+            }
         }])
     }
 
@@ -95,7 +98,7 @@ impl EffectLookup<'_> {
         let who = named(&self.account(freeze.account_id).await?);
         let (yuan, court) = (&order.amount_yuan, &freeze.court);
         let frozen = if freeze.frozen_yuan.is_empty() { "0.00" } else { &freeze.frozen_yuan };
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{who} permanently loses {yuan} yuan of the {frozen} yuan that {court} froze"
         )])
     }
@@ -112,7 +115,7 @@ impl EffectLookup<'_> {
             _ => "",
         };
         let (quantity, court, frozen) = (order.quantity_tco2e, &freeze.court, frozen(&freeze));
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{loses} permanently loses {quantity} t of {instrument}, out of {frozen} t that \
              {court} froze; {receives} gets them"
         )])
@@ -147,7 +150,7 @@ fn queues_behind(later: &Freeze, earlier: &Freeze) -> bool {
 }
 
 fn no_freeze(freeze_id: u64) -> Vec<String> {
-    vec![format!("as things stand this would be refused: no freeze {freeze_id} is in force")]
+    vec![sentence!("as things stand this would be refused: no freeze {freeze_id} is in force")]
 }
 
 fn frozen(freeze: &Freeze) -> i64 {

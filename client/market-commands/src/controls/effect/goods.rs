@@ -12,6 +12,7 @@ use registry_client::proto::{
 };
 use registry_command_context::global::Global;
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 use registry_support::text::narrow;
 
 use super::{EffectLookup, named};
@@ -24,12 +25,12 @@ impl EffectLookup<'_> {
         let known = self.reads.list_instruments(ListInstrumentsRequest { consistency }).await?;
         let found = known.instruments.iter().find(|known| known.instrument == *instrument);
         let issued = found.map_or(0, |known| known.issued_tco2e);
-        let mut effects = vec![format!(
+        let mut effects = vec![sentence!(
             "{receiver} gets {quantity} t of {instrument} that are newly issued; {issued} t \
              were issued so far"
         )];
         if let Some(event) = self.earlier_issuance(order).await? {
-            effects.push(format!(
+            effects.push(sentence!(
                 "warning: event {event} already issued {instrument} to this account under the \
                  same document"
             ));
@@ -77,7 +78,7 @@ impl EffectLookup<'_> {
     pub(super) async fn account_change(&self, order: &AccountChange) -> Effects {
         let account = self.account(order.account_id).await?;
         let (who, uscc) = (named(&account), &account.uscc);
-        Ok(vec![format!("{who} currently has the credit code {uscc}")])
+        Ok(vec![sentence!("{who} currently has the credit code {uscc}")])
     }
 
     pub(super) async fn recall(&self, order: &RecallOrder) -> Effects {
@@ -85,7 +86,7 @@ impl EffectLookup<'_> {
         let account = self.account(*account_id).await?;
         let who = named(&account);
         let registered = holding(&account, instrument).registered_tco2e;
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{who} permanently loses {quantity} t of {instrument}, out of {registered} t in its \
              registered position"
         )])
@@ -109,7 +110,7 @@ fn transferred(order: &NonTradeTransfer, from: &Account, to: &Account) -> Vec<St
     if !order.instrument.is_empty() {
         let (quantity, instrument) = (order.quantity_tco2e, &order.instrument);
         let registered = holding(from, instrument).registered_tco2e;
-        return vec![format!(
+        return vec![sentence!(
             "{loses} permanently loses {quantity} t of {instrument}, out of {registered} t in \
              its registered position; {receives} gets them"
         )];
@@ -118,20 +119,20 @@ fn transferred(order: &NonTradeTransfer, from: &Account, to: &Account) -> Vec<St
     for held in &from.holdings {
         let (instrument, quantity) = (&held.instrument, held.registered_tco2e);
         if quantity > 0 {
-            effects.push(format!(
+            effects.push(sentence!(
                 "{loses} permanently loses {quantity} t of {instrument}; {receives} gets them"
             ));
         }
         let stays = held.total_tco2e.saturating_sub(quantity);
         if stays > 0 {
-            effects.push(format!(
+            effects.push(sentence!(
                 "{stays} t of {instrument} stay with {loses}, because only the registered \
                  position is transferred"
             ));
         }
     }
     if effects.is_empty() {
-        effects.push(format!("nothing moves, because {loses} has no allowances"));
+        effects.push(sentence!("nothing moves, because {loses} has no allowances"));
     }
     effects
 }
@@ -149,7 +150,7 @@ pub(crate) async fn cancelled(
     let account = overview.account.unwrap_or_default();
     let who = named(&account);
     let registered = holding(&account, instrument).registered_tco2e;
-    let mut effects = vec![format!(
+    let mut effects = vec![sentence!(
         "{who} permanently gives up {quantity} t of {instrument}, out of {registered} t in its \
          registered position; the cancellation appears in the public register"
     )];
@@ -162,7 +163,7 @@ pub(crate) async fn cancelled(
 pub(super) fn still_owed(obligations: &[Obligation]) -> impl Iterator<Item = String> {
     obligations.iter().filter(|owed| owed.shortfall_tco2e > 0).map(|owed| {
         let (year, tonnes) = (owed.year, owed.shortfall_tco2e);
-        format!("the holder must still surrender {tonnes} t for {year}")
+        sentence!("the holder must still surrender {tonnes} t for {year}")
     })
 }
 

@@ -4,6 +4,7 @@ use registry_client::proto::{
     Account, AccountClosure, AccountLimits, AccountRestriction, RestrictionLifting,
 };
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::{EffectLookup, named};
@@ -13,7 +14,7 @@ impl EffectLookup<'_> {
     pub(super) async fn restriction(&self, order: &AccountRestriction) -> Effects {
         let who = named(&self.account(order.account_id).await?);
         let what = restricted(order.scope());
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{who} will have a restriction on {what}, but can still receive and surrender \
              allowances"
         )])
@@ -27,10 +28,10 @@ impl EffectLookup<'_> {
         let account = self.account(order.account_id).await?;
         let who = named(&account);
         Ok(vec![match &account.limits {
-            None => format!("{who} currently has no daily limits"),
+            None => sentence!("{who} currently has no daily limits"),
             Some(now) => {
                 let (tonnes, yuan) = (grouped(now.daily_tco2e), grouped(&now.daily_yuan));
-                format!("{who} currently has daily limits of {tonnes} t and {yuan} yuan")
+                sentence!("{who} currently has daily limits of {tonnes} t and {yuan} yuan")
             }
         }])
     }
@@ -39,7 +40,7 @@ impl EffectLookup<'_> {
         let mut effects = closed(&self.account(order.account_id).await?);
         if order.successor_account_id != 0 {
             let successor = named(&self.account(order.successor_account_id).await?);
-            effects.push(format!(
+            effects.push(sentence!(
                 "{successor} is recorded as the closed account's successor, but receives no \
                  assets from it"
             ));
@@ -53,31 +54,32 @@ fn lifted(order: &RestrictionLifting, account: &Account) -> Vec<String> {
     let mut standing = account.restrictions.iter();
     let found = standing.find(|of| (of.restriction_id, of.by_exchange) == (id, order.by_exchange));
     let Some(found) = found else {
-        let why = format!(
+        let why = sentence!(
             "{who} has no restriction {id} from the institution that would lift it (the \
              registry or the exchange)"
         );
-        return vec![format!("as things stand this would be refused: {why}")];
+        return vec![sentence!("as things stand this would be refused: {why}")];
     };
     let (what, reason) = (restricted(found.scope()), &found.reason);
-    let mut effects = vec![format!("{who} had a restriction on {what}, for this reason: {reason}")];
+    let mut effects =
+        vec![sentence!("{who} had a restriction on {what}, for this reason: {reason}")];
     if let others @ 1.. = account.restrictions.len().saturating_sub(1) {
-        effects.push(format!("other restrictions that remain in force: {others}"));
+        effects.push(sentence!("other restrictions that remain in force: {others}"));
     }
     effects
 }
 
 fn closed(account: &Account) -> Vec<String> {
     let (who, uscc) = (named(account), &account.uscc);
-    let mut effects = vec![format!(
+    let mut effects = vec![sentence!(
         "{who} can no longer receive anything, and the credit code {uscc} can never be used for \
          another account"
     )];
     let is_money = |yuan: &String| yuan.contains(|digit| matches!(digit, '1'..='9'));
     let mut money = account.cash.iter().flat_map(|of| [&of.available_yuan, &of.pending_out_yuan]);
     if account.holdings.iter().any(|held| held.total_tco2e > 0) || money.any(is_money) {
-        let why = format!("{who} still has allowances or money");
-        effects.push(format!("as things stand this would be refused: {why}"));
+        let why = sentence!("{who} still has allowances or money");
+        effects.push(sentence!("as things stand this would be refused: {why}"));
     }
     effects
 }

@@ -5,6 +5,7 @@ use registry_client::amount::parse_fen;
 use registry_client::proto::{Pledge, TakeOverClaimRequest, WaiveClaimRequest};
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::order::refused;
@@ -24,13 +25,13 @@ async fn claim(
     id: u64,
 ) -> Result<Result<Claim, String>, ClientError> {
     let Some(insured) = reads.insured_pledge(insurer, id).await? else {
-        return Ok(Err(format!("account {insurer} is not the insurer of pledge {id}")));
+        return Ok(Err(sentence!("account {insurer} is not the insurer of pledge {id}")));
     };
     let pledge = insured.pledge.and_then(|it| it.pledge).unwrap_or_default();
     let is_taken_over = !insured.paid_yuan.is_empty();
     Ok(match outstanding_yuan(&pledge) {
         Some(outstanding_yuan) => Ok(Claim { pledge, outstanding_yuan, is_taken_over }),
-        None => Err(format!("pledge {id} is not in default")),
+        None => Err(sentence!("pledge {id} is not in default")),
     })
 }
 
@@ -42,16 +43,18 @@ pub(crate) async fn claim_taken_over(reads: &ReadClient, order: &TakeOverClaimRe
     };
     let yuan = grouped(&claim.outstanding_yuan);
     if claim.is_taken_over {
-        return Ok(refused(&format!("the claim of pledge {id} is already taken over")));
+        return Ok(refused(&sentence!("the claim of pledge {id} is already taken over")));
     }
     if parse_fen(&order.amount_yuan).ok() != parse_fen(&claim.outstanding_yuan).ok() {
-        return Ok(refused(&format!("the amount must equal the outstanding claim of {yuan} yuan")));
+        return Ok(refused(&sentence!(
+            "the amount must equal the outstanding claim of {yuan} yuan"
+        )));
     }
     let Pledge { pledgor_account: firm, pledgee_bank: bank, instrument, .. } = &claim.pledge;
     let tonnes = grouped(claim.pledge.quantity_tco2e);
     Ok(vec![
-        format!("account {insurer} pays {yuan} yuan to bank {bank}, from its money at that bank"),
-        format!(
+        sentence!("account {insurer} pays {yuan} yuan to bank {bank}, from its money at that bank"),
+        sentence!(
             "the insurer then holds the claim against account {firm}, with {tonnes} t of \
              {instrument} as collateral"
         ),
@@ -65,12 +68,12 @@ pub(crate) async fn claim_waived(reads: &ReadClient, order: &WaiveClaimRequest) 
         Err(why) => return Ok(refused(&why)),
     };
     if !claim.is_taken_over {
-        return Ok(refused(&format!("the claim of pledge {id} is not taken over yet")));
+        return Ok(refused(&sentence!("the claim of pledge {id} is not taken over yet")));
     }
     let Pledge { pledgor_account: firm, instrument, .. } = &claim.pledge;
     let (yuan, tonnes) = (grouped(&claim.outstanding_yuan), grouped(claim.pledge.quantity_tco2e));
     Ok(vec![
-        format!("account {insurer} gives up an outstanding claim of {yuan} yuan"),
-        format!("{tonnes} t of {instrument} are released to account {firm}, and the pledge ends"),
+        sentence!("account {insurer} gives up an outstanding claim of {yuan} yuan"),
+        sentence!("{tonnes} t of {instrument} are released to account {firm}, and the pledge ends"),
     ])
 }

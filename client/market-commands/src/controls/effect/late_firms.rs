@@ -7,6 +7,7 @@ use registry_client::proto::{
     SurrenderState,
 };
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 use registry_presentation::words::moment;
 
 use super::EffectLookup;
@@ -74,7 +75,7 @@ impl EffectLookup<'_> {
             count += punctual.filter(|it| missing.get(&it.account_id) > Some(&0)).count();
             request.after_account_id = page.next_after_account_id;
             if request.after_account_id == 0 {
-                return Ok(vec![format!(
+                return Ok(vec![sentence!(
                     "the deadline is in the past; firms that become late: {count}"
                 )]);
             }

@@ -5,6 +5,7 @@ use registry_client::proto::{
     CarryOverState, ListCarryOverApplicationsRequest,
 };
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::{EffectLookup, named};
@@ -17,13 +18,13 @@ pub(super) fn limits(order: &CarryOverLimits) -> Vec<String> {
         let CarryOverFigures { account_id: account, apply_until_date: day, .. } = firm;
         if firm.taken_over {
             let (held, sold) = (grouped(firm.held_tco2e), grouped(firm.net_sold_tco2e));
-            effects.push(format!(
+            effects.push(sentence!(
                 "the proposal states that account {account} held {held} t and had net sales of \
                  {sold} t; the registry cannot verify this, so check the supporting document"
             ));
         }
         if !day.is_empty() {
-            effects.push(format!("account {account} has its own application deadline, {day}"));
+            effects.push(sentence!("account {account} has its own application deadline, {day}"));
         }
     }
     effects
@@ -46,12 +47,12 @@ impl EffectLookup<'_> {
             }
             let found = page.iter().find(|found| found.application_id == id);
             let Some(open) = found.filter(|found| found.state() == CarryOverState::Pending) else {
-                let why = format!("application {id} is not pending");
-                return Ok(vec![format!("as things stand this would be refused: {why}")]);
+                let why = sentence!("application {id} is not pending");
+                return Ok(vec![sentence!("as things stand this would be refused: {why}")]);
             };
             let (account, tonnes) = (open.account_id, grouped(open.quantity_tco2e));
             let (from, to) = (&open.from_instrument, &open.to_instrument);
-            effects.push(format!(
+            effects.push(sentence!(
                 "account {account} exchanges {tonnes} t of {from} for the same quantity of \
                      {to}"
             ));
@@ -67,7 +68,7 @@ impl EffectLookup<'_> {
             held.map_or((0, 0), |held| (held.trading_tco2e, held.registered_tco2e));
         let tonnes = grouped(notice.quantity_tco2e.saturating_sub(trading).max(0));
         let (who, registered) = (named(&seller), grouped(registered));
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{who} moves {tonnes} t to its trading position, out of {registered} t in its \
              registered position"
         )])

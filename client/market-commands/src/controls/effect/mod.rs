@@ -28,6 +28,7 @@ use registry_command_context::global::Global;
 use registry_command_context::proposals::cluster;
 use registry_command_context::proposals::display::{Effects, with_looked_up};
 use registry_presentation::output::Page;
+use registry_presentation::sentence;
 
 use crate::compliance::files::checker;
 use crate::settlement::calendar::skipped_days;
@@ -140,7 +141,7 @@ impl EffectLookup<'_> {
 
     async fn concerns(&self, account_id: u64) -> Effects {
         let who = named(&self.account(account_id).await?);
-        Ok(vec![format!("this concerns {who}")])
+        Ok(vec![sentence!("this concerns {who}")])
     }
 
     async fn account(&self, account_id: u64) -> Result<Account, ClientError> {
@@ -152,5 +153,5 @@ impl EffectLookup<'_> {
 /// Formats an account's number and name for use in a sentence.
 fn named(account: &Account) -> String {
     let Account { account_id, name, .. } = account;
-    format!("account {account_id} ({name})")
+    sentence!("account {account_id} ({name})")
 }

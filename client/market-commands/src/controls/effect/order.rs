@@ -5,6 +5,7 @@ use registry_client::ClientError;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{FirmOrder, ListReposRequest, RepoTerms};
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::{EffectLookup, cancelled, claim_taken_over, claim_waived, helped, named};
@@ -22,7 +23,7 @@ impl EffectLookup<'_> {
                 let id = of.surrender_id;
                 Ok(match helped(global, account_id, id).await.map_err(into_client_error)? {
                     Some((effects, _)) => effects,
-                    None => refused(&format!(
+                    None => refused(&sentence!(
                         "this account has no pending request {id} for help with a surrender"
                     )),
                 })
@@ -42,7 +43,7 @@ impl EffectLookup<'_> {
                 | Order::Undertaking(_),
             ) => {
                 let who = named(&self.account(account_id).await?);
-                Ok(vec![format!(
+                Ok(vec![sentence!(
                     "this order is binding on {who}, and does not count towards that account's \
                      daily limits"
                 )])
@@ -61,13 +62,13 @@ impl EffectLookup<'_> {
         let next = self.reads.list_repos(request).await?.repos.into_iter().next();
         let terms = next.filter(|repo| repo.repo_id == repo_id).and_then(|repo| repo.terms);
         let Some(terms) = terms.filter(|terms| terms.buyer_account == account_id) else {
-            return Ok(refused(&format!("no repo {repo_id} is offered to this account")));
+            return Ok(refused(&sentence!("no repo {repo_id} is offered to this account")));
         };
         let who = named(&self.account(account_id).await?);
         let RepoTerms { seller_account: seller, instrument, return_date: date, .. } = &terms;
         let (price, back) = (&terms.opening_price_yuan, &terms.return_price_yuan);
         let tonnes = grouped(terms.quantity_tco2e);
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{who} buys {tonnes} t of {instrument} from account {seller} at {price} yuan, and \
              gives them back at {back} yuan on {date}"
         )])
@@ -75,7 +76,7 @@ impl EffectLookup<'_> {
 }
 
 pub(super) fn refused(why: &str) -> Vec<String> {
-    vec![format!("as things stand this would be refused: {why}")]
+    vec![sentence!("as things stand this would be refused: {why}")]
 }
 
 fn into_client_error(error: anyhow::Error) -> ClientError {

@@ -6,6 +6,7 @@ use registry_client::proto::{
     ListParametersReply, ListParametersRequest, Parameter, ParameterChange, ParameterName,
 };
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 
 use super::EffectLookup;
 use crate::parameters::view::{meaning, measured, scope};
@@ -53,14 +54,14 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     if let Some(stands) = now.in_force.iter().find(|row| row.name == change.name) {
         let (before, after) = (&stands.value, &change.value);
         let [before, after] = [before, after].map(|value| measured(change.name(), value));
-        effects.push(format!("{what} changes from {before} to {after}"));
+        effects.push(sentence!("{what} changes from {before} to {after}"));
     }
     let rows = || now.rows.iter().filter(|row| row.name == change.name);
     let begins =
         if change.valid_from_date.is_empty() { &now.date } else { &change.valid_from_date };
     let later = rows().filter(|row| scope_of(row) == own_scope && row.valid_from_date > *begins);
     if let Some(day) = later.map(|row| &row.valid_from_date).min() {
-        effects.push(format!(
+        effects.push(sentence!(
             "another value is already scheduled for {day}, and replaces this value from that \
              day on"
         ));
@@ -68,7 +69,7 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     let apart: BTreeSet<String> = rows().filter_map(scope_of).collect();
     if own_scope.is_none() && !apart.is_empty() {
         let apart = Vec::from_iter(apart).join(", ");
-        effects.push(format!(
+        effects.push(sentence!(
             "this value does not apply to these instruments or years, which have their own \
              values: {apart}"
         ));

@@ -4,6 +4,7 @@ use registry_client::ClientError;
 use registry_client::proto::{VerifyPledgeReply, VerifyPledgeRequest};
 use registry_command_context::global::Global;
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 
 use super::EffectLookup;
 
@@ -23,8 +24,8 @@ impl Pledged {
         let (account, name) = (pledge.pledgor_account, &reply.pledgor_name);
         let (bank, bank_name) = (pledge.pledgee_bank, &reply.pledgee_name);
         Self {
-            tonnes: format!("{quantity} t of {instrument} of account {account} ({name})"),
-            bank: format!("bank {bank} ({bank_name})"),
+            tonnes: sentence!("{quantity} t of {instrument} of account {account} ({name})"),
+            bank: sentence!("bank {bank} ({bank_name})"),
             principal_yuan: pledge.terms.map(|terms| terms.principal_yuan).unwrap_or_default(),
             claim_yuan: pledge.claim_yuan,
         }
@@ -40,7 +41,7 @@ impl EffectLookup<'_> {
 
     pub(super) async fn activation(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{tonnes} are pledged to {bank} for a loan of {principal_yuan} yuan, until the bank \
              or a court releases them"
         )])
@@ -48,7 +49,7 @@ impl EffectLookup<'_> {
 
     pub(super) async fn enforcement(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, claim_yuan } = self.pledged(pledge_id).await?;
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{tonnes} may then be sold until {bank} has recovered {claim_yuan} yuan; the loan \
              was {principal_yuan} yuan"
         )])
@@ -56,7 +57,7 @@ impl EffectLookup<'_> {
 
     pub(super) async fn court_release(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{bank} loses its collateral for a loan of {principal_yuan} yuan: {tonnes} are free \
              again"
         )])
@@ -65,7 +66,7 @@ impl EffectLookup<'_> {
     /// Describes the current collateral of the pledge that a firm's order names.
     pub(super) async fn security(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![format!(
+        Ok(vec![sentence!(
             "{tonnes} are currently pledged to {bank} for a loan of {principal_yuan} yuan"
         )])
     }
@@ -73,7 +74,7 @@ impl EffectLookup<'_> {
     /// Describes the effect of a court freeze on a pledge.
     pub(super) async fn stay(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![format!("{bank} can then neither release nor enforce the pledge of {tonnes}")])
+        Ok(vec![sentence!("{bank} can then neither release nor enforce the pledge of {tonnes}")])
     }
 }
 
@@ -88,8 +89,8 @@ pub(crate) async fn defaulted(
     let Pledged { tonnes, bank, principal_yuan, .. } =
         Pledged::of(global.reads()?.verify_pledge(request).await?);
     Ok(vec![
-        format!("{bank} declares the loan of {principal_yuan} yuan to be in default"),
-        format!(
+        sentence!("{bank} declares the loan of {principal_yuan} yuan to be in default"),
+        sentence!(
             "the bank claims {claim_yuan} yuan: once two registry officers agree, {tonnes} may \
              be sold until the claim is paid"
         ),

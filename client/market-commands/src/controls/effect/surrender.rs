@@ -8,6 +8,7 @@ use registry_client::proto::{
 };
 use registry_command_context::global::Global;
 use registry_command_context::proposals::display::Effects;
+use registry_presentation::sentence;
 
 use super::goods::{holding, still_owed};
 use super::{EffectLookup, named};
@@ -22,7 +23,7 @@ impl EffectLookup<'_> {
         let held = own.holdings.iter().find(|held| held.instrument == order.instrument);
         let who = match self.account(account_id).await {
             // A province may read its firms' obligations, but not their accounts.
-            Err(ClientError::Denied { .. }) => format!("account {account_id}"),
+            Err(ClientError::Denied { .. }) => sentence!("account {account_id}"),
             account => named(&account?),
         };
         Ok(entrusted(order, &who, &owed, held.map_or(0, |held| held.registered_tco2e)))
@@ -39,32 +40,32 @@ fn entrusted(
     let pending = owed.pending_allowances_tco2e.saturating_add(owed.pending_reductions_tco2e);
     let open = owed.shortfall_tco2e.saturating_sub(pending);
     if open <= 0 {
-        let why = format!(
+        let why = sentence!(
             "{who} has already surrendered, or applied to surrender, its full obligation for \
              {year}"
         );
-        return vec![format!("as things stand this would be refused: {why}")];
+        return vec![sentence!("as things stand this would be refused: {why}")];
     }
     let met = open.min(*quantity);
     let (surplus, gap) = (quantity.saturating_sub(met), owed.shortfall_tco2e.saturating_sub(met));
     let mut effects = vec![
-        format!(
+        sentence!(
             "the account of province {province} provides {quantity} t of {instrument}, out of \
              {registered} t in its registered position"
         ),
-        format!(
+        sentence!(
             "{met} t of the province's allowances are permanently surrendered for the {year} \
              obligation of {who}"
         ),
     ];
     if surplus > 0 {
-        effects.push(format!(
+        effects.push(sentence!(
             "the remaining {surplus} t go to {who} as its final allocation (true-up)"
         ));
     }
     if gap > 0 {
-        effects
-            .push(format!("the holder must still surrender {tonnes} t for {year}", tonnes = gap));
+        let tonnes = gap;
+        effects.push(sentence!("the holder must still surrender {tonnes} t for {year}"));
     }
     effects
 }
@@ -83,10 +84,10 @@ fn approved(surrender: &Surrender) -> Option<String> {
     let Surrender { account_id: account, year, instrument, quantity_tco2e: quantity, .. } =
         surrender;
     (surrender.state() != SurrenderState::Asked).then(|| match surrender.helper_account_id {
-        0 => format!(
+        0 => sentence!(
             "account {account} permanently surrenders {quantity} t of {instrument} for {year}"
         ),
-        helper => format!(
+        helper => sentence!(
             "account {helper} permanently loses {quantity} t of {instrument}, to cover the \
              {year} obligation of account {account}"
         ),
@@ -112,12 +113,12 @@ pub(crate) async fn helped(
     let Surrender { account_id: account, province, year, instrument, .. } = &asked;
     let (who, quantity) = (named(&own), asked.quantity_tco2e);
     let registered = holding(&own, instrument).registered_tco2e;
-    let mut effects = vec![format!(
+    let mut effects = vec![sentence!(
         "{who} provides {quantity} t of {instrument}, out of {registered} t in its registered \
          position, to cover the {year} obligation of account {account}"
     )];
     effects.extend(still_owed(&overview.obligations));
-    effects.push(format!(
+    effects.push(sentence!(
         "the registry pays nothing for these allowances, and returns them only if province \
          {province} declines the surrender"
     ));

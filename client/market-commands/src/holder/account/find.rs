@@ -9,6 +9,7 @@ use registry_command_context::account_arg::AccountArg;
 use registry_command_context::advice;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record, word};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 
 use super::view;
@@ -87,7 +88,7 @@ impl Find {
         let page = page.one(Record::default().with("next_after_account_id", next));
         let page = match next {
             0 => page,
-            next => page.note(format!(
+            next => page.note(say!(
                 "searched up to account {next}; to continue: registryctl account find {} \
                  --after {next}",
                 word(&self.text)

@@ -6,6 +6,7 @@ use std::io::Read;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::{AccountKind, OpeningBooks, OpeningCash, OpeningHolding};
 use registry_client::sample::credit_code;
+use registry_presentation::say;
 use registry_tables::{Column, Fault, Holds, Problem, Row, Table};
 
 pub(crate) const COLUMNS: &[Column] = &[
@@ -66,7 +67,7 @@ impl Books {
             Some(account) if account.books.uscc == code => add(row, account, holding, cash),
             _ => {
                 if let Some(earlier) = self.lines_of_codes.insert(code.to_owned(), row.line()) {
-                    let remedy = format!(
+                    let remedy = say!(
                         "put all rows of an account together; this account begins in line \
                          {earlier}"
                     );
@@ -109,7 +110,7 @@ fn account(
     let uscc = credit_code(row, "uscc")?.to_owned();
     let name = row.text("name").to_owned();
     if name.len() > LONGEST_NAME {
-        let remedy = format!("write a name of at most {LONGEST_NAME} bytes");
+        let remedy = say!("write a name of at most {LONGEST_NAME} bytes");
         return Err(row.refuse("name", remedy));
     }
     let kind = kind(row).ok_or_else(|| {
@@ -137,11 +138,11 @@ fn add(
 ) -> Result<(), Fault> {
     let Account { line, books } = account;
     if row.text("name") != books.name {
-        let remedy = format!("write the account's name as in line {line}");
+        let remedy = say!("write the account's name as in line {line}");
         return Err(row.refuse("name", remedy));
     }
     if kind(row) != Some(books.kind()) {
-        let remedy = format!("write the account's kind as in line {line}");
+        let remedy = say!("write the account's kind as in line {line}");
         return Err(row.refuse("kind", remedy));
     }
     if holding.is_none() && cash.is_none() {

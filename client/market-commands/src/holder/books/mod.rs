@@ -14,6 +14,7 @@ use registry_client::{ClientError, RejectedError, is_valid_request_id};
 use registry_command_context::global::Global;
 use registry_command_context::{files, progress};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::word;
 use registry_support::errors::{Place, Usage};
 
@@ -157,12 +158,12 @@ fn explain(error: Error, file: &str, accounts: &[Account], part: &Range<usize>) 
         _ => return error,
     };
     let place = match rejected_account_index(refused) {
-        Some(place) => format!("line {} of {file}", line(part.start + place)),
-        None => format!("lines {} and following of {file}", line(part.start)),
+        Some(place) => say!("line {} of {file}", line(part.start + place)),
+        None => say!("lines {} and following of {file}", line(part.start)),
     };
     match part.start {
-        0 => error.context(Place(format!("{place}; this command has opened no account"))),
-        before => error.context(Place(format!(
+        0 => error.context(Place(say!("{place}; this command has opened no account"))),
+        before => error.context(Place(say!(
             "{place}; the {before} accounts before line {} are open: correct the remaining \
              rows, save them as a separate file and load it with another --run",
             line(before)

@@ -7,6 +7,7 @@ use registry_client::proto::statement_entry::About;
 use registry_client::proto::{AccountTrade, Event, StatementEntry, TradeStatus};
 use registry_presentation::language::{self, Language, say};
 use registry_presentation::output::{Record, grouped, title};
+use registry_presentation::say;
 use registry_presentation::views::event;
 
 use super::{Asset, Part};
@@ -39,14 +40,14 @@ pub(super) fn cause(entry: &StatementEntry, account_id: u64) -> String {
             let trade = amended.before.as_ref().or(amended.after.as_ref());
             let (number, date) = (trade.map_or(0, |trade| trade.trade_number), &amended.date);
             let what = match amended.after {
-                Some(_) => format!("trade {number} of {date} was amended"),
-                None => format!("trade {number} of {date} was voided"),
+                Some(_) => say!("trade {number} of {date} was amended"),
+                None => say!("trade {number} of {date} was voided"),
             };
             with_details(&say(&what), std::slice::from_ref(&amended.reason))
         }
         Some(About::OpenedDay(day)) => {
             let date = &day.date;
-            say(&format!("purchases became tradable on {date}")).into_owned()
+            say!("purchases became tradable on {date}")
         }
         // A bank does not see the details of its customer's trades and repos.
         None => say("settlement of a trade or repo").into_owned(),
@@ -83,10 +84,10 @@ fn of_trade(of: &AccountTrade, account_id: u64) -> String {
     let (tonnes, price) = (grouped(&trade.quantity_tco2e.to_string()), grouped(&trade.price_yuan));
     let (instrument, number, date) = (&trade.instrument, trade.trade_number, &of.date);
     let what = match trade.buyer_account == account_id {
-        true => format!("purchase of {tonnes} t {instrument} at {price} yuan"),
-        false => format!("sale of {tonnes} t {instrument} at {price} yuan"),
+        true => say!("purchase of {tonnes} t {instrument} at {price} yuan"),
+        false => say!("sale of {tonnes} t {instrument} at {price} yuan"),
     };
-    let mut details = vec![say(&format!("trade no. {number} of {date}")).into_owned()];
+    let mut details = vec![say!("trade no. {number} of {date}")];
     if status != TradeStatus::Delivered {
         details.push(state(status.as_str_name(), STATUS));
     }

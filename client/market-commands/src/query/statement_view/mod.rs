@@ -15,6 +15,7 @@ use registry_client::proto::posting::Line;
 use registry_client::proto::{Balances, CashPart, PositionPart, Posting};
 use registry_presentation::language::say;
 use registry_presentation::output::{Page, Record, grouped, moment};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 
 pub(crate) use self::workbook::workbook;
@@ -52,8 +53,8 @@ struct Row {
 impl Asset {
     fn heading(&self) -> String {
         match self {
-            Self::Instrument(code) => say(&format!("allowances {code}, in tonnes")).into_owned(),
-            Self::MoneyAt(bank) => say(&format!("money at bank {bank}, in yuan")).into_owned(),
+            Self::Instrument(code) => say!("allowances {code}, in tonnes"),
+            Self::MoneyAt(bank) => say!("money at bank {bank}, in yuan"),
             Self::Other => say("entries that change no balance").into_owned(),
         }
     }

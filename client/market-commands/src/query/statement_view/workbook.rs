@@ -7,6 +7,7 @@ use registry_client::PeriodStatement;
 use registry_client::sample::BEIJING;
 use registry_presentation::language::say;
 use registry_presentation::output::{Record, title};
+use registry_presentation::say;
 use registry_tables::{Cell, Sheet, write_workbook};
 use time::macros::format_description;
 use time::{Date, OffsetDateTime, PrimitiveDateTime};
@@ -77,7 +78,7 @@ fn sheet_name(asset: &Asset, number: usize) -> Cow<'static, str> {
     match asset {
         Asset::Instrument(code) if is_allowed(code) => code.clone().into(),
         Asset::Instrument(_) => format!("{} {number}", title("instrument")).into(),
-        Asset::MoneyAt(bank) => say(&format!("money at bank {bank}")).into_owned().into(),
+        Asset::MoneyAt(bank) => say!("money at bank {bank}").into(),
         Asset::Other => say("other entries"),
     }
 }

@@ -17,6 +17,7 @@ use registry_client::{ClientError, ReadClient, hex, unhex};
 use registry_command_context::global::Global;
 use registry_command_context::{exit, files};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_support::date;
 use registry_support::errors::{Alarm, Usage};
 use registry_support::table_file::Rows;
@@ -174,7 +175,7 @@ fn refused(cleared: &Day, alarm: Alarm) -> PreSendDecision {
 
 fn another_day(date: &str, place: &str, moment: &str) -> Alarm {
     Alarm {
-        text: format!(
+        text: say!(
             "nothing was sent: the file contains a trade that was not made on {date}. {place}: \
              traded at {moment}"
         ),
@@ -199,7 +200,7 @@ fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
         }
     };
     Alarm {
-        text: format!(
+        text: say!(
             "nothing was sent: {name} does not match the trades of day {date}. Differences: \
              {count}. The first: {first}"
         ),
@@ -210,12 +211,12 @@ fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
 
 fn disputed(date: &str, own_sha256: &str, registry_sha256: &str, same_trades: bool) -> Alarm {
     let hint = match same_trades {
-        true => format!(
+        true => say!(
             "the file's trades match the registry's, but the clearing results differ: before \
              amending anything, have the operators compare the versions of `registryctl` and \
              the nodes. To resume the day, send the manifest again: `day manifest --date {date}`"
         ),
-        false => format!(
+        false => say!(
             "if any of the registry's trades are wrong, correct them with `day amend --date \
              {date}`. Whether or not you amend a trade, send the manifest again: `day manifest \
              --date {date}`. The day must then be cleared and confirmed again. The file for \
@@ -224,7 +225,7 @@ fn disputed(date: &str, own_sha256: &str, registry_sha256: &str, same_trades: bo
         ),
     };
     Alarm {
-        text: format!(
+        text: say!(
             "WARNING: day {date} is now DISPUTED: the hash sent is {own_sha256}, the registry's \
              is {registry_sha256}"
         ),

@@ -2,6 +2,7 @@
 
 use registry_client::proto::Trade;
 use registry_client::sample::BEIJING;
+use registry_presentation::say;
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
 use time::{Date, OffsetDateTime};
@@ -18,7 +19,7 @@ pub(super) fn of_another_day(trades: &[Trade], date: &str) -> Option<(usize, Str
 /// Formats a timestamp in Beijing time.
 pub(super) fn moment(unix_ms: i64) -> String {
     let text = beijing(unix_ms).and_then(|time| time.format(&Rfc3339).ok());
-    text.unwrap_or_else(|| format!("{unix_ms} ms"))
+    text.unwrap_or_else(|| say!("{unix_ms} ms"))
 }
 
 fn beijing(unix_ms: i64) -> Option<OffsetDateTime> {

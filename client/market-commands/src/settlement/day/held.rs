@@ -5,6 +5,7 @@ use clap::Args;
 use registry_client::proto::{HeldTradesRequest, TradeResult, TradeResultsReply, TradeStatus};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 
@@ -60,7 +61,7 @@ pub(super) async fn list(global: &Global, asked: &QueryDate) -> Result<Page> {
         .filter_map(|record| Some(record.trade.as_ref()?.trade_number.to_string()))
         .collect();
     Ok(page.note(match numbers.len() {
-        ..=MAX_SUGGESTED_TRADES => format!(
+        ..=MAX_SUGGESTED_TRADES => say!(
             "after a top-up: registryctl day retry-held --date {date} --trades {}",
             numbers.join(",")
         ),
@@ -140,7 +141,7 @@ fn ended(results: &[TradeResult]) -> (String, Vec<String>) {
              is on, such a trade stays held until the reserve is funded with `cash reserve fund`",
         ),
     ];
-    let verdict = format!(
+    let verdict = say!(
         "{delivered} delivered, {covered} paid by the reserve, {held} still held, {failed} failed"
     );
     (

@@ -7,6 +7,7 @@ use registry_command_context::exit::replace_message;
 use registry_command_context::global::Global;
 use registry_command_context::progress;
 use registry_presentation::output::Record;
+use registry_presentation::sentence;
 use registry_support::errors::{Advice, Place};
 use registry_support::table_file::Rows;
 use serde_json::Value;
@@ -67,18 +68,18 @@ impl Difference {
         let number = self.trade_number;
         match &self.kind {
             Kind::Changed { column, in_file, in_day } => {
-                format!("{column} is {in_file} in the file and {in_day} in the registry")
+                sentence!("{column} is {in_file} in the file and {in_day} in the registry")
             }
-            Kind::OnlyInFile => format!("the registry has no trade {number} on this day"),
-            Kind::Voided => format!("trade {number} was voided"),
+            Kind::OnlyInFile => sentence!("the registry has no trade {number} on this day"),
+            Kind::Voided => sentence!("trade {number} was voided"),
             Kind::SettledAtOnce => {
-                format!("trade {number} was settled immediately and is not part of the manifest")
+                sentence!("trade {number} was settled immediately and is not part of the manifest")
             }
             Kind::OnlyInDay { settled_at_once: false } => {
-                format!("the registry has trade {number}, but the file does not")
+                sentence!("the registry has trade {number}, but the file does not")
             }
             Kind::OnlyInDay { settled_at_once: true } => {
-                format!(
+                sentence!(
                     "the registry has trade {number}, which was settled immediately, but the \
                      file does not"
                 )

@@ -17,6 +17,7 @@ use registry_client::{ClientError, RejectedError};
 use registry_command_context::files;
 use registry_command_context::global::Global;
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_support::date::Day;
 use registry_support::table_file::Rows;
 use registry_tables::Lines;
@@ -126,9 +127,7 @@ impl Manifest {
         let date = &self.date;
         let (row, moment) = of_another_day(&trades.rows, date)?;
         Some(RejectionDetails {
-            told: format!(
-                "the file contains a trade that was not made on {date}: traded at {moment}"
-            ),
+            told: say!("the file contains a trade that was not made on {date}: traded at {moment}"),
             place: place_of_trade(trades, row),
             advice: "give this day's file, or set --date to the date of the file".to_owned(),
         })
@@ -155,9 +154,7 @@ fn mismatch_rejection(file: &Sums, stream: &Sums) -> ClientError {
     let (field, message) = match other {
         Some(((field, in_file), (_, in_day))) => (
             field,
-            format!(
-                "nothing was sent: {field} is {in_file} in the file and {in_day} in the registry"
-            ),
+            say!("nothing was sent: {field} is {in_file} in the file and {in_day} in the registry"),
         ),
         None => ("trades_sha256", "nothing was sent".to_owned()),
     };
@@ -178,7 +175,7 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<RejectionDetails> 
     if found.day_has_only_the_beginning {
         let (taken, all) = (file.rows.len() - found.count, file.rows.len());
         return Some(RejectionDetails {
-            told: format!(
+            told: say!(
                 "the registry has accepted only the first {taken} of the file's {all} trades"
             ),
             place,
@@ -205,7 +202,7 @@ fn reordered(file: &Rows<Trade>, order: &[usize]) -> Option<RejectionDetails> {
     let at = order.iter().enumerate().position(|(place, row)| place != *row)?;
     let (own, of_day) = (file.rows[at].trade_number, file.rows[order[at]].trade_number);
     Some(RejectionDetails {
-        told: format!(
+        told: say!(
             "the file has the day's trades in a different order: it has trade {own} where the \
              registry has trade {of_day}"
         ),

@@ -11,6 +11,7 @@ use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
 use registry_presentation::output::Record;
 use registry_presentation::words::grouped;
+use registry_presentation::{say, sentence};
 use serde_json::{Value, json};
 
 /// Maximum number of accounts that one run reads. A later run shows further accounts once these are
@@ -175,20 +176,20 @@ impl Shortage<'_> {
         let (frozen, pending) = (held.frozen_tco2e, held.pending_in_tco2e);
         let lack = grouped(lacks);
         let told = match (registered, pledged) {
-            (0, 0) => format!(
+            (0, 0) => sentence!(
                 "account {id} is short of {lack} t of {instrument} in its trading position; it \
                  has no such allowances in its registered position, and none pledged"
             ),
             (there, 0) => {
                 let there = grouped(there);
-                format!(
+                sentence!(
                     "account {id} is short of {lack} t of {instrument} in its trading position; \
                      it has {there} t in its registered position"
                 )
             }
             (there, pledged) => {
                 let (there, pledged) = (grouped(there), grouped(pledged));
-                format!(
+                sentence!(
                     "account {id} is short of {lack} t of {instrument} in its trading position; \
                      it has {there} t in its registered position, and {pledged} t pledged"
                 )
@@ -196,7 +197,7 @@ impl Shortage<'_> {
         };
         let moved = lacks.min(registered);
         let command = (moved > 0).then(|| {
-            format!(
+            sentence!(
                 "registryctl account move --account {id} --instrument {instrument} --from \
                  registered --quantity {moved}"
             )
@@ -213,13 +214,13 @@ impl Shortage<'_> {
             .with_text(told);
         if frozen > 0 {
             let frozen = grouped(frozen);
-            record = record.with_text(format!(
+            record = record.with_text(say!(
                 "a court has frozen {frozen} t of the account's allowances: see `freeze list`"
             ));
         }
         if pending > 0 {
             let pending = grouped(pending);
-            record = record.with_text(format!(
+            record = record.with_text(say!(
                 "the account also bought {pending} t, which it can sell once the next \
                  settlement day opens"
             ));
@@ -241,7 +242,7 @@ impl Shortage<'_> {
         let others: Vec<_> = others.collect();
         // Suggest a deposit with the bank's reference. Money may be booked only after the bank has
         // reported it, and the reference prevents a second booking.
-        let command = format!(
+        let command = sentence!(
             "registryctl cash deposit --account {id} --bank {bank_id} --amount {lacks} \
              --bank-reference REFERENCE"
         );
@@ -254,13 +255,13 @@ impl Shortage<'_> {
             .with("lacks_yuan", lacks.as_str())
             .with("elsewhere_yuan", elsewhere)
             .with("command", command.as_str())
-            .with_text(format!("account {id} is short of {told} yuan at bank {bank_id}"));
+            .with_text(say!("account {id} is short of {told} yuan at bank {bank_id}"));
         for cash in others {
             let (there, bank) = (grouped(&cash.available_yuan), cash.bank_id);
-            record = record.with_text(format!("the account also has {there} yuan at bank {bank}"));
+            record = record.with_text(say!("the account also has {there} yuan at bank {bank}"));
         }
         record
-            .with_text(format!(
+            .with_text(say!(
                 "once bank {bank_id} reports the money as received, run this command with the \
                  bank's reference:"
             ))

@@ -9,6 +9,7 @@ use registry_client::{ClientError, RejectedError, SubmitOptions};
 use registry_command_context::global::Global;
 use registry_command_context::{files, progress};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::date;
 use registry_support::errors::{Advice, Place};
 use registry_support::table_file::Rows;
@@ -100,7 +101,7 @@ impl Submit {
         let refused = ClientError::Rejected(Box::new(RejectedError {
             reason: "TRADE_TIME".to_owned(),
             field: format!("chunk.trades[{index}].traded_at_ms"),
-            message: format!("traded at {moment}, which is not on {} in Beijing", self.date),
+            message: say!("traded at {moment}, which is not on {} in Beijing", self.date),
             code: tonic::Code::InvalidArgument,
             metadata: [("chunk_number".to_owned(), chunk_number.to_string())].into(),
         }));

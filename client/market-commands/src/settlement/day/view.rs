@@ -5,6 +5,7 @@ use registry_client::proto::{
 };
 use registry_client::workflow::HeldTrade;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::sentence;
 use registry_presentation::views::message::columns;
 use registry_presentation::views::stamp;
 
@@ -146,7 +147,7 @@ pub(crate) fn held(held: &HeldTrade) -> Record {
 
 /// Returns the sentence that reports trades that were held during delivery.
 pub(crate) fn held_back(trades: usize, date: &str) -> String {
-    format!(
+    sentence!(
         "trades held, with nothing moved: {trades}. `day held --date {date}` says why; after a \
          top-up, retry them with `day retry-held`"
     )

@@ -16,6 +16,7 @@ use registry_client::signed::PeerAuthority;
 use registry_drill::chain;
 use registry_presentation::language::{self, Language};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::clock::now_ms;
 use registry_support::date::Day;
 use registry_support::errors::Usage;
@@ -74,7 +75,7 @@ impl ReadinessOptions {
             bail!(Usage(text.to_owned()));
         };
         if from > to {
-            bail!(Usage(format!("the period ends before it begins: --to {to} is before {from}")));
+            bail!(Usage(say!("the period ends before it begins: --to {to} is before {from}")));
         }
         Ok((from, to))
     }
@@ -92,8 +93,7 @@ impl ReadinessOptions {
         let sources: Vec<Source> =
             all.into_iter().filter(|source| period.contains(&source.date().as_str())).collect();
         require_one_cluster(&sources)?;
-        let ca =
-            std::fs::read(peer_ca).with_context(|| format!("reading {}", peer_ca.display()))?;
+        let ca = std::fs::read(peer_ca).with_context(|| say!("reading {}", peer_ca.display()))?;
         Ok(Summary {
             from: from.to_string(),
             to: to.to_string(),
@@ -119,14 +119,14 @@ fn verified_sources(
     verified.require_newest(evidence.newest)?;
     // A mistyped folder must not look like a period without drills.
     if parsed.is_empty() {
-        bail!(Usage(format!(
+        bail!(Usage(say!(
             "{} contains no drill reports: give the folder of the reports with --reports",
             evidence.folder.display()
         )));
     }
     let sources = parsed.into_iter().zip(verified.files).map(|(source, file)| match source {
         Ok(source) => Ok(Source { file, ..source }),
-        Err(error) => Err(chain::broken(format!("{file} is not a valid report: {error:#}"))),
+        Err(error) => Err(chain::broken(say!("{file} is not a valid report: {error:#}"))),
     });
     Ok((sources.collect::<Result<_>>()?, verified.newest_sha256))
 }
@@ -135,7 +135,7 @@ fn verified_sources(
 fn require_one_cluster(sources: &[Source]) -> Result<()> {
     let clusters: BTreeSet<&str> = sources.iter().map(Source::cluster_id).collect();
     if clusters.len() > 1 {
-        bail!(Usage(format!(
+        bail!(Usage(say!(
             "nodes of several clusters signed the reports of this period ({}): choose a period \
              that covers one cluster, and keep a separate folder of reports for each cluster",
             Vec::from_iter(clusters).join(", ")

@@ -3,6 +3,7 @@
 use anyhow::{Result, ensure};
 use registry_client::sample::BEIJING;
 use registry_drill::report::FORMAT;
+use registry_presentation::say;
 use serde::Deserialize;
 use serde_json::Value;
 use time::OffsetDateTime;
@@ -63,8 +64,10 @@ impl Source {
     pub(super) fn parse(sha256: &str, report: Value) -> Result<Self> {
         ensure!(
             report["format"] == FORMAT,
-            "the drill report has format version {}, but this release reads only version {FORMAT}",
-            report["format"]
+            say!(
+                "the drill report has format version {}, but this release reads only version {FORMAT}",
+                report["format"]
+            )
         );
         let report: Report = serde_json::from_value(report)?;
         let signed_at = OffsetDateTime::parse(&report.signature.signed_at, &Rfc3339)?;

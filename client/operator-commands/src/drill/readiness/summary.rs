@@ -4,6 +4,7 @@
 use registry_client::sample::BEIJING;
 use registry_drill::drills::Drill;
 use registry_presentation::language::{self, titled};
+use registry_presentation::sentence;
 use time::OffsetDateTime;
 
 use super::source::{Measure, Report, Source};
@@ -187,8 +188,14 @@ impl Summary {
                 "A failed drill may have ended before it measured its recovery time and data loss."
                     .to_owned(),
             ),
-            (emulated > 0, format!("Drills on an emulated network between the cities: {emulated}")),
-            (without_alerts > 0, format!("Drills that did not test the alerts: {without_alerts}")),
+            (
+                emulated > 0,
+                sentence!("Drills on an emulated network between the cities: {emulated}"),
+            ),
+            (
+                without_alerts > 0,
+                sentence!("Drills that did not test the alerts: {without_alerts}"),
+            ),
             (
                 has("dual-city", Drill::CityLoss),
                 "The recovery time of city-loss is measured from the operators' failover command. \

@@ -8,6 +8,7 @@ use registry_command_context::global::Global;
 use registry_command_context::proposals::display;
 use registry_command_context::{confirmation, interrupt};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use super::proposals::{self, Candidate};
@@ -33,7 +34,7 @@ pub(in crate::failover) async fn approve(
     };
     let chosen = choose(candidates, &decision.document)?;
     if chosen.is_empty() {
-        let headline = format!("the return of {city} needs no further approval");
+        let headline = say!("the return of {city} needs no further approval");
         return Ok(Page::default().with_headline(headline));
     }
     if confirmation::is_asked(global) {
@@ -47,7 +48,7 @@ pub(in crate::failover) async fn approve(
         registry.approve(request).await?;
     }
     let lines = chosen.iter().map(|it| display::line(&it.proposal)).collect();
-    let headline = format!("approved: the first operator's command completes the return of {city}");
+    let headline = say!("approved: the first operator's command completes the return of {city}");
     Ok(Page::default().with_headline(headline).many("proposals", lines))
 }
 
@@ -77,14 +78,14 @@ fn choose(candidates: Vec<Candidate>, document: &str) -> Result<Vec<Candidate>> 
     let of_kind = |is_override| chosen.iter().filter(move |it| it.is_override() == is_override);
     if let Some(other) = others.iter().find(|it| of_kind(it.is_override()).next().is_none()) {
         let (number, named) = (other.proposal.proposal_id, &other.document);
-        bail!(Usage(format!(
+        bail!(Usage(say!(
             "proposal {number} names the document {named:?}, so nothing was approved: correct \
              --document, or decline the proposal with `control decline`"
         )));
     }
     if let Some(second) = of_kind(true).nth(1).or_else(|| of_kind(false).nth(1)) {
         let number = second.proposal.proposal_id;
-        bail!(Usage(format!(
+        bail!(Usage(say!(
             "proposal {number} repeats an earlier proposal, so nothing was approved: find the \
              right one with `control list`, and decline the other with `control decline`"
         )));
@@ -95,8 +96,8 @@ fn choose(candidates: Vec<Candidate>, document: &str) -> Result<Vec<Candidate>> 
 fn effect(candidate: &Candidate, state: &ClusterState, city: &str) -> String {
     let (maker, standby) = (&candidate.proposal.maker, &state.standby_city);
     if candidate.is_override() {
-        return format!("{maker} gets an override with which {standby} can fail over once");
+        return say!("{maker} gets an override with which {standby} can fail over once");
     }
     let nodes = state.city_node_names();
-    format!("{city} rejoins the quorum with the voters {nodes}, as {maker} has proposed")
+    say!("{city} rejoins the quorum with the voters {nodes}, as {maker} has proposed")
 }

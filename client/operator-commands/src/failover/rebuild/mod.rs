@@ -21,6 +21,7 @@ use registry_command_context::proposals::OpenProposals;
 use registry_command_context::proposals::cluster::propose_unless_open;
 use registry_command_context::{exit, interrupt};
 use registry_presentation::output::{self, Page, Record};
+use registry_presentation::say;
 use registry_support::errors::{Alarm, Usage};
 
 pub(super) use self::approval::approve;
@@ -104,7 +105,7 @@ impl Rebuild {
         if state.has_override() {
             ensure!(
                 !self.out.exists(),
-                Usage(format!(
+                Usage(say!(
                     "{file} is not the override that {standby} has: name that override's file in \
                      --out, or replace the override as `registryctl runbook sealed-override` \
                      describes"
@@ -114,7 +115,7 @@ impl Rebuild {
         }
         ensure!(
             !self.new_override(state).is_obstructed(&state.leader),
-            Usage(format!(
+            Usage(say!(
                 "{file} already exists, and was not made for this document and this failover: \
                  correct --document, or choose another --out"
             ))
@@ -133,7 +134,7 @@ impl Rebuild {
         };
         if let Some(other) = open.iter().find(differs) {
             let (number, named) = (other.proposal.proposal_id, &other.document);
-            bail!(Usage(format!(
+            bail!(Usage(say!(
                 "proposal {number}, with the document {named:?}, is open for another --document \
                  or --out: repeat the earlier command, or have its maker run `registryctl control \
                  withdraw --proposal {number}`"
@@ -158,7 +159,7 @@ impl Rebuild {
         let mut requests: Vec<AdmitNodeRequest> = Vec::new();
         for address in &self.nodes {
             let status = operator.status(address, 0).await;
-            let status = status.with_context(|| format!("the new node at {address}"))?;
+            let status = status.with_context(|| say!("the new node at {address}"))?;
             let is_listed = requests.iter().any(|request| request.node_id == status.node_id);
             if !is_listed && !state.city_nodes().any(|node| node.node_id == status.node_id) {
                 requests.push(self.admission(address, &status)?);
@@ -168,14 +169,14 @@ impl Rebuild {
         let count = state.city_nodes().count() + requests.len();
         ensure!(
             count == seats,
-            Usage(format!(
+            Usage(say!(
                 "{city} needs {seats} nodes, but would have {count}: list its new nodes in \
                  --nodes, and remove any other node with `cluster retire`"
             ))
         );
         for request in requests {
             let name = request.node_name.clone();
-            operator.admit_node(request).await.with_context(|| format!("node {name}"))?;
+            operator.admit_node(request).await.with_context(|| say!("node {name}"))?;
         }
         Ok(())
     }
@@ -184,7 +185,7 @@ impl Rebuild {
         let (city, name) = (&self.decision.city, &status.node_name);
         let own = status.members.iter().find(|member| member.node_id == status.node_id);
         let own = own.filter(|_| !status.bootstrapped && status.city == *city).ok_or_else(|| {
-            Usage(format!(
+            Usage(say!(
                 "{name} at {address} is not an empty node of {city}: an old node cannot rejoin, \
                  so start a node with a new id and an empty data folder"
             ))
@@ -211,7 +212,7 @@ impl Rebuild {
             && (!has_file || self.is_override_recorded(operator, &state).await);
         if !is_approved {
             let (city, document) = (&self.decision.city, output::word(&self.decision.document));
-            return Err(format!(
+            return Err(say!(
                 "a second operator must run `registryctl failover approve-rebuild --city {city} \
                  --document {document}`"
             ));
@@ -227,12 +228,12 @@ impl Rebuild {
         let (city, standby, file) = (&self.decision.city, &state.standby_city, self.out.display());
         let headline = if has_file {
             Seal { file: self.out.clone() }.run(global).await?;
-            format!(
+            say!(
                 "{city} is in the quorum, and the override for {standby} is sealed: store {file} \
                  offline in {standby}, and delete it here"
             )
         } else {
-            format!("{city} is in the quorum, and {standby} keeps the override that it already has")
+            say!("{city} is in the quorum, and {standby} keeps the override that it already has")
         };
         let record = Record::default()
             .with("city", city.as_str())
@@ -243,7 +244,7 @@ impl Rebuild {
 }
 
 fn unfinished(missing: String) -> Page {
-    let text = format!("the return is not complete: {missing}");
+    let text = say!("the return is not complete: {missing}");
     let alarm = Alarm { text: text.clone(), exit_code: exit::OTHER, hint: RESUME.to_owned() };
     Page::default().with_headline(text).with_alarm(alarm)
 }

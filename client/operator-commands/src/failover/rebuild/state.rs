@@ -4,6 +4,7 @@ use anyhow::{Context as _, Result, bail};
 use registry_client::OperatorClient;
 use registry_client::health::Observation;
 use registry_client::proto::{GetStatusReply, NodeRecord, Topology};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 
 use crate::cluster::{ensure_no_other_city_is_out, observe};
@@ -35,7 +36,7 @@ impl ClusterState {
         let standby = main_cities().find(|of| of.city != topology.recovery_city);
         let (Some(seats), Some(standby_city)) = (seats, standby.map(|of| of.city.clone())) else {
             let cities = main_cities().map(|of| of.city.as_str()).collect::<Vec<_>>().join(", ");
-            bail!(Usage(format!("--city must be one of two main cities: {cities}")));
+            bail!(Usage(say!("--city must be one of two main cities: {cities}")));
         };
         ensure_no_other_city_is_out(&topology, city)?;
         let city = city.to_owned();
@@ -75,7 +76,7 @@ impl ClusterState {
         let health = self.observation.health();
         let describe = |node: &NodeRecord| {
             let (name, ailment) = (&node.node_name, health.ailment(node.node_id)?);
-            Some(format!("{name} is not healthy: {ailment}"))
+            Some(say!("{name} is not healthy: {ailment}"))
         };
         self.city_nodes().find_map(describe).map_or(Ok(()), Err)
     }
