@@ -1,5 +1,6 @@
 //! Audits payments, withdrawals, fees and debts to the reserve.
 
 pub(crate) mod dues;
+pub(crate) mod events;
 pub(crate) mod fees;
 pub(crate) mod payments;

@@ -3,8 +3,22 @@
 
 use super::finding::{CheckResult, Violation, same};
 use super::journal::code::ClusterChange;
-use super::journal::event::{Event, EventKind};
+use super::journal::event::{Event, EventKind, topic_events};
 use super::state::stored_books::kept;
+
+topic_events! {
+    /// The registry was bootstrapped.
+    25 Founded (Cluster, since 1, None, Alone) { cluster_id: String, layout: String, }
+    /// The cluster changed.
+    140 ClusterChanged (Cluster, since 1, None, Depends) {
+        change: ClusterChange, node_id: u64, city: String, recovery_epoch: u64, note: String,
+    }
+    /// The registry was restored from another cluster's backup.
+    141 Restored (Cluster, since 1, None, Alone) {
+        source_cluster_id: String, source_recovery_epoch: u64, log_index: u64, term: u64,
+        state_digest: [u8; 32], root_sha256: [u8; 32], cluster_id: String,
+    }
+}
 
 /// Returns whether this kind of cluster change needs a checker's approval.
 pub(crate) fn needs_approval(change: ClusterChange) -> bool {

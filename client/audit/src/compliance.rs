@@ -6,6 +6,7 @@ mod carry_over;
 pub(crate) mod cut_offs;
 mod entitlements;
 mod entrusted;
+pub(crate) mod events;
 mod excess;
 mod files;
 pub(crate) mod goods;

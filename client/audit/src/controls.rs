@@ -6,6 +6,7 @@ pub(crate) mod awaited;
 mod balances;
 mod ceilings;
 pub(crate) mod documents;
+pub(crate) mod events;
 mod identities;
 mod immediate_trades;
 mod locked_proceeds;

@@ -2,6 +2,7 @@
 //! certificates that are computed from them.
 
 mod declarations;
+pub(crate) mod events;
 mod factors;
 mod flags;
 mod intensity;

@@ -1,6 +1,7 @@
 //! Audits court freezes: the assets that they hold, and the pledges that they block (stay). All
 //! frozen assets must be returned, except those that the court awards to another party.
 
+pub(crate) mod events;
 mod expiry;
 mod money;
 mod queue;

@@ -4,6 +4,7 @@ mod closure;
 mod compare;
 mod consent;
 mod deeds;
+pub(crate) mod events;
 mod restrictions;
 
 use std::collections::BTreeMap;

@@ -6,9 +6,33 @@ use sha2::{Digest as _, Sha256};
 
 use super::finding::{CheckResult, Violation, same, same_hash};
 use super::journal::code::VoucherState;
-use super::journal::event::{Event, EventKind};
+use super::journal::event::{Event, EventKind, topic_events};
 use super::state::stored_books::kept;
 use registry_core::amount::format_fen;
+
+topic_events! {
+    /// A platform was granted additional quota for inclusive credits.
+    120 InclusiveQuotaGranted (Inclusive, since 1, None, Checker) {
+        platform: u64, name: String, grams: i64, document: String,
+    }
+    /// Personal accounts for inclusive credits were opened.
+    121 InclusiveAccountsOpened (Inclusive, since 1, None, Alone) {
+        platform: u64, first: u64, count: u64, owners_sha256: [u8; 32],
+    }
+    /// A platform credited a batch of emission reductions to personal accounts.
+    122 InclusiveCredited (Inclusive, since 1, None, Alone) {
+        platform: u64, batch: u64, count: u64, grams: i64, lines_sha256: [u8; 32],
+    }
+    /// Inclusive credits were exchanged for a voucher.
+    123 VoucherIssued (Inclusive, since 1, None, Alone) {
+        voucher: u64, account: u64, platform: u64, bank: u64, grams: i64, fen: i64,
+        expires_at_ms: i64,
+    }
+    /// A voucher was redeemed by its bank.
+    124 VoucherRedeemed (Inclusive, since 1, None, Alone) { voucher: u64, bank: u64, }
+    /// Vouchers expired.
+    125 VouchersExpired (Inclusive, since 1, None, Alone) { vouchers: Vec<u64>, }
+}
 
 /// The exchange rate of vouchers: 1 kg is worth 2 yuan.
 const GRAMS_PER_FEN: i64 = 5;

@@ -5,9 +5,9 @@
 //! between the two confirms the specification rather than a shared bug. It must stay that way: copy
 //! nothing from the ledger or from the naive model in `chaos-tests`.
 //!
-//! - [`Event`] is the decoded form of an event's canonical bytes. Each kind of event or posting is
-//!   one row in `event.rs` or `posting.rs`. Its allowed postings and its effect on the books are
-//!   one match arm each in `postings.rs` and `auditor.rs`, which do not compile without them.
+//! - [`Event`] is the decoded form of an event's canonical bytes. Each kind of event is one row in
+//!   its topic's `topic_events!`, and each kind of posting is one row in `posting.rs`. An event's
+//!   row names the part of the auditor that checks the event, and the kind of its postings.
 //! - [`Auditor`] processes events in order and stops at the first invalid event.
 //! - [`audit_node`] audits a running registry, even under load, and compares its state with the
 //!   journal.
@@ -27,6 +27,7 @@ mod finding;
 mod freeze;
 mod holder;
 mod inclusive;
+mod instrument;
 mod journal;
 mod lists;
 mod live;

@@ -11,12 +11,27 @@ use crate::compliance::goods::passed;
 use crate::controls::actors::{by_firm, is_of_firm, is_officer};
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::code::{HolderKind, Instrument, PositionPart};
-use crate::journal::event::{Event, EventKind};
+use crate::journal::event::{Event, EventKind, topic_events};
 use crate::journal::posting::Posting;
 use crate::journal::terms::LockParties;
 use crate::lists::Rows;
 use crate::postings::check_net_postings;
 use crate::state::stored_books::kept;
+
+topic_events! {
+    /// A holder offered to lock allowances for a clearing house.
+    81 LockOffered (Lock, since 9, Derived, Alone) {
+        parties: LockParties, instrument: Instrument, tonnes: i64, reference: String,
+    }
+    /// The clearing house accepted a lock.
+    82 LockAccepted (Lock, since 9, None, Alone) { parties: LockParties, }
+    /// Locked allowances were returned to the holder.
+    83 LockReleased (Lock, since 9, Derived, Alone) { parties: LockParties, left: i64, }
+    /// The clearing house took locked allowances.
+    84 LockTaken (Lock, since 9, Derived, Alone) {
+        parties: LockParties, left: i64, document: String,
+    }
+}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Locks {

@@ -4,6 +4,7 @@
 //! without a row has its default value. Before version 7 of the rules, no rows exist.
 
 mod controls;
+pub(crate) mod events;
 mod market;
 mod plausibility;
 mod value;

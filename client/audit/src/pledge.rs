@@ -1,5 +1,6 @@
 //! Audits pledges: the valid state transitions, and the collateral value that each step requires.
 
+pub(crate) mod events;
 mod insurers;
 mod payment;
 mod undertakings;

@@ -8,11 +8,34 @@ use crate::cash::fees::fee_rounded_half_up;
 use crate::controls::actors::by_role;
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::code::{CashPart, Date, Instrument, PositionPart, RestrictionScope};
-use crate::journal::event::{Event, EventKind};
+use crate::journal::event::{Event, EventKind, topic_events};
 use crate::journal::posting::Posting;
 use crate::journal::trade::TradeLine;
 use crate::settlement::day::State;
 use crate::state::stored_books::kept;
+
+topic_events! {
+    /// The exchange reserved more of an account's tradable allowances for orders.
+    192 AllowancesReserved (PreTrade, since 14, None, Alone) {
+        date: Date, account: u64, instrument: Instrument, tonnes: i64,
+    }
+    /// The exchange reserved more of an account's money for orders. `fen` excludes the trading fee.
+    193 MoneyReserved (PreTrade, since 14, None, Alone) {
+        date: Date, account: u64, bank: u64, fen: i64,
+    }
+    /// A reservation of allowances was reduced.
+    194 ReservedAllowancesReleased (PreTrade, since 14, None, Alone) {
+        date: Date, account: u64, instrument: Instrument, tonnes: i64,
+    }
+    /// A reservation of money was reduced.
+    195 ReservedMoneyReleased (PreTrade, since 14, None, Alone) {
+        date: Date, account: u64, bank: u64, fen: i64,
+    }
+    /// All reservations of these accounts expired or were released.
+    196 ReservationsEnded (PreTrade, since 14, None, Alone) {
+        date: Date, expired: bool, accounts: Vec<u64>,
+    }
+}
 
 /// The number of accounts in each event that ends reservations, except in the last such event.
 const ACCOUNTS_PER_EVENT: usize = 1_000;

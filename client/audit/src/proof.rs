@@ -2,6 +2,7 @@
 //! signatures.
 
 mod certificates;
+pub(crate) mod events;
 mod signatures;
 
 use std::collections::BTreeMap;

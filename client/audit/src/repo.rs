@@ -7,9 +7,34 @@ use super::journal::bytes::{DecodeError, Reader, Wire};
 use super::journal::code::{
     CashPart, CashPot, Date, Instrument, PositionPart, RepoState, Shortage,
 };
-use super::journal::event::{Event, EventKind};
+use super::journal::event::{Event, EventKind, topic_events};
 use super::journal::posting::Posting;
 use registry_core::amount::format_fen;
+
+topic_events! {
+    /// A seller offered a repo.
+    130 RepoProposed (Repo, since 1, None, Alone) {
+        repo: u64, terms: RepoTerms, expires_at_ms: i64,
+    }
+    /// The buyer accepted, and the opening leg was delivered.
+    131 RepoOpened (Repo, since 1, Fixed, Alone) { repo: u64, seller: u64, buyer: u64, }
+    /// A party declined a repo before its opening.
+    132 RepoDeclined (Repo, since 1, None, Alone) {
+        repo: u64, seller: u64, buyer: u64, reason: String,
+    }
+    /// The return leg was delivered.
+    133 RepoReturned (Repo, since 1, Fixed, Alone) { repo: u64, seller: u64, buyer: u64, }
+    /// The return leg fell due and could not be delivered.
+    134 RepoReturnMissed (Repo, since 1, None, Alone) {
+        repo: u64, seller: u64, buyer: u64, reason: Shortage,
+    }
+    /// A repo failed, because its grace period ended without the return leg.
+    135 RepoFailed (Repo, since 1, None, Alone) {
+        repo: u64, seller: u64, buyer: u64, reason: Shortage,
+    }
+    /// A repo offer expired without a response from the buyer.
+    136 RepoExpired (Repo, since 1, None, Alone) { repo: u64, seller: u64, buyer: u64, }
+}
 
 const DAY_MS: i64 = 86_400_000;
 /// Beijing is eight hours ahead of UTC.

@@ -1,0 +1,36 @@
+//! The events of banks, payments, fees and the reserve.
+
+use crate::journal::event::topic_events;
+
+topic_events! {
+    /// A settlement bank was admitted.
+    4 BankOpened (Cash, since 1, None, Alone) { bank: u64, name: String, }
+    /// A deposit was booked.
+    5 Deposited (General, since 1, Fixed, Alone) {}
+    /// A withdrawal was requested, and its money was set aside.
+    60 WithdrawalRequested (Cash, since 1, Fixed, Alone) { withdrawal: u64, }
+    /// The bank paid out a withdrawal.
+    61 WithdrawalConfirmed (Cash, since 1, Fixed, Alone) { withdrawal: u64, }
+    /// The bank rejected a withdrawal.
+    62 WithdrawalRejected (Cash, since 1, Fixed, Alone) { withdrawal: u64, reason: String, }
+    /// An account paid a fee.
+    63 FeeCharged (Cash, since 1, Fixed, Alone) { document: String, }
+    /// Money with no known owner was booked to the suspense account.
+    64 SuspenseDeposited (General, since 1, Fixed, Alone) { reference: String, }
+    /// Money in suspense was credited to its owner.
+    65 SuspenseAllocated (General, since 1, Fixed, Alone) { document: String, }
+    /// Money in suspense was returned to its sender.
+    66 SuspenseReturned (General, since 1, Fixed, Alone) { document: String, }
+    /// Money was paid into the settlement risk reserve.
+    67 ReserveFunded (General, since 1, Fixed, Alone) { document: String, }
+    /// An account repaid money that it owed the reserve.
+    69 ReserveRepaid (Cash, since 1, Fixed, Alone) { claim_fen: i64, }
+    /// A bank's balance was reported.
+    70 BalanceReported (Cash, since 1, None, Alone) { bank: u64, as_of: Date, balance_fen: i64, }
+    /// The bank's reference for the payment in the previous event.
+    71 PaymentReferenced (Cash, since 1, None, Alone) { bank: u64, reference: String, }
+    /// The registry's own money was paid out of the market.
+    76 PaidOut (General, since 9, Fixed, Checker) { document: String, }
+    /// An account paid the fees for its trades up to and including the day `through`.
+    77 TradingFeesCharged (Cash, since 9, Fixed, Alone) { account: u64, through: Date, fen: i64, }
+}
