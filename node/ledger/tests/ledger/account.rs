@@ -3,10 +3,7 @@
 use registry_ledger::journal::{Event, EventKind, HolderEvent};
 use registry_ledger::{AccountId, AccountKind, Command, Reason, Receipt};
 
-use crate::rejections::Row;
-use crate::rules::loaded;
-use crate::versions::built_under;
-use crate::world::{BUYER, SELLER, World, credit_code, open_account};
+use crate::fixture::*;
 
 fn change(account: AccountId, name: Option<&str>, uscc: Option<&str>) -> Command {
     let [name, uscc] = [name, uscc].map(|text| text.map(str::to_owned));

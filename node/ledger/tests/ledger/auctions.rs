@@ -5,13 +5,7 @@ use registry_ledger::{
     FreePosition, Hours, LedgerTime, Price, Quantity, Reason, Restricted, Trade, TradeKind, Volume,
 };
 
-use crate::compliance::{NOBODY, OWN, code, holding, hubei, shanghai};
-use crate::holder::{OFFICER, proposed_by, restrict};
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, freeze, market};
-use crate::world::{
-    BUYER, HOUR_MS, POOR, SELLER, World, amend, cea, date, open_day, settle, submit, today, trade,
-};
+use crate::fixture::*;
 
 /// Firm 1 sells up to 250 t at 60.00 to 70.00, far outside any band.
 pub(crate) fn notice() -> AuctionNotice {

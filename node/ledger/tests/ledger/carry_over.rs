@@ -6,15 +6,10 @@ use registry_ledger::{
     Sector, Trade, history,
 };
 
-use crate::compliance::{
-    self, FUND, NOBODY, OWN, approve, cancel, carry, code, holding, hubei, issue, record, year,
-};
-use crate::freeze::{impose, lift};
-use crate::holder::{firms, order, repo_offer};
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, freeze, market, of_market, under_rules_v9};
-use crate::versions::{CachedWorld, built_under, pin_rules};
-use crate::world::{BUYER, GOODS, HOUR_MS, POOR, SELLER, World, cea, date, trade};
+use crate::compliance::{self, approve, cancel, carry, record};
+use crate::fixture::*;
+use crate::freeze::lift;
+use crate::holder::{firms, repo_offer};
 use crate::{locks, repo};
 
 pub(crate) fn later_vintage() -> InstrumentCode {
@@ -72,7 +67,8 @@ pub(crate) fn limit(it: &mut impl Plays, firm: CarryOverFigures) -> i64 {
 
 /// Firm 1 has 300,000 t registered, and sells 20,001 t on the last day.
 fn last_day(world: World, to: DayState) -> World {
-    let world = world.after([issue(SELLER, cea(), 300_000), issue(SELLER, code("CEA-2021"), 50)]);
+    let world =
+        world.after([issue_of(SELLER, cea(), 300_000), issue_of(SELLER, code("CEA-2021"), 50)]);
     world.day("2025-12-31", &[Trade { quantity: Quantity(20_001), ..trade(1) }], to)
 }
 
@@ -272,9 +268,9 @@ fn any_holder_turns_2019_into_2020_at_once_and_without_a_limit() {
     let (instrument, reference_price) = (code("CEA-2019"), Price(1));
     let old = [
         Command::RegisterInstrument { instrument, reference_price },
-        issue(FUND, instrument, 50_000),
+        issue_of(FUND, instrument, 50_000),
     ];
-    let mut it = Checked::new(under_rules_v9(compliance::world().after(old)));
+    let mut it = Checked::new(under_rules_v9(with_provinces().after(old)));
     assert_eq!(it.refused(apply_of(FUND, "CEA-2019", "CEA-2021", 1)).reason, Reason::AccountKind);
     it.play(apply_of(FUND, "CEA-2019", "CEA-2020", 50_000));
     let all = EntryFilter::default();
@@ -296,9 +292,9 @@ fn held_are_pledged_frozen_locked_and_repo_tonnes_at_the_cut_off_and_none_applie
     let frozen = FreezeTarget::Tonnes { account: SELLER, instrument: cea(), quantity: Quantity(9) };
     let steps = [
         (impose(frozen), all),
-        (issue(SELLER, code("CEA-2021"), 7), all + 7),
-        (issue(SELLER, later_vintage(), 50), all + 7),
-        (issue(SELLER, compliance::ccer(), 50), all + 7),
+        (issue_of(SELLER, code("CEA-2021"), 7), all + 7),
+        (issue_of(SELLER, later_vintage(), 50), all + 7),
+        (issue_of(SELLER, ccer(), 50), all + 7),
         (locks::offer(SELLER, FUND, 500), all + 7),
         (locks::accept(FUND), all + 7),
         (locks::release(FUND, 100), all + 7),

@@ -8,20 +8,10 @@ use registry_ledger::{
     StatusFilter, Trade, TradeNumber, TradeStatus, WithdrawalFilter,
 };
 
-use crate::journal::Replay;
-use crate::rejections::Row;
-use crate::versions::{built_under, pin_rules};
-use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, WINDOW_MS, World, date, deliver, fail, hex,
-    retry, today, trade,
-};
+use crate::fixture::*;
 
 /// What the test trade costs.
 const PRICE: Fen = Fen(430_600);
-
-pub(crate) fn withdraw(account: AccountId, bank: BankId, amount: Fen) -> Command {
-    Command::RequestWithdrawal { account, bank, amount }
-}
 
 pub(crate) fn confirm(bank: BankId, withdrawal: u64) -> Command {
     Command::ConfirmWithdrawal { bank, withdrawal }
@@ -67,11 +57,6 @@ pub(crate) fn report(bank: BankId, balance: Fen) -> Command {
 
 fn control_accounts(world: &World, bank: BankId) -> ControlAccounts {
     world.ledger.banks().iter().find(|view| view.id == bank).unwrap().control_accounts
-}
-
-fn balance(world: &World, account: AccountId, bank: BankId) -> CashBalance {
-    let cash = world.ledger.account(account).unwrap().cash;
-    cash.iter().find(|(of, _)| *of == bank).map(|(_, balance)| *balance).unwrap_or_default()
 }
 
 /// Trade 1 is held for cash, trade 2 for goods, trade 3 delivered.
@@ -135,7 +120,6 @@ fn without_text(command: Command) -> Command {
 }
 
 const NOBODY: AccountId = AccountId(9);
-const NO_BANK: BankId = BankId(104);
 
 fn market(command: Command) -> (World, Command) {
     (World::market(), command)
@@ -252,7 +236,7 @@ pub(crate) const ROWS: &[Row] = &[
         let mut world = built_under(8, funded);
         let trading = world.ledger.account(SELLER).unwrap().holdings[0].1.trading;
         let from = registry_ledger::FreePosition::Trading;
-        let instrument = crate::world::cea();
+        let instrument = cea();
         world.ok(Command::MoveHolding { account: SELLER, instrument, from, quantity: trading });
         (world, cover(1))
     }),
@@ -303,7 +287,7 @@ fn a_withdrawal_leaves_the_market_only_when_its_bank_has_paid() {
     assert_eq!(world.ledger.banks()[0].balance, MONEY);
     world.ok(confirm(ICBC, 1));
     let paid = CashBalance { available: Fen(MONEY.0 - 500), pending_out: Fen(0) };
-    assert_eq!(balance(&world, BUYER, ICBC), paid);
+    assert_eq!(cash_balance(&world, BUYER, ICBC), paid);
     let bank = &world.ledger.banks()[0];
     assert_eq!((bank.balance.0, bank.deposited), (MONEY.0 - 500, MONEY));
     assert_eq!(bank.control_accounts.withdrawn, Fen(500));
@@ -317,7 +301,7 @@ fn a_withdrawal_leaves_the_market_only_when_its_bank_has_paid() {
         assert_eq!(next.number, number);
     }
     world.ok(reject(ABC, 2));
-    assert_eq!(balance(&world, POOR, ABC).available, Fen(70));
+    assert_eq!(cash_balance(&world, POOR, ABC).available, Fen(70));
     assert_eq!(control_accounts(&world, ABC).withdrawn, Fen(0));
 }
 
@@ -356,7 +340,7 @@ fn the_reserve_pays_only_what_the_buyer_lacks_and_the_buyer_owes_it() {
     let covered = Receipt::Covered { number, shortfall, claim: shortfall };
     assert_eq!(world.ok(cover(1)), covered);
     assert_eq!(control_accounts(&world, ICBC).reserve, Fen(600));
-    assert_eq!(balance(&world, POOR, ICBC).available, Fen(0));
+    assert_eq!(cash_balance(&world, POOR, ICBC).available, Fen(0));
     let poor = world.ledger.account(POOR).unwrap();
     assert_eq!(poor.holdings[0].1.pending_in.0, 100);
     let day = world.ledger.day(today()).unwrap();

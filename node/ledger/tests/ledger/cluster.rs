@@ -7,9 +7,7 @@ use registry_ledger::{
     Rejection, Standing, Topology, VoterSets,
 };
 
-use crate::pledge::controlled;
-use crate::versions::pin_rules;
-use crate::world::World;
+use crate::fixture::*;
 
 pub(crate) fn formed() -> World {
     World::founded()

@@ -17,9 +17,7 @@ use registry_ledger::{
     Receipt, Rejection, Topology, VoterSets,
 };
 
-use crate::control::{approval, propose};
-use crate::world::World;
-
+use crate::fixture::*;
 use always::always_holds;
 use refusals::Refusal;
 use state::{Fault, FoundedCity, Model, storage_id};

@@ -4,14 +4,11 @@ use registry_ledger::{
     Command, DayState, Fen, FreePosition, PledgeOffer, Quantity, Reason, Trade, TradeKind,
 };
 
-use crate::cash::withdraw;
 use crate::default::{overdue, purchase};
-use crate::holder::{deposit, firms, first_chunk, order, pay, repo_offer, trade_at_noon};
-use crate::pledge::{PLEDGOR, add, offer, offered, other_tonnes, substitute};
-use crate::rejections::Row;
+use crate::fixture::*;
+use crate::holder::{firms, first_chunk, pay, repo_offer};
+use crate::pledge::{add, offer, offered, other_tonnes, substitute};
 use crate::repo::accept;
-use crate::rules_v9::{Checked, Plays, market, under_rules_v9};
-use crate::world::{ABC, BUYER, GOODS, ICBC, MONEY, POOR, SELLER, World, amend, cea, fail, trade};
 
 pub(crate) fn take_out(tonnes: i64) -> Command {
     let (from, quantity) = (FreePosition::Trading, Quantity(tonnes));

@@ -4,60 +4,12 @@
 use registry_ledger::journal::{ComplianceEvent, Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand, ComplianceReceipt,
-    ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, Price, ProvinceCode,
-    Quantity, RULES_KNOWN, Reason, Receipt, Retired, Succession, SurrenderQuantities,
-    SurrenderState, Trade, TransferCause,
+    ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, ProvinceCode, Quantity,
+    RULES_KNOWN, Reason, Receipt, Retired, Succession, SurrenderQuantities, SurrenderState, Trade,
+    TransferCause,
 };
 
-use crate::control::{approval, propose};
-use crate::holder::order;
-use crate::journal::Replay;
-use crate::rejections::Row;
-use crate::versions::{pin_rules, starting_rules};
-use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, credit_code, date, hex, today, trade,
-};
-
-/// Hubei's own account.
-pub(crate) const OWN: AccountId = AccountId(4);
-/// An institution's.
-pub(crate) const FUND: AccountId = AccountId(5);
-pub(crate) const NOBODY: AccountId = AccountId(9);
-/// What Hubei may allocate.
-const ISSUED: Quantity = Quantity(1_000_000);
-
-pub(crate) fn province(code: u32) -> ProvinceCode {
-    ProvinceCode::from_code(code).unwrap()
-}
-
-pub(crate) fn hubei() -> ProvinceCode {
-    province(42)
-}
-
-pub(crate) fn shanghai() -> ProvinceCode {
-    province(31)
-}
-
-pub(crate) fn year(year: u32) -> ComplianceYear {
-    ComplianceYear::from_year(year).unwrap()
-}
-
-pub(crate) fn code(text: &str) -> InstrumentCode {
-    InstrumentCode::parse(text).unwrap()
-}
-
-pub(crate) fn ccer() -> InstrumentCode {
-    code("CCER")
-}
-
-fn document() -> String {
-    "鄂环发 7".to_owned()
-}
-
-pub(crate) fn assign(account: AccountId, province: ProvinceCode) -> Command {
-    let document = document();
-    Command::Compliance(ComplianceCommand::AssignProvince { account, province, document })
-}
+use crate::fixture::*;
 
 pub(crate) fn allocate(account: AccountId, tonnes: i64) -> Command {
     Command::Compliance(ComplianceCommand::Allocate {
@@ -66,12 +18,12 @@ pub(crate) fn allocate(account: AccountId, tonnes: i64) -> Command {
         instrument: cea(),
         kind: AllocationKind::PreAllocation,
         quantity: Quantity(tonnes),
-        document: document(),
+        document: province_document(),
     })
 }
 
 pub(crate) fn recall(account: AccountId, instrument: InstrumentCode, tonnes: i64) -> Command {
-    let (quantity, document) = (Quantity(tonnes), document());
+    let (quantity, document) = (Quantity(tonnes), province_document());
     Command::Compliance(ComplianceCommand::Recall { account, instrument, quantity, document })
 }
 
@@ -90,7 +42,7 @@ pub(crate) fn correct(corrects: u64, tonnes: i64) -> Command {
         corrects,
         verified: Quantity(tonnes),
         report_sha256: [6; 32],
-        document: document(),
+        document: province_document(),
     })
 }
 
@@ -121,7 +73,7 @@ pub(crate) fn carry(account: AccountId, from: &str, to: &str, tonnes: i64) -> Co
         quantity: Quantity(tonnes),
         sold_from: date("2021-12-01"),
         sold_to: today(),
-        document: document(),
+        document: province_document(),
     })
 }
 
@@ -169,7 +121,7 @@ pub(crate) fn transfer(
         from,
         to,
         part: part.map(|(instrument, tonnes)| (instrument, Quantity(tonnes))),
-        document: document(),
+        document: province_document(),
         document_sha256: [8; 32],
         succession: Succession::default(),
     })
@@ -210,39 +162,13 @@ fn without_text(command: Command) -> Command {
     Command::Compliance(command)
 }
 
-/// Hubei with an account and two firms, Shanghai with one; 2020's allowances,
-/// 2025's and reductions are known, Hubei has its tonnes.
-pub(crate) fn world() -> World {
-    let mut world = World::market();
-    for (number, kind) in [(4, AccountKind::Province), (5, AccountKind::Institution)] {
-        let (uscc, name) = (credit_code(number), "湖北省生态环境厅".to_owned());
-        world.ok(Command::OpenAccount { uscc, name, kind });
-    }
-    for text in ["CEA-2021", "CEA-2025", "CCER"] {
-        let (instrument, reference_price) = (code(text), Price(4_306));
-        world.ok(Command::RegisterInstrument { instrument, reference_price });
-    }
-    for (account, province) in
-        [(OWN, hubei()), (SELLER, hubei()), (BUYER, hubei()), (POOR, shanghai())]
-    {
-        world.ok(assign(account, province));
-    }
-    world.ok(issue(OWN, cea(), ISSUED.0));
-    world
-}
-
-pub(crate) fn issue(account: AccountId, instrument: InstrumentCode, tonnes: i64) -> Command {
-    let (quantity, document) = (Quantity(tonnes), document());
-    Command::Issue { account, instrument, quantity, document }
-}
-
 /// Firm 1 has 2,000 t of the year, 100 t of reductions and 50 t of 2025; it
 /// emitted 1,000 t in 2020.
 fn due() -> World {
-    let mut world = world();
+    let mut world = with_provinces();
     world.ok(allocate(SELLER, 2_000));
-    world.ok(issue(SELLER, ccer(), 100));
-    world.ok(issue(SELLER, code("CEA-2025"), 50));
+    world.ok(issue_of(SELLER, ccer(), 100));
+    world.ok(issue_of(SELLER, code("CEA-2025"), 50));
     world.ok(record(SELLER, 2020, 1_000));
     world
 }
@@ -257,23 +183,18 @@ fn applied() -> World {
 /// After a final day on which firm 1 sold 100 t net, and firm 2 bought them.
 pub(crate) fn sold() -> World {
     let mut world = due();
-    world.ok(crate::world::open_day(today()));
+    world.ok(open_day(today()));
     let back =
         Trade { buyer: SELLER, seller: BUYER, buyer_bank: ABC, seller_bank: ICBC, ..trade(3) };
     // The buyer has nothing to sell on the same day: held, and no sale.
     world.stream(&[trade(1), back]);
     world.advance(DayState::Delivered);
-    world.now.0 += crate::world::WINDOW_MS + 1;
-    world.ok(crate::world::fail(&[3]));
+    world.now.0 += WINDOW_MS + 1;
+    world.ok(fail(&[3]));
     world.ok(Command::IssueStatements(today()));
     world.ok(Command::FinalizeDay(today()));
     world.now.0 += 24 * HOUR_MS;
     world
-}
-
-pub(crate) fn holding(world: &World, account: AccountId, instrument: InstrumentCode) -> Holding {
-    let holdings = world.ledger.account(account).unwrap().holdings;
-    holdings.iter().find(|(of, _)| *of == instrument).map(|(_, h)| *h).unwrap_or_default()
 }
 
 fn retired(world: &World, instrument: InstrumentCode) -> Retired {
@@ -303,31 +224,35 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::AccountFrozen, "account_id", || (frozen(), carry(SELLER, "CEA-2020", "CEA-2025", 1))),
     (Reason::AccountFrozen, "from_account_id", || (frozen(), transfer(SELLER, BUYER, None))),
     // Provinces.
-    (Reason::UnknownAccount, "account_id", || (world(), assign(NOBODY, hubei()))),
-    (Reason::AccountKind, "account_id", || (world(), assign(FUND, hubei()))),
-    (Reason::FieldMissing, "document", || (world(), without_text(assign(SELLER, hubei())))),
+    (Reason::UnknownAccount, "account_id", || (with_provinces(), assign(NOBODY, hubei()))),
+    (Reason::AccountKind, "account_id", || (with_provinces(), assign(FUND, hubei()))),
+    (Reason::FieldMissing, "document", || {
+        (with_provinces(), without_text(assign(SELLER, hubei())))
+    }),
     (Reason::ProvinceTaken, "province", || {
         let (uscc, name) = (credit_code(6), "second".to_owned());
         let kind = AccountKind::Province;
         let open = Command::OpenAccount { uscc, name, kind };
-        with(world(), &[open], assign(AccountId(6), hubei()))
+        with(with_provinces(), &[open], assign(AccountId(6), hubei()))
     }),
     // Allocation.
-    (Reason::UnknownAccount, "account_id", || (world(), allocate(NOBODY, 1))),
-    (Reason::AccountKind, "account_id", || (world(), allocate(FUND, 1))),
-    (Reason::AccountKind, "account_id", || (world(), allocate(OWN, 1))),
-    (Reason::OtherProvince, "province", || (world(), allocate(POOR, 1))),
+    (Reason::UnknownAccount, "account_id", || (with_provinces(), allocate(NOBODY, 1))),
+    (Reason::AccountKind, "account_id", || (with_provinces(), allocate(FUND, 1))),
+    (Reason::AccountKind, "account_id", || (with_provinces(), allocate(OWN, 1))),
+    (Reason::OtherProvince, "province", || (with_provinces(), allocate(POOR, 1))),
     (Reason::ProvinceMissing, "account_id", || {
-        with(world(), &[crate::world::open_account(6)], allocate(AccountId(6), 1))
+        with(with_provinces(), &[open_account(6)], allocate(AccountId(6), 1))
     }),
     (Reason::ProvinceMissing, "province", || {
         let mut world = World::market();
         world.ok(assign(SELLER, hubei()));
         (world, allocate(SELLER, 1))
     }),
-    (Reason::NotPositive, "quantity_tco2e", || (world(), allocate(SELLER, 0))),
-    (Reason::InsufficientHolding, "quantity_tco2e", || (world(), allocate(SELLER, ISSUED.0 + 1))),
-    (Reason::FieldMissing, "document", || (world(), without_text(allocate(SELLER, 1)))),
+    (Reason::NotPositive, "quantity_tco2e", || (with_provinces(), allocate(SELLER, 0))),
+    (Reason::InsufficientHolding, "quantity_tco2e", || {
+        (with_provinces(), allocate(SELLER, ISSUED.0 + 1))
+    }),
+    (Reason::FieldMissing, "document", || (with_provinces(), without_text(allocate(SELLER, 1)))),
     (Reason::Malformed, "kind", || {
         let Command::Compliance(ComplianceCommand::Allocate {
             province,
@@ -343,19 +268,23 @@ pub(crate) const ROWS: &[Row] = &[
         let kind = AllocationKind::Recall;
         let command =
             ComplianceCommand::Allocate { province, account, instrument, kind, quantity, document };
-        (world(), Command::Compliance(command))
+        (with_provinces(), Command::Compliance(command))
     }),
-    (Reason::WrongInstrument, "instrument", || (world(), recall(OWN, code("CEA-2030"), 1))),
-    (Reason::UnknownAccount, "account_id", || (world(), recall(NOBODY, cea(), 1))),
-    (Reason::ProvinceMissing, "account_id", || (world(), recall(FUND, cea(), 1))),
-    (Reason::NotPositive, "quantity_tco2e", || (world(), recall(OWN, cea(), -1))),
+    (Reason::WrongInstrument, "instrument", || {
+        (with_provinces(), recall(OWN, code("CEA-2030"), 1))
+    }),
+    (Reason::UnknownAccount, "account_id", || (with_provinces(), recall(NOBODY, cea(), 1))),
+    (Reason::ProvinceMissing, "account_id", || (with_provinces(), recall(FUND, cea(), 1))),
+    (Reason::NotPositive, "quantity_tco2e", || (with_provinces(), recall(OWN, cea(), -1))),
     // What is in trading is not taken back.
-    (Reason::InsufficientHolding, "quantity_tco2e", || (world(), recall(SELLER, cea(), 1))),
-    (Reason::FieldMissing, "document", || (world(), without_text(recall(OWN, cea(), 1)))),
+    (Reason::InsufficientHolding, "quantity_tco2e", || {
+        (with_provinces(), recall(SELLER, cea(), 1))
+    }),
+    (Reason::FieldMissing, "document", || (with_provinces(), without_text(recall(OWN, cea(), 1)))),
     // Emissions.
-    (Reason::UnknownAccount, "account_id", || (world(), record(NOBODY, 2020, 1))),
-    (Reason::AccountKind, "account_id", || (world(), record(FUND, 2020, 1))),
-    (Reason::OutOfRange, "verified_tco2e", || (world(), record(SELLER, 2020, -1))),
+    (Reason::UnknownAccount, "account_id", || (with_provinces(), record(NOBODY, 2020, 1))),
+    (Reason::AccountKind, "account_id", || (with_provinces(), record(FUND, 2020, 1))),
+    (Reason::OutOfRange, "verified_tco2e", || (with_provinces(), record(SELLER, 2020, -1))),
     (Reason::EmissionsRecorded, "year", || (due(), record(SELLER, 2020, 1_000))),
     (Reason::OtherProvince, "province", || {
         let command = ComplianceCommand::RecordEmissions {
@@ -378,7 +307,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::UnknownAccount, "account_id", || (due(), apply(NOBODY, 2020, cea(), 1))),
     (Reason::AccountKind, "account_id", || (due(), apply(FUND, 2020, cea(), 1))),
     (Reason::ProvinceMissing, "account_id", || {
-        with(due(), &[crate::world::open_account(6)], apply(AccountId(6), 2020, cea(), 1))
+        with(due(), &[open_account(6)], apply(AccountId(6), 2020, cea(), 1))
     }),
     (Reason::NoObligation, "year", || (due(), apply(SELLER, 2021, cea(), 1))),
     (Reason::WrongInstrument, "instrument", || (due(), apply(SELLER, 2020, code("CEA-2030"), 1))),
@@ -440,7 +369,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::FutureDay, "sold_to_date", || (sold(), carry_window("2021-12-16", "2021-12-17"))),
     (Reason::PreviousDayUnresolved, "sold_to_date", || {
         let mut world = due();
-        world.ok(crate::world::open_day(today()));
+        world.ok(open_day(today()));
         world.now.0 += 24 * HOUR_MS;
         (world, carry_window("2021-12-16", "2021-12-16"))
     }),
@@ -492,7 +421,7 @@ pub(crate) const ROWS: &[Row] = &[
 fn sold_much() -> World {
     let mut world = sold();
     world.ok(allocate(SELLER, 20_000));
-    world.ok(issue(SELLER, code("CEA-2021"), 20_000));
+    world.ok(issue_of(SELLER, code("CEA-2021"), 20_000));
     world
 }
 
@@ -507,7 +436,7 @@ fn only_provinces_that_exist_have_a_code() {
 
 #[test]
 fn a_province_allocates_and_takes_back_what_was_too_much() {
-    let mut world = world();
+    let mut world = with_provinces();
     let Receipt::Compliance(receipt) = world.ok(allocate(SELLER, 2_000)) else { panic!() };
     let ComplianceReceipt::Allocated { allocation, holding: after } = *receipt else { panic!() };
     assert_eq!((allocation.number, allocation.province), (1, hubei()));
@@ -543,7 +472,7 @@ fn a_freeze_stops_what_the_holder_wants_and_nothing_else() {
         world.ok(recall(SELLER, cea(), 1));
         world.ok(allocate(SELLER, 1));
         // The frozen account may receive allowances.
-        world.ok(issue(POOR, cea(), 2));
+        world.ok(issue_of(POOR, cea(), 2));
         world.ok(officers_transfer(POOR, SELLER, Some((cea(), 1))));
         world.ok(court_transfer(SELLER, BUYER, Some((cea(), 1))));
         assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(1));
@@ -653,7 +582,7 @@ fn a_carry_over_burns_as_much_as_it_mints() {
 fn a_cancellation_is_for_good_and_listed() {
     let mut world = due();
     world.ok(order(SELLER, cancel(SELLER, cea(), 7)));
-    world.ok(issue(FUND, ccer(), 20));
+    world.ok(issue_of(FUND, ccer(), 20));
     world.ok(order(FUND, cancel(FUND, ccer(), 20)));
     assert_eq!(retired(&world, cea()).cancelled, Quantity(7));
     assert_eq!(holding(&world, FUND, ccer()), Holding::default());
@@ -741,7 +670,7 @@ fn lived_through() -> World {
     world.ok(carry(SELLER, "CEA-2020", "CEA-2025", 10_000));
     // Since version 8, one officer cannot cancel a firm's allowances.
     let canceller = if starting_rules() < 8 { "registry/officer-1" } else { "firm/1" };
-    crate::holder::ok_as(&mut world, canceller, cancel(SELLER, cea(), 7));
+    ok_as(&mut world, canceller, cancel(SELLER, cea(), 7));
     world.ok(officers_transfer(SELLER, BUYER, Some((cea(), 500))));
     world
 }

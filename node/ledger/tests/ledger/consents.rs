@@ -2,11 +2,8 @@
 
 use registry_ledger::{AccountId, BankId, Command, Reason};
 
-use crate::compliance::{NOBODY, record};
-use crate::holder::close;
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, market};
-use crate::world::{ABC, BUYER, ICBC, POOR, SELLER, date};
+use crate::compliance::record;
+use crate::fixture::*;
 
 pub(crate) fn consent(account: AccountId, bank: BankId, until: Option<&str>) -> Command {
     Command::SetConsent { account, bank, until: until.map(date) }

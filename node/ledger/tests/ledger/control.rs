@@ -6,33 +6,9 @@ use registry_ledger::{
 };
 use sha2::{Digest as _, Sha256};
 
-use crate::rejections::Row;
-use crate::world::{HOUR_MS, SELLER, World, issue, today};
+use crate::fixture::*;
 
 const CHECKER: &str = "registry/officer-2";
-
-/// Content that stands for a command; the ledger looks at its bytes alone.
-fn content(command: &Command) -> Vec<u8> {
-    format!("{command:?}").into_bytes()
-}
-
-pub(crate) fn propose(command: &Command) -> Command {
-    Command::Propose { content: content(command), time_to_live_ms: HOUR_MS }
-}
-
-/// The exact approval of a command.
-pub(crate) fn approval(proposal: ProposalId, command: Command) -> Approval {
-    let content = content(&command);
-    let content_sha256 = Sha256::digest(&content).into();
-    Approval { proposal, content_sha256, content: Some((content, Box::new(command))) }
-}
-
-pub(crate) fn proposed(world: &mut World, command: &Command) -> ProposalId {
-    match world.ok(propose(command)) {
-        Receipt::Proposed { proposal, .. } => proposal,
-        other => panic!("{other:?}"),
-    }
-}
 
 fn hundred() -> Command {
     issue(SELLER, Quantity(100))
@@ -40,7 +16,7 @@ fn hundred() -> Command {
 
 fn with_proposal(approve: impl FnOnce(Approval) -> Command) -> (World, Command) {
     let mut world = World::market();
-    let id = proposed(&mut world, &hundred());
+    let id = proposal_of(&mut world, &hundred());
     (world, approve(approval(id, hundred())))
 }
 
@@ -111,7 +87,7 @@ pub(crate) const ROWS: &[Row] = &[
 fn a_checker_carries_out_what_the_maker_proposed() {
     let mut world = World::market();
     let before = world.ledger.account(SELLER).unwrap();
-    let id = proposed(&mut world, &hundred());
+    let id = proposal_of(&mut world, &hundred());
     assert_eq!(world.ledger.account(SELLER).unwrap(), before, "nothing happens yet");
     assert_eq!(world.ledger.next_due(), Some(LedgerTime(world.now.0 + HOUR_MS)));
     let approved = world.apply_as(CHECKER, Command::Approve(approval(id, hundred())));
@@ -125,7 +101,7 @@ fn a_checker_carries_out_what_the_maker_proposed() {
 #[test]
 fn only_the_very_same_content_is_approved() {
     let mut world = World::market();
-    let id = proposed(&mut world, &hundred());
+    let id = proposal_of(&mut world, &hundred());
     let other = issue(SELLER, Quantity(1_000));
     let exact = approval(id, hundred());
     let other_hash = Sha256::digest(content(&other)).into();
@@ -150,11 +126,11 @@ fn only_the_very_same_content_is_approved() {
 #[test]
 fn what_the_rules_refuse_stays_open_until_they_allow_it() {
     let mut world = World::open();
-    let id = proposed(&mut world, &Command::ResumeDay(today()));
+    let id = proposal_of(&mut world, &Command::ResumeDay(today()));
     let approve = || approval(id, Command::ResumeDay(today()));
     let refused = refused_by_checker(&mut world, approve());
     assert_eq!((refused.reason, refused.field.as_str()), (Reason::DayState, "date"));
-    let suspend = proposed(&mut world, &Command::SuspendDay(today()));
+    let suspend = proposal_of(&mut world, &Command::SuspendDay(today()));
     let suspend = Command::Approve(approval(suspend, Command::SuspendDay(today())));
     world.apply_as(CHECKER, suspend).outcome.unwrap();
     assert_eq!(world.ledger.day(today()).unwrap().state, DayState::Suspended);
@@ -166,7 +142,7 @@ fn what_the_rules_refuse_stays_open_until_they_allow_it() {
 fn what_needs_no_checker_gets_none() {
     let mut world = World::market();
     let command = Command::ClearDay(today());
-    let id = proposed(&mut world, &command);
+    let id = proposal_of(&mut world, &command);
     let refused = refused_by_checker(&mut world, approval(id, command));
     assert_eq!((refused.reason, refused.field.as_str()), (Reason::Malformed, "content"));
 }
@@ -174,7 +150,7 @@ fn what_needs_no_checker_gets_none() {
 #[test]
 fn proposals_are_declined_withdrawn_and_expire() {
     let mut world = World::market();
-    let [first, second, third] = [(); 3].map(|()| proposed(&mut world, &hundred()));
+    let [first, second, third] = [(); 3].map(|()| proposal_of(&mut world, &hundred()));
     let open = |world: &World, after| -> Vec<_> {
         world.ledger.proposals_after(ProposalId(after)).map(|proposal| proposal.id).collect()
     };
@@ -197,7 +173,7 @@ fn proposals_are_declined_withdrawn_and_expire() {
 #[test]
 fn a_proposal_is_in_the_state() {
     let mut world = World::market();
-    let id = proposed(&mut world, &hundred());
+    let id = proposal_of(&mut world, &hundred());
     let restarted = registry_ledger::Ledger::load(world.ledger.records()).unwrap();
     assert_eq!(restarted.proposal(id), world.ledger.proposal(id));
     assert_eq!(restarted.state_digest(), world.state_digest());

@@ -6,13 +6,11 @@ use registry_ledger::{
     Price, Quantity, Reason, Receipt, SubstitutionOffer, calendar,
 };
 
-use crate::control::{approval, propose};
+use crate::fixture::*;
 use crate::pledge::{
-    DAY_MS, PLEDGEE, PLEDGOR, accept, activate, active, add, called, close_at, command, controlled,
-    default, done, offer, offered, release, settled,
+    accept, activate, active, add, called, close_at, command, default, done, offer, offered,
+    release, settled,
 };
-use crate::rules_v9::Plays as _;
-use crate::world::{HOUR_MS, World, cea, date};
 
 fn court_release(version: u32) -> Command {
     let document = "order 7".to_owned();

@@ -6,15 +6,8 @@ use registry_ledger::{
     Receipt, Trade, TradeNumber, TradeStatus, history,
 };
 
-use crate::cash::{fee, fund, repay, withdraw};
-use crate::compliance::{FUND, NOBODY, OWN, holding, issue};
-use crate::holder::{close, deposit};
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, freeze, market, set};
-use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, fail, retry, to_trading, today,
-    trade,
-};
+use crate::cash::{fee, fund, repay};
+use crate::fixture::*;
 
 const NO_TONNES: TradeStatus = TradeStatus::Failed(HeldReason::GoodsShort);
 const NO_MONEY: TradeStatus = TradeStatus::Failed(HeldReason::CashShort);
@@ -38,7 +31,7 @@ pub(crate) fn overdue(before: impl IntoIterator<Item = Command>, trades: &[Trade
 /// Registered tonnes of firm 3 and of the reserve's account.
 pub(crate) fn tonnes(own: i64, in_reserve: i64) -> Vec<Command> {
     let given = [(POOR, own), (FUND, in_reserve)].into_iter().filter(|it| it.1 > 0);
-    let given = given.map(|(account, tonnes)| issue(account, cea(), tonnes));
+    let given = given.map(|(account, tonnes)| issue_of(account, cea(), tonnes));
     given.chain([set(Name::ReserveAccount, "5")]).collect()
 }
 
@@ -78,7 +71,7 @@ fn money_now(world: &World) -> [i64; 3] {
 
 /// Firm 3 owes 100 t, and has 150 t again.
 fn owing_tonnes() -> World {
-    overdue(tonnes(0, 100), &[sale(1)]).after([fail(&[1]), issue(POOR, cea(), 150)])
+    overdue(tonnes(0, 100), &[sale(1)]).after([fail(&[1]), issue_of(POOR, cea(), 150)])
 }
 
 pub(crate) const ROWS: &[Row] = &[

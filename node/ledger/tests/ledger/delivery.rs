@@ -5,11 +5,8 @@ use registry_ledger::{
     TradeNumber, TradeResult, TradeStatus,
 };
 
+use crate::fixture::*;
 use crate::opening::{books, load};
-use crate::world::{
-    ABC, BUYER, ICBC, MONEY, POOR, SELLER, WINDOW_MS, World, cea, deliver, fail, is_of_market,
-    issue, open_day, retry, settle, to_trading, today, trade,
-};
 
 fn results(receipt: Receipt) -> Vec<TradeResult> {
     match receipt {
@@ -38,7 +35,7 @@ fn short_buyer_leaves_seller_goods_untouched() {
     let record = world.ledger.trade(today(), TradeNumber(1)).unwrap();
     assert_eq!(record.status, TradeStatus::Held(HeldReason::CashShort));
     let holding = world.ledger.account(SELLER).unwrap().holdings[0].1;
-    assert_eq!(holding.trading, crate::world::GOODS);
+    assert_eq!(holding.trading, GOODS);
 }
 
 #[test]

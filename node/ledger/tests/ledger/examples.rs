@@ -9,28 +9,21 @@ use registry_ledger::{
 
 use crate::auctions::{announce, bid, notice};
 use crate::carry_over::{self, figures, later_vintage, limit};
-use crate::compliance::{
-    OWN, apply, approve, ccer, code, correct, holding, hubei, issue, recall, record, world, year,
-};
-use crate::freeze::impose;
-use crate::holder::deposit;
+use crate::compliance::{apply, approve, correct, recall, record};
+use crate::fixture::*;
 use crate::offsets::{bridged, item, offset_for, receive};
-use crate::parameters::{set, under_market_rules};
 use crate::prices::listed;
 use crate::publication::volume;
-use crate::rules_v9::{Checked, Plays, market, traded_on, under_rules_v9};
 use crate::served::{
     FIRM, VINTAGE, entrust, frozen, of_receipt, owing, pre_allocate, shortfall, tonnes,
 };
-use crate::versions::{at_least, pin_rules};
-use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, cea, date, to_trading, today, trade};
 
 /// An open day on which an instrument has this previous close, and firm 1 much of it to sell.
 fn open_at(world: World, day: &str, instrument: InstrumentCode, close: i64) -> World {
     let (from, quantity) = (FreePosition::Registered, Quantity(3_000_000));
     let (date, price, document) = (date(day), Price(close), "published".to_owned());
     world.day(day, &[], DayState::Open).after([
-        issue(SELLER, instrument, quantity.0),
+        issue_of(SELLER, instrument, quantity.0),
         Command::MoveHolding { account: SELLER, instrument, from, quantity },
         Command::SetPreviousClose { date, instrument, price, document },
     ])
@@ -69,7 +62,7 @@ fn example_3_6_limits_are_of_the_instruments_own_close_and_not_of_the_index() {
     let (day, instrument) = ("2025-10-17", code("CEA-2024"));
     let world = market().after([
         Command::RegisterInstrument { instrument, reference_price: Price(4_346) },
-        set(Name::IndexWeights, Scope::All, "2020=100", None),
+        set_for(Name::IndexWeights, Scope::All, "2020=100", None),
     ]);
     let world = open_at(world, "2025-10-16", cea(), 5_399).until(DayState::Final);
     assert_eq!(world.ledger.composite_index(None, None).last().unwrap().1, Price(5_399));
@@ -103,7 +96,7 @@ fn example_5_2_a_pre_allocation_is_a_share_of_the_last_emissions_rounded_down() 
     world.ok(pre_allocate("CEA-2020", 10));
 
     assert_eq!(world.refused(pre_allocate(VINTAGE, 4_501)).reason, Reason::PreAllocationLimit);
-    world.ok(set(Name::PreAllocationShare, Scope::Year(year(2025)), "60", None));
+    world.ok(set_for(Name::PreAllocationShare, Scope::Year(year(2025)), "60", None));
     world.ok(pre_allocate(VINTAGE, 5_400));
 }
 
@@ -117,7 +110,7 @@ fn example_5_4_a_deduction_is_withheld_by_recalls_and_its_rest_follows_from_them
     let withhold = ComplianceCommand::Recall { account: OWN, instrument, quantity, document };
     let true_up = recall(OWN, instrument, 50_000 - 30_000);
     let world =
-        market().after([issue(OWN, instrument, 50_000), true_up, Command::Compliance(withhold)]);
+        market().after([issue_of(OWN, instrument, 50_000), true_up, Command::Compliance(withhold)]);
     let left = [BUYER, OWN].map(|account| holding(&world, account, instrument).registered.0);
     assert_eq!(left, [0, 0]);
     let entries = world.ledger.allocations_after(EntryFilter::default(), 0, 9).into_iter();
@@ -139,12 +132,12 @@ fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrear
         (2025, "2027-01-01", "2025 2026 2027"),
     ];
     let vintages = ["2019", "2023", "2024", "2025", "2026", "2027"];
-    let mut ready = under_market_rules(world());
+    let mut ready = under_market_rules(with_provinces());
     for instrument in vintages.map(|vintage| code(&format!("CEA-{vintage}"))) {
         if instrument != code(VINTAGE) {
             ready.ok(Command::RegisterInstrument { instrument, reference_price: Price(1) });
         }
-        ready.ok(issue(FIRM, instrument, 1));
+        ready.ok(issue_of(FIRM, instrument, 1));
     }
     let ready = at_least(RULES_KNOWN, under_rules_v9(ready));
     for (of, day, expected) in rows {
@@ -186,7 +179,7 @@ fn example_6_3_a_frozen_firm_gets_the_surplus_and_owes_the_gap() {
 /// of the month, and the last before it.
 #[test]
 fn example_6_5_shortfall_and_the_average_of_the_month_before_give_the_fine() {
-    let world = market().after([record(POOR, 2025, 1_000), issue(POOR, later_vintage(), 1_000)]);
+    let world = market().after([record(POOR, 2025, 1_000), issue_of(POOR, later_vintage(), 1_000)]);
     let world = open_at(world, "2026-10-30", cea(), 6_000).streamed(&[listed(1, 0, 6_000)]);
     let world = world
         .until(DayState::Final)
@@ -213,7 +206,7 @@ fn example_7_4_what_a_firm_held_bounds_what_its_net_sales_allow() {
     let frozen =
         FreezeTarget::Tonnes { account: POOR, instrument: cea(), quantity: Quantity(3_000) };
     let world = market()
-        .after([issue(POOR, cea(), 58_001), deposit(POOR, 430_600_000)])
+        .after([issue_of(POOR, cea(), 58_001), deposit(POOR, 430_600_000)])
         .day("2024-01-02", &[bought], DayState::Final)
         .after([to_trading(POOR, Quantity(25_001))])
         .day("2025-12-31", &[sold], DayState::Final)
@@ -222,7 +215,7 @@ fn example_7_4_what_a_firm_held_bounds_what_its_net_sales_allow() {
     let positions = [has.registered.0 + has.pending_out.0, has.trading.0, has.frozen.0];
     assert_eq!(positions, [30_000, 5_000, 3_000]);
 
-    let mut it = Checked::new(world).on("2026-01-31").after([issue(POOR, cea(), 50_000)]);
+    let mut it = Checked::new(world).on("2026-01-31").after([issue_of(POOR, cea(), 50_000)]);
     let cut_off = date("2025-12-31");
     let held = history::held_for_carry_over(&it, it.end(), POOR, later_vintage(), cut_off).unwrap();
     assert_eq!(held, Quantity(36_000));
@@ -236,9 +229,9 @@ fn example_7_4_what_a_firm_held_bounds_what_its_net_sales_allow() {
 #[test]
 fn example_8_4_reductions_are_a_share_of_the_obligation_rounded_down() {
     let mut world =
-        under_rules_v9(owing()).after([correct(1, 1_234_567), issue(FIRM, ccer(), 200_000)]);
+        under_rules_v9(owing()).after([correct(1, 1_234_567), issue_of(FIRM, ccer(), 200_000)]);
     for (share, limit) in [("5", 61_728), ("7.5", 92_592)] {
-        let mut world = world.clone().after([set(Name::CcerShare, Scope::All, share, None)]);
+        let mut world = world.clone().after([set_for(Name::CcerShare, Scope::All, share, None)]);
         assert_eq!(world.refused(apply(FIRM, 2025, ccer(), limit + 1)).reason, Reason::CcerShare);
         world.ok(apply(FIRM, 2025, ccer(), limit));
     }

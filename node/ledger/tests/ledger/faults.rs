@@ -4,10 +4,7 @@ use registry_ledger::{
     Command, FINANCIAL_CONTROLS, Fen, FreezeTarget, Ledger, PROOFS, Quantity, Reason,
 };
 
-use crate::pledge::{DAY_MS, PLEDGEE, PLEDGOR};
-use crate::rules_v9::Plays;
-use crate::versions::{at_least, exactly, pin_rules, starting_rules};
-use crate::world::{BUYER, ICBC, POOR, SELLER, World, cea};
+use crate::fixture::*;
 use crate::{cash, compliance, freeze, locks, pledge};
 
 const OFFICER: &str = "registry/officer-1";
@@ -37,21 +34,21 @@ fn a_command_that_finds_its_reservation_missing_is_rejected_and_raises_the_alarm
             drop(world.ok(command))
         })
     };
-    let withdrawal = || after(World::market(), cash::withdraw(BUYER, ICBC, Fen(100)));
-    let owing = compliance::world()
-        .after([compliance::issue(SELLER, cea(), 9), compliance::record(SELLER, 2020, 9)]);
+    let withdrawal = || after(World::market(), withdraw(BUYER, ICBC, Fen(100)));
+    let owing =
+        with_provinces().after([issue_of(SELLER, cea(), 9), compliance::record(SELLER, 2020, 9)]);
     let surrender = || after(owing.clone(), compliance::apply(SELLER, 2020, cea(), 9));
     let frozen = without_its_reservation(at_least(FINANCIAL_CONTROLS, World::market()), |world| {
         let target =
             FreezeTarget::Tonnes { account: SELLER, instrument: cea(), quantity: Quantity(9) };
-        pledge::controlled(world, freeze::impose(target)).unwrap();
+        controlled(world, impose(target)).unwrap();
     });
-    let lock = after(locks::holder(), locks::offer(POOR, compliance::FUND, 9));
+    let lock = after(locks::holder(), locks::offer(POOR, FUND, 9));
     for (mut world, actor, command, claim) in [
         (withdrawal(), OFFICER, cash::confirm(ICBC, 1), "withdrawal 1"),
         (withdrawal(), OFFICER, cash::reject(ICBC, 1), "withdrawal 1"),
-        (surrender(), OFFICER, compliance::approve(compliance::hubei(), 1), "surrender 1"),
-        (surrender(), OFFICER, compliance::decline(compliance::hubei(), 1), "surrender 1"),
+        (surrender(), OFFICER, compliance::approve(hubei(), 1), "surrender 1"),
+        (surrender(), OFFICER, compliance::decline(hubei(), 1), "surrender 1"),
         (offer_without_its_tonnes(starting_rules()), PLEDGEE, pledge::accept(1), "pledge 1"),
         (frozen, OFFICER, freeze::lift(1), "freeze 1"),
         (lock, OFFICER, locks::take_back(POOR), "lock 1"),
@@ -85,7 +82,7 @@ fn a_fault_in_the_middle_of_a_change_marks_the_ledger_as_corrupt_from_version_12
 fn a_withdrawal_without_its_money_is_confirmed_as_before_under_version_11() {
     let _rules = pin_rules(11);
     let mut world = without_its_reservation(exactly(PROOFS, World::market()), |world| {
-        world.ok(cash::withdraw(BUYER, ICBC, Fen(100)));
+        world.ok(withdraw(BUYER, ICBC, Fen(100)));
     });
     world.ok(cash::confirm(ICBC, 1));
     assert_eq!(world.ledger.corruption(), None);

@@ -4,11 +4,8 @@ use registry_ledger::{
     AccountId, BankId, Command, DayState, Fen, MarketReceipt, ParameterName as Name, Reason, Scope,
 };
 
-use crate::compliance::NOBODY;
 use crate::default::{money, purchase};
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, freeze, market, of_market, set};
-use crate::world::{ABC, BUYER, ICBC, POOR, SELLER, WINDOW_MS, World, date, fail, trade};
+use crate::fixture::*;
 
 pub(crate) fn charge(account: AccountId, bank: BankId, through: &str) -> Command {
     Command::ChargeTradingFees { account, bank, through: date(through) }
@@ -48,7 +45,7 @@ pub(crate) const ROWS: &[Row] = &[
         (paid, charge(BUYER, ABC, "2021-12-16"))
     }),
     (Reason::ParameterInUse, "valid_from_date", || {
-        let row = crate::parameters::set(Name::TradingFee, Scope::All, "1", Some("2021-12-16"));
+        let row = set_for(Name::TradingFee, Scope::All, "1", Some("2021-12-16"));
         (traded(DayState::Open), row)
     }),
     (Reason::UnknownBank, "bank_id", || (market(), pay_out(BankId(9), true, 1))),

@@ -6,23 +6,8 @@ use registry_ledger::{
     TradeStatus,
 };
 
-use crate::control::{approval, propose};
-use crate::pledge::{
-    PLEDGEE, PLEDGOR, accept, accepted, active, controlled, done, offer, offered, release, settled,
-};
-use crate::world::{
-    ABC, BUYER, GOODS, ICBC, POOR, SELLER, World, cea, settle, to_trading, today, trade,
-};
-
-pub(crate) fn impose(target: FreezeTarget) -> Command {
-    let (court, document) = ("武汉市中级人民法院".to_owned(), "(2021) 12".to_owned());
-    Command::Freeze(FreezeCommand::Impose {
-        target,
-        court,
-        document,
-        terms: FreezeTerms::default(),
-    })
-}
+use crate::fixture::*;
+use crate::pledge::{accept, accepted, active, done, offer, offered, release, settled};
 
 pub(crate) fn lift(freeze: u64) -> Command {
     let document = "(2022) 3".to_owned();
@@ -114,7 +99,7 @@ fn trades_of_the_day_are_held_for_what_stands_in_their_way() {
     let restarted = Ledger::load(world.ledger.records()).unwrap();
     assert_eq!(restarted.recompute_digests(), world.ledger.recompute_digests());
     controlled(&mut world, lift(1)).unwrap();
-    world.ok(crate::world::retry(&[2]));
+    world.ok(retry(&[2]));
     assert_eq!(status(&world, 2), TradeStatus::Delivered);
 }
 

@@ -9,43 +9,16 @@ mod persons;
 mod reorganisation;
 mod restrictions;
 
-use registry_ledger::journal::{Event, EventKind};
 use registry_ledger::{
-    ACCOUNT_LIFECYCLE, AccountId, Authority, Command, ComplianceCommand, DailyTotals, Date,
-    DayState, Fen, HolderCommand, Ledger, LedgerTime, PledgeCommand, PledgeId, ProvinceCode,
-    Quantity, Reason, Receipt, Rejection, RepoTerms, Restricted, Succession, Trade, TransferCause,
-    calendar,
+    AccountId, Authority, Command, ComplianceCommand, DailyTotals, DayState, Fen, HolderCommand,
+    PledgeCommand, PledgeId, ProvinceCode, Quantity, Reason, RepoTerms, Restricted, Succession,
+    Trade, TransferCause, calendar,
 };
 
-use crate::cash::withdraw;
-use crate::compliance::{self, NOBODY, OWN, apply, assign, cancel, hubei, record, year};
-use crate::control::{approval, propose};
-use crate::parameters::under_market_rules;
-use crate::pledge::{self, DAY_MS, PLEDGEE, PLEDGOR, controlled, done, offer, offered};
-use crate::rejections::Row;
+use crate::compliance::{apply, cancel, record};
+use crate::fixture::*;
+use crate::pledge::{self, done, offer, offered};
 use crate::repo;
-use crate::versions::{CachedWorld, at_least};
-use crate::world::{
-    BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, issue, open_account, open_day, today,
-    trade,
-};
-
-/// Two representatives of firm 1.
-pub(crate) const ANNA: &str = "firm/1-a";
-pub(crate) const BO: &str = "firm/1-b";
-pub(crate) const OFFICER: &str = "registry/officer-1";
-pub(crate) const CHECKER: &str = "registry/officer-2";
-/// An emitter of Hubei that has and owes nothing.
-pub(crate) const EMPTY: AccountId = AccountId(6);
-
-pub(crate) fn under_new_rules(world: World) -> World {
-    at_least(ACCOUNT_LIFECYCLE, world)
-}
-
-/// The day that is open in [`firms`].
-pub(crate) fn monday() -> Date {
-    date("2021-12-20")
-}
 
 /// Noon of [`monday`], under version 7 or later.
 ///
@@ -54,7 +27,7 @@ pub(crate) fn monday() -> Date {
 /// by firm 2.
 pub(crate) fn firms_before() -> World {
     static BUILT: CachedWorld = CachedWorld::new(|| {
-        let mut world = under_market_rules(compliance::world());
+        let mut world = under_market_rules(with_provinces());
         world.ok(open_account(EMPTY.0));
         world.ok(assign(EMPTY, hubei()));
         world.ok(open_day(today()));
@@ -127,14 +100,6 @@ pub(crate) fn deeds() -> [Deed; 10] {
     ]
 }
 
-pub(crate) fn allowance(tonnes: i64, fen: i64) -> DailyTotals {
-    DailyTotals { quantity: Quantity(tonnes), amount: Fen(fen) }
-}
-
-pub(crate) fn deposit(account: AccountId, fen: i64) -> Command {
-    Command::Deposit { account, bank: ICBC, amount: Fen(fen) }
-}
-
 /// For 100 t of 2020.
 pub(crate) fn ask_help(account: AccountId, helper: AccountId) -> Command {
     let (year, instrument, quantity) = (year(2020), cea(), Quantity(100));
@@ -157,12 +122,6 @@ pub(crate) fn repo_offer(seller: AccountId, buyer: AccountId) -> Command {
 
 pub(crate) fn pay(pledge: u64, version: u32, fen: i64) -> Command {
     Command::Pledge(PledgeCommand::PayClaim { pledge: PledgeId(pledge), version, amount: Fen(fen) })
-}
-
-/// Firm 1 sells 100 t to firm 2 at the time of [`firms`].
-pub(crate) fn trade_at_noon(number: u64) -> Trade {
-    let traded_at = LedgerTime(calendar::beijing_midnight(monday()).0 + 12 * HOUR_MS);
-    Trade { traded_at, ..trade(number) }
 }
 
 pub(crate) fn at_once(trade: Trade) -> Command {
@@ -192,15 +151,6 @@ pub(crate) fn transfer(
     })
 }
 
-fn restriction(account: AccountId, by: Authority, scope: Restricted, texts: [&str; 2]) -> Command {
-    let [reason, document] = texts.map(str::to_owned);
-    Command::Holder(HolderCommand::Restrict { account, by, scope, reason, document })
-}
-
-pub(crate) fn restrict(account: AccountId, scope: Restricted) -> Command {
-    restriction(account, Authority::Registry, scope, ["fraud", "order 1"])
-}
-
 pub(crate) fn lift(account: AccountId, restriction: u64, by: Authority) -> Command {
     Command::Holder(HolderCommand::Lift {
         account,
@@ -210,18 +160,6 @@ pub(crate) fn lift(account: AccountId, restriction: u64, by: Authority) -> Comma
     })
 }
 
-pub(crate) fn set_limits(account: AccountId, limits: Option<DailyTotals>) -> Command {
-    Command::Holder(HolderCommand::SetLimits { account, limits, document: "letter".to_owned() })
-}
-
-pub(crate) fn close(account: AccountId, successor: Option<AccountId>) -> Command {
-    Command::Holder(HolderCommand::Close { account, successor, document: "request".to_owned() })
-}
-
-pub(crate) fn order(account: AccountId, command: Command) -> Command {
-    Command::Holder(HolderCommand::Order { account, command: Box::new(command) })
-}
-
 /// [`firms`] after commands of an officer.
 pub(crate) fn after(commands: impl IntoIterator<Item = Command>) -> World {
     let mut world = firms();
@@ -229,42 +167,6 @@ pub(crate) fn after(commands: impl IntoIterator<Item = Command>) -> World {
         world.ok(command);
     }
     world
-}
-
-/// Applies a command that must succeed, and checks digests and invariants.
-pub(crate) fn ok_as(world: &mut World, actor: &str, command: Command) -> Receipt {
-    let shown = format!("{actor}: {command:?}");
-    let outcome = world.apply_as(actor, command).outcome;
-    world.state_digest();
-    world.ledger.check_invariants().unwrap();
-    outcome.unwrap_or_else(|rejection| panic!("{shown}: {rejection:?}"))
-}
-
-/// Proposes a command; its approval, for whoever is to send it.
-pub(crate) fn proposed_by(world: &mut World, maker: &str, command: Command) -> Command {
-    let outcome = world.apply_as(maker, propose(&command)).outcome;
-    let Ok(Receipt::Proposed { proposal, .. }) = outcome else { panic!("{outcome:?}") };
-    Command::Approve(approval(proposal, command))
-}
-
-pub(crate) fn why(refused: &Rejection) -> (Reason, &str) {
-    (refused.reason, &refused.field)
-}
-
-/// The ledger as a node has it after a restart, with the same digests.
-pub(crate) fn restarted(world: &mut World) -> World {
-    let digest = world.state_digest();
-    let ledger = Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(ledger.state_digest(), digest);
-    assert_eq!(ledger.recompute_digests(), world.ledger.recompute_digests());
-    World { ledger, now: world.now, log_index: world.log_index }
-}
-
-/// What happened since this was last asked.
-pub(crate) fn happened(world: &mut World) -> Vec<EventKind> {
-    world.ledger.seal();
-    let sealed = world.ledger.take_events();
-    sealed.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap().what).collect()
 }
 
 fn without_document(command: Command) -> Command {

@@ -7,9 +7,7 @@ use registry_ledger::{
     Voucher, VoucherFilter, VoucherId, VoucherStatus, credit_sha256,
 };
 
-use crate::rejections::Row;
-use crate::versions::pin_rules;
-use crate::world::{ABC, HOUR_MS, ICBC, World, hex};
+use crate::fixture::*;
 
 pub(crate) const NAME: &str = "sh-carbon";
 pub(crate) const OTHER: &str = "wh-carbon";
@@ -256,7 +254,6 @@ fn vouchers_end_in_time_and_are_listed_by_bank_and_status() {
 
 #[test]
 fn a_quota_needs_a_checker_and_nothing_else_does() {
-    use crate::control::{approval, propose};
     for (command, needs) in [(quota(NAME, 1), true), (open(NAME, &[8]), false)] {
         let mut world = credited();
         world.apply_as("registry/officer-1", propose(&command)).outcome.unwrap();

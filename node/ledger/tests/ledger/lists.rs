@@ -11,8 +11,7 @@ use registry_ledger::{
     TradeStatus, Value, VoucherFilter, VoucherStatus, WithdrawalFilter,
 };
 
-use crate::compliance::{hubei, shanghai, year};
-use crate::world::{ABC, ICBC, cea, date};
+use crate::fixture::*;
 
 const BANKS: [Option<BankId>; 4] = [None, Some(ICBC), Some(ABC), Some(BankId(104))];
 

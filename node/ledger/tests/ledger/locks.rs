@@ -4,14 +4,8 @@ use registry_ledger::{
     AccountId, Command, FreezeTarget, LockCommand, LockState, Quantity, Reason, Restricted,
 };
 
-use crate::compliance::{FUND, NOBODY, cancel, holding, issue};
-use crate::freeze::impose;
-use crate::holder::{
-    CHECKER, OFFICER, allowance, close, ok_as, order, proposed_by, restrict, set_limits,
-};
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, freeze, market};
-use crate::world::{BUYER, POOR, World, cea, to_trading};
+use crate::compliance::cancel;
+use crate::fixture::*;
 
 pub(crate) fn offer(account: AccountId, house: AccountId, tonnes: i64) -> Command {
     let (instrument, quantity, reference) = (cea(), Quantity(tonnes), "M-1".to_owned());
@@ -36,7 +30,7 @@ pub(crate) fn take(house: AccountId, tonnes: i64, to: AccountId) -> Command {
 }
 
 pub(crate) fn holder() -> World {
-    market().after([issue(POOR, cea(), 100)])
+    market().after([issue_of(POOR, cea(), 100)])
 }
 
 fn offered() -> World {
@@ -60,7 +54,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::UnknownAccount, "house_account_id", || (holder(), offer(POOR, NOBODY, 1))),
     (Reason::AccountKind, "house_account_id", || (holder(), offer(POOR, BUYER, 1))),
     (Reason::AccountKind, "house_account_id", || {
-        (market().after([issue(FUND, cea(), 1)]), offer(FUND, FUND, 1))
+        (market().after([issue_of(FUND, cea(), 1)]), offer(FUND, FUND, 1))
     }),
     (Reason::AccountClosed, "house_account_id", || {
         (holder().after([close(FUND, None)]), offer(POOR, FUND, 1))

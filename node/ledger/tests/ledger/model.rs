@@ -7,7 +7,7 @@ use registry_ledger::{
     AccountId, BankId, Command, DayState, Fen, HeldReason, Quantity, Trade, TradeKind, TradeStatus,
 };
 
-use crate::world::{ABC, ICBC, World, cea, issue, to_trading, today, trade};
+use crate::fixture::*;
 
 #[derive(Debug, Default)]
 struct Model {
@@ -59,7 +59,7 @@ proptest! {
         let mut model = Model::default();
         for number in 1..=5_u32 {
             if number > 3 {
-                world.ok(crate::world::open_account(number));
+                world.ok(open_account(number));
             }
             let account = AccountId(number);
             let (tonnes, (fen, first)) = (goods[number as usize - 1], money[number as usize - 1]);
@@ -79,7 +79,7 @@ proptest! {
                 model.cash.insert((view.id.0, bank.0), balance.available.0);
             }
         }
-        world.ok(crate::world::open_day(today()));
+        world.ok(open_day(today()));
         let trades: Vec<_> = (1..).zip(&trades).map(|(number, &(buyer, seller, x, y, tonnes, price))| Trade {
             kind: TradeKind::Listed,
             buyer: AccountId(buyer),
@@ -94,7 +94,7 @@ proptest! {
         world.advance(DayState::Confirmed);
         let mut next = 1;
         while world.ledger.day(today()).unwrap().state == DayState::Confirmed {
-            world.ok(crate::world::deliver(next, step));
+            world.ok(deliver(next, step));
             next = (next + u64::from(step)).min(trades.len() as u64 + 1);
         }
 

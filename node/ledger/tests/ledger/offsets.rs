@@ -1,23 +1,16 @@
 //! Offsets: reductions that another registry keeps count once, and only when it has cancelled
 //! them.
 
+use registry_ledger::history::Source as _;
 use registry_ledger::journal::Subject;
 use registry_ledger::{
     AccountId, Command, EntryFilter, InstructionKind, MarketReceipt, Offset, OffsetCommand,
     OffsetItem, OffsetRefusal, ParameterName as Name, Quantity, Reason, Scope, SurrenderState,
-    history::Source as _,
 };
 
-use crate::compliance::{
-    FUND, NOBODY, apply, approve, assign, ccer, code, correct, decline, holding, hubei, issue,
-    record, shanghai, year,
-};
-use crate::holder::{allowance, close, order, set_limits};
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, freeze, market, of_market, set};
-use crate::versions::pin_rules;
-use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, credit_code, date, open_account};
-use crate::{opening, parameters};
+use crate::compliance::{apply, approve, correct, decline, record};
+use crate::fixture::*;
+use crate::opening;
 
 /// 100 t for firm 1, of a project whose owner has no account.
 pub(crate) fn item() -> OffsetItem {
@@ -118,7 +111,10 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     (Reason::OverSurrender, "quantity_tco2e", || {
         let vintage = code("CEA-2025");
-        (confirming().after([issue(SELLER, vintage, 1_200)]), apply(SELLER, 2025, vintage, 1_161))
+        (
+            confirming().after([issue_of(SELLER, vintage, 1_200)]),
+            apply(SELLER, 2025, vintage, 1_161),
+        )
     }),
     (Reason::OffsetNotEligible, "offset_id", || {
         (bridged().after([changed(|it| it.registered_on = date("2024-01-21"))]), offset(1))
@@ -133,7 +129,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::FieldMissing, "answer", || (confirming(), answer(1, true, ""))),
     (Reason::OffsetConflict, "refused", || (confirming().after([done(1)]), answer(1, true, "no"))),
     (Reason::OffsetConflict, "refused", || (confirming().after([answer(1, true, "no")]), done(1))),
-    (Reason::NotIssuedHere, "instrument", || (bridged(), issue(SELLER, ccer(), 1))),
+    (Reason::NotIssuedHere, "instrument", || (bridged(), issue_of(SELLER, ccer(), 1))),
     (Reason::NotIssuedHere, "accounts[0].holdings[0].instrument", || {
         let mut books = opening::books(7);
         books.holdings[0].instrument = ccer();
@@ -245,7 +241,7 @@ fn old_reductions_serve_through_their_last_day() {
 
     let new = ready.after([changed(|it| it.registered_on = date("2017-03-14"))]);
     let mut new = new.on("2025-01-01").after([apply.clone()]);
-    new.ok(parameters::set(Name::CcerRegisteredFrom, Scope::Year(year(2023)), "2017-03-15", None));
+    new.ok(set_for(Name::CcerRegisteredFrom, Scope::Year(year(2023)), "2017-03-15", None));
     assert_eq!(new.refused(apply).reason, Reason::OffsetNotEligible);
 }
 
@@ -260,7 +256,7 @@ fn what_was_cancelled_counts_whatever_has_changed_and_as_of_its_application() {
 
 #[test]
 fn reductions_that_were_issued_here_stay_usable_under_the_same_share() {
-    let world = market().on("2026-12-24").after([issue(SELLER, ccer(), 100)]);
+    let world = market().on("2026-12-24").after([issue_of(SELLER, ccer(), 100)]);
     let world = world.after([set(Name::CcerBridge, "on"), record(SELLER, 2025, 1_200)]);
     let mut it = Checked::new(world).after([receive(item()), offset(40), approve(hubei(), 1)]);
     assert_eq!(it.refused(apply(SELLER, 2025, ccer(), 21)).reason, Reason::CcerShare);
@@ -292,7 +288,7 @@ fn a_reference_that_is_only_written_differently_is_not_received_twice_from_versi
     let mut world = received();
     world.clone().ok(again());
     while world.ledger.rules_version() < registry_ledger::FINANCIAL_CONTROLS {
-        crate::rules::activate(&mut world);
+        activate_next_rules(&mut world);
     }
     assert_eq!(world.refused(again()).reason, Reason::OffsetConflict);
     world.ok(receive(item()));

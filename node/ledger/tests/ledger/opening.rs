@@ -6,12 +6,7 @@ use registry_ledger::{
     Receipt, Request, Trade, TradeNumber, TradeResult, TradeStatus,
 };
 
-use crate::rejections::Row;
-use crate::versions::pin_rules;
-use crate::world::{
-    ABC, GOODS, ICBC, MONEY, World, cea, credit_code, issue, open_account, settle, to_trading,
-    trade,
-};
+use crate::fixture::*;
 
 /// The first account that a market's World does not have.
 const FIRST: u32 = 4;

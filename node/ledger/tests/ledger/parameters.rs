@@ -2,40 +2,27 @@
 
 use registry_ledger::journal::Event;
 use registry_ledger::{
-    Command, DATED_PARAMETERS, DayState, Ledger, LedgerTime, PARAMETER_ROWS_LIMIT,
-    ParameterName as Name, Price, Quantity, RULES_V9, Reason, Receipt, Scope, Scoped, Setting,
-    Trade, TradeKind, calendar,
+    Command, DayState, Ledger, LedgerTime, PARAMETER_ROWS_LIMIT, ParameterName as Name, Price,
+    Quantity, RULES_V9, Reason, Receipt, Scope, Scoped, Setting, Trade, TradeKind, calendar,
 };
 
-use crate::compliance::{code, year};
-use crate::rejections::Row;
+use crate::fixture::*;
 use crate::repo;
-use crate::versions::{at_least, built_under, pin_rules};
-use crate::world::{BUYER, HOUR_MS, World, cea, date, hex, open_day, settle, submit, today, trade};
-
-pub(crate) fn under_market_rules(world: World) -> World {
-    at_least(DATED_PARAMETERS, world)
-}
 
 fn market() -> World {
     under_market_rules(World::market())
 }
 
-pub(crate) fn set(name: Name, scope: Scope, value: &str, from: Option<&str>) -> Command {
-    let setting = Setting::parse(name, scope, value).unwrap();
-    Command::SetParameter { setting, valid_from: from.map(date), document: "notice 4".to_owned() }
-}
-
 /// With one row from today on, and the day open.
 fn open_with(name: Name, value: &str) -> World {
     let mut world = market();
-    world.ok(set(name, Scope::All, value, None));
+    world.ok(set_for(name, Scope::All, value, None));
     world.ok(open_day(today()));
     world
 }
 
 fn band(from: &str) -> Command {
-    set(Name::ListedBand, Scope::All, "5", Some(from))
+    set_for(Name::ListedBand, Scope::All, "5", Some(from))
 }
 
 fn at(hour: i64, ms: i64) -> Trade {
@@ -44,20 +31,20 @@ fn at(hour: i64, ms: i64) -> Trade {
 }
 
 fn repos_off(mut world: World) -> World {
-    world.ok(set(Name::Repos, Scope::All, "off", None));
+    world.ok(set_for(Name::Repos, Scope::All, "off", None));
     world
 }
 
 pub(crate) const ROWS: &[Row] = &[
     (Reason::RulesVersion, "rules_version", || (built_under(6, World::market), band("2022-01-04"))),
     (Reason::WrongInstrument, "instrument", || {
-        (market(), set(Name::BlockBand, Scope::Instrument(code("CEA-2030")), "5", None))
+        (market(), set_for(Name::BlockBand, Scope::Instrument(code("CEA-2030")), "5", None))
     }),
     (Reason::ParameterInUse, "valid_from_date", || {
         (under_market_rules(World::open()), band("2021-12-16"))
     }),
     (Reason::ParameterInUse, "valid_from_date", || {
-        (market(), set(Name::CcerShare, Scope::All, "3", Some("2021-12-15")))
+        (market(), set_for(Name::CcerShare, Scope::All, "3", Some("2021-12-15")))
     }),
     (Reason::TooLong, "name", || {
         let mut world = market();
@@ -68,7 +55,7 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     (Reason::NotTradingDay, "date", || {
         let mut world = market();
-        world.ok(set(Name::ClosedDays, Scope::Year(year(2021)), "10-01,12-15..12-17", None));
+        world.ok(set_for(Name::ClosedDays, Scope::Year(year(2021)), "10-01,12-15..12-17", None));
         (world, open_day(today()))
     }),
     (Reason::SwitchedOff, "", || (repos_off(market()), repo::propose_for(repo::terms(), HOUR_MS))),
@@ -222,7 +209,7 @@ fn the_row_of_the_scope_that_began_last_counts_then_that_for_all_then_the_defaul
         (Scope::All, "2", "2022-06-01"),
         (Scope::All, "8", "2022-01-04"),
     ] {
-        world.ok(set(Name::ListedBand, scope, value, Some(from)));
+        world.ok(set_for(Name::ListedBand, scope, value, Some(from)));
     }
     let loaded = Ledger::load(world.ledger.records()).unwrap();
     for ledger in [&world.ledger, &loaded] {
@@ -238,7 +225,7 @@ fn the_row_of_the_scope_that_began_last_counts_then_that_for_all_then_the_defaul
 #[test]
 fn a_new_band_leaves_the_day_that_is_open_as_it_was() {
     let mut world = under_market_rules(World::open());
-    let Receipt::Parameter(row) = world.ok(set(Name::ListedBand, Scope::All, "1", None)) else {
+    let Receipt::Parameter(row) = world.ok(set_for(Name::ListedBand, Scope::All, "1", None)) else {
         panic!("no row");
     };
     assert_eq!(row.valid_from, date("2021-12-17"));
@@ -289,7 +276,7 @@ fn every_parameter_of_trading_binds_single_trades_and_chunks_at_its_edge() {
 fn a_row_its_event_and_its_answer_are_golden() {
     let _rules = pin_rules(1);
     let mut world = market();
-    world.ok(set(Name::CcerShare, Scope::Year(year(2025)), "7.50", Some("2022-01-04")));
+    world.ok(set_for(Name::CcerShare, Scope::Year(year(2025)), "7.50", Some("2022-01-04")));
     // Number 1, name 7, no instrument, the year, "7.5", the date, "notice 4".
     let fields = "01070001e90f03372e35013488c8086e6f746963652034";
     let sealed = world.ledger.take_events().pop().unwrap();

@@ -2,18 +2,13 @@
 
 use registry_ledger::{
     BankId, Command, DayState, Fen, FreePosition, Ledger, PledgeCommand, PledgeId, PledgeOffer,
-    PledgeState, PledgeTerms, Price, Quantity, Reason, Receipt, Rejection, SubstitutionOffer,
-    Trade, TradeNumber,
+    PledgeState, PledgeTerms, Price, Quantity, Reason, Receipt, SubstitutionOffer, Trade,
+    TradeNumber,
 };
 
-use crate::control::{approval, propose};
-use crate::rules_v9::Plays as _;
-use crate::world::{ABC, HOUR_MS, ICBC, SELLER, World, cea, date, issue, open_day, today, trade};
+use crate::fixture::*;
 
-pub(crate) const PLEDGOR: &str = "firm/1";
-pub(crate) const PLEDGEE: &str = "bank/102";
 const OTHER: &str = "bank/103";
-pub(crate) const DAY_MS: i64 = 24 * HOUR_MS;
 
 /// A registry with a settled close of 43.06 and free tonnes in account 1.
 pub(crate) fn settled() -> World {
@@ -92,16 +87,6 @@ pub(crate) fn done(world: &mut World, actor: &str, command: Command) -> (PledgeS
         Ok(Receipt::Pledge { state, version, .. }) => (state, version),
         other => panic!("{shown}: {other:?}"),
     }
-}
-
-/// Through the two officers.
-pub(crate) fn controlled(world: &mut World, command: Command) -> Result<Receipt, Rejection> {
-    let Receipt::Proposed { proposal, .. } = world.ok(propose(&command)) else { panic!() };
-    let answer =
-        world.apply_as("registry/officer-2", Command::Approve(approval(proposal, command)));
-    world.state_digest();
-    world.ledger.check_invariants().unwrap();
-    answer.outcome
 }
 
 pub(crate) fn accepted() -> World {
@@ -468,11 +453,7 @@ fn a_sale_is_of_what_is_pledged_and_no_more_than_is_claimed() {
     let cases: [(Reason, &str, Trade); 7] = [
         (Reason::OverDisposal, "trade.quantity_tco2e", sale(1, 489)),
         (Reason::OverDisposal, "trade.quantity_tco2e", sale(1, 1_001)),
-        (
-            Reason::NotCounterparty,
-            "trade.seller_account",
-            Trade { seller: crate::world::POOR, ..sale(1, 1) },
-        ),
+        (Reason::NotCounterparty, "trade.seller_account", Trade { seller: POOR, ..sale(1, 1) }),
         (Reason::NotCounterparty, "trade.seller_bank", Trade { seller_bank: ABC, ..sale(1, 1) }),
         (Reason::PriceLimit, "trade.price_yuan", Trade { price: Price(1), ..sale(1, 1) }),
         (Reason::CashShort, "trade.buyer_account", Trade { buyer_bank: ABC, ..sale(1, 1) }),

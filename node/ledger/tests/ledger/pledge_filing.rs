@@ -2,10 +2,8 @@
 
 use registry_ledger::{Ledger, PledgeCommand, PledgeId, Quantity, SearchText};
 
-use crate::pledge::{
-    PLEDGEE, PLEDGOR, command, controlled, done, offer, offered, release, settled,
-};
-use crate::world::{SELLER, World, issue};
+use crate::fixture::*;
+use crate::pledge::{command, done, offer, offered, release, settled};
 
 /// An active pledge for each reference, and one more that is only offered.
 fn filed(references: &[&str]) -> World {

@@ -8,15 +8,12 @@ use registry_ledger::{
     Command, Fen, FreezeCommand, FreezeId, FreezeTarget, Ledger, PledgeCommand, PledgeId, Quantity,
 };
 
-use crate::freeze::{execute, impose};
-use crate::journal::Replay;
+use crate::fixture::*;
+use crate::freeze::execute;
 use crate::pledge::{
-    DAY_MS, PLEDGEE, PLEDGOR, accept, activate, add, after_maturity, close_at, command, controlled,
-    default, done, enforce, leave_others, offer, offered, other_tonnes, release, sale, sell,
-    settled, substitute, take_others,
+    accept, activate, add, after_maturity, close_at, command, default, done, enforce, leave_others,
+    offer, offered, other_tonnes, release, sale, sell, settled, substitute, take_others,
 };
-use crate::versions::pin_rules;
-use crate::world::{BUYER, SELLER, World, cea, date, hex, open_day};
 
 /// Every kind of event of pledges and freezes happens in one of these worlds.
 fn lived_through() -> Vec<World> {
@@ -57,7 +54,7 @@ fn lived_through() -> Vec<World> {
     controlled(&mut third, enforce(4)).unwrap();
     third.ok(open_day(date("2022-10-12")));
     third.ok(sell(sale(1, 300)));
-    third.ok(command(PledgeCommand::TakeProceeds { bank: crate::world::ICBC, amount: Fen(5) }));
+    third.ok(command(PledgeCommand::TakeProceeds { bank: ICBC, amount: Fen(5) }));
 
     // Frozen, and a part of it given to another.
     let mut fourth = settled();

@@ -5,17 +5,10 @@ use registry_ledger::{
     Command, Fen, Pledge, PledgeCommand, PledgeId, PledgeState, Quantity, Reason,
 };
 
-use crate::compliance::holding;
+use crate::fixture::*;
 use crate::freeze::{freeze_account, freeze_pledge};
-use crate::holder::{
-    ANNA, CHECKER, OFFICER, deposit, firms, happened, pay, proposed_by, restarted, under_new_rules,
-    why,
-};
-use crate::pledge::{
-    PLEDGEE, PLEDGOR, active, after_maturity, command, controlled, default, done, enforce, release,
-    sale, sell,
-};
-use crate::world::{ABC, ICBC, SELLER, World, cea};
+use crate::holder::{firms, pay};
+use crate::pledge::{active, after_maturity, command, default, done, enforce, release, sale, sell};
 
 const CLAIM: i64 = 2_100_000;
 

@@ -6,9 +6,8 @@ use registry_ledger::{
     SubstitutionOffer, Trade, TradeNumber,
 };
 
-use crate::freeze::impose;
+use crate::fixture::*;
 use crate::pledge::offer;
-use crate::world::{World, cea, date, today, trade};
 
 /// One of the commands; `pick` chooses among what there is.
 pub(crate) fn pledging(

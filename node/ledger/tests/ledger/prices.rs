@@ -3,10 +3,7 @@
 use registry_ledger::{Command, DayState, LedgerTime, Price, Reason, Trade};
 
 use crate::auctions::{announce, bid, notice};
-use crate::compliance::code;
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, market, traded_on};
-use crate::world::{World, amend, cea, date, open_day, settle, today, trade};
+use crate::fixture::*;
 
 pub(crate) fn previous_close(day: &str, price: i64) -> Command {
     let (date, price, document) = (date(day), Price(price), "notice 9".to_owned());

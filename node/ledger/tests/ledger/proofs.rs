@@ -6,17 +6,11 @@ mod policies;
 mod signatures;
 
 use registry_ledger::{
-    AccountId, CertificateSubject, Command, MarketReceipt, PROOFS, PledgeId, ProofCommand, Reason,
-    Receipt, SigningRole,
+    AccountId, CertificateSubject, Command, PROOFS, PledgeId, ProofCommand, Reason, SigningRole,
 };
 
-use crate::compliance::{self, apply, approve, cancel, hubei, record, year};
-use crate::holder::order;
-use crate::rejections::Row;
-use crate::rules::activate;
-use crate::rules_v9::{Plays as _, of_market};
-use crate::versions::{CachedWorld, at_least, pin_rules, starting_rules};
-use crate::world::{BUYER, SELLER, World, cea, date, issue};
+use crate::compliance::{apply, approve, cancel, record};
+use crate::fixture::*;
 use crate::{pledge, restoration};
 
 const KEY: [u8; 32] = [3; 32];
@@ -64,11 +58,6 @@ fn demand(role: SigningRole, from: Option<&str>) -> Command {
     Command::Proof(ProofCommand::Demand { role, from, document })
 }
 
-fn event_of(receipt: Receipt) -> u64 {
-    let MarketReceipt::Recorded { event } = of_market(receipt) else { panic!("of no event") };
-    event
-}
-
 /// With active pledge 1, under a policy.
 fn pledged() -> World {
     static BUILT: CachedWorld =
@@ -79,7 +68,7 @@ fn pledged() -> World {
 /// Firm 1 has met 2020 by surrender 1, waits with surrender 2 for 2021, and has cancellation 1.
 fn complied() -> World {
     static BUILT: CachedWorld = CachedWorld::new(|| {
-        let before = compliance::world().after([
+        let before = with_provinces().after([
             issue(SELLER, registry_ledger::Quantity(1_000)),
             record(SELLER, 2020, 300),
             record(SELLER, 2021, 200),
@@ -131,7 +120,7 @@ fn nothing_of_it_is_there_before_its_rules() {
     let _rules = pin_rules(10);
     let mut world = pledge::active();
     while world.ledger.rules_version() < PROOFS - 1 {
-        activate(&mut world);
+        activate_next_rules(&mut world);
     }
     let all = [
         set_policy("ets/a"),

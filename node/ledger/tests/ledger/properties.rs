@@ -8,15 +8,10 @@ use registry_ledger::{
 };
 
 use crate::cash;
-use crate::control::{approval, propose};
-use crate::journal::Replay;
+use crate::fixture::*;
 use crate::lists::{check_lists, check_trades};
 use crate::opening::{books, holding, load};
 use crate::pledge_steps::pledging;
-use crate::world::{
-    HOUR_MS, WINDOW_MS, World, amend, cea, confirm, date, deliver, fail, object, open_account,
-    open_day, resolve, retry, settle, submit, today, trade,
-};
 
 /// A command whose details depend on where the ledger stands.
 #[derive(Clone, Debug)]
@@ -85,7 +80,7 @@ fn any_step() -> impl Strategy<Value = Step> {
             let from = if registered { FreePosition::Registered } else { FreePosition::Trading };
             Step::Plain(Command::MoveHolding { account, instrument: cea(), from, quantity: Quantity(tonnes) })
         }),
-        2 => (account(), prop_oneof![9 => 0_i64..100_000, 1 => any::<i64>()]).prop_map(|(account, tonnes)| Step::Plain(crate::world::issue(account, Quantity(tonnes)))),
+        2 => (account(), prop_oneof![9 => 0_i64..100_000, 1 => any::<i64>()]).prop_map(|(account, tonnes)| Step::Plain(issue(account, Quantity(tonnes)))),
         2 => (account(), 101_u16..105, prop_oneof![9 => 0_i64..1_000_000_000, 1 => any::<i64>()]).prop_map(|(account, bank, fen)| {
             Step::Plain(Command::Deposit { account, bank: BankId(bank), amount: Fen(fen) })
         }),
@@ -106,7 +101,7 @@ fn any_step() -> impl Strategy<Value = Step> {
         12 => (1_u32..100).prop_map(Step::Forward),
         1 => Just(Step::Plain(Command::SubmitManifest { date: today(), manifest: Manifest { trade_count: 0, quantity: Quantity(0), amount: Fen(0), trades_sha256: [0; 32] } })),
         3 => Just(Step::Plain(Command::ClearDay(today()))),
-        1 => Just(Step::Plain(confirm([0; 32]))),
+        1 => Just(Step::Plain(confirm_clearing([0; 32]))),
         2 => (number(), prop::option::of(any_trade())).prop_map(|(number, replacement)| Step::Plain(amend(number, replacement.map(|trade| Trade { number: TradeNumber(number), ..trade })))),
         1 => (number(), 0_u32..300).prop_map(|(from, max)| Step::Plain(deliver(from, max))),
         2 => Just(Step::RetryAll),
@@ -119,7 +114,7 @@ fn any_step() -> impl Strategy<Value = Step> {
         2 => Just(Step::Plain(Command::ResumeDay(today()))),
         1 => prop_oneof![Just(HOUR_MS), Just(WINDOW_MS + 1), Just(31 * 24 * HOUR_MS)].prop_map(Step::Later),
         1 => Just(Step::Repeat),
-        2 => (account(), 0_i64..100_000).prop_map(|(account, tonnes)| Step::Plain(propose(&crate::world::issue(account, Quantity(tonnes))))),
+        2 => (account(), 0_i64..100_000).prop_map(|(account, tonnes)| Step::Plain(propose(&issue(account, Quantity(tonnes))))),
         3 => any::<bool>().prop_map(Step::ApproveNext),
         1 => (0_u64..6, any::<bool>()).prop_map(|(id, withdraw)| {
             let (proposal, reason) = (ProposalId(id), "no".to_owned());
@@ -139,7 +134,7 @@ fn any_cash() -> impl Strategy<Value = Command> {
     let account = (0_u32..6).prop_map(AccountId);
     let bank = prop_oneof![19 => 102_u16..=103, 1 => any::<u16>()].prop_map(BankId);
     (0_u8..11, account, bank, fen()).prop_map(|(which, account, bank, amount)| match which {
-        0..3 => cash::withdraw(account, bank, amount),
+        0..3 => withdraw(account, bank, amount),
         3 => cash::fee(account, bank, amount),
         4 => cash::suspense(bank, amount),
         5 => cash::allocate(bank, account, amount),
@@ -192,7 +187,7 @@ fn command(world: &mut World, step: &Step) -> Option<Command> {
             };
             let account = AccountId(number("AccountId(") as u32);
             let tonnes = number("Quantity(") + i64::from(!*exactly);
-            let issue = crate::world::issue(account, Quantity(tonnes));
+            let issue = issue(account, Quantity(tonnes));
             Command::Approve(approval(open.id, issue))
         }
         Step::CloseWithdrawal(which, paid) => {
@@ -216,8 +211,8 @@ fn forward(world: &mut World, max: u32) -> Option<Command> {
         DayState::Open | DayState::Disputed if max > 25 => return None,
         DayState::Open | DayState::Disputed => world.manifest(),
         DayState::Closed => Command::ClearDay(today()),
-        DayState::Cleared if max.is_multiple_of(3) => confirm([0; 32]),
-        DayState::Cleared => confirm(world.ledger.clearing(today())?.sha256),
+        DayState::Cleared if max.is_multiple_of(3) => confirm_clearing([0; 32]),
+        DayState::Cleared => confirm_clearing(world.ledger.clearing(today())?.sha256),
         DayState::Confirmed => {
             let accepted = Some(StatusFilter::Accepted);
             let next = world.ledger.trades_after(today(), accepted, 0, 1)?;

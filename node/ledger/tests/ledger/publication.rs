@@ -6,17 +6,10 @@ use registry_ledger::{
 };
 
 use crate::auctions::{announce, bid, notice};
-use crate::compliance::{
-    self, apply, approve, assign, ccer, code, decline, hubei, issue, province, record, year,
-};
+use crate::compliance::{apply, approve, decline, record};
 use crate::default::sale;
+use crate::fixture::*;
 use crate::prices::listed;
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, market, set, under_rules_v9};
-use crate::versions::{at_least, pin_rules};
-use crate::world::{
-    HOUR_MS, SELLER, WINDOW_MS, World, cea, date, fail, open_account, today, trade,
-};
 
 pub(crate) fn volume(tonnes: i64, fen: i64) -> Volume {
     Volume { quantity: Quantity(tonnes), amount: Fen(fen) }
@@ -97,8 +90,7 @@ fn earlier_totals_of_allowances_count_once_and_2019_is_in_one_line_with_2020() {
     // Since version 9, CEA-2019 cannot be registered.
     let _rules = pin_rules(8);
     let (instrument, reference_price) = (code("CEA-2019"), Price(4_306));
-    let old =
-        compliance::world().after([Command::RegisterInstrument { instrument, reference_price }]);
+    let old = with_provinces().after([Command::RegisterInstrument { instrument, reference_price }]);
     let trades = [trade(1), of("CEA-2019", trade(2))];
     let upgraded = at_least(RULES_KNOWN, under_rules_v9(old));
     let it = Checked::new(upgraded.day("2021-12-16", &trades, DayState::Closed));
@@ -153,7 +145,7 @@ fn late_is_who_applied_late_and_a_provinces_delay_is_not_the_firms() {
             let line = world.ledger.obligation(SELLER, year(2020), None).unwrap();
             ["2021-12-31", "2022-01-01"].map(|on| world.ledger.obligation_status(&line, date(on)))
         };
-        let owing = market().after([issue(SELLER, cea(), 20), record(SELLER, 2020, 10)]);
+        let owing = market().after([issue_of(SELLER, cea(), 20), record(SELLER, 2020, 10)]);
         assert_eq!(status(&owing), [Open, InArrears]);
         let owing =
             owing.on("2021-12-31").later(8 * HOUR_MS - 1).after([apply(SELLER, 2020, cea(), 9)]);
@@ -181,7 +173,7 @@ fn the_summary_has_no_sum_of_fewer_firms_than_the_minimum() {
     let meets = |number, surrender, tonnes| {
         let account = AccountId(number);
         [
-            issue(account, cea(), tonnes),
+            issue_of(account, cea(), tonnes),
             apply(account, 2020, cea(), tonnes),
             approve(hubei(), surrender),
         ]

@@ -6,10 +6,7 @@ use registry_ledger::{
     TradeNumber, calendar,
 };
 
-use crate::versions::pin_rules;
-use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, SELLER, World, cea, date, issue, open_account, to_trading,
-};
+use crate::fixture::*;
 
 /// Of the state after each day, as commit `2ef6cba` had it: whatever changes in the program,
 /// these entries lead there.

@@ -10,8 +10,7 @@ use registry_ledger::{
 };
 
 use crate::compliance::{carry, sold};
-use crate::versions::pin_rules;
-use crate::world::{ABC, HOUR_MS, ICBC, SELLER, WINDOW_MS, World, date, open_day, today, trade};
+use crate::fixture::*;
 
 /// Behind the day that is final already.
 const DATES: [&str; 3] = ["2021-12-17", "2021-12-20", "2021-12-21"];
@@ -234,7 +233,7 @@ fn carry_over_counts_what_was_sold_on_days_that_are_put_away() {
     let next = date(DATES[0]);
     twins.settle(next, &trades_on(next, &[(2, 2, 100, 4_306)]));
     assert_eq!(twins.evict_trades(), [today()]);
-    twins.ok(crate::world::issue(SELLER, Quantity(20_000)));
+    twins.ok(issue(SELLER, Quantity(20_000)));
     // 100 t were sold: 10,000 and one and a half times as much.
     let refused = twins.play(carry(SELLER, "CEA-2020", "CEA-2025", 10_151)).outcome.unwrap_err();
     assert_eq!(refused.reason, registry_ledger::Reason::CarryOverLimit);

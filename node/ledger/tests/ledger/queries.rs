@@ -11,12 +11,9 @@ use registry_ledger::{
     Quantity, Trade, TradeKind, TradeRecord, TradeStatus, calendar,
 };
 
-use crate::cash::{cover, fund, withdraw};
+use crate::cash::{cover, fund};
+use crate::fixture::*;
 use crate::opening::{books, holding, load};
-use crate::world::{
-    ABC, BUYER, GOODS, ICBC, POOR, SELLER, World, amend, cea, date, deliver, object, open_day,
-    retry, settle, submit, to_trading, today, trade,
-};
 
 #[test]
 fn an_overview_names_everything_that_waits_for_the_account() {
@@ -48,7 +45,7 @@ fn an_overview_names_everything_that_waits_for_the_account() {
     // 200 t at the day's close, which is the price of its trades.
     let value = found.values[0];
     assert_eq!((value.value_fen, value.close_date), (200 * 4_306, Some(today())));
-    world.ok(crate::world::resolve(POOR));
+    world.ok(resolve(POOR));
     world.ok(Command::FinalizeDay(today()));
     let found = overview(&world, POOR);
     assert_eq!((found.objections.len(), found.held_count), (0, 0));
@@ -88,7 +85,7 @@ fn claims_and_payments_are_the_same_in_parts() {
 fn values_do_not_overflow() {
     let mut world = World::market();
     let left = Quantity(i64::MAX - GOODS.0);
-    world.ok(crate::world::issue(SELLER, left));
+    world.ok(issue(SELLER, left));
     let found = world.ledger.overview(SELLER).unwrap();
     assert_eq!(found.values[0].value_fen, i128::from(i64::MAX) * 4_306);
 }

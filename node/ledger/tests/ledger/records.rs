@@ -1,16 +1,13 @@
 //! Golden bytes: stored records and canonical hashes do not change by accident.
 //! They stand here as literals; no encoder of the ledger makes them.
 
+use registry_ledger::formats::{CashLine, GoodsLine, TradesHasher, clearing_sha256, trade_bytes};
 use registry_ledger::{
     AccountId, BankClearing, BankId, Command, DayState, Entry, Fen, Ledger, Quantity, Trade,
-    formats::{CashLine, GoodsLine, TradesHasher, clearing_sha256, trade_bytes},
 };
 
+use crate::fixture::*;
 use crate::opening::{books, load};
-use crate::versions::pin_rules;
-use crate::world::{
-    ABC, BUYER, ICBC, SELLER, World, cea, hex, object, settle, submit, today, trade,
-};
 
 #[test]
 fn trade_bytes_are_golden() {
@@ -61,16 +58,16 @@ fn canonical_hashes_are_golden() {
 /// A ledger with a record of every kind.
 fn every_kind_of_record() -> World {
     let mut world = World::market();
-    world.ok(Command::SetHolidays(vec![crate::world::date("2021-10-01")]));
-    world.ok(crate::world::open_day(today()));
+    world.ok(Command::SetHolidays(vec![date("2021-10-01")]));
+    world.ok(open_day(today()));
     world.stream(&[trade(1), Trade { seller: AccountId(3), buyer_bank: BankId(103), ..trade(2) }]);
     world.ok(settle(trade(3)));
     world.advance(DayState::Delivered);
-    world.now.0 += crate::world::WINDOW_MS + 1;
-    world.ok(crate::world::fail(&[2]));
+    world.now.0 += WINDOW_MS + 1;
+    world.ok(fail(&[2]));
     world.ok(Command::IssueStatements(today()));
     world.ok(object(BUYER));
-    world.ok(crate::control::propose(&settle(trade(4))));
+    world.ok(propose(&settle(trade(4))));
     world
 }
 
@@ -142,7 +139,7 @@ fn immediate_trades_of_one_log_entry_share_a_batch() {
 fn digest_after_genesis_is_golden() {
     // SHA-256 of 00000001 (key length), 01 (key) and the genesis record's value.
     let mut world = World::empty();
-    let entry = world.entry("operator/1", crate::world::genesis());
+    let entry = world.entry("operator/1", genesis());
     world.ledger.apply(&entry).outcome.unwrap();
     assert_eq!(world.state_digest().to_string(), GOLDEN_GENESIS_DIGEST);
 }
@@ -215,8 +212,6 @@ const GOLDEN_RECORDS: [&str; 17] = [
 
 #[test]
 fn accounts_that_change_again_and_again_are_not_counted_as_many() {
-    use crate::world::{BUYER, ICBC};
-
     let mut world = World::market();
     let amount = registry_ledger::Fen(1);
     let deposit = Command::Deposit { account: BUYER, bank: ICBC, amount };

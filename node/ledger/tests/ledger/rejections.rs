@@ -5,19 +5,12 @@ use registry_ledger::{
     LedgerTime, Price, Quantity, Reason, Trade, TradeKind, TradeNumber,
 };
 
-use crate::versions::built_under;
-use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, amend, cea, confirm, credit_code,
-    date, deliver, fail, genesis, issue, object, open_account, open_day, resolve, retry, settle,
-    submit, to_trading, today, trade,
-};
+use crate::fixture::*;
 use crate::{
     account, auctions, carry_over, cash, committed, compliance, consents, control, default, fees,
     holder, inclusive, locks, offsets, opening, parameters, pledge, prices, proofs, publication,
     repo, served,
 };
-
-pub(crate) type Row = (Reason, &'static str, fn() -> (World, Command));
 
 /// A trade that lacks tonnes on the seller's side.
 fn short_of_goods(number: u64) -> Trade {
@@ -258,7 +251,7 @@ const ROWS: &[Row] = &[
         (world, manifest)
     }),
     (Reason::DayState, "date", || (at(DayState::Open), Command::ClearDay(today()))),
-    (Reason::DayState, "date", || (at(DayState::Closed), confirm([0; 32]))),
+    (Reason::DayState, "date", || (at(DayState::Closed), confirm_clearing([0; 32]))),
     (Reason::DayState, "date", || (suspended(), Command::ClearDay(today()))),
     // Amendments.
     (Reason::DayState, "date", || (at(DayState::Cleared), amend(1, None))),

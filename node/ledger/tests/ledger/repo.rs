@@ -7,10 +7,7 @@ use registry_ledger::{
     calendar,
 };
 
-use crate::journal::Replay;
-use crate::rejections::Row;
-use crate::versions::pin_rules;
-use crate::world::{ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, cea, date, hex};
+use crate::fixture::*;
 
 const DAY_MS: i64 = 24 * HOUR_MS;
 const NOBODY: AccountId = AccountId(9);

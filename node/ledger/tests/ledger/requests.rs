@@ -5,7 +5,7 @@ use registry_ledger::{
     TradeRequests,
 };
 
-use crate::world::{POOR, World, open_account, settle, today, trade};
+use crate::fixture::*;
 
 fn ask(world: &mut World, actor: &str, id: &str, content: u8, command: Command) -> Answer {
     let request = Some(Request::new(id, [content; 32]));
@@ -28,7 +28,7 @@ fn same_id_and_content_gets_the_identical_answer() {
 fn a_rejection_is_remembered_too() {
     let mut world = World::open();
     let short = trade(1);
-    let poor = registry_ledger::Trade { buyer: crate::world::POOR, ..short };
+    let poor = registry_ledger::Trade { buyer: POOR, ..short };
     let first = ask(&mut world, "exchange/sh", "a", 1, settle(poor));
     assert_eq!(first.outcome.as_ref().unwrap_err().reason, Reason::CashShort);
     let amount = registry_ledger::Fen(10_000_000);

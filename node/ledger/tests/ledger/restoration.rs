@@ -2,7 +2,7 @@
 
 use registry_ledger::{Command, CutOff, Genesis, Ledger, Reason, Rejection, Request, Restoration};
 
-use crate::world::{World, genesis, open_account};
+use crate::fixture::*;
 
 const NEW_CLUSTER: &str = "restored";
 

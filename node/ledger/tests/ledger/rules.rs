@@ -14,34 +14,15 @@ mod rules_v9;
 mod salt;
 
 use registry_ledger::{
-    ClusterCommand, Command, Entry, InstrumentCode, Ledger, Loader, ProposalId, RULES_KNOWN,
-    Reason, Receipt, Rejection, Request, calendar,
+    Command, Entry, InstrumentCode, Ledger, ProposalId, Reason, Receipt, Rejection, Request,
+    calendar,
 };
 
-use crate::compliance::{
-    allocate, apply, approve, cancel, carry, ccer, hubei, recall, sold, transfer,
-};
-use crate::control::{approval, propose, proposed};
-use crate::versions::pin_rules;
-use crate::world::{BUYER, HOUR_MS, SELLER, World, cea, date};
+use crate::compliance::{allocate, apply, approve, cancel, carry, recall, sold, transfer};
+use crate::fixture::*;
 
 const MAKER: &str = "registry/officer-1";
 const CHECKER: &str = "registry/officer-2";
-
-fn activation(rules_version: u32) -> Command {
-    let document = "decision 3".to_owned();
-    Command::Cluster(ClusterCommand::ActivateRules { rules_version, document })
-}
-
-/// The next version.
-pub(crate) fn activate(world: &mut World) {
-    let next = world.ledger.rules_version() + 1;
-    assert!(next <= RULES_KNOWN, "the test must call `pin_rules` first");
-    let proposal = proposed(world, &activation(next));
-    let approve = Command::Approve(approval(proposal, activation(next)));
-    world.apply_as(CHECKER, approve).outcome.unwrap();
-    assert_eq!(world.ledger.rules_version(), next);
-}
 
 fn usable_until(instrument: InstrumentCode, until: Option<&str>) -> Command {
     Command::SetUsableUntil { instrument, usable_until: until.map(date) }
@@ -68,7 +49,7 @@ fn old_and_new_rules_differ_in_surrenders_and_carry_overs_after_the_last_day_onl
     let _rules = pin_rules(1);
     let old = the_day_after();
     let mut new = old.clone();
-    activate(&mut new);
+    activate_next_rules(&mut new);
     let binds_now = [
         (apply(SELLER, 2020, cea(), 10), "instrument"),
         (carry(SELLER, "CEA-2020", "CEA-2025", 10), "from_instrument"),
@@ -145,14 +126,6 @@ fn tail(world: &mut World) -> Vec<Entry> {
         entry
     };
     commands.into_iter().enumerate().map(number).collect()
-}
-
-pub(crate) fn loaded(ledger: &Ledger) -> Ledger {
-    let mut loader = Loader::default();
-    for (key, value) in ledger.records() {
-        loader.add(&key, &value).unwrap();
-    }
-    loader.finish().unwrap()
 }
 
 /// Applies the entries as a node does that begins at any of their positions: the same

@@ -1,82 +1,19 @@
 //! Bytes of the events, records and outcomes of version 9, field by field; the events as
 //! `docs/formats.md` has them.
 
-use registry_ledger::journal::Event;
-use registry_ledger::{
-    CarryOverFigures, Command, DayState, Ledger, OffsetItem, ParameterName as Name, Sector,
-};
+use registry_ledger::{CarryOverFigures, DayState, OffsetItem, ParameterName as Name, Sector};
 
 use crate::auctions::{announce, bid, notice, of_hubei};
-use crate::compliance::{FUND, approve, decline, hubei, issue, world};
+use crate::compliance::{approve, decline};
 use crate::consents::consent;
 use crate::default::{give_back, money, overdue, purchase, sale, tonnes};
-use crate::holder::{OFFICER, restarted, under_new_rules};
+use crate::fixture::*;
 use crate::prices::previous_close;
 use crate::publication::{earlier, volume};
-use crate::rules_v9::{Plays, market, set, under_rules_v9};
-use crate::versions::pin_rules;
-use crate::world::{
-    BUYER, ICBC, POOR, SELLER, World, cea, credit_code, date, fail, hex, open_day, settle, today,
-    trade,
-};
 use crate::{carry_over, fees, locks, offsets};
 
-pub(crate) const CEA: &str = "4345412d32303230";
 const CEA25: &str = "4345412d32303235";
 const CCER: &str = "4343455200000000";
-/// The test day.
-pub(crate) const DAY: &str = "01346610";
-pub(crate) const FIRST: &str = "0000000000000001";
-const SALT_BYTES: usize = 16;
-
-pub(crate) fn text(text: &str) -> String {
-    format!("{:02x}{}", text.len(), hex(text.as_bytes()))
-}
-
-pub(crate) fn signed(number: i64) -> String {
-    let mut left = if number < 0 { -2 * i128::from(number) - 1 } else { 2 * i128::from(number) };
-    let mut bytes = Vec::new();
-    while left >= 128 {
-        bytes.push(u8::try_from(left % 128 + 128).unwrap());
-        left /= 128;
-    }
-    format!("{}{left:02x}", hex(&bytes))
-}
-
-/// The events of a command, each from its kind to the end of its postings.
-pub(crate) fn assert_events(world: &mut World, command: Command, golden: &[&str]) {
-    world.ledger.seal();
-    world.ledger.take_events();
-    world.ok(command);
-    let events = world.ledger.take_events();
-    assert!(events.len() >= golden.len());
-    for (sealed, golden) in events.iter().zip(golden).filter(|it| !it.1.is_empty()) {
-        let bytes = hex(&sealed.bytes[..sealed.bytes.len() - SALT_BYTES]);
-        assert_eq!(bytes.split_once(&text(OFFICER)).unwrap().1, golden.replace(' ', ""));
-        assert_eq!(Event::from_bytes(&sealed.bytes).unwrap().to_bytes(), sealed.bytes);
-        for end in 0..sealed.bytes.len() {
-            assert!(Event::from_bytes(&sealed.bytes[..end]).is_err(), "{end} bytes of {golden}");
-        }
-    }
-}
-
-/// Behind its format number. It loads back, and no shorter or longer value does.
-pub(crate) fn assert_record(world: &mut World, key: &str, golden: &str) {
-    restarted(world);
-    let mut records = world.ledger.records();
-    let at = records.iter().position(|(of, _)| hex(of) == key.replace(' ', "")).unwrap();
-    let value = records[at].1.clone();
-    assert_eq!(hex(&value), format!("01{golden}").replace(' ', ""));
-    for length in [1, value.len() - 1, value.len() + 1] {
-        records[at].1.clone_from(&value);
-        records[at].1.resize(length, 0);
-        assert!(Ledger::load(records.clone()).is_err(), "{length} bytes of {key}");
-    }
-}
-
-pub(crate) fn has_record(world: &World, kind: u8) -> bool {
-    world.ledger.records().iter().any(|(key, _)| key[0] == kind)
-}
 
 /// Of the last command: behind the fingerprint, outcome 80 and this.
 fn assert_outcome(world: &World, golden: &str) {
@@ -119,14 +56,14 @@ fn offsets_are_golden() {
     assert_events(&mut world.clone(), decline(hubei(), 1), &[&declined]);
     assert_events(&mut world, approve(hubei(), 1), &["6c 01 01 01 01 01 01 50 01 01 00 00"]);
     let surrender = format!("01 01 2a e90f {CCER} 50 00 03 01 05 {now} 00 00");
-    assert_record(&mut world, &format!("21 {FIRST}"), &surrender);
+    assert_record(&mut world, &format!("21 {FIRST_HEX}"), &surrender);
     let instruction = format!("01 01 {reference} 01 01 50 01 01");
-    assert_record(&mut world, &format!("2a {FIRST}"), &format!("{instruction} 01 00 {now} 00"));
+    assert_record(&mut world, &format!("2a {FIRST_HEX}"), &format!("{instruction} 01 00 {now} 00"));
 
     let answer = offsets::answer(1, false, "done");
     assert_events(&mut world, answer, &[&format!("6d 01 01 01 00 {done} 00")]);
     assert_outcome(&world, &format!("02 {instruction} 02 {done} {now} 01 {now}"));
-    assert_record(&mut world, &format!("29 {FIRST}"), &format!("01 {item} 00 78 50 01 {now}"));
+    assert_record(&mut world, &format!("29 {FIRST_HEX}"), &format!("01 {item} 00 78 50 01 {now}"));
 }
 
 #[test]
@@ -135,32 +72,33 @@ fn auctions_a_previous_close_and_earlier_totals_are_golden() {
     let mut world = market();
     let (reference, hours) = (text("A-1"), text("10:00-11:00"));
     // 250 t at 60.00 to 70.00.
-    let of =
-        |applicant| format!("{reference} {DAY} {CEA} 01 {applicant} f403 e05d 01 b06d {hours}");
+    let of = |applicant| {
+        format!("{reference} {DAY_HEX} {CEA_HEX} 01 {applicant} f403 e05d 01 b06d {hours}")
+    };
     assert_events(&mut world, announce(notice()), &[&format!("4e 01 {} 00", of("01"))]);
     assert_outcome(&world, &format!("06 01 {}", of("01")));
-    let moved = format!("4e 02 {} 02 01 04 {CEA} 01 f303 01 04 {CEA} 02 f403", of("04"));
+    let moved = format!("4e 02 {} 02 01 04 {CEA_HEX} 01 f303 01 04 {CEA_HEX} 02 f403", of("04"));
     assert_events(&mut world, of_hubei(|_| ()), &[&moved]);
-    assert_record(&mut world, &format!("2b {DAY} 00000002"), &of("04"));
+    assert_record(&mut world, &format!("2b {DAY_HEX} 00000002"), &of("04"));
 
-    let totals = format!("{CEA} 0134660f 00 00 0e 8c01 00 00 {}", text("report"));
+    let totals = format!("{CEA_HEX} 0134660f 00 00 0e 8c01 00 00 {}", text("report"));
     let command = earlier("CEA-2020", "2021-12-15", volume(7, 70));
     assert_events(&mut world, command, &[&format!("50 {totals} 00")]);
     assert_outcome(&world, &format!("07 {totals}"));
-    assert_record(&mut world, &format!("1d {CEA}"), &totals);
+    assert_record(&mut world, &format!("1d {CEA_HEX}"), &totals);
 
     world.ok(open_day(today()));
-    let set = format!("4f {DAY} {CEA} e05d {} 00", text("notice 9"));
+    let set = format!("4f {DAY_HEX} {CEA_HEX} e05d {} 00", text("notice 9"));
     assert_events(&mut world, previous_close("2021-12-16", 6_000), &[&set]);
 }
 
 #[test]
 fn a_price_line_is_golden_and_as_before_without_what_is_new() {
     let _rules = pin_rules(1);
-    let key = format!("0b {DAY} {CEA}");
+    let key = format!("0b {DAY_HEX} {CEA_HEX}");
     let (price, none) = ("00000000000010d2", "0000000000000000");
     let empty = format!("{price} 00 {none} {none} {none} {none}");
-    let mut old = under_new_rules(world()).after([open_day(today())]);
+    let mut old = under_new_rules(with_provinces()).after([open_day(today())]);
     assert_record(&mut old, &key, &format!("{empty} 00"));
     let auction = [announce(notice()), settle(bid(1))];
     let mut opened_before = under_rules_v9(old).after(auction.clone());
@@ -180,18 +118,22 @@ fn a_price_line_is_golden_and_as_before_without_what_is_new() {
 fn a_default_is_golden() {
     let _rules = pin_rules(1);
     let mut world = overdue(tonnes(30, 80), &[sale(1)]);
-    let own = format!("01 03 {CEA} 01 3b 01 03 {CEA} 02 3c");
-    let lent = format!("01 05 {CEA} 01 8b01 01 03 {CEA} 02 8c01");
-    assert_events(&mut world, fail(&[1]), &[&format!("4a {DAY} 01 03 {CEA} 8c01 04 {own} {lent}")]);
-    assert_record(&mut world, &format!("30 00000003 {CEA}"), "8c01");
-    world.ok(issue(POOR, cea(), 70));
-    let back = format!("4b 03 {CEA} 78 02 01 03 {CEA} 01 13 01 05 {CEA} 01 14");
+    let own = format!("01 03 {CEA_HEX} 01 3b 01 03 {CEA_HEX} 02 3c");
+    let lent = format!("01 05 {CEA_HEX} 01 8b01 01 03 {CEA_HEX} 02 8c01");
+    assert_events(
+        &mut world,
+        fail(&[1]),
+        &[&format!("4a {DAY_HEX} 01 03 {CEA_HEX} 8c01 04 {own} {lent}")],
+    );
+    assert_record(&mut world, &format!("30 00000003 {CEA_HEX}"), "8c01");
+    world.ok(issue_of(POOR, cea(), 70));
+    let back = format!("4b 03 {CEA_HEX} 78 02 01 03 {CEA_HEX} 01 13 01 05 {CEA_HEX} 01 14");
     assert_events(&mut world, give_back(POOR, 10), &[&back]);
     assert_outcome(&world, "0a 78");
     assert!(!has_record(&world.after([give_back(POOR, 60)]), 48));
 
     let mut world = overdue(money(430_591, 9), &[purchase(1)]);
-    let topped_up = format!("49 {DAY} 01 02 04 66 03 11 04 66 04 12");
+    let topped_up = format!("49 {DAY_HEX} 01 02 04 66 03 11 04 66 04 12");
     assert_events(&mut world, fail(&[1]), &["", &topped_up]);
 }
 
@@ -200,23 +142,23 @@ fn fees_payouts_consents_and_a_new_parameter_are_golden() {
     let _rules = pin_rules(1);
     let mut world = fees::traded(DayState::Final);
     // 1,077 fen.
-    let charged = format!("4d 02 {DAY} ea10 02 03 02 66 01 e910 04 66 03 ea10");
+    let charged = format!("4d 02 {DAY_HEX} ea10 02 03 02 66 01 e910 04 66 03 ea10");
     assert_events(&mut world, fees::charge(BUYER, ICBC, "2021-12-16"), &[&charged]);
     assert_outcome(&world, &format!("0b ea10 66 {} 00", signed(100_000_000_000 - 431_677)));
-    assert_record(&mut world, "31 00000002", DAY);
-    let nothing = format!("4d 03 {DAY} 00 00");
+    assert_record(&mut world, "31 00000002", DAY_HEX);
+    let nothing = format!("4d 03 {DAY_HEX} 00 00");
     assert_events(&mut world, fees::charge(POOR, ICBC, "2021-12-16"), &[&nothing]);
     let paid = format!("4c {} 02 04 66 03 13 04 66 06 14", text("budget"));
     assert_events(&mut world, fees::pay_out(ICBC, false, 10), &[&paid]);
 
     let given = consent(SELLER, ICBC, Some("2021-12-16"));
-    assert_events(&mut world, given, &[&format!("55 01 66 01 {DAY} 00")]);
-    assert_outcome(&world, &format!("09 01 66 01 {DAY}"));
-    assert_record(&mut world, "2f 00000001 0066", DAY);
+    assert_events(&mut world, given, &[&format!("55 01 66 01 {DAY_HEX} 00")]);
+    assert_outcome(&world, &format!("09 01 66 01 {DAY_HEX}"));
+    assert_record(&mut world, "2f 00000001 0066", DAY_HEX);
     assert_events(&mut world, consent(SELLER, ICBC, None), &["55 01 66 00 00"]);
     assert!(!has_record(&world, 47));
 
-    let row = format!("1b 02 22 00 00 {} {DAY} {} 00", text("3"), text("notice 4"));
+    let row = format!("1b 02 22 00 00 {} {DAY_HEX} {} 00", text("3"), text("notice 4"));
     assert_events(&mut world, set(Name::MinimumGroup, "3"), &[&row]);
 }
 
@@ -225,19 +167,22 @@ fn locks_are_golden() {
     let _rules = pin_rules(1);
     let mut world = locks::holder();
     let (reference, now) = (text("M-1"), signed(world.now.0));
-    let offered =
-        format!("51 01 03 05 {CEA} c801 {reference} 02 01 03 {CEA} 01 c701 01 03 {CEA} 06 c801");
+    let offered = format!(
+        "51 01 03 05 {CEA_HEX} c801 {reference} 02 01 03 {CEA_HEX} 01 c701 01 03 {CEA_HEX} 06 c801"
+    );
     assert_events(&mut world, locks::offer(POOR, FUND, 100), &[&offered]);
-    assert_outcome(&world, &format!("08 01 03 05 {CEA} c801 00 01 {reference} {now}"));
+    assert_outcome(&world, &format!("08 01 03 05 {CEA_HEX} c801 00 01 {reference} {now}"));
     assert_events(&mut world, locks::accept(FUND), &["52 01 03 05 00"]);
-    let taken =
-        format!("54 01 03 05 78 {} 02 01 03 {CEA} 06 4f 01 02 {CEA} 01 50", text("delivery"));
+    let taken = format!(
+        "54 01 03 05 78 {} 02 01 03 {CEA_HEX} 06 4f 01 02 {CEA_HEX} 01 50",
+        text("delivery")
+    );
     assert_events(&mut world, locks::take(FUND, 40, BUYER), &[&taken]);
-    assert_outcome(&world, &format!("08 01 03 05 {CEA} 78 50 02 {reference} {now}"));
-    let released = format!("53 01 03 05 00 02 01 03 {CEA} 06 77 01 03 {CEA} 01 78");
+    assert_outcome(&world, &format!("08 01 03 05 {CEA_HEX} 78 50 02 {reference} {now}"));
+    let released = format!("53 01 03 05 00 02 01 03 {CEA_HEX} 06 77 01 03 {CEA_HEX} 01 78");
     assert_events(&mut world, locks::release(FUND, 60), &[&released]);
-    let ended = format!("01 03 05 {CEA} 00 50 03 {reference} {now}");
-    assert_record(&mut world, &format!("2e {FIRST}"), &ended);
+    let ended = format!("01 03 05 {CEA_HEX} 00 50 03 {reference} {now}");
+    assert_record(&mut world, &format!("2e {FIRST_HEX}"), &ended);
 }
 
 #[test]
@@ -254,19 +199,19 @@ fn a_carry_over_is_golden() {
     assert_outcome(&world, &format!("03 01 {limit}"));
     assert_record(&mut world, &format!("2c 00000001 {CEA25}"), &limit);
 
-    let application = format!("01 01 {CEA} {CEA25} 14");
-    let applied = format!("6f {application} 02 01 01 {CEA} 01 13 01 01 {CEA} 06 14");
+    let application = format!("01 01 {CEA_HEX} {CEA25} 14");
+    let applied = format!("6f {application} 02 01 01 {CEA_HEX} 01 13 01 01 {CEA_HEX} 06 14");
     assert_events(&mut world, carry_over::apply(SELLER, 10), &[&applied]);
     assert_outcome(&world, &format!("04 {application} 01 {now} 00 00"));
 
     let (mut declined, no) = (world.clone(), text("no"));
-    let back = format!("71 01 {no} 02 01 01 {CEA} 06 13 01 01 {CEA} 01 14");
+    let back = format!("71 01 {no} 02 01 01 {CEA_HEX} 06 13 01 01 {CEA_HEX} 01 14");
     assert_events(&mut declined, carry_over::decline(SELLER, 1), &[&back]);
     let ended = format!("{application} 03 {now} 01 {now} {no}");
-    assert_record(&mut declined, &format!("2d {FIRST}"), &ended);
+    assert_record(&mut declined, &format!("2d {FIRST_HEX}"), &ended);
 
     let postings =
-        format!("04 01 01 {CEA} 06 13 02 {CEA} 0c 14 01 01 {CEA25} 01 14 02 {CEA25} 01 13");
+        format!("04 01 01 {CEA_HEX} 06 13 02 {CEA_HEX} 0c 14 01 01 {CEA25} 01 14 02 {CEA25} 01 13");
     let processed = format!("70 01 01 {} {postings}", text("batch"));
     assert_events(&mut world, carry_over::process(&[1]), &[&processed]);
     assert_outcome(&world, &format!("05 01 {application} 02 {now} 01 {now} 00"));

@@ -4,21 +4,14 @@ use proptest::prelude::*;
 use registry_ledger::{Command, DayState, Fen, OffsetItem, ParameterName as Name, Quantity};
 
 use crate::carry_over::{self, cut_off, figures, fix};
-use crate::cash::{fund, repay, withdraw};
-use crate::compliance::{
-    FUND, apply, approve, assign, code, correct, decline, hubei, issue, record,
-};
+use crate::cash::{fund, repay};
+use crate::compliance::{apply, approve, correct, decline, record};
 use crate::default::{give_back, money, purchase, sale, tonnes};
 use crate::fees::{charge, pay_out};
+use crate::fixture::*;
 use crate::freeze::lift;
-use crate::holder::{OFFICER, deposit};
 use crate::locks;
 use crate::offsets::{self, answer, item, offset_for, receive};
-use crate::rules_v9::{Checked, Plays, freeze, set};
-use crate::versions::CachedWorld;
-use crate::world::{
-    ABC, BUYER, ICBC, POOR, WINDOW_MS, World, cea, credit_code, date, to_trading, trade,
-};
 
 const DAY: &str = "2026-01-12";
 
@@ -63,7 +56,7 @@ fn commands(tonnes: i64, number: u64) -> Vec<Command> {
         Command::FailHeld { date, numbers: numbers.clone() },
         Command::RetryHeld { date, numbers },
         give_back(POOR, tonnes),
-        issue(POOR, cea(), tonnes),
+        issue_of(POOR, cea(), tonnes),
         to_trading(POOR, Quantity(tonnes)),
         deposit(POOR, fen),
         withdraw(POOR, ABC, Fen(fen)),

@@ -4,7 +4,7 @@ use registry_ledger::{
     AccountId, AccountKind, Command, DayState, FoundAccounts, Reason, SearchText, Trade,
 };
 
-use crate::world::{World, cea, credit_code, date, open_day, today, trade};
+use crate::fixture::*;
 
 fn named(names: &[&str]) -> World {
     let mut world = World::market();

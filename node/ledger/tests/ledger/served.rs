@@ -8,16 +8,9 @@ use registry_ledger::{
     calendar,
 };
 
-use crate::compliance::{
-    FUND, NOBODY, OWN, apply, approve, carry, ccer, code, decline, holding, hubei, issue, province,
-    record, sold, world, year,
-};
+use crate::compliance::{apply, approve, carry, decline, record, sold};
+use crate::fixture::*;
 use crate::freeze::freeze_account;
-use crate::journal::Replay;
-use crate::parameters::{set, under_market_rules};
-use crate::rejections::Row;
-use crate::versions::{built_under, pin_rules};
-use crate::world::{BUYER, POOR, SELLER, World, cea, date, hex};
 
 pub(crate) const FIRM: AccountId = SELLER;
 /// Of another province.
@@ -31,11 +24,11 @@ fn on(world: &mut World, day: &str) {
 /// A week before the deadline of 2025. The firm owes 1,000,000 t for it and has nothing; its
 /// province has 2,000,000 t, the helper 500.
 pub(crate) fn owing() -> World {
-    let mut world = under_market_rules(world());
+    let mut world = under_market_rules(with_provinces());
     on(&mut world, "2026-12-24");
     world.ok(record(FIRM, 2025, 1_000_000));
-    world.ok(issue(OWN, code(VINTAGE), 2_000_000));
-    world.ok(issue(HELPER, code(VINTAGE), 500));
+    world.ok(issue_of(OWN, code(VINTAGE), 2_000_000));
+    world.ok(issue_of(HELPER, code(VINTAGE), 500));
     world
 }
 
@@ -119,19 +112,19 @@ pub(crate) fn of_receipt(receipt: Receipt) -> ComplianceReceipt {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || (built_under(6, world), entrust(1))),
+    (Reason::RulesVersion, "rules_version", || (built_under(6, with_provinces), entrust(1))),
     (Reason::OtherProvince, "province", || (owing(), entrust_of(HELPER, 2025, VINTAGE, 1))),
     (Reason::AccountFrozen, "province", || (frozen(owing(), OWN), entrust(1))),
     (Reason::InsufficientHolding, "quantity_tco2e", || (owing(), entrust(2_000_001))),
     (Reason::VintageNotAllowed, "instrument", || (owing(), entrust_of(FIRM, 2025, "CEA-2020", 1))),
     (Reason::VintageNotAllowed, "instrument", || {
-        (after(owing(), [issue(OWN, ccer(), 1)]), entrust_of(FIRM, 2025, "CCER", 1))
+        (after(owing(), [issue_of(OWN, ccer(), 1)]), entrust_of(FIRM, 2025, "CCER", 1))
     }),
     (Reason::NoObligation, "year", || (owing(), entrust_of(FIRM, 2026, VINTAGE, 1))),
     (Reason::OverSurrender, "quantity_tco2e", || {
         (after(owing(), [entrust(1_000_000)]), entrust(1))
     }),
-    (Reason::RulesVersion, "rules_version", || (built_under(6, world), ask(1))),
+    (Reason::RulesVersion, "rules_version", || (built_under(6, with_provinces), ask(1))),
     (Reason::UnknownAccount, "helper_account_id", || (owing(), ask_of(NOBODY, VINTAGE, 1))),
     (Reason::AccountKind, "helper_account_id", || (owing(), ask_of(OWN, VINTAGE, 1))),
     (Reason::SelfTransfer, "helper_account_id", || (owing(), ask_of(FIRM, VINTAGE, 1))),
@@ -225,11 +218,11 @@ fn whoever_says_no_the_helper_keeps_its_tonnes_and_both_hear_of_it() {
 #[test]
 fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor_a_later_one() {
     let _rules = pin_rules(6);
-    let mut old = after(world(), [record(FIRM, 2020, 100), issue(FIRM, cea(), 1)]);
-    old.ok(issue(FIRM, code(VINTAGE), 1));
+    let mut old = after(with_provinces(), [record(FIRM, 2020, 100), issue_of(FIRM, cea(), 1)]);
+    old.ok(issue_of(FIRM, code(VINTAGE), 1));
     old.ok(Command::SetUsableUntil { instrument: cea(), usable_until: Some(date("2025-12-31")) });
     while old.ledger.rules_version() < 6 {
-        crate::rules::activate(&mut old);
+        activate_next_rules(&mut old);
     }
     on(&mut old, "2026-12-24");
     let mut new = under_market_rules(old.clone());
@@ -243,22 +236,24 @@ fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor
 
 #[test]
 fn rows_move_a_years_deadline_and_vintages() {
-    let mut world = after(owing(), [issue(FIRM, cea(), 9)]);
+    let mut world = after(owing(), [issue_of(FIRM, cea(), 9)]);
     let (old, of_2025) = (apply(FIRM, 2025, cea(), 1), Scope::Year(year(2025)));
     assert_eq!(world.refused(old.clone()).reason, Reason::VintageNotAllowed);
-    world.ok(set(Name::Vintages, of_2025, "2020-2025", None));
+    world.ok(set_for(Name::Vintages, of_2025, "2020-2025", None));
     world.ok(old.clone());
     on(&mut world, "2027-01-05");
     assert_eq!(world.refused(old.clone()).reason, Reason::VintageNotAllowed);
-    after(world.clone(), [set(Name::ArrearsVintages, of_2025, "2020", None), old.clone()]);
-    after(world, [set(Name::SurrenderDeadline, of_2025, "2027-01-15", None), old]);
+    after(world.clone(), [set_for(Name::ArrearsVintages, of_2025, "2020", None), old.clone()]);
+    after(world, [set_for(Name::SurrenderDeadline, of_2025, "2027-01-15", None), old]);
 }
 
 #[test]
 fn rows_give_base_and_share_of_a_carry_over() {
     let into = Scope::Year(year(2025));
-    let rows =
-        [set(Name::CarryOverBase, into, "7", None), set(Name::CarryOverShare, into, "50.5", None)];
+    let rows = [
+        set_for(Name::CarryOverBase, into, "7", None),
+        set_for(Name::CarryOverShare, into, "50.5", None),
+    ];
     let mut world = after(under_market_rules(sold()), rows);
     assert_eq!(world.refused(carry(FIRM, "CEA-2020", VINTAGE, 58)).reason, Reason::CarryOverLimit);
     world.ok(carry(FIRM, "CEA-2020", VINTAGE, 57));

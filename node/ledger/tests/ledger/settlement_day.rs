@@ -5,10 +5,7 @@ use registry_ledger::{
     TradeKind, TradeStatus,
 };
 
-use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, World, amend, cea, confirm, date, object, open_day,
-    resolve, settle, submit, today, trade,
-};
+use crate::fixture::*;
 
 fn day(world: &World) -> DaySummary {
     world.ledger.day(today()).unwrap()
@@ -78,7 +75,7 @@ fn a_disputed_day_is_amended_cleared_again_and_confirmed() {
     world.ok(submit(1, &[trade(1), trade(2), Trade { price: Price(4_400), ..trade(3) }]));
     world.advance(DayState::Cleared);
     let old_hash = day(&world).clearing_sha256;
-    world.ok(confirm([0; 32]));
+    world.ok(confirm_clearing([0; 32]));
     let disputed = day(&world);
     assert_eq!((disputed.state, &*disputed.dispute_reason), (DayState::Disputed, "HASH_MISMATCH"));
     assert!(!world.ledger.daily_price(cea(), today()).unwrap().settled);

@@ -1,7 +1,8 @@
 //! Ended pledges, repos and vouchers leave memory, and no command or query can tell.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex};
 
 use registry_ledger::{
@@ -10,18 +11,14 @@ use registry_ledger::{
     RepoState, RepoTerms, SpillFile, SurrenderState, VoucherFilter, VoucherStatus,
 };
 
-use crate::compliance::{self, assign, correct, hubei, record, shanghai};
+use crate::compliance::{self, correct, record};
 use crate::consents::consent;
+use crate::fixture::*;
 use crate::inclusive::{self, burn, redeem};
 use crate::lists::check_lists;
-use crate::pledge::{PLEDGEE, PLEDGOR, offer, offered};
+use crate::pledge::{self, offer, offered};
 use crate::pledge_steps::pledging;
-use crate::random::Random;
-use crate::rules_v9::{Plays, set};
-use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, SELLER, World, cea, issue, open_account, to_trading, trade,
-};
-use crate::{cash, control, controls, pledge, repo};
+use crate::repo;
 
 const OFFICER: &str = "registry/officer-1";
 const FIRMS: u32 = 10;
@@ -77,7 +74,7 @@ fn market() -> World {
         world = world.after([issue(account, Quantity(90_000)), to_trading(account, Quantity(500))]);
     }
     world = world.after(inclusive::two_platforms());
-    controls::basic(world).after([set(ParameterName::MinimumGroup, "3")])
+    basic(world).after([set(ParameterName::MinimumGroup, "3")])
 }
 
 /// Picks an existing number, usually a recent one, or the next number.
@@ -143,14 +140,14 @@ fn any_command(world: &mut World, random: &mut Random) -> Option<(String, Comman
         12..22 => any_repo_or_voucher(&world.ledger, random),
         22..34 => any_compliance(&world.ledger, random, firm),
         34 => consent(firm, bank, random.pick(&[None, Some("2022-06-30")])),
-        35 => cash::withdraw(firm, bank, Fen(1)),
+        35 => withdraw(firm, bank, Fen(1)),
         36 => {
             let (holder, key) = (format!("bank/{}", bank.0), [random.below(256) as u8; 32]);
             Command::Proof(ProofCommand::RegisterKey { holder, key, document: "key".to_owned() })
         }
         37 => {
             let maker = random.pick(&[OFFICER, "firm/1", "firm/1-b", "firm/2-a", "firm/10"]);
-            return Some((maker.to_owned(), control::propose(&issue(firm, Quantity(1)))));
+            return Some((maker.to_owned(), propose(&issue(firm, Quantity(1)))));
         }
         _ => {
             world.now.0 += random.pick(&[1, 4, 11]) * HOUR_MS;
@@ -200,7 +197,7 @@ fn reached(ledger: &Ledger) -> Vec<String> {
     let is_reduced = |it: &&registry_ledger::Surrender| {
         it.state == SurrenderState::Approved && ![10, 50, 100].contains(&it.quantity.0)
     };
-    let figures = ledger.public_figures(compliance::year(2020), crate::world::date("2022-03-01"));
+    let figures = ledger.public_figures(year(2020), date("2022-03-01"));
     let others = [
         ("excess returned", surrenders.iter().any(is_reduced)),
         ("group published", !figures.summary().groups.is_empty()),

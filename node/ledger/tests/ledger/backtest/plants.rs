@@ -7,7 +7,7 @@ use std::f64::consts::TAU;
 
 use registry_ledger::InstallationClass as Class;
 
-use crate::random::Random;
+use crate::fixture::*;
 
 /// Last year and this year. Neither is a leap year.
 pub(super) const MONTHS: usize = 24;

@@ -8,11 +8,8 @@ use registry_ledger::{
 };
 
 use super::plants::{Firm, Month};
-use crate::compliance::{self, year};
-use crate::pledge_products::{apply_file, row, version_15};
-use crate::rules_v9::Plays;
-use crate::versions::CachedWorld;
-use crate::world::World;
+use crate::fixture::*;
+use crate::pledge_products::{apply_file, row};
 
 /// Last year and this year. The allocation plan has benchmarks for both.
 const YEARS: [u32; 2] = [2025, 2026];
@@ -54,7 +51,7 @@ impl Registry {
     /// In July of this year, the firm has declared six months, and last year if it has one.
     pub(super) fn with(firm: &Firm) -> Self {
         static EMPTY: CachedWorld =
-            CachedWorld::new(|| version_15(compliance::world()).on("2026-07-20"));
+            CachedWorld::new(|| version_15(with_provinces()).on("2026-07-20"));
         let installations = firm.plants.iter().enumerate().map(|(number, it)| Installation {
             name: number.to_string(),
             class: it.class,

@@ -5,7 +5,7 @@ use registry_ledger::{
 };
 
 use super::state::{Model, storage_id};
-use crate::random::Random;
+use crate::fixture::*;
 
 /// Makes commands for a cluster as the model has it.
 pub(super) struct Workload {

@@ -13,14 +13,12 @@ use super::market::{
     BANKS, CLEARING_HOUSE, DEADLINE_DAY, EMISSIONS, FAIR_PRICE, FIRST, Market, OFFICERS, PUNCTUAL,
     TRADERS, YEAR,
 };
-use crate::compliance::{approve, hubei, record};
+use crate::compliance::{approve, record};
 use crate::controls::{
-    document, impose_with, order_of_officers, pay_frozen_money, payment, reverse_trade,
-    set_pending_recall,
+    document, impose_with, order_of_officers, pay_frozen_money, reverse_trade, set_pending_recall,
 };
-use crate::holder::{lift, restrict};
-use crate::rules_v9::freeze;
-use crate::world::{HOUR_MS, cea, open_day, trade};
+use crate::fixture::*;
+use crate::holder::lift;
 use crate::{auctions, cash};
 
 const EXCHANGE: &str = "exchange/sh";

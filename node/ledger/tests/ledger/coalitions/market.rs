@@ -16,15 +16,10 @@ use super::step::{Snapshot, Step, innermost};
 use super::value::Values;
 use super::{Coalition, Violation};
 use crate::cash::{fund, suspense};
-use crate::compliance::{assign, hubei, issue, record};
-use crate::control::{approval, propose};
-use crate::controls::{document, strict};
-use crate::holder::{allowance, order, set_limits};
-use crate::pledge::{self, DAY_MS};
-use crate::random::Random;
-use crate::rules_v9::{Plays, set};
-use crate::versions::CachedWorld;
-use crate::world::{ABC, HOUR_MS, ICBC, World, cea, credit_code, date, to_trading, trade};
+use crate::compliance::record;
+use crate::controls::document;
+use crate::fixture::*;
+use crate::pledge;
 
 /// Two honest firms that can always deliver and pay.
 pub(super) const TRADERS: [AccountId; 2] = [AccountId(1), AccountId(2)];
@@ -110,8 +105,8 @@ fn honest_parties() -> World {
         ControlsCommand::RegisterPerson { person: "Li".into(), identities, document: document() };
     let first_trade = Trade { price: Price(FAIR_PRICE), ..trade(1) };
     world.day("2021-12-24", &[first_trade], DayState::Final).after([
-        issue(PROVINCE, cea(), 5_000_000),
-        issue(RESERVE, cea(), 5_000_000),
+        issue_of(PROVINCE, cea(), 5_000_000),
+        issue_of(RESERVE, cea(), 5_000_000),
         set(Name::ReserveAccount, &RESERVE.0.to_string()),
         set(Name::RepaymentDays, "2"),
         set(Name::GraceDays, &GRACE_DAYS.to_string()),
@@ -133,7 +128,7 @@ fn with_borrowers_pledge(mut world: World, maturity: Date) -> World {
 /// Gives an account `tonnes` in each free position, and `fen` at each bank.
 fn endow(world: &mut World, account: AccountId, tonnes: i64, fen: i64) {
     if tonnes > 0 {
-        world.ok(issue(account, cea(), 2 * tonnes));
+        world.ok(issue_of(account, cea(), 2 * tonnes));
         world.ok(to_trading(account, Quantity(tonnes)));
     }
     for bank in BANKS.into_iter().filter(|_| fen > 0) {
@@ -173,7 +168,7 @@ impl Market {
             endow(&mut world, *account, tonnes, fen);
         }
         // With 4,000 t, the punctual firm depends on its purchase on the day of the deadline.
-        world.ok(issue(PUNCTUAL, cea(), random.pick(&[4_000, 20_000, 20_000])));
+        world.ok(issue_of(PUNCTUAL, cea(), random.pick(&[4_000, 20_000, 20_000])));
         let (maturity, overdue_day) = random.pick(&MATURITIES);
         let world = strict(with_borrowers_pledge(world, date(maturity)));
         let world = match coalition {

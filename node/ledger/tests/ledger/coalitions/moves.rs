@@ -12,12 +12,11 @@ use super::market::{
     BANKS, BORROWER, CLEARING_HOUSE, FIRST, Market, OFFICERS, PROVINCE, PUNCTUAL, RESERVE, ROGUE,
     SECOND, SECURED_FEN, TRADERS, YEAR, loan,
 };
-use crate::compliance::{apply, assign, cancel, issue, record, shanghai, year};
-use crate::controls::{order_of_officers, payment};
-use crate::holder::{close, give_help, order};
-use crate::pledge::{self, DAY_MS};
-use crate::world::{ABC, HOUR_MS, cea};
-use crate::{cash, default, fees, locks, opening, repo};
+use crate::compliance::{apply, cancel, record};
+use crate::controls::order_of_officers;
+use crate::fixture::*;
+use crate::holder::give_help;
+use crate::{cash, default, fees, locks, opening, pledge, repo};
 
 impl Market {
     pub(super) fn coalition_acts(&mut self) {
@@ -138,7 +137,7 @@ impl Market {
             quantity: Quantity(tonnes),
         };
         match self.random.below(9) {
-            0 | 1 => cash::withdraw(account, bank, Fen(money)),
+            0 | 1 => withdraw(account, bank, Fen(money)),
             2 => moved(FreePosition::Registered, tonnes),
             3 => moved(FreePosition::Trading, self.part_of(it.holding.trading.0)),
             4 => cancel(account, instrument, tonnes.min(1_000)),
@@ -224,7 +223,7 @@ impl Market {
             15 => {
                 // The second officer approves what a genuine document says, and remembers nothing.
                 let is_first = !std::mem::replace(&mut self.has_issued, true);
-                let mut issuance = issue(FIRST, cea(), 100_000);
+                let mut issuance = issue_of(FIRST, cea(), 100_000);
                 let Command::Issue { document, .. } = &mut issuance else { unreachable!() };
                 self.random.pick(&["Notice 7", "notice7"]).clone_into(document);
                 match is_first {

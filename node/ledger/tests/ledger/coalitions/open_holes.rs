@@ -9,13 +9,10 @@ use registry_ledger::{
 
 use crate::auctions::{announce, bid, notice};
 use crate::cash::fund;
-use crate::compliance::holding;
-use crate::controls::{available, payment, set_pending_recall, strict_13};
+use crate::controls::set_pending_recall;
 use crate::default::{overdue, purchase, sale};
-use crate::holder::{deposit, ok_as};
+use crate::fixture::*;
 use crate::pledge;
-use crate::rules_v9::{Plays, market};
-use crate::world::{GOODS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, today, trade};
 
 fn auction_at_any_price(day: &str) -> AuctionNotice {
     let quantity = Quantity(1_000);

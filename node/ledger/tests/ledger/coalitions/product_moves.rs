@@ -11,15 +11,11 @@ use sha2::{Digest as _, Sha256};
 use super::market::{
     BANKS, BORROWER, FIRST, INSURER, Market, OFFICERS, ROGUE, SECURED_FEN, TRADERS, YEAR,
 };
-use crate::compliance::{hubei, year};
-use crate::controls::payment;
-use crate::holder::ok_as;
-use crate::pledge::DAY_MS;
+use crate::fixture::*;
 use crate::pledge_products::{
     apply_file, end_undertaking, name_insurer, remove_insurer, row, take_over, terms, undertake,
     waive,
 };
-use crate::world::World;
 
 const PROVINCE_CLERK: &str = "province/42";
 const UNIT: &str = "unit 1";

@@ -10,9 +10,9 @@ use registry_ledger::{
 };
 
 use super::market::{DEADLINE_DAY, Market, OFFICERS, PUNCTUAL, YEAR};
-use crate::compliance::{apply, approve, correct, decline, hubei, year};
+use crate::compliance::{apply, approve, correct, decline};
 use crate::controls::document;
-use crate::world::cea;
+use crate::fixture::*;
 
 /// The days that a firm is given after an increase of its emissions or a declined application.
 pub(super) const GRACE_DAYS: i64 = 5;

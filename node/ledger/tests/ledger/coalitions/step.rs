@@ -6,7 +6,7 @@ use registry_ledger::{
 };
 
 use super::market::{ACCOUNTS, BANKS, INSURER, YEAR};
-use crate::compliance::year;
+use crate::fixture::*;
 
 /// What one account has and owes. Money is in fen, and arrays are in the order of [`BANKS`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -3,16 +3,13 @@
 use registry_ledger::{AccountId, BankId, Command, DayState, Fen, OpeningBooks, Reason};
 
 use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, assert_strict_since_13, available,
-    basic, both_modes, both_versions, next_event, payment, reverse_deposit,
+    assert_accepted, assert_newly_rejected, assert_rejected, assert_strict_since_13, both_modes,
+    both_versions, next_event, reverse_deposit,
 };
-use crate::cash::{confirm, fund, report, suspense, withdraw};
-use crate::holder::{OFFICER, deposit};
+use crate::cash::{confirm, fund, report, suspense};
+use crate::fixture::*;
 use crate::opening::{books, load};
 use crate::repo;
-use crate::rules_v9::{Checked, Plays, market};
-use crate::versions::pin_rules;
-use crate::world::{ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, date, trade};
 
 const NOT_THE_BANK: (Reason, &str) = (Reason::BankMustConfirm, "bank_id");
 

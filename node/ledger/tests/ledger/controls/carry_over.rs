@@ -3,15 +3,10 @@
 
 use registry_ledger::{Command, DayState, Quantity, RepoTerms, Trade, TradeKind, history};
 
-use super::{basic, both_modes, version_13};
+use super::both_modes;
 use crate::carry_over::{figures, later_vintage, limit};
-use crate::compliance::issue;
-use crate::holder::deposit;
+use crate::fixture::*;
 use crate::repo;
-use crate::rules_v9::{Checked, Plays, market};
-use crate::world::{
-    BUYER, GOODS, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, to_trading, trade,
-};
 
 /// Firm 1 sells 700,000 t on the exchange and takes `tonnes` back in a repo, on 30 December 2025.
 fn sold_and_taken_back(tonnes: i64, return_date: &str) -> World {
@@ -24,7 +19,7 @@ fn sold_and_taken_back(tonnes: i64, return_date: &str) -> World {
         return_date: date(return_date),
         ..repo::terms()
     };
-    let stock = [issue(BUYER, cea(), tonnes), to_trading(BUYER, Quantity(tonnes))];
+    let stock = [issue_of(BUYER, cea(), tonnes), to_trading(BUYER, Quantity(tonnes))];
     let world = basic(market().after(stock)).day("2025-12-30", &[sale], DayState::Final);
     world.after([
         deposit(SELLER, 10_000_000_000),
@@ -55,8 +50,8 @@ fn a_repo_that_returned_by_the_cut_off_does_not_count() {
 #[test]
 fn a_repo_that_failed_counts_as_a_purchase() {
     let world = sold_and_taken_back(700_000, "2025-12-31").on("2025-12-31");
-    let all_money = super::available(&world, BUYER);
-    let spent = crate::cash::withdraw(BUYER, ICBC, registry_ledger::Fen(all_money));
+    let all_money = available(&world, BUYER);
+    let spent = withdraw(BUYER, ICBC, registry_ledger::Fen(all_money));
     assert_eq!(limits(world.after([spent, Command::ExpireDue])), [1_060_000, 10_000]);
 }
 
@@ -86,7 +81,7 @@ fn a_trade_of_the_cut_off_day_is_held_by_its_buyer_whenever_it_is_delivered() {
 #[test]
 fn a_held_trade_of_the_cut_off_day_counts_only_if_it_settles() {
     let trades = [1, 2].map(|number| Trade { seller: POOR, ..trade(number) });
-    let it = Checked::new(version_13(market())).after([issue(POOR, cea(), 130)]);
+    let it = Checked::new(version_13(market())).after([issue_of(POOR, cea(), 130)]);
     let it = it.day("2025-12-31", &trades, DayState::Delivered).on("2026-01-01");
     let numbers = trades.map(|it| it.number).to_vec();
     let it =

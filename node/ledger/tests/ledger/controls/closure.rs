@@ -2,13 +2,11 @@
 
 use registry_ledger::{Command, DayState, Fen, ParameterName as Name, Quantity, Reason, Trade};
 
-use super::{assert_accepted, assert_newly_rejected, assert_rejected, both_modes, payment};
-use crate::cash::{confirm, withdraw};
-use crate::compliance::{FUND, issue, record};
+use super::{assert_accepted, assert_newly_rejected, assert_rejected, both_modes};
+use crate::cash::confirm;
+use crate::compliance::record;
 use crate::fees;
-use crate::holder::{OFFICER, close};
-use crate::rules_v9::{Plays, market, set};
-use crate::world::{ABC, POOR, cea, to_trading, trade};
+use crate::fixture::*;
 
 const IN_USE: (Reason, &str) = (Reason::AccountInUse, "account_id");
 
@@ -24,8 +22,11 @@ fn an_emitter_needs_its_emissions_of_this_year_and_the_last() {
 
 #[test]
 fn an_account_that_traded_pays_its_fees_first() {
-    let before =
-        [set(Name::TradingFee, "0.25"), issue(FUND, cea(), 100), to_trading(FUND, Quantity(100))];
+    let before = [
+        set(Name::TradingFee, "0.25"),
+        issue_of(FUND, cea(), 100),
+        to_trading(FUND, Quantity(100)),
+    ];
     let world = market().after(before).day(
         "2021-12-16",
         &[Trade { seller: FUND, ..trade(1) }],

@@ -6,13 +6,9 @@ use registry_ledger::{
 };
 
 use super::frozen_money::{money, pay};
-use super::{assert_needs_version_13, assert_rejected, cash_at, version_13};
-use crate::compliance::{holding, issue};
-use crate::freeze::{execute, impose, lift};
-use crate::holder::{OFFICER, deposit};
-use crate::rules_v9::{Checked, Plays, market};
-use crate::versions::pin_rules;
-use crate::world::{ABC, BUYER, ICBC, POOR, World, cea, date, to_trading};
+use super::{assert_needs_version_13, assert_rejected, cash_at};
+use crate::fixture::*;
+use crate::freeze::{execute, lift};
 
 pub(crate) fn impose_with(target: FreezeTarget, queues: bool, last_day: Option<&str>) -> Command {
     let terms = FreezeTerms { expires_on: last_day.map(date), queues };
@@ -31,7 +27,7 @@ pub(super) fn tonnes(tonnes: i64) -> FreezeTarget {
 /// Firm 3 has 600 t registered, 400 t in trading and 1,000 fen.
 pub(super) fn defendant() -> World {
     market().after([
-        issue(POOR, cea(), 1_000),
+        issue_of(POOR, cea(), 1_000),
         to_trading(POOR, Quantity(400)),
         deposit(POOR, 1_000),
     ])

@@ -5,16 +5,11 @@ use registry_ledger::{
     ParameterName as Name, Price, Quantity, Reason, Trade, TradeKind, TradeNumber,
 };
 
-use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, both_modes, document, payment, strict,
-};
+use super::{assert_accepted, assert_newly_rejected, assert_rejected, both_modes, document};
 use crate::auctions::{announce, bid, notice};
 use crate::cash::{cover, fund, repay};
-use crate::compliance::{FUND, holding};
 use crate::default::{overdue, purchase, sale, tonnes};
-use crate::holder::{OFFICER, deposit};
-use crate::rules_v9::{Checked, Plays, freeze, set};
-use crate::world::{ABC, HOUR_MS, ICBC, POOR, World, cea, date, fail, today, trade};
+use crate::fixture::*;
 
 const BEYOND: (Reason, &str) = (Reason::CoverLimit, "trade_number");
 /// The price of one test trade, in fen.
@@ -169,5 +164,5 @@ fn the_security_is_not_taken_from_a_frozen_account_or_without_a_reserve_account(
 fn a_courts_freeze_of_tonnes_leaves_the_security_intact() {
     let target = FreezeTarget::Tonnes { account: POOR, instrument: cea(), quantity: Quantity(1) };
     let mut it = debtor(0);
-    assert_eq!(it.refused(crate::freeze::impose(target)).reason, Reason::InsufficientHolding);
+    assert_eq!(it.refused(impose(target)).reason, Reason::InsufficientHolding);
 }

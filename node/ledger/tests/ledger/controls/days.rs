@@ -6,13 +6,9 @@ use registry_ledger::{
     TOPUP_NOTICE_MS,
 };
 
-use super::{
-    assert_newly_rejected, assert_rejected, basic, both_modes, document, order_of_officers, strict,
-};
+use super::{assert_newly_rejected, assert_rejected, both_modes, document, order_of_officers};
 use crate::default::sale;
-use crate::holder::OFFICER;
-use crate::rules_v9::{Checked, Plays, market};
-use crate::world::{BUYER, HOUR_MS, POOR, WINDOW_MS, World, date, fail, open_day, today, trade};
+use crate::fixture::*;
 
 const SECOND_OFFICER: (Reason, &str) = (Reason::SecondOfficerNeeded, "");
 

@@ -7,13 +7,10 @@ use registry_ledger::{
 
 use super::{assert_newly_rejected, both_modes};
 use crate::cash::fund;
-use crate::compliance::{FUND, cancel, issue, record, shanghai};
+use crate::compliance::{cancel, record};
 use crate::default::{overdue, purchase};
-use crate::holder::{
-    OFFICER, allowance, ask_help, deposit, give_help, ok_as, pay, set_limits, transfer,
-};
-use crate::rules_v9::Plays;
-use crate::world::{BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, fail, to_trading};
+use crate::fixture::*;
+use crate::holder::{ask_help, give_help, pay, transfer};
 use crate::{locks, pledge, repo};
 
 const DEBTOR: &str = "firm/3";
@@ -22,13 +19,13 @@ const DEBTOR: &str = "firm/3";
 fn before_the_debt() -> World {
     let before = [
         fund(ICBC, Fen(430_600)),
-        issue(POOR, cea(), 5_000),
+        issue_of(POOR, cea(), 5_000),
         to_trading(POOR, Quantity(100)),
         set_limits(POOR, Some(allowance(1_000_000, 100_000_000))),
         record(SELLER, 2020, 100),
         ask_help(SELLER, POOR),
     ];
-    super::basic(overdue(before, &[purchase(1)]))
+    basic(overdue(before, &[purchase(1)]))
 }
 
 fn in_debt(world: World) -> World {

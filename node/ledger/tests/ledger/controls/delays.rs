@@ -6,13 +6,11 @@ use registry_ledger::{
     AccountId, Command, ComplianceCommand, DayState, Quantity, Trade, TradeNumber,
 };
 
-use super::{document, version_13, versions_12_and_13};
-use crate::compliance::{apply, approve, decline, hubei, issue, record, year};
+use super::{document, versions_12_and_13};
+use crate::compliance::{apply, approve, decline, record};
 use crate::default::sale;
+use crate::fixture::*;
 use crate::holder::{ask_help, give_help};
-use crate::rules_v9::{Checked, Plays, market};
-use crate::versions::pin_rules;
-use crate::world::{ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, to_trading, trade};
 
 fn status(it: &Checked, account: AccountId, on: &str) -> ObligationStatus {
     let line = it.world.ledger.obligation(account, year(2020), None).unwrap();
@@ -90,7 +88,7 @@ fn a_late_delivery_excuses_only_the_net_purchase() {
         ..trade(2)
     };
     for (emitted, expected) in [(70, Open), (71, InArrears)] {
-        let stock = [issue(BUYER, cea(), 30), to_trading(BUYER, Quantity(30))];
+        let stock = [issue_of(BUYER, cea(), 30), to_trading(BUYER, Quantity(30))];
         let world =
             market().after(stock).after([record(BUYER, 2020, emitted), record(SELLER, 2020, 1)]);
         let it = delivered_on(
@@ -104,7 +102,7 @@ fn a_late_delivery_excuses_only_the_net_purchase() {
 /// Firm 2 emitted 100 t. Its purchase of the deadline day is held, because the seller has not moved
 /// its allowances to trading.
 fn held_purchase() -> World {
-    let world = market().after([record(BUYER, 2020, 100), issue(POOR, cea(), 100)]);
+    let world = market().after([record(BUYER, 2020, 100), issue_of(POOR, cea(), 100)]);
     world.day("2021-12-31", &[sale(1)], DayState::Delivered)
 }
 
@@ -135,7 +133,11 @@ fn a_held_purchase_that_officers_cover_after_the_deadline_has_days_of_grace() {
 
 /// Firm 1 emitted 100 t, and has asked firm 2 to surrender them.
 pub(super) fn asked_for_help() -> World {
-    market().after([record(SELLER, 2020, 100), issue(BUYER, cea(), 100), ask_help(SELLER, BUYER)])
+    market().after([
+        record(SELLER, 2020, 100),
+        issue_of(BUYER, cea(), 100),
+        ask_help(SELLER, BUYER),
+    ])
 }
 
 #[test]
@@ -173,7 +175,7 @@ fn entrust(tonnes: i64) -> Command {
 #[test]
 fn an_entrusted_surrender_after_the_deadline_is_punctual_but_the_firms_own_part_is_not() {
     let _rules = pin_rules(12);
-    let world = market().after([record(SELLER, 2020, 100), issue(SELLER, cea(), 1)]);
+    let world = market().after([record(SELLER, 2020, 100), issue_of(SELLER, cea(), 1)]);
     let own = [entrust(99), apply(SELLER, 2020, cea(), 1), approve(hubei(), 2)];
     for (commands, expected) in [(vec![entrust(100)], Met), (own.to_vec(), MetLate)] {
         let statuses = versions_12_and_13(world.clone())

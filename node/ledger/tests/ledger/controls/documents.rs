@@ -3,14 +3,11 @@
 use registry_ledger::{AccountId, Command, ParameterName as Name, Quantity, Reason, Reversible};
 
 use super::{
-    assert_newly_rejected, assert_rejected, basic, both_modes, both_versions, next_event, reverse,
-    strict, version_13, versions_12_and_13,
+    assert_newly_rejected, assert_rejected, both_modes, both_versions, next_event, reverse,
+    versions_12_and_13,
 };
-use crate::compliance::{self, allocate, code, recall};
-use crate::holder::OFFICER;
-use crate::rules_v9::{Checked, Plays, market, set};
-use crate::versions::pin_rules;
-use crate::world::{BUYER, POOR, SELLER, cea};
+use crate::compliance::{allocate, recall};
+use crate::fixture::*;
 
 const USED: (Reason, &str) = (Reason::DocumentUsed, "document");
 
@@ -21,12 +18,11 @@ pub(super) fn issue(account: AccountId, tonnes: i64, document: &str) -> Command 
 
 #[test]
 fn a_second_issuance_is_rejected_however_its_document_is_written() {
-    let world =
-        basic(market()).after([issue(POOR, 5, "Notice 7"), compliance::issue(POOR, cea(), 1)]);
+    let world = basic(market()).after([issue(POOR, 5, "Notice 7"), issue_of(POOR, cea(), 1)]);
     for again in [issue(POOR, 5, "Notice 7"), issue(POOR, 6, "ｎｏｔｉｃｅ７")] {
         assert_newly_rejected(both_modes(world.clone()), OFFICER, again, USED);
     }
-    let of_other_vintage = compliance::issue(POOR, code("CEA-2021"), 1);
+    let of_other_vintage = issue_of(POOR, code("CEA-2021"), 1);
     let others = [issue(POOR, 5, "Notice 8"), issue(BUYER, 5, "Notice 7"), of_other_vintage];
     Checked::new(strict(world)).after(others);
 }

@@ -4,11 +4,10 @@ use registry_ledger::ObligationStatus::Met;
 use registry_ledger::{Command, ControlsCommand, Quantity, Reason};
 
 use super::punctuality::{apply, owing, status, surrendered};
-use super::{assert_rejected, basic, document};
-use crate::compliance::{approve, correct, holding, hubei, issue};
-use crate::holder::{OFFICER, ask_help, give_help};
-use crate::rules_v9::{Checked, Plays};
-use crate::world::{BUYER, SELLER, cea};
+use super::{assert_rejected, document};
+use crate::compliance::{approve, correct};
+use crate::fixture::*;
+use crate::holder::{ask_help, give_help};
 
 const TOO_MUCH: (Reason, &str) = (Reason::OutOfRange, "quantity_tco2e");
 
@@ -34,7 +33,7 @@ fn exactly_the_excess_goes_back_and_the_year_stays_met() {
 
 #[test]
 fn a_helpers_allowances_go_back_to_the_helper_up_to_what_it_gave() {
-    let help = [issue(BUYER, cea(), 100), ask_help(SELLER, BUYER), give_help(BUYER, 1)];
+    let help = [issue_of(BUYER, cea(), 100), ask_help(SELLER, BUYER), give_help(BUYER, 1)];
     let own = [approve(hubei(), 1), apply(900), approve(hubei(), 2), correct(1, 0)];
     let mut it = Checked::new(basic(owing().after(help).after(own)));
     assert_rejected(&mut it, OFFICER, return_excess(1, 101), TOO_MUCH);

@@ -5,15 +5,10 @@ use registry_ledger::{Command, FreezeCommand, FreezeId, FreezeTarget, PledgeId, 
 
 use super::court_queue::{defendant, impose_with, positions, queue, ranks, tonnes};
 use super::frozen_money::money;
-use super::{
-    assert_accepted, assert_needs_version_13, assert_rejected, cash_at, document, version_13,
-};
-use crate::freeze::{impose, lift};
-use crate::holder::OFFICER;
+use super::{assert_accepted, assert_needs_version_13, assert_rejected, cash_at, document};
+use crate::fixture::*;
+use crate::freeze::lift;
 use crate::pledge;
-use crate::rules_v9::{Checked, Plays};
-use crate::versions::pin_rules;
-use crate::world::{HOUR_MS, ICBC, POOR, date};
 
 pub(super) fn until(target: FreezeTarget, last_day: &str) -> Command {
     impose_with(target, false, Some(last_day))

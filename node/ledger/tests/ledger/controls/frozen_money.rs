@@ -8,16 +8,10 @@ use registry_ledger::{BankId, Command, Fen, FreezeCommand, FreezeId, FreezeTarge
 use super::banks::difference;
 use super::court_queue::{defendant, tonnes};
 use super::freeze_expiry::until;
-use super::{
-    assert_needs_version_13, assert_rejected, cash_at, document, version_13, versions_12_and_13,
-};
-use crate::cash::{fee, withdraw};
-use crate::compliance::NOBODY;
-use crate::freeze::{execute, impose, lift};
-use crate::holder::OFFICER;
-use crate::rules_v9::{Checked, Plays, freeze};
-use crate::versions::pin_rules;
-use crate::world::{ABC, BUYER, ICBC, MONEY, POOR, World};
+use super::{assert_needs_version_13, assert_rejected, cash_at, document, versions_12_and_13};
+use crate::cash::fee;
+use crate::fixture::*;
+use crate::freeze::{execute, lift};
 
 const TOO_LITTLE: (Reason, &str) = (Reason::InsufficientCash, "amount_yuan");
 

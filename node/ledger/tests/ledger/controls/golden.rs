@@ -4,17 +4,13 @@ use registry_ledger::{Command, DayState, Fen, PROOFS, Sector};
 use sha2::{Digest as _, Sha256};
 
 use super::cover::{PRICE, short_buyer, take_security};
-use super::{basic, document, next_event, reverse_deposit, strict};
-use super::{days, documents, excess, persons, pledges, punctuality, sectors};
+use super::{
+    days, document, documents, excess, next_event, persons, pledges, punctuality, reverse_deposit,
+    sectors,
+};
 use crate::cash::{repay, report};
 use crate::compliance::correct;
-use crate::holder::{OFFICER, deposit, ok_as};
-use crate::rules_v9::{Plays, market};
-use crate::rules_v9_golden::{
-    CEA, DAY, FIRST, assert_events, assert_record, has_record, signed, text,
-};
-use crate::versions::{built_under, pin_rules};
-use crate::world::{BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, date, fail, hex};
+use crate::fixture::*;
 use crate::{pledge, repo};
 
 /// A number below 128, which takes one byte.
@@ -56,12 +52,12 @@ fn corrections_are_golden() {
     assert_record(&mut world, &format!("3e {event:016x}"), &small(event + 1));
 
     let mut world = basic(punctuality::surrendered()).after([correct(1, 990)]);
-    let returned = format!("ab 01 01 {ruling} 02 01 01 {CEA} 01 14 02 {CEA} 0a 13");
+    let returned = format!("ab 01 01 {ruling} 02 01 01 {CEA_HEX} 01 14 02 {CEA_HEX} 0a 13");
     assert_events(&mut world, excess::return_excess(1, 10), &[&returned]);
 
     let mut world = days::held();
     let deadline = world.now.0 + HOUR_MS;
-    let shortened = format!("af {DAY} {} 02 02 03 {ruling} 00", signed(deadline));
+    let shortened = format!("af {DAY_HEX} {} 02 02 03 {ruling} 00", signed(deadline));
     assert_events(&mut world, days::shorten_to(deadline), &[&shortened]);
 }
 
@@ -69,17 +65,18 @@ fn corrections_are_golden() {
 fn a_security_is_golden() {
     let _rules = pin_rules(1);
     let (mut world, repay_by) = (strict(short_buyer(0)), format!("{:08x}", 20_211_221));
-    let secured =
-        format!("ac {DAY} 01 03 66 {repay_by} 02 01 03 {CEA} 03 c701 01 03 {CEA} 04 c801");
+    let secured = format!(
+        "ac {DAY_HEX} 01 03 66 {repay_by} 02 01 03 {CEA_HEX} 03 c701 01 03 {CEA_HEX} 04 c801"
+    );
     assert_events(&mut world, fail(&[1]), &["", "", &secured]);
-    assert_record(&mut world, "3b 00000003 0066", &format!("{repay_by} 01 {CEA} c801"));
+    assert_record(&mut world, "3b 00000003 0066", &format!("{repay_by} 01 {CEA_HEX} c801"));
 
     let ruling = text(&document());
-    let taken = format!("ae 03 66 00 {ruling} 02 01 03 {CEA} 04 c701 01 05 {CEA} 01 c801");
+    let taken = format!("ae 03 66 00 {ruling} 02 01 03 {CEA_HEX} 04 c701 01 05 {CEA_HEX} 01 c801");
     assert_events(&mut world.clone().on("2021-12-22"), take_security(), &[&taken]);
 
-    ok_as(&mut world, "bank/102", super::payment("P1", deposit(POOR, PRICE)));
-    let released = format!("ad 03 66 02 01 03 {CEA} 04 c701 01 03 {CEA} 03 c801");
+    ok_as(&mut world, "bank/102", payment("P1", deposit(POOR, PRICE)));
+    let released = format!("ad 03 66 02 01 03 {CEA_HEX} 04 c701 01 03 {CEA_HEX} 03 c801");
     assert_events(&mut world, repay(POOR, ICBC, Fen(PRICE)), &["", &released]);
     assert!(!has_record(&world, 59));
 }
@@ -90,15 +87,15 @@ fn a_maximum_secured_amount_and_a_margin_price_are_golden() {
     let (mut world, ceiling) = (strict(pledge::active()), signed(5_000_000));
     let entered = format!("b0 01 01 66 {ceiling} {} 00", text(&document()));
     assert_events(&mut world, pledges::set_ceiling(5_000_000), &[&entered]);
-    assert_record(&mut world, &format!("3c {FIRST}"), &ceiling);
+    assert_record(&mut world, &format!("3c {FIRST_HEX}"), &ceiling);
 
     let (friday, price) = (date("2021-12-17"), signed(3_900));
     let world = world.day("2021-12-17", &[pledges::cheap(1, 1_000)], DayState::Delivered);
     let (mut world, day) =
         (world.after([Command::IssueStatements(friday)]), format!("{:08x}", 20_211_217));
-    let prices = format!("b1 {day} 01 {CEA} {price} 00");
+    let prices = format!("b1 {day} 01 {CEA_HEX} {price} 00");
     assert_events(&mut world, Command::FinalizeDay(friday), &["", &prices]);
-    assert_record(&mut world, &format!("3d {CEA}"), &format!("{day} {price}"));
+    assert_record(&mut world, &format!("3d {CEA_HEX}"), &format!("{day} {price}"));
 }
 
 #[test]

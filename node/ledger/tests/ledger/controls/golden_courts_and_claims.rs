@@ -10,18 +10,12 @@ use super::golden::small;
 use super::locked_proceeds::{short_seller, take_proceeds};
 use super::pending_recalls::set_pending;
 use super::trade_reversals::{objected, reversal};
-use super::{basic, delays, document, documents, next_event, payment, strict, version_13};
-use crate::cash::withdraw;
-use crate::compliance::{decline, hubei, issue, record};
+use super::{delays, document, documents, next_event};
+use crate::compliance::{decline, record};
 use crate::default::{self, give_back, overdue, sale};
-use crate::freeze::{impose, lift};
-use crate::holder::{ask_help, deposit, give_help, ok_as, restarted};
-use crate::rules_v9::{Checked, Plays, freeze, market};
-use crate::rules_v9_golden::{
-    CEA, DAY, FIRST, assert_events, assert_record, has_record, signed, text,
-};
-use crate::versions::pin_rules;
-use crate::world::{ABC, BUYER, ICBC, POOR, SELLER, World, cea, fail, hex, object, resolve, trade};
+use crate::fixture::*;
+use crate::freeze::lift;
+use crate::holder::{ask_help, give_help};
 
 fn day(digits: u32) -> String {
     format!("{digits:08x}")
@@ -43,10 +37,10 @@ fn frozen_money_its_last_day_and_its_queue_are_golden() {
     let (mut world, ruling) = (version_13(defendant()), text(&document()));
     let (target, order) = (format!("04 03 66 {}", signed(1_000)), text("court") + &text("order"));
     let frozen = format!("39 01 {target} 03 {order} 00 {}", reserved("66", 1_000));
-    let last_day = format!("b4 01 03 {DAY} 00 00");
+    let last_day = format!("b4 01 03 {DAY_HEX} 00 00");
     assert_events(&mut world, until(money(1_000), "2021-12-16"), &[&frozen, &last_day]);
-    assert_record(&mut world, &format!("42 {FIRST}"), DAY);
-    assert_record(&mut world, &format!("43 {FIRST}"), &signed(1_000));
+    assert_record(&mut world, &format!("42 {FIRST_HEX}"), DAY_HEX);
+    assert_record(&mut world, &format!("43 {FIRST_HEX}"), &signed(1_000));
 
     let frozen = format!("39 02 04 03 66 28 03 {order} 00 00");
     assert_events(&mut world, queue(money(20)), &[&frozen, "b5 02 03 00 28 00"]);
@@ -81,17 +75,17 @@ fn a_reversed_trade_is_golden() {
     let _rules = pin_rules(1);
     let (mut world, ruling) = (version_13(objected()), text(&document()));
     let (event, more, less) = (small(next_event(&world)), signed(PRICE), signed(-PRICE));
-    let allowances = format!("01 02 {CEA} 03 c701 01 01 {CEA} 02 c801");
+    let allowances = format!("01 02 {CEA_HEX} 03 c701 01 01 {CEA_HEX} 02 c801");
     let money = format!("03 01 67 01 {less} 03 02 66 01 {more} 04 67 02 {more} 04 66 02 {less}");
     assert_events(
         &mut world,
         reversal(),
-        &[&format!("bb {DAY} 01 {ruling} 06 {allowances} {money}")],
+        &[&format!("bb {DAY_HEX} 01 {ruling} 06 {allowances} {money}")],
     );
     assert_record(
         &mut world,
-        &format!("45 {DAY} {FIRST}"),
-        &format!("{event} 02 01 {CEA} c801 {more}"),
+        &format!("45 {DAY_HEX} {FIRST_HEX}"),
+        &format!("{event} 02 01 {CEA_HEX} c801 {more}"),
     );
 }
 
@@ -99,17 +93,21 @@ fn a_reversed_trade_is_golden() {
 fn locked_proceeds_are_golden() {
     let _rules = pin_rules(1);
     let (mut world, repay_by) = (strict(version_13(short_seller(0))), day(20_211_221));
-    let locked = format!("bc {DAY} 01 03 67 {CEA} {repay_by} {}", reserved("67", PRICE));
+    let locked = format!("bc {DAY_HEX} 01 03 67 {CEA_HEX} {repay_by} {}", reserved("67", PRICE));
     assert_events(&mut world, fail(&[1]), &["", "", &locked]);
     let (more, less) = (signed(PRICE), signed(-PRICE));
-    assert_record(&mut world, &format!("46 00000003 {CEA} 0067"), &format!("{repay_by} {more}"));
+    assert_record(
+        &mut world,
+        &format!("46 00000003 {CEA_HEX} 0067"),
+        &format!("{repay_by} {more}"),
+    );
 
     let ruling = text(&document());
-    let taken = format!("be 03 67 {CEA} 00 {ruling} 02 03 03 67 02 {less} 04 67 04 {more}");
+    let taken = format!("be 03 67 {CEA_HEX} 00 {ruling} 02 03 03 67 02 {less} 04 67 04 {more}");
     assert_events(&mut world.clone().on("2021-12-22"), take_proceeds(ABC), &[&taken]);
 
-    world.ok(issue(POOR, cea(), 100));
-    let unlocked = format!("bd 03 67 {CEA} {}", released("67", PRICE));
+    world.ok(issue_of(POOR, cea(), 100));
+    let unlocked = format!("bd 03 67 {CEA_HEX} {}", released("67", PRICE));
     assert_events(&mut world, give_back(POOR, 100), &["", &unlocked]);
     assert!(!has_record(&world, 70));
 }
@@ -118,9 +116,9 @@ fn locked_proceeds_are_golden() {
 fn a_pending_recall_is_golden() {
     let _rules = pin_rules(1);
     let mut world = version_13(market());
-    let set = format!("bf 03 {CEA} 28 {} 00", text(&document()));
+    let set = format!("bf 03 {CEA_HEX} 28 {} 00", text(&document()));
     assert_events(&mut world, set_pending(POOR, 20), &[&set]);
-    assert_record(&mut world, &format!("47 00000003 {CEA}"), "28");
+    assert_record(&mut world, &format!("47 00000003 {CEA_HEX}"), "28");
 }
 
 #[test]
@@ -135,7 +133,7 @@ fn older_commands_write_the_records_of_delays_and_issuances_only_under_version_1
     assert!(!has_record(&declined(basic(delays::asked_for_help())), 73));
     let mut world = declined(version_13(delays::asked_for_help()));
     let event = small(next_event(&world) - 1);
-    assert_record(&mut world, &format!("49 {FIRST}"), &event);
+    assert_record(&mut world, &format!("49 {FIRST_HEX}"), &event);
 
     let repeated =
         |world: World| world.after([5, 6].map(|t| documents::issue(POOR, t, "Notice 7")));
@@ -147,7 +145,7 @@ fn older_commands_write_the_records_of_delays_and_issuances_only_under_version_1
 
 #[test]
 fn a_ledger_with_every_new_record_loads_to_the_same_state() {
-    let before = [record(SELLER, 2020, 100), issue(BUYER, cea(), 100), ask_help(SELLER, BUYER)];
+    let before = [record(SELLER, 2020, 100), issue_of(BUYER, cea(), 100), ask_help(SELLER, BUYER)];
     let world = overdue(default::tonnes(0, 100).into_iter().chain(before), &[trade(1), sale(2)]);
     let repeated = [5, 6].map(|tonnes| documents::issue(SELLER, tonnes, "Notice 7"));
     let world = version_13(world).after(repeated).after([give_help(BUYER, 1), decline(hubei(), 1)]);

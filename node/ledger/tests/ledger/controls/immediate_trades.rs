@@ -4,12 +4,8 @@ use registry_ledger::{DayState, Quantity, Reason, Trade};
 
 use super::cover::PRICE;
 use super::{assert_accepted, assert_strict_since_13};
-use crate::compliance::issue;
 use crate::default::{purchase, sale};
-use crate::holder::{OFFICER, deposit};
-use crate::rules_v9::{Plays, market};
-use crate::versions::pin_rules;
-use crate::world::{POOR, cea, settle, to_trading};
+use crate::fixture::*;
 
 fn of(tonnes: i64, trade: Trade) -> registry_ledger::Command {
     settle(Trade { quantity: Quantity(tonnes), ..trade })
@@ -29,7 +25,7 @@ fn an_immediate_purchase_takes_only_money_that_no_accepted_trade_needs() {
 #[test]
 fn an_immediate_sale_takes_only_allowances_that_no_accepted_trade_needs() {
     let _rules = pin_rules(12);
-    let world = market().after([issue(POOR, cea(), 101), to_trading(POOR, Quantity(101))]);
+    let world = market().after([issue_of(POOR, cea(), 101), to_trading(POOR, Quantity(101))]);
     let world = world.day("2021-12-16", &[sale(1)], DayState::Open);
     let expected = (Reason::OwedForTrades, "quantity_tco2e");
     let mut it = assert_strict_since_13(world, OFFICER, of(2, sale(2)), expected);

@@ -6,16 +6,11 @@ use registry_ledger::{
 };
 
 use super::cover::PRICE;
-use super::{assert_rejected, cash_at, document, strict, strict_13, three_regimes};
+use super::{assert_rejected, cash_at, document, three_regimes};
 use crate::auctions::{announce, bid, notice};
 use crate::cash::fund;
-use crate::compliance::issue;
 use crate::default::{give_back, overdue, sale, tonnes};
-use crate::freeze::impose;
-use crate::holder::OFFICER;
-use crate::rules_v9::{Checked, Plays, freeze};
-use crate::versions::pin_rules;
-use crate::world::{ABC, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, trade};
+use crate::fixture::*;
 
 pub(super) fn take_proceeds(bank: BankId) -> Command {
     let (account, instrument, document) = (POOR, cea(), document());
@@ -77,8 +72,11 @@ fn a_seller_in_default_cannot_pass_the_proceeds_to_a_friend() {
 fn the_proceeds_at_all_banks_are_unlocked_with_the_last_returned_tonne() {
     let elsewhere = Trade { seller_bank: ICBC, ..sale(2) };
     let world = strict_13(overdue(tonnes(0, 1_000), &[sale(1), elsewhere]));
-    let it =
-        Checked::new(world).after([fail(&[1, 2]), issue(POOR, cea(), 200), give_back(POOR, 199)]);
+    let it = Checked::new(world).after([
+        fail(&[1, 2]),
+        issue_of(POOR, cea(), 200),
+        give_back(POOR, 199),
+    ]);
     assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[0, PRICE]; 2]);
     let it = it.after([give_back(POOR, 1)]);
     assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[PRICE, 0]; 2]);
@@ -123,8 +121,11 @@ fn the_reserve_takes_whole_tonnes_at_the_last_close_after_the_last_day_to_repay(
 fn a_taking_that_ends_the_debt_unlocks_the_proceeds_at_other_banks() {
     let elsewhere = Trade { seller_bank: ICBC, ..sale(2) };
     let world = strict_13(overdue(tonnes(0, 1_000), &[sale(1), elsewhere]));
-    let it =
-        Checked::new(world).after([fail(&[1, 2]), issue(POOR, cea(), 150), give_back(POOR, 150)]);
+    let it = Checked::new(world).after([
+        fail(&[1, 2]),
+        issue_of(POOR, cea(), 150),
+        give_back(POOR, 150),
+    ]);
     let it = it.on("2021-12-22").after([take_proceeds(ABC)]);
     assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[PRICE, 0], [PRICE / 2, 0]]);
 }

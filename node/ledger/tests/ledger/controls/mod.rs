@@ -35,8 +35,8 @@ mod time_setback;
 mod trade_reversals;
 
 use registry_ledger::{
-    AccountId, BankId, BankReference, Command, ControlsCommand, FINANCIAL_CONTROLS,
-    FREEZES_HAVE_TERMS, Fen, PROOFS, ParameterName as Name, Reason, Receipt, Reversible, Scope,
+    AccountId, BankId, Command, ControlsCommand, FINANCIAL_CONTROLS, Fen, PROOFS,
+    ParameterName as Name, Reason, Receipt, Reversible, Scope,
 };
 
 pub(crate) use self::court_queue::impose_with;
@@ -44,32 +44,9 @@ pub(crate) use self::frozen_money::pay as pay_frozen_money;
 pub(crate) use self::pending_recalls::set_pending as set_pending_recall;
 pub(crate) use self::trade_reversals::reverse_trade;
 use crate::cash::{self, fee, fund};
-use crate::compliance::{cancel, issue, year};
-use crate::control::{approval, propose};
+use crate::compliance::cancel;
 use crate::default::{overdue, purchase};
-use crate::holder::{OFFICER, deposit, why};
-use crate::parameters;
-use crate::rejections::Row;
-use crate::rules_v9::{Checked, Plays, market, set};
-use crate::versions::{at_least, built_under, exactly};
-use crate::world::{BUYER, ICBC, POOR, World, cea};
-
-pub(crate) fn basic(world: World) -> World {
-    at_least(FINANCIAL_CONTROLS, world)
-}
-
-pub(crate) fn strict(world: World) -> World {
-    basic(world).after([set(Name::Controls, "strict")])
-}
-
-/// The world under version 13 or later, in the mode that it has.
-pub(crate) fn version_13(world: World) -> World {
-    at_least(FREEZES_HAVE_TERMS, world)
-}
-
-pub(crate) fn strict_13(world: World) -> World {
-    strict(version_13(world))
-}
+use crate::fixture::*;
 
 fn versions_12_and_13(world: World) -> [Checked; 2] {
     [exactly(FINANCIAL_CONTROLS, world.clone()), version_13(world)].map(Checked::new)
@@ -150,10 +127,6 @@ fn next_event(world: &World) -> u64 {
     ledger.journal().leaves() + 1
 }
 
-pub(crate) fn available(world: &World, account: AccountId) -> i64 {
-    world.ledger.account(account).unwrap().cash.iter().map(|(_, cash)| cash.available.0).sum()
-}
-
 /// An account's available and pending fen at a bank.
 fn cash_at(it: &Checked, account: AccountId, bank: BankId) -> [i64; 2] {
     let cash = it.world.ledger.account(account).unwrap().cash;
@@ -165,18 +138,12 @@ pub(crate) fn document() -> String {
     "ruling 9".to_owned()
 }
 
-/// A booking under its bank's reference.
-pub(crate) fn payment(reference: &str, booking: Command) -> Command {
-    let reference = BankReference::parse(reference).unwrap();
-    Command::Payment { reference, booking: Box::new(booking) }
-}
-
 pub(crate) fn order_of_officers(command: Command) -> Command {
     Command::Controls(ControlsCommand::Order(Box::new(command)))
 }
 
 fn set_for_year(name: Name, of: u32, value: &str) -> Command {
-    parameters::set(name, Scope::Year(year(of)), value, None)
+    set_for(name, Scope::Year(year(of)), value, None)
 }
 
 pub(crate) fn reverse(event: u64, original: Reversible) -> Command {
@@ -198,7 +165,7 @@ pub(crate) const ROWS: &[Row] = &[
         (world.after([set(Name::CoverLimit, "0")]), cash::cover(1))
     }),
     (Reason::DocumentUsed, "document", || {
-        (strict(market()).after([issue(POOR, cea(), 1)]), issue(POOR, cea(), 1))
+        (strict(market()).after([issue_of(POOR, cea(), 1)]), issue_of(POOR, cea(), 1))
     }),
     (Reason::NotReversible, "event", || (basic(market()), reverse_deposit(0, BUYER, 1))),
     (Reason::AlreadyReversed, "event", || {
@@ -206,7 +173,7 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     (Reason::RecallPending, "account_id", || {
         let world =
-            version_13(market()).after([issue(POOR, cea(), 1), set_pending_recall(POOR, 1)]);
+            version_13(market()).after([issue_of(POOR, cea(), 1), set_pending_recall(POOR, 1)]);
         (world, cancel(POOR, cea(), 1))
     }),
     (Reason::Implausible, "value", || {

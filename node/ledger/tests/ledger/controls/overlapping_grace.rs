@@ -2,10 +2,9 @@
 
 use registry_ledger::ObligationStatus::{InArrears, Open};
 
-use super::basic;
 use super::punctuality::{apply, owing, status};
-use crate::compliance::{correct, decline, hubei};
-use crate::rules_v9::{Checked, Plays};
+use crate::compliance::{correct, decline};
+use crate::fixture::*;
 
 #[test]
 fn two_declined_applications_can_each_be_replaced_in_their_own_time() {

@@ -2,18 +2,14 @@
 
 use registry_ledger::{Command, ParameterName as Name, Reason, Scope};
 
-use super::{assert_newly_rejected, basic, both_modes, both_versions, set_for_year};
-use crate::compliance::{record, year};
-use crate::holder::OFFICER;
-use crate::parameters;
-use crate::rules_v9::{Plays, market};
-use crate::versions::pin_rules;
-use crate::world::date;
+use super::{assert_newly_rejected, both_modes, both_versions, set_for_year};
+use crate::compliance::record;
+use crate::fixture::*;
 
 const IMPLAUSIBLE: (Reason, &str) = (Reason::Implausible, "value");
 
 fn closed_days(of: u32, days: &str, from: &str) -> Command {
-    parameters::set(Name::ClosedDays, Scope::Year(year(of)), days, Some(from))
+    set_for(Name::ClosedDays, Scope::Year(year(of)), days, Some(from))
 }
 
 #[test]
@@ -36,7 +32,7 @@ fn a_date_is_rejected_from_the_first_day_that_contradicts_another() {
 #[test]
 fn under_strict_a_deadline_that_binds_firms_does_not_move_into_the_past() {
     let deadline = |day| set_for_year(Name::SurrenderDeadline, 2020, day);
-    let worlds = both_modes(market().after([record(crate::world::SELLER, 2020, 1)]));
+    let worlds = both_modes(market().after([record(SELLER, 2020, 1)]));
     let it = assert_newly_rejected(worlds, OFFICER, deadline("2021-12-15"), IMPLAUSIBLE);
     it.after([deadline("2021-12-16")]);
 

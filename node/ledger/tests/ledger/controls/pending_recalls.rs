@@ -7,14 +7,11 @@ use registry_ledger::{
 
 use super::{
     assert_accepted, assert_needs_version_13, assert_newly_rejected, assert_rejected, document,
-    version_13,
 };
-use crate::compliance::{FUND, NOBODY, apply, cancel, code, holding, hubei, issue, recall, record};
+use crate::compliance::{apply, cancel, recall, record};
 use crate::default::{overdue, sale};
-use crate::holder::{OFFICER, ask_help, close, give_help, ok_as, transfer};
-use crate::rules_v9::{Checked, Plays, market};
-use crate::versions::pin_rules;
-use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, cea, fail, to_trading, today, trade};
+use crate::fixture::*;
+use crate::holder::{ask_help, give_help, transfer};
 use crate::{locks, pledge, repo};
 
 pub(crate) fn set_pending(account: AccountId, tonnes: i64) -> Command {
@@ -28,7 +25,7 @@ fn pending(it: &Checked) -> Vec<i64> {
 
 /// Firm 1 has 5,000 t registered, and a close exists.
 fn holder() -> World {
-    market().after([issue(SELLER, cea(), 5_000)]).day("2021-12-16", &[trade(1)], DayState::Final)
+    market().after([issue_of(SELLER, cea(), 5_000)]).day("2021-12-16", &[trade(1)], DayState::Final)
 }
 
 /// The world without a pending recall of an account, and with one.
@@ -42,7 +39,7 @@ fn recalls_of_the_instrument_reduce_the_claim_down_to_zero() {
     let _rules = pin_rules(12);
     let other = code("CEA-2021");
     let it = assert_needs_version_13(
-        holder().after([issue(SELLER, other, 9)]),
+        holder().after([issue_of(SELLER, other, 9)]),
         set_pending(SELLER, 400),
     );
     let it = it.after([recall(SELLER, other, 9), recall(SELLER, cea(), 399)]);
@@ -130,7 +127,7 @@ fn an_earlier_offer_does_not_become_binding_while_a_recall_is_pending() {
 #[test]
 fn a_default_is_not_covered_from_allowances_that_are_to_be_recalled() {
     let is_settled =
-        without_and_with(overdue([issue(POOR, cea(), 100)], &[sale(1)]), POOR).map(|it| {
+        without_and_with(overdue([issue_of(POOR, cea(), 100)], &[sale(1)]), POOR).map(|it| {
             let it = it.after([fail(&[1])]);
             it.world.ledger.trade(today(), TradeNumber(1)).unwrap().status.is_settled()
         });

@@ -2,12 +2,8 @@
 
 use registry_ledger::{Command, ControlsCommand, Fen, IDENTITIES_PER_PERSON_LIMIT, Reason};
 
-use super::{assert_accepted, assert_rejected, basic, both_modes, document, proposed};
-use crate::cash::withdraw;
-use crate::compliance::issue;
-use crate::holder::{ANNA, BO, CHECKER, OFFICER, order};
-use crate::rules_v9::{Checked, Plays, market};
-use crate::world::{ICBC, POOR, SELLER, cea};
+use super::{assert_accepted, assert_rejected, both_modes, document, proposed};
+use crate::fixture::*;
 
 const SPARE: &str = "registry/officer-1-spare";
 const ONE_PERSON: (Reason, &str) = (Reason::SelfApproval, "proposal_id");
@@ -21,7 +17,7 @@ pub(super) fn register(person: &str, identities: &[&str]) -> Command {
 #[test]
 fn a_registered_person_cannot_approve_with_a_second_identity() {
     for mut it in both_modes(market()) {
-        let approval = proposed(&mut it, OFFICER, issue(POOR, cea(), 1));
+        let approval = proposed(&mut it, OFFICER, issue_of(POOR, cea(), 1));
         it.play(register("Li", &[OFFICER, SPARE]));
         it.play(register("Wang", &[CHECKER]));
         assert_rejected(&mut it, SPARE, approval.clone(), ONE_PERSON);
@@ -41,7 +37,7 @@ fn a_new_list_replaces_the_persons_earlier_list() {
     for identities in [&[OFFICER][..], &[]] {
         let commands = [register("Li", &[OFFICER, SPARE]), register("Li", identities)];
         let mut it = Checked::new(basic(market())).after(commands);
-        let approval = proposed(&mut it, OFFICER, issue(POOR, cea(), 1));
+        let approval = proposed(&mut it, OFFICER, issue_of(POOR, cea(), 1));
         assert_accepted(&mut it, SPARE, approval);
     }
 }

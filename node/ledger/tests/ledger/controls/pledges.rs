@@ -7,15 +7,12 @@ use registry_ledger::{
 };
 
 use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, assert_strict_since_13, basic,
-    both_modes, both_versions, document, order_of_officers, strict, strict_13,
+    assert_accepted, assert_newly_rejected, assert_rejected, assert_strict_since_13, both_modes,
+    both_versions, document, order_of_officers,
 };
 use crate::auctions::{announce, bid, notice};
-use crate::holder::{OFFICER, allowance, ok_as, set_limits};
-use crate::pledge::{self, DAY_MS, PLEDGEE, PLEDGOR, active, after_maturity, offer, offered};
-use crate::rules_v9::{Checked, Plays, set, traded_on};
-use crate::versions::pin_rules;
-use crate::world::{BUYER, ICBC, POOR, SELLER, WINDOW_MS, World, date, open_day, trade};
+use crate::fixture::*;
+use crate::pledge::{self, active, after_maturity, offer, offered};
 
 const PLEDGE: PledgeId = PledgeId(1);
 const PRINCIPAL: i64 = 2_000_000;

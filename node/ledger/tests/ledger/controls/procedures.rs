@@ -3,18 +3,14 @@
 use registry_ledger::{BankId, Command, Fen, ParameterName as Name, Price, Reason, Scope};
 
 use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, available, both_modes, both_versions,
-    order_of_officers, payment, proposed, strict,
+    assert_accepted, assert_newly_rejected, assert_rejected, both_modes, both_versions,
+    order_of_officers, proposed,
 };
-use crate::cash::{allocate, fee, give_back, suspense, withdraw};
-use crate::compliance::{OWN, apply, assign, code, record, shanghai};
-use crate::holder::{
-    ANNA, BO, CHECKER, OFFICER, allowance, deeds, deposit, firms, order, set_limits,
-};
-use crate::rules_v9::{Checked, Plays, market, set};
-use crate::versions::pin_rules;
-use crate::world::{BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, cea, date};
-use crate::{carry_over, parameters};
+use crate::carry_over;
+use crate::cash::{allocate, fee, give_back, suspense};
+use crate::compliance::{apply, record};
+use crate::fixture::*;
+use crate::holder::{deeds, firms};
 
 const SECOND_OFFICER: (Reason, &str) = (Reason::SecondOfficerNeeded, "");
 const SECOND_PERSON: (Reason, &str) = (Reason::SecondPersonNeeded, "account_id");
@@ -102,7 +98,7 @@ fn one_representative_acts_within_the_firms_limits_and_one_officer_does_not() {
 #[test]
 fn strict_begins_at_once_and_ends_at_the_next_midnight_at_the_earliest() {
     let mut it = Checked::new(strict(market()));
-    let today = parameters::set(Name::Controls, Scope::All, "basic", Some("2021-12-16"));
+    let today = set_for(Name::Controls, Scope::All, "basic", Some("2021-12-16"));
     assert_rejected(&mut it, OFFICER, today, (Reason::ParameterInUse, "valid_from_date"));
     let mut it = it.after([set(Name::Controls, "basic")]).later(8 * HOUR_MS - 1);
     assert_rejected(&mut it, OFFICER, fee(BUYER, ICBC, Fen(1)), SECOND_OFFICER);

@@ -2,16 +2,14 @@
 
 use registry_ledger::{AccountId, Command, ComplianceGroup, ParameterName as Name, Quantity};
 
-use super::basic;
-use crate::compliance::{apply, approve, assign, correct, hubei, issue, record, year};
-use crate::rules_v9::{Checked, Plays, market, set};
-use crate::world::{cea, date, open_account};
+use crate::compliance::{apply, approve, correct, record};
+use crate::fixture::*;
 
 /// Firms 6 to 11 of Hubei emitted 100 t each. The minimum group is three firms.
 fn firms() -> Checked {
     let mut world = basic(market()).after([set(Name::MinimumGroup, "3")]);
     for firm in (6..=11).map(AccountId) {
-        let entries = [assign(firm, hubei()), issue(firm, cea(), 100), record(firm, 2020, 100)];
+        let entries = [assign(firm, hubei()), issue_of(firm, cea(), 100), record(firm, 2020, 100)];
         world = world.after([open_account(firm.0)]).after(entries);
     }
     Checked::new(world)

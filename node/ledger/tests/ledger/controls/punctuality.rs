@@ -3,13 +3,10 @@
 use registry_ledger::ObligationStatus::{self, InArrears, Met, MetLate, Open};
 use registry_ledger::{DayState, ParameterName as Name, Quantity, Reason};
 
-use super::{assert_rejected, basic, both_modes, both_versions};
+use super::{assert_rejected, both_modes, both_versions};
 use crate::carry_over::{figures, fix};
-use crate::compliance::{self, approve, correct, decline, holding, hubei, issue, record, year};
-use crate::holder::OFFICER;
-use crate::rules_v9::{Checked, Plays, market, set};
-use crate::versions::pin_rules;
-use crate::world::{BUYER, HOUR_MS, SELLER, World, cea, date, trade};
+use crate::compliance::{self, approve, correct, decline, record};
+use crate::fixture::*;
 
 pub(super) fn apply(tonnes: i64) -> registry_ledger::Command {
     compliance::apply(SELLER, 2020, cea(), tonnes)
@@ -17,7 +14,7 @@ pub(super) fn apply(tonnes: i64) -> registry_ledger::Command {
 
 /// Firm 1 emitted 1,000 t and has enough allowances.
 pub(super) fn owing() -> World {
-    market().after([issue(SELLER, cea(), 10_000), record(SELLER, 2020, 1_000)])
+    market().after([issue_of(SELLER, cea(), 10_000), record(SELLER, 2020, 1_000)])
 }
 
 pub(super) fn surrendered() -> World {
@@ -95,7 +92,7 @@ fn an_application_and_its_replacement_do_not_meet_the_deadline_together() {
 #[test]
 fn a_corrected_punctual_firm_may_still_carry_over() {
     let _rules = pin_rules(11);
-    let world = market().after([issue(SELLER, cea(), 10), record(SELLER, 2024, 5)]);
+    let world = market().after([issue_of(SELLER, cea(), 10), record(SELLER, 2024, 5)]);
     let world = world.after([compliance::apply(SELLER, 2024, cea(), 5), approve(hubei(), 1)]);
     let world = world.day("2025-12-31", &[], DayState::Final).on("2026-01-10");
     let [mut old, mut new] = both_versions(world.after([correct(1, 6)]));
@@ -106,9 +103,9 @@ fn a_corrected_punctual_firm_may_still_carry_over() {
 #[test]
 fn todays_purchases_can_be_surrendered_once_the_day_accepts_no_more_trades() {
     let _rules = pin_rules(11);
-    let world = market().after([issue(BUYER, cea(), 30), record(BUYER, 2020, 500)]);
+    let world = market().after([issue_of(BUYER, cea(), 30), record(BUYER, 2020, 500)]);
     let world = world.day("2021-12-31", &[], DayState::Open);
-    let purchase = crate::rules_v9::traded_on(date("2021-12-31"), trade(1));
+    let purchase = traded_on(date("2021-12-31"), trade(1));
     let settle =
         registry_ledger::Command::SettleTrade { date: date("2021-12-31"), trade: purchase };
     let apply = |tonnes| compliance::apply(BUYER, 2020, cea(), tonnes);

@@ -5,12 +5,8 @@ use registry_ledger::{BankId, Command, DayState, Price, Quantity, Reason, RepoTe
 use super::{
     assert_accepted, assert_newly_rejected, both_modes, both_versions, versions_12_and_13,
 };
-use crate::compliance::issue;
-use crate::holder::{OFFICER, deposit, order};
+use crate::fixture::*;
 use crate::repo;
-use crate::rules_v9::{Checked, Plays, market};
-use crate::versions::pin_rules;
-use crate::world::{ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, cea, date, to_trading, trade};
 
 fn offer(opening: i64, back: i64) -> Command {
     let (opening_price, return_price) = (Price(opening), Price(back));
@@ -76,7 +72,7 @@ fn a_leg_after_the_delivery_belongs_to_the_next_settlement_day() {
 #[test]
 fn a_rejected_leg_does_not_reveal_the_other_partys_balance_from_version_13_on() {
     let _rules = pin_rules(12);
-    let stock = [issue(POOR, cea(), 77), to_trading(POOR, Quantity(77)), deposit(POOR, 7_700)];
+    let stock = [issue_of(POOR, cea(), 77), to_trading(POOR, Quantity(77)), deposit(POOR, 7_700)];
     let cases = [
         (RepoTerms { seller: POOR, ..repo::terms() }, Reason::GoodsShort),
         (RepoTerms { buyer: POOR, ..repo::terms() }, Reason::CashShort),

@@ -3,13 +3,10 @@
 use registry_ledger::journal::Event;
 use registry_ledger::{Command, DayState, Fen, Quantity, Reason, Reversible};
 
-use super::{assert_rejected, available, basic, next_event, payment, reverse, reverse_deposit};
-use crate::cash::{fee, suspense, withdraw};
-use crate::compliance::{holding, issue};
+use super::{assert_rejected, next_event, reverse, reverse_deposit};
+use crate::cash::{fee, suspense};
 use crate::fees;
-use crate::holder::{OFFICER, deposit};
-use crate::rules_v9::{Checked, Plays, freeze, market};
-use crate::world::{BUYER, ICBC, MONEY, POOR, World, cea, to_trading, trade};
+use crate::fixture::*;
 
 /// Applies a mistake. Returns its event's number and what a reversal needs to know of it.
 fn mistake(world: &mut World, command: Command) -> (u64, Option<Reversible>) {
@@ -73,7 +70,7 @@ fn a_fee_is_refunded_while_the_registry_has_the_money() {
 #[test]
 fn a_reversed_issuance_no_longer_counts_as_issued() {
     let before = market().ledger.instruments();
-    let (it, reversal) = after_mistake(basic(market()), issue(POOR, cea(), 900));
+    let (it, reversal) = after_mistake(basic(market()), issue_of(POOR, cea(), 900));
     let it = it.after([reversal]);
     assert_eq!(holding(&it.world, POOR, cea()).registered, Quantity(0));
     assert_eq!(it.world.ledger.instruments(), before);
@@ -87,7 +84,7 @@ fn an_issuance_is_reversed_only_from_registered_allowances_of_an_unfrozen_accoun
         (freeze(POOR), (Reason::AccountFrozen, "account_id")),
     ];
     for (obstacle, expected) in cases {
-        let (it, reversal) = after_mistake(basic(market()), issue(POOR, cea(), 900));
+        let (it, reversal) = after_mistake(basic(market()), issue_of(POOR, cea(), 900));
         assert_rejected(&mut it.after([obstacle]), OFFICER, reversal, expected);
     }
 }

@@ -5,12 +5,10 @@ use registry_ledger::{
     AccountId, AllocationKind, Command, ComplianceCommand, ControlsCommand, Quantity, Reason,
 };
 
-use super::{assert_rejected, basic, document};
+use super::{assert_rejected, document};
 use crate::carry_over::{cut_off, figures, later_vintage, limit};
-use crate::compliance::{FUND, OWN, hubei, issue, record};
-use crate::holder::OFFICER;
-use crate::rules_v9::{Checked, Plays, market};
-use crate::world::SELLER;
+use crate::compliance::record;
+use crate::fixture::*;
 
 pub(super) fn set_sectors(account: AccountId, sectors: &[Sector]) -> Command {
     let (sectors, document) = (sectors.to_vec(), document());
@@ -30,7 +28,8 @@ fn pre_allocate(tonnes: i64) -> Command {
 
 #[test]
 fn industry_is_pre_allocated_70_percent_for_2025_and_power_50() {
-    let world = market().after([issue(OWN, later_vintage(), 9_000), record(SELLER, 2024, 1_000)]);
+    let world =
+        market().after([issue_of(OWN, later_vintage(), 9_000), record(SELLER, 2024, 1_000)]);
     let cases: [(&[Sector], _); 6] = [
         (&[], 500),
         (&[Power], 500),

@@ -10,15 +10,11 @@ use registry_ledger::{
 use super::banks::difference;
 use super::cover::short_buyer;
 use super::punctuality::{apply, owing, status};
-use super::{assert_rejected, available, document, strict};
-use crate::cash::withdraw;
-use crate::compliance::{approve, hubei};
+use super::{assert_rejected, document};
+use crate::compliance::approve;
 use crate::default::sale;
-use crate::holder::{OFFICER, allowance, deposit, restrict, set_limits};
+use crate::fixture::*;
 use crate::pledge;
-use crate::rules_v9::{Checked, Plays, market};
-use crate::versions::built_under;
-use crate::world::{HOUR_MS, ICBC, MONEY, POOR, SELLER, WINDOW_MS, date, fail, trade};
 
 const MINUTE_MS: i64 = 60_000;
 const JUMP_MS: i64 = 300 * 24 * HOUR_MS;

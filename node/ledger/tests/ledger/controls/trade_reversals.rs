@@ -8,21 +8,13 @@ use registry_ledger::{
 use super::banks::difference;
 use super::cover::PRICE;
 use super::repos::instructed;
-use super::{
-    assert_needs_version_13, assert_rejected, available, document, next_event, version_13,
-};
+use super::{assert_needs_version_13, assert_rejected, document, next_event};
 use crate::carry_over::later_vintage;
-use crate::cash::{fund, withdraw};
-use crate::compliance::{holding, issue, recall};
+use crate::cash::fund;
+use crate::compliance::recall;
 use crate::default::{overdue, purchase};
 use crate::fees;
-use crate::holder::OFFICER;
-use crate::rules_v9::{Checked, Plays, freeze, market, set};
-use crate::versions::pin_rules;
-use crate::world::{
-    ABC, BUYER, GOODS, ICBC, MONEY, POOR, SELLER, World, cea, date, fail, object, resolve,
-    to_trading, today, trade,
-};
+use crate::fixture::*;
 
 pub(crate) fn reverse_trade(day: &str, number: u64) -> Command {
     let (date, number) = (date(day), TradeNumber(number));
@@ -73,7 +65,7 @@ fn the_allowances_come_from_pending_in_then_trading_then_registered() {
     for (in_trading, expected) in [(90, [0, 20, 60]), (50, [0, 0, 80])] {
         let small = Trade { quantity: Quantity(30), ..trade(1) };
         let it = Checked::new(version_13(objected())).day("2021-12-17", &[small], DayState::Final);
-        let it = it.after([issue(BUYER, cea(), 50), to_registered(100 - in_trading)]);
+        let it = it.after([issue_of(BUYER, cea(), 50), to_registered(100 - in_trading)]);
         assert_eq!(positions(&it, BUYER), [30, in_trading, 150 - in_trading]);
         let it = it.after([reversal()]);
         assert_eq!(positions(&it, BUYER), expected);
@@ -178,7 +170,7 @@ fn a_trade_is_not_reversed_once_a_tonne_or_a_fen_is_gone_or_a_party_is_frozen() 
 #[test]
 fn a_reversal_leaves_what_accepted_trades_need() {
     let one_tonne = Trade { quantity: Quantity(1), ..trade(1) };
-    let spare_tonne = vec![issue(BUYER, cea(), 1), to_trading(BUYER, Quantity(1))];
+    let spare_tonne = vec![issue_of(BUYER, cea(), 1), to_trading(BUYER, Quantity(1))];
     let spare_money = vec![Command::Deposit { account: SELLER, bank: ABC, amount: Fen(4_306) }];
     let cases = [
         (Trade { seller: BUYER, buyer: POOR, ..one_tonne }, spare_tonne),

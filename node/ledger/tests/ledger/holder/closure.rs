@@ -6,25 +6,14 @@ use registry_ledger::{
     Trade, TransferCause,
 };
 
-use super::{
-    CHECKER, EMPTY, OFFICER, after, allowance, ask_help, at_once, close, deposit, first_chunk,
-    lift, ok_as, order, proposed_by, repo_offer, restarted, restrict, set_limits, trade_at_noon,
-    transfer, under_new_rules, why,
-};
-use crate::cash::{self, fee, repay, withdraw};
-use crate::compliance::{
-    FUND, OWN, allocate, apply, approve, assign, cancel, carry, correct, hubei, province, recall,
-    record, shanghai, year,
-};
-use crate::freeze::{execute, impose};
+use super::{after, ask_help, at_once, first_chunk, lift, repo_offer, transfer};
+use crate::cash::{self, fee, repay};
+use crate::compliance::{allocate, apply, approve, cancel, carry, correct, recall, record};
+use crate::fixture::*;
+use crate::freeze::execute;
 use crate::opening::{books, load};
-use crate::parameters::set;
 use crate::pledge::{offer, offered};
 use crate::repo;
-use crate::world::{
-    self, BUYER, ICBC, POOR, SELLER, WINDOW_MS, World, cea, credit_code, issue, open_account,
-    to_trading, trade,
-};
 
 fn assert_in_use(world: &mut World, account: AccountId, obstacle: &str) {
     let refused = world.refused(close(account, None));
@@ -138,11 +127,11 @@ fn a_trade_keeps_both_sides_open_while_it_is_accepted_or_held() {
             assert_in_use(&mut world, POOR, "not delivered");
         }
         let mut suspended = world.clone();
-        suspended.ok(Command::SuspendDay(world::today()));
+        suspended.ok(Command::SuspendDay(today()));
         assert_in_use(&mut suspended, POOR, "not delivered");
 
         world.now.0 += WINDOW_MS + 1;
-        world.ok(world::fail(&[1]));
+        world.ok(fail(&[1]));
         assert_closes(&mut world, POOR);
         world.advance(DayState::Final);
     }
@@ -152,9 +141,9 @@ fn a_trade_keeps_both_sides_open_while_it_is_accepted_or_held() {
 fn an_amendment_frees_an_account_and_does_not_bring_it_back() {
     let sale = Trade { buyer: POOR, ..trade(1) };
     let mut world = under_new_rules(World::with_trades(&[sale], DayState::Disputed));
-    world.ok(world::amend(1, Some(trade(1))));
+    world.ok(amend(1, Some(trade(1))));
     assert_closes(&mut world, POOR);
-    let refused = world.refused(world::amend(1, Some(sale)));
+    let refused = world.refused(amend(1, Some(sale)));
     assert_eq!(why(&refused), (Reason::AccountClosed, "replacement.buyer_account"));
 }
 
@@ -167,8 +156,8 @@ fn a_debt_to_the_reserve_keeps_an_account_open() {
     world.ok(cash::cover(1));
     assert_in_use(&mut world, POOR, "holds CEA-2020");
     world.advance(DayState::Final);
-    world.now.0 += crate::pledge::DAY_MS;
-    world.ok(world::open_day(world::date("2021-12-17")));
+    world.now.0 += DAY_MS;
+    world.ok(open_day(date("2021-12-17")));
     let (from, quantity) = (registry_ledger::FreePosition::Trading, sale.quantity);
     world.ok(Command::MoveHolding { account: POOR, instrument: cea(), from, quantity });
     ok_as(&mut world, "firm/3", cancel(POOR, cea(), quantity.0));
@@ -248,7 +237,7 @@ fn nothing_reaches_a_closed_account() {
 
 #[test]
 fn an_account_that_cannot_act_is_not_sent_for_a_second_person() {
-    let on = set(ParameterName::SecondPerson, Scope::All, "on", None);
+    let on = set_for(ParameterName::SecondPerson, Scope::All, "on", None);
     let mut world = after([close(EMPTY, None), on]);
     for (account, reason) in
         [(EMPTY, Reason::AccountClosed), (AccountId(9), Reason::UnknownAccount)]

@@ -6,16 +6,8 @@ use registry_ledger::{
     Authority, Command, Fen, Ledger, ParameterName, PledgeId, Restricted, Scope, TransferCause,
 };
 
-use super::{
-    ANNA, EMPTY, allowance, close, firms, lift, ok_as, pay, persons, restarted, restrict,
-    restriction, set_limits, transfer, under_new_rules,
-};
-use crate::cash::withdraw;
-use crate::compliance::hubei;
-use crate::journal::Replay;
-use crate::parameters::set;
-use crate::versions::pin_rules;
-use crate::world::{BUYER, ICBC, POOR, SELLER, World, hex};
+use super::{firms, lift, pay, persons, transfer};
+use crate::fixture::*;
 
 /// The times of `World::market` and of `firms`.
 const THURSDAY: &str = "80c08aa4b85f";
@@ -135,9 +127,9 @@ fn the_new_parameters_and_the_kind_of_a_person_are_golden() {
     for (name, start) in [(ParameterName::SecondPerson, "01 0f"), (ParameterName::Persons, "02 10")]
     {
         let golden = format!("1b {start} 00 00 {on} 01346610 {notice} 00");
-        assert_event(&mut world, set(name, Scope::All, "on", None), &golden, &[]);
+        assert_event(&mut world, set_for(name, Scope::All, "on", None), &golden, &[]);
     }
-    let golden = format!("01 04 {} {} 04 00", text(&crate::world::credit_code(4)), text("Li"));
+    let golden = format!("01 04 {} {} 04 00", text(&credit_code(4)), text("Li"));
     let subjects = [Subject::Account(registry_ledger::AccountId(4))];
     assert_event(&mut world, persons::open(4), &golden, &subjects);
     let (_, account) =

@@ -4,14 +4,10 @@ use registry_ledger::{
     Command, DailyTotals, Fen, FreePosition, ParameterName, Quantity, Reason, Scope, calendar,
 };
 
-use super::{
-    ANNA, BO, Deed, OFFICER, after, allowance, at_once, deeds, firms, monday, ok_as, repo_offer,
-    restarted, set_limits, trade_at_noon, why,
-};
-use crate::cash::{reject, withdraw};
-use crate::compliance::{apply, cancel, decline, hubei};
-use crate::parameters::set;
-use crate::world::{BUYER, ICBC, SELLER, World, cea, to_trading};
+use super::{Deed, after, at_once, deeds, firms, repo_offer};
+use crate::cash::reject;
+use crate::compliance::{apply, cancel, decline};
+use crate::fixture::*;
 
 const TOO_MUCH: (Reason, &str) = (Reason::SecondPersonNeeded, "account_id");
 
@@ -89,7 +85,7 @@ fn the_count_begins_anew_at_midnight_in_beijing() {
     let mut world = limited(100, 1_000);
     ok_as(&mut world, ANNA, surrender(100));
     ok_as(&mut world, ANNA, take_out(1_000));
-    world.now.0 = calendar::beijing_midnight(monday()).0 + crate::pledge::DAY_MS - 1;
+    world.now.0 = calendar::beijing_midnight(monday()).0 + DAY_MS - 1;
     assert_eq!(why(&world.refused_as(ANNA, take_out(1))), TOO_MUCH);
     world.now.0 += 1;
     ok_as(&mut world, ANNA, take_out(1_000));
@@ -156,7 +152,7 @@ fn deeds_count_from_when_there_are_limits_until_those_are_taken_away() {
 
 #[test]
 fn second_person_leaves_nothing_to_one_person_unless_the_account_has_limits() {
-    let on = |from| set(ParameterName::SecondPerson, Scope::All, "on", from);
+    let on = |from| set_for(ParameterName::SecondPerson, Scope::All, "on", from);
     ok_as(&mut after([on(Some("2021-12-21"))]), ANNA, take_out(1));
 
     let mut world = after([on(None)]);

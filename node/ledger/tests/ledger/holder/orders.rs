@@ -2,14 +2,10 @@
 
 use registry_ledger::{Command, Fen, ProposalId, Quantity, Reason, Restricted};
 
-use super::{
-    ANNA, BO, CHECKER, Deed, OFFICER, after, allowance, deeds, firms, give_help, ok_as, order, pay,
-    proposed_by, restrict, set_limits, why,
-};
-use crate::cash::withdraw;
+use super::{Deed, after, deeds, firms, give_help, pay};
+use crate::fixture::*;
 use crate::pledge::{add, leave_others, offer, offered, other_tonnes, substitute};
 use crate::repo;
-use crate::world::{BUYER, ICBC, SELLER, World, issue, to_trading};
 
 const NO_PAIR: (Reason, &str) = (Reason::WrongDeciders, "proposal_id");
 
@@ -106,7 +102,7 @@ fn an_order_that_its_rule_refuses_stays_open() {
     let approval = proposed_by(&mut world, ANNA, too_much);
     let refused = world.refused_as(BO, approval.clone());
     assert_eq!(why(&refused), (Reason::InsufficientCash, "amount_yuan"));
-    world.ok(super::deposit(SELLER, 1));
+    world.ok(deposit(SELLER, 1));
     ok_as(&mut world, BO, approval);
 }
 
@@ -149,7 +145,7 @@ fn whatever_is_decided_about_an_account_needs_a_checker() {
         restrict(SELLER, Restricted::All),
         super::lift(SELLER, 1, by),
         set_limits(SELLER, None),
-        super::close(SELLER, None),
+        close(SELLER, None),
         withdrawal(),
     ];
     assert!(commands.iter().all(Command::needs_checker));

@@ -4,17 +4,15 @@ use registry_ledger::{
     AccountId, AccountKind, Command, OpeningBooks, ParameterName, Quantity, Reason, Scope,
 };
 
-use super::{after, firms, firms_before, ok_as, restarted, why};
-use crate::compliance::{assign, cancel, hubei, record};
+use super::{after, firms, firms_before};
+use crate::compliance::{cancel, record};
+use crate::fixture::*;
 use crate::opening::{books, load};
-use crate::parameters::set;
-use crate::versions::built_under;
-use crate::world::{cea, credit_code, issue};
 
 const PERSON: AccountId = AccountId(7);
 
 fn persons(value: &str, from: Option<&str>) -> Command {
-    set(ParameterName::Persons, Scope::All, value, from)
+    set_for(ParameterName::Persons, Scope::All, value, from)
 }
 
 pub(super) fn open(number: u32) -> Command {

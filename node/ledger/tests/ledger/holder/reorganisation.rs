@@ -4,12 +4,9 @@ use registry_ledger::TransferCause::{Court, Division, Merger, Succession as Inhe
 use registry_ledger::journal::{ComplianceEvent, EventKind, HolderEvent};
 use registry_ledger::{Command, Quantity, Reason, Reorganisation, Succession};
 
-use super::{
-    CHECKER, EMPTY, OFFICER, after, ask_help, close, firms, give_help, happened, ok_as,
-    proposed_by, restarted, transfer, why,
-};
-use crate::compliance::{FUND, OWN, apply, approve, assign, hubei, record, shanghai, year};
-use crate::world::{BUYER, POOR, SELLER, World, cea, issue, open_account};
+use super::{after, ask_help, firms, give_help, transfer};
+use crate::compliance::{apply, approve, record};
+use crate::fixture::*;
 
 const HUBEI: &str = "province/42";
 const LIABLE: &str = "liable_account_id";

@@ -1,23 +1,18 @@
 //! What each scope of a restriction forbids, and that everything else goes on.
 
-use registry_ledger::Restricted::{All, Cash, Trading, Units};
+use registry_ledger::Restricted::{self, All, Cash, Trading, Units};
 use registry_ledger::{
     AccountId, Authority, Command, Fen, FreePosition, FreezeTarget, LedgerTime, PledgeCommand,
     PledgeId, Quantity, RESTRICTIONS_LIMIT, RULES_KNOWN, Reason, RepoCommand, RepoId, RepoState,
-    Restricted, Restriction, Trade, TransferCause,
+    Restriction, Trade, TransferCause,
 };
 
-use super::{
-    ANNA, BO, Deed, OFFICER, after, at_once, deeds, deposit, firms, first_chunk, lift, monday,
-    ok_as, order, proposed_by, repo_terms, restarted, restrict, restriction, trade_at_noon,
-    transfer, why,
-};
-use crate::cash::{fee, withdraw};
-use crate::compliance::{OWN, allocate, carry, hubei, recall};
-use crate::freeze::{execute, impose};
+use super::{Deed, after, at_once, deeds, firms, first_chunk, lift, repo_terms, transfer};
+use crate::cash::fee;
+use crate::compliance::{allocate, carry, recall};
+use crate::fixture::*;
+use crate::freeze::execute;
 use crate::repo;
-use crate::versions::pin_rules;
-use crate::world::{BUYER, ICBC, POOR, SELLER, World, cea, issue, to_trading};
 
 const SCOPES: [Restricted; 4] = [Trading, Units, Cash, All];
 
@@ -111,7 +106,7 @@ fn everything_else_goes_on() {
         sold_from, ..
     }) = &mut carried
     {
-        *sold_from = crate::world::today();
+        *sold_from = today();
     }
     for command in [
         deposit(SELLER, 1),

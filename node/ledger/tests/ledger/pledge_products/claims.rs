@@ -9,14 +9,9 @@ use super::{
     ACTIVE, CLAIM, DEFAULTED, INSURER, assert_rejected, events_as, insured, pledge, remove_insurer,
     take_over, taken_over, waive,
 };
-use crate::cash::withdraw;
-use crate::compliance::{FUND, holding};
-use crate::controls::{available, document};
-use crate::freeze::impose;
-use crate::holder::{OFFICER, close, monday, ok_as, pay, trade_at_noon};
-use crate::pledge::{PLEDGEE, PLEDGOR};
-use crate::rules_v9::{Checked, Plays};
-use crate::world::{ABC, ICBC, SELLER, World, cea};
+use crate::controls::document;
+use crate::fixture::*;
+use crate::holder::pay;
 
 /// The money that the bank has received as a pledgee.
 fn proceeds(world: &World) -> i64 {

@@ -10,11 +10,8 @@ use super::{
     BORROWER, apply_file, end_undertaking, open_undertakings, pledge, row, terms, undertake,
     undertaken,
 };
-use crate::compliance::{allocate, code, holding, issue, recall};
-use crate::holder::{EMPTY, happened, ok_as, restarted};
-use crate::pledge::{DAY_MS, PLEDGEE};
-use crate::rules_v9::{Checked, Plays};
-use crate::world::{ICBC, SELLER, World, cea, date, to_trading, today, trade};
+use crate::compliance::{allocate, recall};
+use crate::fixture::*;
 
 const OFFER: PledgeId = PledgeId(3);
 
@@ -103,7 +100,7 @@ fn only_an_allocation_of_its_vintage_to_its_firm_makes_an_undertaking_due() {
     let other_vintage = UndertakingTerms { instrument: code("CEA-2021"), ..terms() };
     ok_as(&mut world, "firm/1", undertake(SELLER, other_vintage));
     let mut world =
-        world.after([issue(EMPTY, cea(), 5_000), recall(EMPTY, cea(), 1), allocate(SELLER, 1)]);
+        world.after([issue_of(EMPTY, cea(), 5_000), recall(EMPTY, cea(), 1), allocate(SELLER, 1)]);
     assert!(postponements(&mut world).is_empty());
     assert_eq!(open_undertakings(&world).last(), Some(&id));
 }
@@ -121,7 +118,7 @@ fn a_rejected_offer_leaves_one_event_and_is_tried_again_a_day_later() {
     assert_eq!(it.events_of(Command::ExpireDue), [postponed]);
     assert_eq!(it.world.ledger.next_due(), Some(LedgerTime(it.world.now.0 + DAY_MS)));
 
-    let mut it = it.after([issue(EMPTY, cea(), 1)]).later(DAY_MS - 1);
+    let mut it = it.after([issue_of(EMPTY, cea(), 1)]).later(DAY_MS - 1);
     assert_eq!(it.events_of(Command::ExpireDue), []);
     let it = it.later(1).after([Command::ExpireDue]);
     assert_eq!(pledge(&it.world, OFFER).quantity, Quantity(1_000));

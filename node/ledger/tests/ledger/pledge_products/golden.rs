@@ -7,22 +7,11 @@ use super::{
     ACTIVE, BORROWER, CLAIM, DEFAULTED, INSURER, end_undertaking, insured, market, name_insurer,
     remove_insurer, take_over, terms, undertake,
 };
-use crate::compliance::{FUND, allocate};
-use crate::holder::{EMPTY, OFFICER, ok_as, pay};
-use crate::pledge::{DAY_MS, PLEDGEE, PLEDGOR};
-use crate::rules_v9_golden::{CEA, FIRST, assert_record, has_record, signed, text};
-use crate::versions::pin_rules;
-use crate::world::{World, hex};
+use crate::compliance::allocate;
+use crate::fixture::*;
+use crate::holder::pay;
 
 const SALT_BYTES: usize = 16;
-
-/// Encodes a number without a sign, seven bits in each byte.
-fn unsigned(number: u64) -> String {
-    match number {
-        ..128 => format!("{number:02x}"),
-        _ => format!("{:02x}{}", number % 128 + 128, unsigned(number / 128)),
-    }
-}
 
 /// Compares one of a command's events, from its kind to the end of its postings.
 #[track_caller]
@@ -45,7 +34,7 @@ fn undertakings_are_golden() {
     let (number, key) = (unsigned(id), format!("5a 00000006 {id:016x}"));
     let loan = [text("贷款 7"), signed(2_000_000), signed(2_400_000)].concat();
     let (shares, cure) = ([5_000, 9_000, 7_500].map(unsigned).concat(), signed(3 * DAY_MS));
-    let stored = format!("66 {CEA} d00f {loan} {:08x} {shares} {cure}", 20_220_630);
+    let stored = format!("66 {CEA_HEX} d00f {loan} {:08x} {shares} {cure}", 20_220_630);
     assert_event(world, (BORROWER, undertake(EMPTY, terms())), 0, &format!("db 06 {stored} 00"));
     let end = calendar::beijing_midnight(terms().maturity).0.cast_unsigned();
     assert_record(world, &key, &format!("{stored} {} 00", unsigned(end)));
@@ -69,8 +58,8 @@ fn insurers_are_golden() {
     let (world, policy) = (&mut market(), text("P-1"));
     let named = format!("df 01 01 66 05 {policy} 00");
     assert_event(world, (PLEDGOR, name_insurer(ACTIVE, FUND)), 0, &named);
-    assert_record(world, &format!("5c {FIRST}"), "05");
-    assert_record(world, &format!("5d 00000005 {FIRST}"), &format!("{policy} 00"));
+    assert_record(world, &format!("5c {FIRST_HEX}"), "05");
+    assert_record(world, &format!("5d 00000005 {FIRST_HEX}"), &format!("{policy} 00"));
     assert_event(world, (PLEDGEE, remove_insurer(ACTIVE)), 0, "e0 01 01 66 05 00");
     assert!(!has_record(world, 92) && !has_record(world, 93));
 

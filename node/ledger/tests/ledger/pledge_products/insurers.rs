@@ -7,12 +7,9 @@ use super::{
     ACTIVE, CLAIM, DEFAULTED, INSURER, assert_rejected, events_as, insured, market, name_insurer,
     pledge, remove_insurer, take_over, waive,
 };
-use crate::cash::{confirm, withdraw};
-use crate::compliance::{FUND, NOBODY, OWN, issue};
-use crate::holder::{OFFICER, close, ok_as};
-use crate::pledge::{PLEDGEE, PLEDGOR, offer, offered, release};
-use crate::rules_v9::{Checked, Plays};
-use crate::world::{BUYER, ICBC, SELLER, World, cea};
+use crate::cash::confirm;
+use crate::fixture::*;
+use crate::pledge::{offer, offered, release};
 
 fn insured_by(world: &World, insurer: AccountId) -> Vec<(PledgeId, Insurance)> {
     let all = world.ledger.insured_after(insurer, PledgeId(0));
@@ -79,7 +76,7 @@ fn each_invalid_naming_is_rejected_with_its_field() {
 
 #[test]
 fn an_institution_cannot_insure_its_own_pledge() {
-    let mut world = market().after([issue(FUND, cea(), 1_000)]);
+    let mut world = market().after([issue_of(FUND, cea(), 1_000)]);
     ok_as(&mut world, INSURER, offered(registry_ledger::PledgeOffer { pledgor: FUND, ..offer() }));
     let expected = (Reason::AccountKind, "insurer_account_id");
     assert_rejected(&mut world, INSURER, name_insurer(PledgeId(3), FUND), expected);
@@ -117,7 +114,7 @@ fn a_stranger_cannot_tell_whether_a_pledge_is_insured() {
 
 #[test]
 fn a_firm_cannot_tell_whether_a_pledge_that_it_does_not_insure_exists() {
-    let (mut with, mut without) = (insured(), super::version_15(crate::compliance::world()));
+    let (mut with, mut without) = (insured(), version_15(with_provinces()));
     for command in [take_over(BUYER, DEFAULTED, 1), waive(BUYER, DEFAULTED)] {
         let rejection = with.refused_as("firm/2", command.clone());
         assert_eq!(rejection.reason, Reason::NotInsured);

@@ -6,13 +6,8 @@ use super::{
     CLAIM, DEFAULTED, assert_rejected, insured, market, take_over, taken_over, terms, undertake,
     waive,
 };
-use crate::compliance::{FUND, allocate, holding};
-use crate::controls::strict;
-use crate::holder::{
-    CHECKER, EMPTY, OFFICER, allowance, monday, ok_as, order, proposed_by, set_limits,
-};
-use crate::rules_v9::Plays;
-use crate::world::{BUYER, World, cea};
+use crate::compliance::allocate;
+use crate::fixture::*;
 
 const NEEDS_TWO: (Reason, &str) = (Reason::SecondPersonNeeded, "account_id");
 

@@ -13,17 +13,12 @@ use registry_ledger::journal::EventKind;
 use registry_ledger::{
     AccountId, Command, ComplianceStep, DayState, Fen, FileCommand, FileHeader, FirmRow,
     MarketReceipt, Pledge, PledgeCommand, PledgeId, PledgeProductCommand as Product, Quantity,
-    Reason, Receipt, UndertakingTerms, YEAR_FROM_FILES,
+    Reason, Receipt, UndertakingTerms,
 };
 
-use crate::compliance::{self, FUND, assign, hubei, year};
-use crate::holder::{EMPTY, OFFICER, deposit, firms, monday, ok_as, why};
-use crate::pledge::{DAY_MS, PLEDGEE, PLEDGOR, offer, offered};
-use crate::rules_v9::{Checked, Plays, of_market};
-use crate::versions::{CachedWorld, at_least, pin_rules};
-use crate::world::{
-    HOUR_MS, ICBC, SELLER, World, cea, credit_code, date, issue, open_account, open_day, trade,
-};
+use crate::fixture::*;
+use crate::holder::firms;
+use crate::pledge::{offer, offered};
 
 /// The firm of the account [`EMPTY`], which makes the undertakings.
 const BORROWER: &str = "firm/6";
@@ -39,14 +34,10 @@ const CLAIM: i64 = 2_100_000;
 pub(crate) const REASONS: [Reason; 4] =
     [Reason::UnknownUndertaking, Reason::InsurerNamed, Reason::NotInsured, Reason::ClaimTakenOver];
 
-pub(crate) fn version_15(world: World) -> World {
-    at_least(YEAR_FROM_FILES, world)
-}
-
 /// Noon of Monday, whose settlement day is open. The last close is Thursday's 43.06 yuan. Firm 1 has
 /// two pledges of 1,000 t, and the insurer has exactly the claim at the pledgee bank.
 fn with_pledges(has_insurer: bool) -> World {
-    let mut world = version_15(compliance::world()).after([
+    let mut world = version_15(with_provinces()).after([
         open_account(EMPTY.0),
         assign(EMPTY, hubei()),
         issue(SELLER, Quantity(10_000)),

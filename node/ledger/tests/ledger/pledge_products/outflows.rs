@@ -10,14 +10,10 @@ use super::{
     take_over, taken_over, terms, undertake, undertaken, waive,
 };
 use crate::cash::fund;
-use crate::compliance::{FUND, allocate, holding};
-use crate::controls::{available, set_pending_recall, strict};
-use crate::holder::{
-    EMPTY, first_chunk, monday, ok_as, order, pay, proposed_by, restrict, trade_at_noon,
-};
-use crate::pledge::PLEDGOR;
-use crate::rules_v9::{Plays, freeze};
-use crate::world::{ICBC, WINDOW_MS, World, cea};
+use crate::compliance::allocate;
+use crate::controls::set_pending_recall;
+use crate::fixture::*;
+use crate::holder::{first_chunk, pay};
 
 /// The conditions that block an undertaking and its offer in both modes.
 fn blocks_of_allowances() -> [(Command, Reason); 4] {
@@ -85,7 +81,7 @@ fn a_debt_to_the_reserve_blocks_only_under_strict_controls() {
     ok_as(&mut basic, BORROWER, undertake(EMPTY, terms()));
 
     for (world, command) in insurers_commands() {
-        let mut basic = in_debt(world, FUND).after([crate::holder::deposit(FUND, CLAIM)]);
+        let mut basic = in_debt(world, FUND).after([deposit(FUND, CLAIM)]);
         assert_blocked(&mut strict(basic.clone()), FUND, &command, Reason::ReserveOwed);
         ok_as(&mut basic, INSURER, command);
     }

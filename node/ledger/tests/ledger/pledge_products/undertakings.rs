@@ -9,11 +9,8 @@ use super::{
     BORROWER, apply_file, assert_rejected, end_undertaking, events_as, market, open_undertakings,
     row, terms, undertake, undertaken,
 };
-use crate::compliance::{FUND, NOBODY, OWN, ccer, code, record};
-use crate::holder::{EMPTY, OFFICER, close, monday, ok_as};
-use crate::pledge::{DAY_MS, PLEDGEE};
-use crate::rules_v9::{Checked, Plays};
-use crate::world::{ICBC, SELLER, date, open_account};
+use crate::compliance::record;
+use crate::fixture::*;
 
 #[test]
 fn an_undertaking_is_listed_and_ties_up_nothing() {

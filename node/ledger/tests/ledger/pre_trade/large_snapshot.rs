@@ -5,10 +5,8 @@ use registry_ledger::{AccountId, FeedPosition, PreTradeFeed, Reason, ReleaseScop
 
 use super::subscriber::Subscriber;
 use super::{open, release, reserve, tonnes};
-use crate::holder::{deposit, happened};
+use crate::fixture::*;
 use crate::opening::{books, load};
-use crate::rules_v9::{Checked, Plays};
-use crate::world::World;
 
 const FIRST: u32 = 6;
 const LAST: u32 = 2_505;

@@ -13,11 +13,7 @@ use registry_ledger::{
     Reason, ReleaseScope,
 };
 
-use crate::cash::withdraw;
-use crate::rejections::Row;
-use crate::rules_v9::{Plays, market};
-use crate::versions::{at_least, built_under};
-use crate::world::{BUYER, ICBC, MONEY, SELLER, World, cea, today};
+use crate::fixture::*;
 
 pub(crate) fn version_14(world: World) -> World {
     at_least(ORDERS_CAN_RESERVE, world)

@@ -6,16 +6,12 @@ use registry_ledger::{
 };
 
 use super::{fen, open, reserve, tonnes, version_14};
-use crate::cash::{fee, fund, repay, withdraw};
+use crate::cash::{fee, fund, repay};
 use crate::controls::{reverse, reverse_trade};
 use crate::default::{overdue, purchase};
-use crate::freeze::impose;
-use crate::holder::{OFFICER, deposit, firms, ok_as, pay, repo_offer};
-use crate::pledge::{self, PLEDGOR, offer, offered};
-use crate::rules_v9::{Checked, Plays, market};
-use crate::world::{
-    BUYER, GOODS, ICBC, MONEY, POOR, SELLER, World, cea, fail, object, resolve, today, trade,
-};
+use crate::fixture::*;
+use crate::holder::{firms, pay, repo_offer};
+use crate::pledge::{self, offer, offered};
 use crate::{fees, repo};
 
 /// Asserts that a command which takes `taken` from an account succeeds exactly if the account's
@@ -74,10 +70,10 @@ fn both_legs_of_a_repo_respect_the_reservations_of_both_parties() {
     assert!(!refused.to_string().contains(&GOODS.0.to_string()), "{refused}");
 
     let terms = registry_ledger::RepoTerms { seller_bank: ICBC, ..repo::terms() };
-    let (spare, offer) = (crate::world::issue(BUYER, Quantity(9)), repo::propose_for(terms, 1_000));
-    let world = open().after([spare, crate::world::to_trading(BUYER, Quantity(9))]);
+    let (spare, offer) = (issue(BUYER, Quantity(9)), repo::propose_for(terms, 1_000));
+    let world = open().after([spare, to_trading(BUYER, Quantity(9))]);
     let world = world.after([deposit(SELLER, 90_000), offer, repo::accept(1, BUYER)]);
-    let (world, return_leg) = (world.later(33 * crate::world::HOUR_MS), repo::give_back(1, None));
+    let (world, return_leg) = (world.later(33 * HOUR_MS), repo::give_back(1, None));
     assert_respects(&world, OFFICER, &return_leg, (BUYER, tonnes(100)));
     assert_respects(&world, OFFICER, &return_leg, (SELLER, fen(410_000)));
 }
@@ -107,7 +103,7 @@ fn fees_repayments_and_reversals_respect_reservations() {
 }
 
 fn reserve_on_friday(account: AccountId, asset: Asset) -> Command {
-    let date = crate::world::date("2021-12-17");
+    let date = date("2021-12-17");
     Command::PreTrade(PreTradeCommand::Reserve { date, account, asset })
 }
 

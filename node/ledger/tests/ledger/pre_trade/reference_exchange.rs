@@ -17,15 +17,9 @@ use registry_ledger::{
 
 use super::subscriber::Subscriber;
 use super::{fen, tonnes, version_14};
-use crate::cash::withdraw;
-use crate::freeze::impose;
-use crate::holder::{OFFICER, deposit};
+use crate::fixture::*;
 use crate::opening::{books, load};
 use crate::pledge::{offer, offered};
-use crate::random::Random;
-use crate::rules_v9::{Plays, market, set, traded_on};
-use crate::versions::CachedWorld;
-use crate::world::{ICBC, World, cea, date, open_day, trade};
 
 const DAYS: u64 = 1_000;
 const STEPS_PER_DAY: usize = 80;

@@ -7,14 +7,8 @@ use registry_ledger::{
 };
 
 use super::{fen, open, release, reserve, tonnes, version_14};
-use crate::cash::withdraw;
-use crate::compliance::{NOBODY, OWN, code};
-use crate::holder::{deposit, restrict, why};
+use crate::fixture::*;
 use crate::pledge;
-use crate::rules_v9::{Checked, Plays, freeze, market, of_market, set};
-use crate::world::{
-    BUYER, GOODS, ICBC, MONEY, POOR, SELLER, World, cea, date, deliver, settle, today, trade,
-};
 
 /// The value of the test trade, in fen.
 const VALUE: i64 = 430_600;
@@ -204,7 +198,7 @@ fn a_release_applies_to_a_part_to_an_account_or_to_all_accounts() {
 fn officers_stop_an_exchange_that_reserves_everything() {
     let everything = || [reserve(SELLER, tonnes(GOODS.0)), reserve(BUYER, fen(MONEY.0))];
     let remedy = [Command::SuspendDay(today()), release(ReleaseScope::AllAccounts)];
-    let mut it = Checked::new(crate::controls::strict(open())).after(everything()).after(remedy);
+    let mut it = Checked::new(strict(open())).after(everything()).after(remedy);
     for again in everything() {
         assert_eq!(it.outcome("exchange/sh", again).unwrap_err().reason, Reason::DayState);
     }

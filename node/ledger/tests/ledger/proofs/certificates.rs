@@ -3,10 +3,9 @@
 use registry_ledger::journal::{EventKind, ProofEvent};
 use registry_ledger::{PledgeState, Quantity, Reason};
 
-use super::{complied, event_of, of_cancellation, of_pledge, of_surrender, of_year, pledged};
-use crate::pledge::{PLEDGEE, PLEDGOR, release};
-use crate::rules_v9::{Checked, Plays as _};
-use crate::world::{SELLER, cea, credit_code};
+use super::{complied, of_cancellation, of_pledge, of_surrender, of_year, pledged};
+use crate::fixture::*;
+use crate::pledge::release;
 
 fn standing(world: &mut Checked) -> (PledgeState, i64, u32) {
     match world.events_of(of_pledge(1)).as_slice() {

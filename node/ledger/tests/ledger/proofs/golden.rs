@@ -10,13 +10,11 @@ use registry_ledger::{
 use super::policies::hand_over;
 use super::signatures::{send, signed};
 use super::{
-    KEY, certify, complied, demand, event_of, of_cancellation, of_pledge, of_surrender, of_year,
-    pledged, register, revoke, set_policy,
+    KEY, certify, complied, demand, of_cancellation, of_pledge, of_surrender, of_year, pledged,
+    register, revoke, set_policy,
 };
-use crate::pledge::{PLEDGEE, release};
-use crate::rules_v9::Plays as _;
-use crate::versions::pin_rules;
-use crate::world::{ICBC, SELLER, World, cea, hex, today};
+use crate::fixture::*;
+use crate::pledge::release;
 
 fn lived_through() -> [World; 2] {
     let mut first = pledged().after([of_pledge(1), register(PLEDGEE, KEY)]);

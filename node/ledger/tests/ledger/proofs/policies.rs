@@ -2,10 +2,9 @@
 
 use registry_ledger::{ClusterCommand, Command, ProofCommand, Reason, Recovery};
 
-use super::{event_of, of_pledge, pledged, restored, set_policy};
+use super::{of_pledge, pledged, restored, set_policy};
 use crate::cluster::{asked, recovery};
-use crate::rules_v9::{Checked, Plays as _};
-use crate::world::World;
+use crate::fixture::*;
 
 pub(super) fn hand_over(policy_event: u64, checkpoint: &str) -> Command {
     Command::Proof(ProofCommand::HandOver { policy_event, checkpoint: checkpoint.to_owned() })

@@ -4,10 +4,8 @@ use registry_ledger::journal::{Event, EventKind, PledgeEvent, ProofEvent};
 use registry_ledger::{Command, Reason, Receipt, Request, Signed, SigningRole};
 
 use super::{KEY, demand, pledged, register, revoke};
-use crate::control::{approval, propose};
-use crate::pledge::{PLEDGEE, controlled, release};
-use crate::rules_v9::Plays as _;
-use crate::world::{BUYER, ICBC, World};
+use crate::fixture::*;
+use crate::pledge::release;
 
 pub(super) fn signed(key: [u8; 32], made_for: Option<&str>) -> Option<Signed> {
     let made_for = made_for.map(str::to_owned);
@@ -92,7 +90,7 @@ fn what_was_answered_is_answered_again_whatever_became_of_keys_and_demands() {
 fn a_demand_holds_from_its_day_for_its_role_and_for_what_binds() {
     let demanded = || pledged().after([demand(SigningRole::Bank, Some("2021-12-17"))]);
     let unsigned = |mut world, command| send(&mut world, (PLEDGEE, "a"), None, command).err();
-    let to_midnight = 8 * crate::world::HOUR_MS;
+    let to_midnight = 8 * HOUR_MS;
     assert_eq!(unsigned(demanded().later(to_midnight - 1), release(3, None)), None);
     let due = || demanded().later(to_midnight);
     assert_eq!(unsigned(due(), release(3, None)), Some(Reason::SignatureNeeded));

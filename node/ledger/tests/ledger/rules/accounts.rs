@@ -6,19 +6,11 @@ use registry_ledger::{
     Restricted, Scope, TransferCause,
 };
 
-use super::{activation, from_every_position, records};
-use crate::cash::withdraw;
-use crate::compliance::{FUND, assign, cancel, hubei};
-use crate::control::{approval, propose};
-use crate::holder::{
-    ANNA, BO, CHECKER, EMPTY, OFFICER, allowance, at_once, close, deeds, deposit, firms,
-    firms_before, lift, order, pay, proposed_by, restrict, set_limits, trade_at_noon, transfer,
-    why,
-};
-use crate::parameters::{set, under_market_rules};
-use crate::pledge::{PLEDGEE, PLEDGOR, add, enforcing, release};
-use crate::versions::pin_rules;
-use crate::world::{BUYER, ICBC, SELLER, World, cea};
+use super::{from_every_position, records};
+use crate::compliance::cancel;
+use crate::fixture::*;
+use crate::holder::{at_once, deeds, firms, firms_before, lift, pay, transfer};
+use crate::pledge::{add, enforcing, release};
 
 fn merger() -> Command {
     transfer(TransferCause::Merger, [SELLER, BUYER], None, None)
@@ -37,8 +29,8 @@ fn what_is_new_needs_the_eighth_version() {
         pay(2, 4, 1),
         transfer(TransferCause::Merger, [SELLER, BUYER], Some(hubei()), None),
         transfer(TransferCause::Merger, [SELLER, BUYER], None, Some(BUYER)),
-        set(ParameterName::SecondPerson, Scope::All, "on", None),
-        set(ParameterName::Persons, Scope::All, "on", None),
+        set_for(ParameterName::SecondPerson, Scope::All, "on", None),
+        set_for(ParameterName::Persons, Scope::All, "on", None),
     ] {
         let refused = old.refused_as(PLEDGOR, command);
         assert_eq!(why(&refused), (Reason::RulesVersion, "rules_version"));
@@ -113,7 +105,7 @@ fn refusals_of_earlier_versions_keep_their_words() {
         assert_eq!(old.refused_as(actor, command).to_string(), message);
     }
 
-    let refused = World::market().refused(set(ParameterName::Repos, Scope::All, "off", None));
+    let refused = World::market().refused(set_for(ParameterName::Repos, Scope::All, "off", None));
     assert_eq!(
         refused.to_string(),
         "this needs version 7 of the rules; have two officers put it in force"

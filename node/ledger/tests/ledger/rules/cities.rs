@@ -6,20 +6,18 @@ use registry_ledger::{
     Topology,
 };
 
-use super::{CHECKER, MAKER, activate, activation, from_every_position};
+use super::{CHECKER, MAKER, from_every_position};
 use crate::cluster::{
     add_learner, asked, come_back, confirm, decided, formed, leave, promote, recovery, sets,
     topology,
 };
-use crate::control::{approval, propose};
-use crate::versions::pin_rules;
-use crate::world::World;
+use crate::fixture::*;
 
 /// A cluster under some version of the rules, in which a node stands by in each city.
 fn cluster(rules_version: u32) -> World {
     let mut world = formed();
     while world.ledger.rules_version() < rules_version {
-        activate(&mut world);
+        activate_next_rules(&mut world);
     }
     for (node_id, city) in [(14, "shanghai"), (24, "wuhan")] {
         asked(&mut world, add_learner(node_id, city)).unwrap();

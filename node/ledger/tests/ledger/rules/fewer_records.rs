@@ -5,13 +5,7 @@ use registry_ledger::{
     LedgerTime, Quantity, Reason, Request, Trade, TradeStatus,
 };
 
-use super::activate;
-use crate::holder::restarted;
-use crate::rules_v9::{Checked, Plays, traded_on, under_rules_v9};
-use crate::versions::{at_least, pin_rules};
-use crate::world::{
-    ABC, BUYER, ICBC, MONEY, POOR, SELLER, World, cea, date, hex, open_day, settle, trade,
-};
+use crate::fixture::*;
 
 const BALANCES: u8 = 7;
 const ANSWERS: u8 = 14;
@@ -95,7 +89,7 @@ fn what_was_bought_before_the_version_came_is_released_alike_by_who_loaded_it() 
     let _rules = pin_rules(1);
     let mut world = ninth().after([open_day(date("2021-12-16"))]);
     world = world.after([settle(bought_by(BUYER, 1)), settle(bought_by(POOR, 2))]);
-    activate(&mut world);
+    activate_next_rules(&mut world);
     // One buys on under the new version, the other does not.
     let world = world.after([settle(bought_by(BUYER, 3))]).until(DayState::Final);
     assert_eq!(changed_by_opening(&mut world.clone(), "2021-12-17"), 1);

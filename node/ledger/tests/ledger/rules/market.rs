@@ -7,20 +7,13 @@ use registry_ledger::{
     PROPOSAL_BYTES_LIMIT, Price, ProposalId, Quantity, Reason, Trade, TradeStatus, calendar,
 };
 
-use super::activate;
 use crate::compliance::{allocate, carry_window, recall, sold};
-use crate::control::propose;
+use crate::fixture::*;
 use crate::freeze::freeze_account;
 use crate::pledge::{
-    DAY_MS, PLEDGEE, PLEDGOR, accept, activate as activate_pledge, close_at, controlled, default,
-    done, offer, offered, settled,
+    accept, activate as activate_pledge, close_at, default, done, offer, offered, settled,
 };
 use crate::repo::{accept as accept_repo, propose_for, terms};
-use crate::versions::pin_rules;
-use crate::world::{
-    BUYER, HOUR_MS, POOR, SELLER, WINDOW_MS, World, cea, date, fail, issue, open_day, retry,
-    to_trading, today, trade,
-};
 
 /// Hubei's own.
 const OF_HUBEI: AccountId = AccountId(4);
@@ -28,10 +21,10 @@ const OF_HUBEI: AccountId = AccountId(4);
 /// The same world under the third and the fourth version.
 fn old_and_new(mut world: World) -> [World; 2] {
     while world.ledger.rules_version() < 3 {
-        activate(&mut world);
+        activate_next_rules(&mut world);
     }
     let mut new = world.clone();
-    activate(&mut new);
+    activate_next_rules(&mut new);
     [world, new]
 }
 

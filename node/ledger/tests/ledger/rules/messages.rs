@@ -2,9 +2,7 @@
 
 use registry_ledger::{AccountId, Argument, Entry, Quantity, Rejection, Request, templates};
 
-use super::{activate, loaded};
-use crate::versions::pin_rules;
-use crate::world::{World, issue, open_account};
+use crate::fixture::*;
 
 /// Returns a world under the given version, and a request in it that is refused.
 fn with_refused_request(version: u32) -> (World, Entry, Rejection) {
@@ -32,7 +30,7 @@ fn a_retry_gets_the_same_message_after_a_restart_and_after_the_activation() {
         let (mut world, entry, first) = with_refused_request(version);
         if version == 15 {
             let _rules = pin_rules(15);
-            activate(&mut world);
+            activate_next_rules(&mut world);
         }
         let retry = Entry { request: entry.request, ..world.entry(&entry.actor, entry.command) };
         assert_eq!(loaded(&world.ledger).apply(&retry).outcome, Err(first), "version {version}");

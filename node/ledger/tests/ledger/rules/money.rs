@@ -5,10 +5,8 @@ use registry_ledger::{
     AccountId, Answer, BankId, BankReference, Command, Entry, Fen, ProposalId, Reason, Request,
 };
 
-use super::{activate, activation, from_every_position};
-use crate::control::{approval, propose};
-use crate::versions::pin_rules;
-use crate::world::{ABC, BUYER, HOUR_MS, ICBC, SELLER, World, hex};
+use super::from_every_position;
+use crate::fixture::*;
 
 /// `1000.00`, as the registry writes it.
 const CANONICAL: [u8; 32] = [1; 32];
@@ -21,7 +19,7 @@ const ODD: [u8; 32] = [3; 32];
 fn under_the_fourth() -> World {
     let mut world = World::market();
     while world.ledger.rules_version() < 4 {
-        activate(&mut world);
+        activate_next_rules(&mut world);
     }
     world
 }
@@ -44,7 +42,7 @@ fn a_repeat_that_is_written_otherwise_is_known_since_the_fifth_version() {
     let _rules = pin_rules(1);
     let mut old = under_the_fourth();
     let mut new = old.clone();
-    activate(&mut new);
+    activate_next_rules(&mut new);
     for (first, again) in [(CANONICAL, SHORT), (SHORT, CANONICAL), (SHORT, ODD)] {
         let id = format!("{}-{}", first[0], again[0]);
         let done = deposit(&mut old, &id, first);
@@ -63,7 +61,7 @@ fn answers_from_before_the_fifth_version_are_found_as_they_were_asked_for() {
     let mut world = under_the_fourth();
     let written = [CANONICAL, SHORT];
     let first = written.map(|written| deposit(&mut world, &format!("a{}", written[0]), written));
-    activate(&mut world);
+    activate_next_rules(&mut world);
     let digest = world.state_digest();
     for (written, first) in written.into_iter().zip(first) {
         let id = format!("a{}", written[0]);
@@ -120,7 +118,7 @@ fn returned(fen: i64) -> Command {
 fn old_and_new() -> [World; 2] {
     let old = under_the_fourth();
     let mut new = old.clone();
-    activate(&mut new);
+    activate_next_rules(&mut new);
     [old, new]
 }
 

@@ -6,19 +6,13 @@ use registry_ledger::{
     RepoState, RepoTerms, Restricted, Trade, TradeStatus,
 };
 
-use super::activate;
 use crate::auctions::{announce, bid, notice, of_hubei};
 use crate::cash::{fee, fund, repay};
-use crate::compliance::{FUND, OWN, holding, recall};
+use crate::compliance::recall;
 use crate::default::{overdue, purchase, sale, tonnes};
-use crate::holder::{OFFICER, deposit, firms, ok_as, repo_offer, restarted, restrict, why};
-use crate::pledge::{self, PLEDGEE, PLEDGOR, offer, offered};
-use crate::rules_v9::{Checked, Plays, market};
-use crate::versions::pin_rules;
-use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, cea, fail, open_day, settle, submit,
-    to_trading, today, trade,
-};
+use crate::fixture::*;
+use crate::holder::{firms, repo_offer};
+use crate::pledge::{self, offer, offered};
 use crate::{locks, repo};
 
 /// The price of one test trade, in fen.
@@ -29,10 +23,10 @@ const NEW_PLEDGE: PledgeId = PledgeId(3);
 /// Returns the world under version 11 and, after a restart, under version 12.
 fn under_both_versions(mut old: World) -> [World; 2] {
     while old.ledger.rules_version() < PROOFS {
-        activate(&mut old);
+        activate_next_rules(&mut old);
     }
     let mut new = old.clone();
-    activate(&mut new);
+    activate_next_rules(&mut new);
     [old, restarted(&mut new)]
 }
 
@@ -241,7 +235,7 @@ fn an_officer_declines_an_offer_that_shields_allowances_from_a_recall() {
 fn a_loaded_ledger_knows_its_provincial_accounts() {
     let mut world = market().after([open_day(today())]);
     while world.ledger.rules_version() <= PROOFS {
-        activate(&mut world);
+        activate_next_rules(&mut world);
     }
     let rejection = Checked::new(world).refused(submit(1, &[Trade { seller: OWN, ..trade(1) }]));
     assert_eq!(rejection.reason, Reason::AccountKind);

@@ -6,32 +6,22 @@ use registry_ledger::{
     PledgeOffer, PledgeState, Price, RULES_V9, Reason, Request, Scope, Scoped, TradeStatus,
 };
 
-use super::{activate, activation, from_every_position, records};
-use crate::cash::{cover, fund, withdraw};
-use crate::compliance::{self, FUND, OWN, approve, carry, code, hubei, issue, record, sold, year};
-use crate::control::approval;
+use super::{from_every_position, records};
+use crate::cash::{cover, fund};
+use crate::compliance::{self, approve, carry, record, sold};
 use crate::default::{give_back, purchase, sale};
-use crate::holder::{
-    ANNA, EMPTY, OFFICER, at_once, close, deeds, deposit, firms, monday, trade_at_noon,
-    under_new_rules,
-};
+use crate::fixture::*;
+use crate::holder::{at_once, deeds, firms};
 use crate::pledge::{
-    self, DAY_MS, PLEDGEE, PLEDGOR, accept, accepted, called, close_at, default, done, offer,
-    offered, settled,
+    self, accept, accepted, called, close_at, default, done, offer, offered, settled,
 };
 use crate::prices::{listed, previous_close};
-use crate::rules_v9::{Checked, Plays, set, traded_on};
-use crate::versions::pin_rules;
-use crate::world::{
-    BUYER, GOODS, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, object, open_day,
-    resolve, retry, settle, submit, today, trade,
-};
 use crate::{auctions, carry_over, committed, consents, fees, locks, offsets, publication, repo};
 
 fn old_and_new(world: World) -> [World; 2] {
     let old = under_new_rules(world);
     let mut new = old.clone();
-    activate(&mut new);
+    activate_next_rules(&mut new);
     [old, new]
 }
 
@@ -79,12 +69,12 @@ fn every_command_and_parameter_of_the_ninth_version_is_refused_before_it() {
         fees::charge(SELLER, ICBC, "2021-12-16"),
         fees::pay_out(ICBC, true, 1),
     ];
-    let first = compliance::world().after([open_day(today())]);
+    let first = with_provinces().after([open_day(today())]);
     let rows = Name::ALL.iter().filter(|name| name.since() == RULES_V9).map(|name| {
         let by_year = name.scoped() == Scoped::AlwaysByYear;
         let scope = if by_year { Scope::Year(year(2025)) } else { Scope::All };
         let value = first.ledger.parameter(*name, scope, today()).to_string();
-        crate::parameters::set(*name, scope, &value, None)
+        set_for(*name, scope, &value, None)
     });
     let commands: Vec<_> = commands.into_iter().chain(rows).collect();
     for mut world in [first.clone(), under_new_rules(first)] {
@@ -111,8 +101,8 @@ fn all_else_is_answered_and_recorded_alike() {
     let taken = [
         at_once(trade_at_noon(1)),
         at_once(traded_on(monday(), listed(2, 0, 4_400))),
-        issue(SELLER, compliance::ccer(), 50),
-        compliance::apply(SELLER, 2020, compliance::ccer(), 50),
+        issue_of(SELLER, ccer(), 50),
+        compliance::apply(SELLER, 2020, ccer(), 50),
         approve(hubei(), 2),
         carry(SELLER, "CEA-2020", "CEA-2025", 8_000),
         compliance::allocate(BUYER, 5),
@@ -124,7 +114,7 @@ fn all_else_is_answered_and_recorded_alike() {
         committed::take_out(GOODS.0),
         withdraw(POOR, ICBC, Fen(1)),
         crate::cash::fee(POOR, ICBC, Fen(5)),
-        compliance::apply(SELLER, 2020, compliance::ccer(), 1),
+        compliance::apply(SELLER, 2020, ccer(), 1),
         close(SELLER, None),
         open_day(date("2021-12-21")),
     ];
@@ -165,7 +155,7 @@ fn a_held_trade_is_tried_again_or_covered_after_the_time_for_top_ups() {
     let unmoved = World::with_trades(&[sale(1)], DayState::Delivered).later(WINDOW_MS + 1);
     let no_tonnes = TradeStatus::Failed(HeldReason::GoodsShort);
     assert_eq!(
-        ended(unmoved.after([issue(POOR, cea(), 100)])),
+        ended(unmoved.after([issue_of(POOR, cea(), 100)])),
         [no_tonnes, TradeStatus::Delivered]
     );
 
@@ -270,8 +260,8 @@ fn a_call_that_a_disputed_close_ended_stays_ended_and_a_new_one_gives_its_time_a
 #[test]
 fn a_log_over_the_ninth_activation_gives_one_state_wherever_a_node_begins() {
     let _rules = pin_rules(1);
-    let mut world = under_new_rules(compliance::world()).after([open_day(today())]);
-    let proposal = super::proposed(&mut world, &activation(RULES_V9));
+    let mut world = under_new_rules(with_provinces()).after([open_day(today())]);
+    let proposal = proposal_of(&mut world, &activation(RULES_V9));
     let commands = [
         submit(1, &[listed(1, 5, 4_301)]),
         auctions::announce(auctions::notice()),

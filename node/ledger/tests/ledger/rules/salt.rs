@@ -3,16 +3,14 @@
 use registry_ledger::journal::{ClusterEvent, Event, EventKind};
 use registry_ledger::{Command, Entry, Ledger, ProposalId, Quantity};
 
-use super::{CHECKER, MAKER, activate, activation, from_every_position};
-use crate::control::{approval, propose};
-use crate::versions::pin_rules;
-use crate::world::{SELLER, World, issue};
+use super::{CHECKER, MAKER, from_every_position};
+use crate::fixture::*;
 
 /// The fourth version, and entries that go on into the fifth.
 fn over_the_activation() -> (Ledger, Vec<Entry>) {
     let mut world = World::market();
     while world.ledger.rules_version() < 4 {
-        activate(&mut world);
+        activate_next_rules(&mut world);
     }
     world.ledger.seal();
     world.ledger.take_events();

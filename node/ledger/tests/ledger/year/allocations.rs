@@ -9,9 +9,8 @@ use super::{
     FIRM, ISSUED, activity, coal_unit, deduction, kiln, market, market_with, refusal, row,
     set_factor, verified,
 };
-use crate::compliance::{OWN, apply, approve, code, hubei, issue, year};
-use crate::rules_v9::Plays as _;
-use crate::world::{World, date};
+use crate::compliance::{apply, approve};
+use crate::fixture::*;
 
 /// Returns what a row allocated, withheld, recalled, left to be recalled, and left to be deducted.
 fn moved(result: &RowResult) -> [i64; 5] {
@@ -43,7 +42,7 @@ fn a_deduction_comes_off_the_pre_allocation_then_the_true_up_and_the_rest_stays_
     let instrument = code("CEA-2026");
     let mut world = world.after([
         Command::RegisterInstrument { instrument, reference_price: Price(1) },
-        issue(OWN, instrument, 200),
+        issue_of(OWN, instrument, 200),
     ]);
     assert_eq!(moved(&world.apply_row(PreAllocation, 2026, row(1, 300))), [200, 100, 0, 0, 0]);
 }

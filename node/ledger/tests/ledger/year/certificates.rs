@@ -8,10 +8,8 @@ use registry_ledger::{
 };
 
 use super::{FIRM, activity, coal_unit, event_of, figure, kiln, market_with, month, verified};
-use crate::compliance::year;
 use crate::consents::consent;
-use crate::rules_v9::Plays as _;
-use crate::world::{ICBC, World, date};
+use crate::fixture::*;
 
 const BANK: &str = "bank/102";
 

@@ -4,8 +4,7 @@ use registry_ledger::EmissionsFlag::{AboveCapacity, Intensity, Jump, Late};
 use registry_ledger::{Command, EmissionsCommand, MonthFigures, Reason};
 
 use super::{FIRM, activity, coal_unit, kiln, market_with, month};
-use crate::compliance::year;
-use crate::rules_v9::Plays as _;
+use crate::fixture::*;
 
 fn usual(of_year: u32) -> MonthFigures {
     month("1号机组", of_year, activity(["199650", "240000", "40000", "600"]))

@@ -15,13 +15,8 @@ use super::{
     FIRM, ISSUED, activity, coal_unit, deduction, emitter, event_of, figure, kiln, market,
     market_with, refusal, row, verified,
 };
-use crate::compliance::{self, OWN, apply, code, hubei, shanghai, year};
-use crate::control::{approval, propose};
-use crate::holder::restarted;
-use crate::rejections::Row;
-use crate::rules_v9::{Plays as _, freeze};
-use crate::versions::built_under;
-use crate::world::{World, date};
+use crate::compliance::{self, apply};
+use crate::fixture::*;
 
 fn begin(header: FileHeader) -> Command {
     Command::File(FileCommand::Begin(header))
@@ -45,7 +40,7 @@ fn uploading(part: u32, rows: &[FirmRow]) -> (World, Command) {
 
 pub(crate) const ROWS: &[Row] = &[
     (Reason::RulesVersion, "rules_version", || {
-        (built_under(14, compliance::world), upload(1, 1, &[]))
+        (built_under(14, with_provinces), upload(1, 1, &[]))
     }),
     (Reason::UnknownFile, "file_id", || {
         let (world, file) = begun();
@@ -156,7 +151,7 @@ fn rows_that_become_impossible_are_refused_and_the_file_can_be_sent_again() {
     );
     assert_eq!(world.ledger.compliance_file(hubei(), file).unwrap().refused_rows, 200);
 
-    world.ok(compliance::issue(OWN, code("CEA-2025"), 2_000));
+    world.ok(issue_of(OWN, code("CEA-2025"), 2_000));
     let again = world.upload_file(&header, &rows);
     assert_eq!(world.finish_file(again).iter().filter(|it| it.changes).count(), 200);
     assert_eq!(world.registered_2025(OWN), 0);

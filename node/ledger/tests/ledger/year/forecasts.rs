@@ -11,9 +11,8 @@ use super::{
     FIRM, activity, coal_unit, deduction, emitter, figure, kiln, market_with, month, row,
     set_factor, verified,
 };
-use crate::compliance::{apply, code, year};
-use crate::rules_v9::{Plays as _, freeze};
-use crate::world::World;
+use crate::compliance::apply;
+use crate::fixture::*;
 
 fn forecast(world: &World, of: u32) -> Forecast {
     world.ledger.forecast_input(FIRM, year(of)).forecast(&world.ledger.allocation_plan(year(of)))

@@ -8,10 +8,8 @@ use registry_ledger::{CertificateSubject, Command, FileCommand, ProofCommand};
 
 use super::certificates::{cement_works, intensity, intensity_consent, record_measure};
 use super::{FIRM, deduction, event_of, row, set_factor};
-use crate::compliance::{apply, approve, code, hubei, year};
-use crate::rules_v9::Plays as _;
-use crate::rules_v9_golden::has_record;
-use crate::versions::pin_rules;
+use crate::compliance::{apply, approve};
+use crate::fixture::*;
 
 #[test]
 fn a_year_of_files_has_the_same_bytes_in_every_release() {

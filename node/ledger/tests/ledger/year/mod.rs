@@ -16,11 +16,7 @@ use registry_ledger::{
     Signed, YEAR_FROM_FILES,
 };
 
-use crate::compliance::{self, OWN, code, hubei, issue, year};
-use crate::rules::activate;
-use crate::rules_v9::{Plays, of_market};
-use crate::world::{SELLER, World, credit_code};
-
+use crate::fixture::*;
 pub(crate) use files::ROWS;
 
 /// The firm of most tests. Its province is Hubei.
@@ -38,13 +34,13 @@ pub(crate) const OTHERS: &[Reason] = &[
 
 /// Returns the market in March 2026. Hubei holds allowances of 2025, and the firm has a signing key.
 fn market() -> World {
-    let mut world = compliance::world();
+    let mut world = with_provinces();
     while world.ledger.rules_version() < YEAR_FROM_FILES {
-        activate(&mut world);
+        activate_next_rules(&mut world);
     }
     let (holder, document) = ("firm/1".to_owned(), "key".to_owned());
     let key = Command::Proof(ProofCommand::RegisterKey { holder, key: FIRM_KEY, document });
-    world.on("2026-03-02").after([issue(OWN, code("CEA-2025"), ISSUED), key])
+    world.on("2026-03-02").after([issue_of(OWN, code("CEA-2025"), ISSUED), key])
 }
 
 /// Returns the market in which the firm has these installations.
@@ -182,7 +178,7 @@ impl World {
             );
         }
         self.ledger.check_invariants().unwrap();
-        *self = crate::holder::restarted(self);
+        *self = restarted(self);
         results
     }
 
@@ -225,6 +221,6 @@ impl World {
     }
 
     fn registered_2025(&self, account: AccountId) -> i64 {
-        compliance::holding(self, account, code("CEA-2025")).registered.0
+        holding(self, account, code("CEA-2025")).registered.0
     }
 }

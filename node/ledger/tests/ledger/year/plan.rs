@@ -1,16 +1,12 @@
 //! The allocation plan, with the worked examples of the ministry's formulas.
 
 use registry_ledger::InstallationClass::{
-    Clinker, CoalLarge, CoalUnconventional, Gas, Ironmaking, Potline, Sintering, Steelworks,
+    self, Clinker, CoalLarge, CoalUnconventional, Gas, Ironmaking, Potline, Sintering, Steelworks,
 };
-use registry_ledger::{
-    Figure, InstallationActivity, InstallationClass, Reason, peak_factor, total_emissions,
-};
+use registry_ledger::{Figure, InstallationActivity, Reason, peak_factor, total_emissions};
 
 use super::{activity, figure, market, set_factor};
-use crate::compliance::year;
-use crate::rules_v9::Plays as _;
-use crate::world::World;
+use crate::fixture::*;
 
 fn line(class: InstallationClass, figures: [&str; 4]) -> InstallationActivity {
     InstallationActivity {
