@@ -1,7 +1,7 @@
 //! Broken numbers, postings and books.
 
 use super::super::*;
-use super::story::*;
+use crate::tests::fixture::*;
 
 #[test]
 fn events_out_of_line_are_caught() {

@@ -1,7 +1,7 @@
 //! Canonical bytes: golden, and everything else refused.
 
 use super::super::*;
-use super::story::*;
+use crate::tests::fixture::*;
 
 /// An issue as the ledger wrote it.
 const GOLDEN_ISSUE: &str = "01080880c08aa4b85f1272656769737472792f6f6666696365722d31071ae78eafe58a9ee6b094e58099e3809432303231e3809539e58fb70201014345412d323032300180ade204024345412d3230323001fface204";

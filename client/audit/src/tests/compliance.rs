@@ -2,64 +2,8 @@
 //! too much, and carry-overs within their limit.
 
 use super::super::*;
-use super::money::{Change, then};
-use super::story::{BUYER, POOR, SELLER, audit, caught, cea, date, goods, issued};
-
-pub(super) const HUBEI: u8 = 42;
-
-pub(super) fn code(text: &str) -> Instrument {
-    Instrument::from_text(text).expect("an instrument")
-}
-
-pub(super) fn part(
-    account: u64,
-    instrument: Instrument,
-    part: PositionPart,
-    tonnes: i64,
-) -> Posting {
-    Posting::Goods { account, instrument, part, tonnes }
-}
-
-pub(super) fn pot(instrument: Instrument, pot: GoodsPot, tonnes: i64) -> Posting {
-    Posting::GoodsPot { instrument, pot, tonnes }
-}
-
-fn document() -> String {
-    "鄂环发 7".to_owned()
-}
-
-pub(super) fn registered(text: &str) -> Change {
-    let (instrument, reference_price_fen) = (code(text), 4_306);
-    (EventKind::InstrumentRegistered { instrument, reference_price_fen }, vec![])
-}
-
-pub(super) fn assigned(account: u64, province: u8) -> Change {
-    (EventKind::ProvinceAssigned { account, province, document: document() }, vec![])
-}
-
-/// What Hubei and two of its firms hold so that they can be about something.
-pub(super) fn prepared() -> Vec<Change> {
-    let reductions = vec![
-        part(SELLER, code("CCER"), PositionPart::Registered, 90),
-        pot(code("CCER"), GoodsPot::Issued, -90),
-    ];
-    vec![
-        registered("CEA-2025"),
-        registered("CCER"),
-        assigned(SELLER, HUBEI),
-        assigned(BUYER, HUBEI),
-        assigned(POOR, HUBEI),
-        (EventKind::Issued { document: document() }, reductions),
-        (
-            EventKind::Issued { document: document() },
-            vec![goods(SELLER, PositionPart::Registered, 20_000), issued(-20_000)],
-        ),
-        (
-            EventKind::Issued { document: document() },
-            vec![goods(POOR, PositionPart::Registered, 1_000), issued(-1_000)],
-        ),
-    ]
-}
+use super::money::then;
+use crate::tests::fixture::*;
 
 pub(super) fn allocated(allocation: u64, province: u8, tonnes: i64) -> Change {
     let postings = vec![
@@ -67,28 +11,26 @@ pub(super) fn allocated(allocation: u64, province: u8, tonnes: i64) -> Change {
         goods(BUYER, PositionPart::Registered, tonnes),
     ];
     let allocated = AllocationKind::PreAllocation;
-    (EventKind::Allocated { allocation, province, allocated, document: document() }, postings)
+    (
+        EventKind::Allocated { allocation, province, allocated, document: province_document() },
+        postings,
+    )
 }
 
 pub(super) fn recalled(allocation: u64, tonnes: i64) -> Change {
     let postings = vec![
         goods(SELLER, PositionPart::Registered, -tonnes),
-        pot(cea(), GoodsPot::Recalled, tonnes),
+        goods_pot(cea(), GoodsPot::Recalled, tonnes),
     ];
     let (province, allocated) = (HUBEI, AllocationKind::Recall);
-    (EventKind::Allocated { allocation, province, allocated, document: document() }, postings)
-}
-
-pub(super) fn emitted(emissions: u64, year: u64, tonnes: i64) -> Change {
-    let report_sha256 = [5; 32];
     (
-        EventKind::EmissionsRecorded { emissions, account: SELLER, year, tonnes, report_sha256 },
-        vec![],
+        EventKind::Allocated { allocation, province, allocated, document: province_document() },
+        postings,
     )
 }
 
 pub(super) fn corrected(emissions: u64, corrects: u64, tonnes: i64) -> Change {
-    let (account, report_sha256, document) = (SELLER, [6; 32], document());
+    let (account, report_sha256, document) = (SELLER, [6; 32], province_document());
     let what = EventKind::EmissionsCorrected {
         emissions,
         corrects,
@@ -111,7 +53,7 @@ pub(super) fn applied(surrender: u64, year: u64, of: Instrument, tonnes: i64) ->
 pub(super) fn approved(surrender: u64, of: Instrument, tonnes: i64) -> Change {
     let postings = vec![
         part(SELLER, of, PositionPart::PendingOut, -tonnes),
-        pot(of, GoodsPot::Surrendered, tonnes),
+        goods_pot(of, GoodsPot::Surrendered, tonnes),
     ];
     (EventKind::SurrenderApproved { surrender }, postings)
 }
@@ -128,18 +70,18 @@ pub(super) fn carried(carry_over: u64, tonnes: i64, net_sold: i64) -> Change {
     let new = code("CEA-2025");
     let postings = vec![
         goods(SELLER, PositionPart::Registered, -tonnes),
-        pot(cea(), GoodsPot::CarriedOut, tonnes),
+        goods_pot(cea(), GoodsPot::CarriedOut, tonnes),
         part(SELLER, new, PositionPart::Registered, tonnes),
-        pot(new, GoodsPot::Issued, -tonnes),
+        goods_pot(new, GoodsPot::Issued, -tonnes),
     ];
-    let (sold_from, sold_to, document) = (date(20_211_201), date(20_211_216), document());
+    let (sold_from, sold_to, document) = (date(20_211_201), date(20_211_216), province_document());
     (EventKind::CarriedOver { carry_over, sold_from, sold_to, net_sold, document }, postings)
 }
 
 pub(super) fn cancelled(cancellation: u64, tonnes: i64) -> Change {
     let postings = vec![
         goods(SELLER, PositionPart::Registered, -tonnes),
-        pot(cea(), GoodsPot::Cancelled, tonnes),
+        goods_pot(cea(), GoodsPot::Cancelled, tonnes),
     ];
     let (beneficiary, reason) = ("games".to_owned(), "neutral".to_owned());
     (EventKind::UnitsCancelled { cancellation, beneficiary, reason }, postings)
@@ -147,11 +89,11 @@ pub(super) fn cancelled(cancellation: u64, tonnes: i64) -> Change {
 
 fn transferred(postings: Vec<Posting>) -> Change {
     let (cause, document_sha256) = (TransferCause::Merger, [8; 32]);
-    (EventKind::Transferred { cause, document: document(), document_sha256 }, postings)
+    (EventKind::Transferred { cause, document: province_document(), document_sha256 }, postings)
 }
 
 /// Lives that end with what needs a checker and its approval.
-pub(super) fn controlled() -> Vec<(&'static str, Vec<super::story::Step>)> {
+pub(super) fn controlled() -> Vec<(&'static str, Vec<Step>)> {
     let one = vec![
         goods(SELLER, PositionPart::Registered, -1),
         goods(BUYER, PositionPart::Registered, 1),
@@ -165,7 +107,7 @@ pub(super) fn controlled() -> Vec<(&'static str, Vec<super::story::Step>)> {
     ]
 }
 
-fn prepared_then(more: &[Change]) -> Vec<super::story::Step> {
+fn prepared_then(more: &[Change]) -> Vec<Step> {
     then(&[prepared(), more.to_vec()].concat())
 }
 

@@ -1,10 +1,8 @@
 //! Maker-checker: what needs a checker is approved in its own log entry by another officer.
 
 use super::super::*;
-use super::compliance;
-use super::inclusive;
-use super::money::Change;
-use super::story::*;
+use super::{compliance, inclusive};
+use crate::tests::fixture::*;
 
 const FIRST: u64 = 5;
 const HOUR_MS: i64 = 3_600_000;
@@ -19,7 +17,7 @@ fn proposed_by(maker: &str, proposal: u64) -> Vec<Step> {
     let mut steps = life();
     let last = &steps.last().expect("a life").event;
     let entry = (last.log_index + 1, last.ledger_time_ms, maker);
-    add_event(&mut steps, entry, proposed(proposal), vec![]);
+    add_event(&mut steps, entry, proposal_of(proposal), vec![]);
     steps
 }
 
@@ -46,23 +44,27 @@ fn a_checker_approves_once_and_in_time() {
     let declined = || EventKind::Declined { proposal: FIRST, reason: "no".to_owned() };
     let of_another = EventKind::Approved { proposal: FIRST, maker: "x".to_owned() };
     let by_firm = EventKind::Approved { proposal: FIRST, maker: "firm/1".to_owned() };
-    let twice =
-        approval(approval(waiting(), OFFICER, approved(FIRST), 0), OFFICER, approved(FIRST), 0);
-    let right = approval(waiting(), OFFICER, approved(FIRST), 0);
+    let twice = approval(
+        approval(waiting(), OFFICER, approval_of(FIRST), 0),
+        OFFICER,
+        approval_of(FIRST),
+        0,
+    );
+    let right = approval(waiting(), OFFICER, approval_of(FIRST), 0);
     audit(&right).expect("two officers");
     let cases = [
-        ("a number twice", then(MAKER, proposed(FIRST)), "number of a new proposal"),
+        ("a number twice", then(MAKER, proposal_of(FIRST)), "number of a new proposal"),
         ("a number too high", proposed_by(MAKER, FIRST + 1), "number of a new proposal"),
-        ("nothing open", approval(waiting(), OFFICER, approved(FIRST + 1), 0), "proposal"),
+        ("nothing open", approval(waiting(), OFFICER, approval_of(FIRST + 1), 0), "proposal"),
         ("approved twice", twice, "proposal: expected an open proposal"),
         (
             "by its maker",
-            approval(waiting(), MAKER, approved(FIRST), 0),
+            approval(waiting(), MAKER, approval_of(FIRST), 0),
             "checker of the operation",
         ),
         (
             "by no officer",
-            approval(waiting(), "firm/1", approved(FIRST), 0),
+            approval(waiting(), "firm/1", approval_of(FIRST), 0),
             "checker of the operation",
         ),
         (
@@ -74,7 +76,7 @@ fn a_checker_approves_once_and_in_time() {
         ("of another maker", approval(waiting(), OFFICER, of_another, 0), "maker of proposal 5"),
         (
             "late",
-            approval(waiting(), OFFICER, approved(FIRST), 100 * HOUR_MS),
+            approval(waiting(), OFFICER, approval_of(FIRST), 100 * HOUR_MS),
             "time of the decision on the proposal",
         ),
         (
@@ -87,7 +89,7 @@ fn a_checker_approves_once_and_in_time() {
             then(OFFICER, EventKind::ProposalExpired { proposal: FIRST }),
             "proposal 5 has reached its expiry time",
         ),
-        ("nothing approved", then(OFFICER, approved(FIRST)), "event before an approval"),
+        ("nothing approved", then(OFFICER, approval_of(FIRST)), "event before an approval"),
     ];
     for (case, steps, what) in &cases {
         caught(case, steps, what);

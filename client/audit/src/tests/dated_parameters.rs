@@ -4,35 +4,7 @@
 use registry_proto::registry::Obligation;
 
 use super::super::*;
-use super::money::Change;
-use super::rules::{NEXT_DAY_MS, activated, year};
-use super::story::{DAY, OFFICER, SELLER, Step, date, go_on};
-
-/// Who does it, what, and how long after the deed before, ms.
-pub(super) type Deed = (&'static str, Change, i64);
-
-pub(super) fn officer(change: Change) -> Deed {
-    (OFFICER, change, 0)
-}
-
-pub(super) fn by(actor: &'static str, (_, change, later_ms): Deed) -> Deed {
-    (actor, change, later_ms)
-}
-
-pub(super) fn next_day((actor, change, _): Deed) -> Deed {
-    (actor, change, NEXT_DAY_MS)
-}
-
-pub(super) fn after(mut steps: Vec<Step>, deeds: &[Deed]) -> Vec<Step> {
-    for (actor, (what, postings), later_ms) in deeds.iter().cloned() {
-        go_on(&mut steps, actor, what, postings, later_ms);
-    }
-    steps
-}
-
-pub(super) fn under(version: u32, deeds: &[Deed]) -> Vec<Step> {
-    after((2..=version).fold(year(), activated), deeds)
-}
+use crate::tests::fixture::*;
 
 /// A court freezes all that leaves an account.
 pub(super) fn frozen(account: u64) -> Deed {
@@ -58,6 +30,6 @@ pub(super) fn assert_listed(steps: &[Step], surrendered: i64, pending: i64) {
         pending_allowances_tco2e: pending,
         ..Default::default()
     };
-    let auditor = super::story::audit(steps).expect("all of it is right");
+    let auditor = audit(steps).expect("all of it is right");
     auditor.compliance.compare(2020, 0, &[line], true).expect("as the node lists it");
 }

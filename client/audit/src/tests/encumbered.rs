@@ -6,7 +6,7 @@ use registry_proto::registry::freeze_target::Target;
 use super::super::*;
 use super::node::{Held, LINEARIZABLE, held_after, serving};
 use super::pledges;
-use super::story::{BUYER, SELLER};
+use crate::tests::fixture::*;
 
 /// A pledge that a court keeps where it is, one that nobody accepted, and one
 /// that waits with other lines; and two freezes.

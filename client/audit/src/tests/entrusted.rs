@@ -1,10 +1,11 @@
 //! A surrender from the province's account.
 
-use super::super::*;
-use super::compliance::{HUBEI, allocated, applied, assigned, code, declined, part, pot};
-use super::dated_parameters::{Deed, after, assert_listed, expired, frozen, officer, under};
-use super::story::{BUYER, POOR, SELLER, Step, audit, caught, cea, goods};
 use PositionPart::Registered;
+
+use super::super::*;
+use super::compliance::{allocated, applied, declined};
+use super::dated_parameters::{assert_listed, expired, frozen};
+use crate::tests::fixture::*;
 
 /// Out of an account, for `SELLER`.
 fn of(
@@ -15,7 +16,7 @@ fn of(
 ) -> Deed {
     let mut postings = vec![
         part(giver, instrument, Registered, -withheld),
-        pot(instrument, GoodsPot::Surrendered, tonnes),
+        goods_pot(instrument, GoodsPot::Surrendered, tonnes),
     ];
     if withheld != tonnes {
         postings.push(part(SELLER, instrument, Registered, withheld - tonnes));

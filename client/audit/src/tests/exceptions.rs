@@ -1,9 +1,9 @@
 //! The exceptions report, read from a scripted node in small pages.
 
 use super::node::{Held, LINEARIZABLE, held_after, serving};
-use super::story::{DAY, date, life};
 use crate::AuditError;
 use crate::exceptions::{Kind, Report, ReportState, read_report};
+use crate::tests::fixture::*;
 
 async fn read(
     node: &Held,

@@ -2,12 +2,12 @@
 
 use std::io::Cursor;
 
+use registry_core::ids::hex;
 use sha2::{Digest as _, Sha256};
 
 use super::super::*;
-use super::story::*;
 use crate::journal::export::ExportWriter;
-use registry_core::ids::hex;
+use crate::tests::fixture::*;
 
 /// The life as a node exports it after the dispute: with trades as they are now.
 fn exported(steps: &[Step], adjust: impl FnOnce(&mut Statement)) -> Vec<u8> {

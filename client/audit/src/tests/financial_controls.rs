@@ -8,14 +8,8 @@ mod pledges;
 mod procedure;
 mod reversals;
 
-use super::account_lifecycle::stories::{A, B, BANK, document};
-use super::account_lifecycle::{
-    Entry, HOUR_MS, OPEN_DAY, alone, forged_under, judged, officers, story,
-};
-use super::money::Change;
-use super::rules_v9::{DAY_MS, all, row};
-use super::story::{BUYER, DAY, MAKER, OFFICER, POOR, SELLER, cash, cea, date, goods, pot};
-use crate::{Auditor, CashPot, EventKind, ParameterName, PositionPart};
+use crate::tests::fixture::*;
+use crate::{Auditor, CashPot, EventKind, PositionPart};
 
 #[track_caller]
 fn sound(entries: &[Entry]) -> Auditor {
@@ -25,11 +19,6 @@ fn sound(entries: &[Entry]) -> Auditor {
 #[track_caller]
 fn forged(entries: &[Entry], what: &str) {
     forged_under(12, entries, what);
-}
-
-/// The first row of a story.
-pub(super) fn strict() -> Entry {
-    row(1, ParameterName::Controls, "", "strict")
 }
 
 /// Asserts that the entries are sound under `basic` and a finding under `strict`.
@@ -45,12 +34,11 @@ fn referenced(reference: &str) -> Change {
 
 /// A deposit that the bank books with its reference.
 fn received(account: u64, fen: i64, reference: &str) -> Entry {
-    alone(BANK, super::story::deposit(account, fen)).and(referenced(reference))
+    alone(BANK, deposit(account, fen)).and(referenced(reference))
 }
 
 pub(super) fn issuance(tonnes: i64, document: &str) -> Entry {
-    let lines =
-        vec![goods(SELLER, PositionPart::Registered, tonnes), super::story::issued(-tonnes)];
+    let lines = vec![goods(SELLER, PositionPart::Registered, tonnes), issued(-tonnes)];
     officers((EventKind::Issued { document: document.to_owned() }, lines))
 }
 

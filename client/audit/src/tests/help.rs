@@ -1,15 +1,14 @@
 //! A surrender with another holder's tonnes: each step once, by whom it concerns.
 
-use super::super::*;
-use super::compliance::{HUBEI, applied, approved, assigned, code, corrected, pot};
-use super::dated_parameters::{Deed, assert_listed, by, expired, frozen, next_day, officer, under};
-use super::parameters::set;
-use super::story::{BUYER, DAY, OFFICER, POOR, SELLER, audit, caught, cea, goods};
 use PositionPart::{PendingOut, Registered};
+
+use super::super::*;
+use super::compliance::{applied, approved, corrected};
+use super::dated_parameters::{assert_listed, expired, frozen};
+use crate::tests::fixture::*;
 
 /// Was loaded with 300 t registered.
 const HELPER: u64 = 4;
-const PROVINCE: &str = "province/42";
 
 fn asked_of(helper: u64, surrender: u64, instrument: Instrument, tonnes: i64) -> Deed {
     let (account, province, year) = (SELLER, HUBEI, 2020);
@@ -22,17 +21,14 @@ pub(super) fn asked(surrender: u64) -> Deed {
     asked_of(HELPER, surrender, cea(), 200)
 }
 
-fn moved(account: u64, from: PositionPart, to: PositionPart, tonnes: i64) -> Vec<Posting> {
-    vec![goods(account, from, -tonnes), goods(account, to, tonnes)]
-}
-
 pub(super) fn given(surrender: u64) -> Deed {
     let what = EventKind::HelpGiven { surrender, account: SELLER };
     ("firm/4", (what, moved(HELPER, Registered, PendingOut, 200)), 0)
 }
 
 pub(super) fn accepted(surrender: u64) -> Deed {
-    let postings = vec![goods(HELPER, PendingOut, -200), pot(cea(), GoodsPot::Surrendered, 200)];
+    let postings =
+        vec![goods(HELPER, PendingOut, -200), goods_pot(cea(), GoodsPot::Surrendered, 200)];
     (PROVINCE, (EventKind::HelpApproved { surrender, account: SELLER }, postings), 0)
 }
 

@@ -4,8 +4,8 @@ use registry_proto::registry as wire;
 use sha2::{Digest as _, Sha256};
 
 use super::super::*;
-use super::story::{Step, audit, caught, go_on, life};
 use crate::inclusive::PersonsCompared;
+use crate::tests::fixture::*;
 
 const PLATFORM: &str = "platform/sh-carbon";
 const HOUR_MS: i64 = 3_600_000;

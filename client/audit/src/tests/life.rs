@@ -1,7 +1,7 @@
 //! The life that nothing is wrong with.
 
 use super::super::*;
-use super::story::*;
+use crate::tests::fixture::*;
 
 #[test]
 fn a_life_with_one_of_every_event_adds_up() {

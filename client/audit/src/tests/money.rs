@@ -1,13 +1,11 @@
 //! Money outside trades: each amount in its place, and no more than is due.
 
-use super::story::{BUYER, OFFICER, Step, audit, caught, go_on, life};
 use crate::journal::code::{CashPart, CashPot, Date};
 use crate::journal::event::EventKind;
 use crate::journal::posting::Posting;
+use crate::tests::fixture::*;
 
 const BANK: u64 = 102;
-
-pub(super) type Change = (EventKind, Vec<Posting>);
 
 fn avail(fen: i64) -> Posting {
     Posting::Cash { account: BUYER, bank: BANK, part: CashPart::Available, fen }

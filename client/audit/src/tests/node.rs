@@ -7,31 +7,12 @@ use registry_core::amount::format_fen;
 use registry_proto::registry as wire;
 use registry_proto::registry::event::What as WireWhat;
 use registry_proto::registry::event_filter::About;
-use sha2::{Digest as _, Sha256};
 
 use super::super::*;
 use super::scripted::{Script, Scripted};
-use super::story::*;
+use crate::tests::fixture::*;
 
 pub(super) const LINEARIZABLE: wire::Consistency = wire::Consistency::Linearizable;
-
-/// Accounts 4 and 5 are known by their hash only.
-fn holder(id: u64) -> (String, String, i32) {
-    (format!("91330100799655058{id}"), format!("Firm {id}"), [1, 2, 3, 1, 2][id as usize - 1])
-}
-
-pub(super) fn loaded_sha256() -> [u8; 32] {
-    let mut sha256 = Sha256::new();
-    for id in [4, 5] {
-        let (uscc, name, kind) = holder(id);
-        sha256.update([1]);
-        sha256.update(uscc);
-        sha256.update([0, 0, 0, 6]);
-        sha256.update(name);
-        sha256.update([kind as u8]);
-    }
-    sha256.finalize().into()
-}
 
 /// What a node holds after some events.
 #[derive(Clone, Debug)]

@@ -8,9 +8,9 @@ use registry_proto::registry as wire;
 use super::super::*;
 use super::node::LINEARIZABLE;
 use super::scripted::{Script, Scripted};
-use super::story::*;
 use crate::Registry;
 use crate::live::feed::Feed;
+use crate::tests::fixture::*;
 
 const EVENTS: u64 = 2_500;
 

@@ -1,32 +1,14 @@
 //! Rows of parameters: what may be entered, and which one counts.
 
-use super::super::*;
-use super::compliance::{carried, prepared};
-use super::dated_parameters::{after, officer, under};
-use super::money::Change;
-use super::rules::activated;
-use super::story::{DAY, Step, audit, caught, cea, date, life, place_of};
-use crate::parameters::Parameters;
 use ParameterName::*;
+
+use super::super::*;
+use super::compliance::carried;
+use crate::parameters::Parameters;
+use crate::tests::fixture::*;
 
 /// The first day after the last one that was opened.
 const FREE_DAY: u32 = 20_211_218;
-
-/// `scope` is a year, an instrument, or empty.
-pub(super) fn set(
-    parameter: u64,
-    name: ParameterName,
-    scope: &str,
-    value: &str,
-    from: u32,
-) -> Change {
-    let year = scope.parse().ok();
-    let instrument = Instrument::from_text(scope).filter(|_| year.is_none());
-    let (value, valid_from, document) = (value.to_owned(), date(from), "notice".to_owned());
-    let what =
-        EventKind::ParameterSet { parameter, name, instrument, year, value, valid_from, document };
-    (what, vec![])
-}
 
 fn entered(row: Change) -> Vec<Step> {
     under(7, &[officer(row)])
@@ -140,7 +122,7 @@ fn the_own_row_that_began_last_counts_then_one_for_all_then_the_default() {
             .map(|day| parameters.band_bp(TradeWay::Listed, of, date(20_220_100 + day).days()))
     };
     assert_eq!(bands(cea()), [1_000, 100, 300, 300, 200]);
-    assert_eq!(bands(super::compliance::code("CCER")), [1_000, 100, 100, 500, 500]);
+    assert_eq!(bands(code("CCER")), [1_000, 100, 100, 500, 500]);
 }
 
 #[test]

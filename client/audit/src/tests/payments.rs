@@ -1,12 +1,8 @@
 //! Payments by their banks' references: each is booked once.
 
-use super::money::Change;
-use super::rules::activated;
-use super::story::{
-    BUYER, OFFICER, Step, add_event, audit, cash, caught, deposit, go_on, life, pot,
-};
 use crate::journal::code::CashPot;
 use crate::journal::event::EventKind;
+use crate::tests::fixture::*;
 
 const BANK: u64 = 102;
 

@@ -2,10 +2,10 @@
 
 mod proofs;
 
-use super::super::*;
-use super::rules::activated;
-use super::story::*;
 use registry_core::formats::TradesHasher;
+
+use super::super::*;
+use crate::tests::fixture::*;
 
 const FIRM: &str = "firm/1";
 const BANK: &str = "bank/102";

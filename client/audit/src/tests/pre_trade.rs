@@ -1,13 +1,9 @@
 //! Reservations for orders, which version 14 of the rules introduced.
 
-use super::account_lifecycle::stories::{A, document, frozen, restricted};
-use super::account_lifecycle::{
-    Entry, OPEN_DAY, alone, forged_under, judged, settled, story, traded,
-};
+use super::account_lifecycle::stories::frozen;
 use super::pledges;
-use super::rules_v9::{all, delivered, finished, plain};
-use super::story::{BUYER, OFFICER, SELLER, cash, cea, date, pot};
 use crate::PositionPart::{Registered, Trading};
+use crate::tests::fixture::*;
 use crate::{Auditor, CashPot, EventKind, Reader, RestrictionScope, Wire as _};
 
 const EXCHANGE: &str = "exchange/sh";

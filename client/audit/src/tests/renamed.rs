@@ -4,8 +4,7 @@ use registry_proto::registry as wire;
 
 use super::super::*;
 use super::node::{Held, LINEARIZABLE, held_after, serving};
-use super::rules::activated;
-use super::story::*;
+use crate::tests::fixture::*;
 
 /// One that was opened and one that was loaded: of that one there is only a hash.
 const RENAMED: [u64; 2] = [SELLER, 5];

@@ -1,9 +1,8 @@
 //! Repos: both legs as the contract says, once, and in time.
 
 use super::super::*;
-use super::rules::activated;
-use super::story::{self, BUYER, MAKER, OFFICER, SELLER, Step, audit, caught, cea, date, life};
 use crate::journal::code::{CashPart, CashPot, PositionPart};
+use crate::tests::fixture::*;
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -114,9 +113,9 @@ fn frozen(at: i64) -> Vec<Deed> {
     let (court, document) = ("court".to_owned(), "order".to_owned());
     let order = EventKind::Frozen { freeze: 1, target, account, court, document, stayed: vec![] };
     vec![
-        (story::proposed(5), vec![], MAKER, at),
+        (proposal_of(5), vec![], MAKER, at),
         (order, vec![], OFFICER, at),
-        (story::approved(5), vec![], OFFICER, at),
+        (approval_of(5), vec![], OFFICER, at),
     ]
 }
 
@@ -133,7 +132,7 @@ fn after(mut steps: Vec<Step>, deeds: &[Deed]) -> Vec<Step> {
             log_index: last.log_index + u64::from(!matches!(what, EventKind::Approved { .. })),
             ledger_time_ms: end() + at,
             actor: actor.to_owned(),
-            salt: story::salt(&steps, &what),
+            salt: salt(&steps, &what),
             what,
             postings,
         };
@@ -238,21 +237,21 @@ fn a_repo_does_not_open_after_its_return_fell_due_since_the_fourth_version() {
 
 #[test]
 fn no_repo_is_made_while_they_are_switched_off() {
-    use super::parameters::set;
+    use set;
     let under_7 = || (2..=7).fold(life(), activated);
     let switched = |mut steps: Vec<Step>, number, value, from| {
         let (what, postings) = set(number, ParameterName::Repos, "", value, from);
-        story::go_on(&mut steps, OFFICER, what, postings, 0);
+        go_on(&mut steps, OFFICER, what, postings, 0);
         steps
     };
-    let off = |steps| switched(steps, 1, "off", story::DAY);
+    let off = |steps| switched(steps, 1, "off", DAY);
     caught("offered", &after(off(under_7()), &[proposed()]), "switched off");
     let on_offer = after(under_7(), &[proposed()]);
     caught("opened", &after(off(on_offer), &[opened()]), "switched off");
     let open = after(under_7(), &[proposed(), opened()]);
     audit(&after(off(open), &[returned(due())])).expect("an open one is returned");
-    let on_again = switched(off(under_7()), 2, "on", story::DAY);
+    let on_again = switched(off(under_7()), 2, "on", DAY);
     audit(&after(on_again, &[proposed(), opened()])).expect("the later entry counts");
-    let from_tomorrow = switched(under_7(), 1, "off", story::DAY + 1);
+    let from_tomorrow = switched(under_7(), 1, "off", DAY + 1);
     audit(&after(from_tomorrow, &[proposed(), opened()])).expect("it has not begun");
 }

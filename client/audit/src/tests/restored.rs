@@ -1,8 +1,7 @@
 //! A registry that was made of another cluster's backup.
 
 use super::super::*;
-use super::rules::activated;
-use super::story::*;
+use crate::tests::fixture::*;
 
 fn event(steps: &[Step], what: EventKind) -> Step {
     let last = &steps.last().expect("a life").event;

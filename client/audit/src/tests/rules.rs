@@ -3,49 +3,10 @@
 
 use super::super::cluster::RULES_KNOWN;
 use super::super::*;
-use super::compliance::{HUBEI, allocated, applied, carried, emitted, prepared, recalled};
-use super::money::Change;
-use super::story::{
-    DAY, MAKER, OFFICER, POOR, Step, add_event, audit, caught, cea, date, deposit, go_on, life,
-    place_of, proposed,
-};
+use super::compliance::{allocated, applied, carried, recalled};
+use crate::tests::fixture::*;
 
 const OPERATORS: [&str; 2] = ["operator/op-1", "operator/op-2"];
-
-/// From the life's last event into the next day in Beijing; proposals still stand then.
-pub(super) const NEXT_DAY_MS: i64 = 10 * 3_600_000;
-
-pub(super) fn year() -> Vec<Step> {
-    let mut steps = life();
-    for (what, postings) in prepared().into_iter().chain([emitted(1, 2020, 1_000)]) {
-        go_on(&mut steps, OFFICER, what, postings, 0);
-    }
-    steps
-}
-
-fn of_cluster(change: ClusterChange, node_id: u64, city: &str, note: &str) -> EventKind {
-    let (city, note) = (city.to_owned(), note.to_owned());
-    EventKind::ClusterChanged { change, node_id, city, recovery_epoch: 0, note }
-}
-
-/// By two officers.
-pub(super) fn activated(steps: Vec<Step>, version: u32) -> Vec<Step> {
-    let note = format!("version {version}: decision 7");
-    decided(steps, [MAKER, OFFICER], of_cluster(ClusterChange::RulesActivated, 0, "", &note))
-}
-
-/// One proposes, the other approves.
-fn decided(mut steps: Vec<Step>, [maker, checker]: [&str; 2], what: EventKind) -> Vec<Step> {
-    let last = &steps.last().expect("a life").event;
-    let (log_index, now_ms) = (last.log_index + 1, last.ledger_time_ms);
-    let proposals = steps.iter().filter(|step| step.event.what.name() == "Proposed").count();
-    let proposal = proposals as u64 + 1;
-    let approved = EventKind::Approved { proposal, maker: maker.to_owned() };
-    add_event(&mut steps, (log_index, now_ms, maker), proposed(proposal), vec![]);
-    add_event(&mut steps, (log_index + 1, now_ms, checker), what, vec![]);
-    add_event(&mut steps, (log_index + 1, now_ms, checker), approved, vec![]);
-    steps
-}
 
 /// What happens on the day after the last usable one.
 fn the_day_after(mut steps: Vec<Step>, (what, postings): Change) -> Vec<Step> {
@@ -101,11 +62,15 @@ fn under(version: u32) -> Vec<Step> {
 }
 
 fn left(steps: Vec<Step>, city: &str) -> Vec<Step> {
-    decided(steps, OPERATORS, of_cluster(ClusterChange::CityLeft, 0, city, "change 7"))
+    by_maker_and_checker(steps, OPERATORS, of_cluster(ClusterChange::CityLeft, 0, city, "change 7"))
 }
 
 fn returning(steps: Vec<Step>) -> Vec<Step> {
-    decided(steps, OPERATORS, of_cluster(ClusterChange::CityReturning, 0, "shanghai", "change 8"))
+    by_maker_and_checker(
+        steps,
+        OPERATORS,
+        of_cluster(ClusterChange::CityReturning, 0, "shanghai", "change 8"),
+    )
 }
 
 fn confirmed(mut steps: Vec<Step>, city: &str) -> Vec<Step> {

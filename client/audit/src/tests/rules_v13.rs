@@ -7,15 +7,9 @@ mod procedure;
 mod recalls;
 mod trade_reversals;
 
-use super::account_lifecycle::stories::{A, BANK, LOADED, document, frozen};
-use super::account_lifecycle::{
-    Entry, OPEN_DAY, alone, forged_under, judged, officers, story, traded,
-};
-use super::financial_controls::strict;
-use super::money::Change;
-use super::rules_v9::{DAY_MS, all, delivered, finished, plain, row};
-use super::story::{BUYER, DAY, OFFICER, POOR, SELLER, cash, cea, date, goods, pot};
+use super::account_lifecycle::stories::frozen;
 use crate::PositionPart::{Registered, Trading};
+use crate::tests::fixture::*;
 use crate::{Auditor, CashPart, CashPot, EventKind, Posting, Reader, TradeLine, Wire as _};
 
 /// Also asserts that the books survive being saved and read.
@@ -35,14 +29,6 @@ fn sound(entries: &[Entry]) -> Auditor {
 #[track_caller]
 fn forged(entries: &[Entry], what: &str) {
     forged_under(13, entries, what);
-}
-
-fn pending_out(account: u64, bank: u64, fen: i64) -> Posting {
-    Posting::Cash { account, bank, part: CashPart::PendingOut, fen }
-}
-
-fn set_aside(account: u64, bank: u64, fen: i64) -> Vec<Posting> {
-    vec![cash(account, bank, -fen), pending_out(account, bank, fen)]
 }
 
 fn released(account: u64, bank: u64, fen: i64) -> Vec<Posting> {

@@ -13,13 +13,9 @@ use prost::Message as _;
 use registry_proto::registry as wire;
 use sha2::{Digest as _, Sha256};
 
-use super::account_lifecycle::stories::{A, B, BANK, LOADED, NEW, frozen, limited, restricted};
-use super::account_lifecycle::{Entry, alone, forged_under, judged, officers, story};
-use super::compliance::{HUBEI, code};
-use super::money::Change;
-use super::rules_v9::{DAY_MS, all, closed};
-use super::story::{MAKER, OFFICER, POOR, SELLER, cash, cea, date, goods, pot};
+use super::account_lifecycle::stories::frozen;
 use crate::PositionPart::Registered;
+use crate::tests::fixture::*;
 use crate::{
     Activity, AllocationKind, Auditor, ComplianceStep as Step, EventKind as E, Figure, FileHeader,
     FirmRow, Installation, InstallationActivity, InstallationClass as Class, Reader, Sector,

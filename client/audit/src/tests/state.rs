@@ -4,7 +4,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::super::*;
 use super::node::{LINEARIZABLE, held_after, serving};
-use super::story::*;
+use crate::tests::fixture::*;
 
 fn state(steps: &[Step]) -> AuditState {
     let auditor = audit(steps).expect("a good life");

@@ -1,7 +1,7 @@
 //! Days whose states come out of their legal order.
 
 use super::super::*;
-use super::story::*;
+use crate::tests::fixture::*;
 
 fn final_day() -> EventKind {
     EventKind::DayFinal { date: date(DAY) }

@@ -1,12 +1,9 @@
 //! Trades keep to the prices, sizes and hours of their day.
 
-use super::super::*;
-use super::dated_parameters::{after, officer};
-use super::money::Change;
-use super::parameters::set;
-use super::rules::activated;
-use super::story::{BUYER, DAY, Step, audit, caught, date, life, place_of, trade, trades_sha256};
 use ParameterName::*;
+
+use super::super::*;
+use crate::tests::fixture::*;
 
 const HOUR_MS: i64 = 3_600_000;
 

@@ -1,7 +1,7 @@
 //! Trades that are lost, doubled, changed, or delivered by one leg.
 
 use super::super::*;
-use super::story::*;
+use crate::tests::fixture::*;
 
 /// Changes what a kind's content has; the test fails if it is another kind.
 macro_rules! with {

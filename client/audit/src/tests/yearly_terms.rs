@@ -1,15 +1,11 @@
 //! Surrenders, pre-allocations and carry-overs are judged by the parameters of their day.
 
-use super::super::*;
-use super::compliance::{
-    HUBEI, allocated, applied, approved, carried, code, declined, emitted, recalled,
-};
-use super::dated_parameters::{Deed, after, expired, next_day, officer, under};
-use super::money::Change;
-use super::parameters::set;
-use super::rules::activated;
-use super::story::{DAY, POOR, SELLER, audit, caught, cea, goods};
 use ParameterName::*;
+
+use super::super::*;
+use super::compliance::{allocated, applied, approved, carried, declined, recalled};
+use super::dated_parameters::expired;
+use crate::tests::fixture::*;
 
 fn row(number: u64, name: ParameterName, scope: &str, value: &str) -> Deed {
     officer(set(number, name, scope, value, DAY))
@@ -104,7 +100,7 @@ fn a_pre_allocation_is_a_share_of_the_latest_earlier_emissions() {
     caught("recalled more", &story(7, &[pre(1, 1), back(2, 5), pre(3, 71)]), limit);
     let earlier = activated(story(6, &[pre(1, 70)]), 7);
     caught("with one under earlier rules", &after(earlier, &[pre(2, 1)]), limit);
-    let today = super::story::date(DAY).days();
+    let today = date(DAY).days();
     let share = |vintage| {
         crate::parameters::Parameters::default().pre_allocation_share_bp(
             vintage,

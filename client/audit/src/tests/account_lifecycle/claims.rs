@@ -1,11 +1,10 @@
 //! A default ends by payment, and an enforcement by release.
 
 use super::stories::*;
-use super::{Entry, alone, forged, forged_under, officers, sound};
+use super::{forged, sound};
 use crate::pledge::Stage;
-use crate::tests::money::Change;
+use crate::tests::fixture::*;
 use crate::tests::pledges::{back, parties, release};
-use crate::tests::story::SELLER;
 use crate::{EventKind, FreezeTarget};
 
 fn released(tonnes: i64, document: &str) -> Change {

@@ -3,10 +3,8 @@
 use registry_proto::registry as wire;
 
 use super::stories::*;
-use super::{
-    Entry, alone, forged, forged_under, officers, settled, sound, story, streamed, traded,
-};
-use crate::tests::story::{BUYER, OFFICER, SELLER, cash, deposit};
+use super::{forged, sound};
+use crate::tests::fixture::*;
 use crate::{Event, EventKind, HolderKind, RestrictionScope, TransferCause};
 
 fn closed(account: u64, successor: Option<u64>) -> Entry {
@@ -22,7 +20,7 @@ fn emitted(tonnes: i64) -> Entry {
 
 /// A new firm of Hubei, and what happens to it.
 fn new_firm(entries: &[Entry]) -> Vec<Entry> {
-    [&[opened(HolderKind::Emitter), assigned(NEW)], entries].concat()
+    [&[opened(HolderKind::Emitter), assigned_to_hubei(NEW)], entries].concat()
 }
 
 #[test]
@@ -54,14 +52,17 @@ fn every_obstacle_is_named() {
         forged(&new_firm(&[entry, closed(NEW, None)]), &format!("nothing, found {obstacle}"));
     }
     sound(&[opened(HolderKind::Province), closed(NEW, None)]);
-    forged(&[opened(HolderKind::Province), assigned(NEW), closed(NEW, None)], "a province");
+    forged(
+        &[opened(HolderKind::Province), assigned_to_hubei(NEW), closed(NEW, None)],
+        "a province",
+    );
 }
 
 #[test]
 fn a_debt_to_the_reserve_is_one() {
     let steps = story(8, &new_firm(&[closed(NEW, None)]));
     let closure = &steps[steps.len() - 2].event;
-    let (date, document) = (crate::tests::story::date(super::OPEN_DAY), document());
+    let (date, document) = (date(OPEN_DAY), document());
     let what = EventKind::ReserveUsed { date, trade: 21, claim_fen: 1, document };
     let lent = Event { what, postings: vec![cash(NEW, 102, 1)], ..closure.clone() };
     let mut auditor = sound(&new_firm(&[]));
@@ -89,7 +90,7 @@ fn a_closed_account_takes_nothing() {
         frozen(NEW),
         emitted(1),
         officers((renamed, vec![])),
-        assigned(NEW),
+        assigned_to_hubei(NEW),
         help_asked(NEW),
         repo_offered(NEW),
         restricted(NEW, RestrictionScope::All),

@@ -1,10 +1,9 @@
 //! One person within the limits, two beyond them.
 
 use super::stories::*;
-use super::{Entry, alone, forged, forged_under, judged, sound, story};
+use super::{forged, sound};
+use crate::tests::fixture::*;
 use crate::tests::pledges;
-use crate::tests::rules::NEXT_DAY_MS;
-use crate::tests::story::{BUYER, MAKER, OFFICER, SELLER, proposed};
 use crate::{EventKind, ParameterName};
 
 const NEEDS_TWO: &str = "expected SecondPerson";
@@ -116,7 +115,7 @@ fn a_firm_declines_only_its_own_orders() {
     let proposal = made as u64 + 1;
     let declined = |maker, decliner| -> [Entry; 2] {
         let no = EventKind::Declined { proposal, reason: "no".to_owned() };
-        [alone(maker, (proposed(proposal), vec![])), alone(decliner, (no, vec![]))]
+        [alone(maker, (proposal_of(proposal), vec![])), alone(decliner, (no, vec![]))]
     };
     for (maker, decliner) in [(A, B), (A, OFFICER), (MAKER, A), ("exchange/sh", OFFICER)] {
         sound(&declined(maker, decliner));

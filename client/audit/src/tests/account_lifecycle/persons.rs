@@ -1,9 +1,10 @@
 //! Persons have accounts while they are admitted.
 
 use super::stories::*;
-use super::{forged, forged_under, sound};
+use super::{forged, sound};
 use crate::HolderKind::Person;
 use crate::ParameterName::Persons;
+use crate::tests::fixture::*;
 
 #[test]
 fn a_person_opens_an_account_only_while_persons_are_admitted() {
@@ -17,5 +18,8 @@ fn a_person_opens_an_account_only_while_persons_are_admitted() {
 
 #[test]
 fn a_person_belongs_to_no_province() {
-    forged(&[switched(1, Persons, "on"), opened(Person), assigned(NEW)], "province of account 6");
+    forged(
+        &[switched(1, Persons, "on"), opened(Person), assigned_to_hubei(NEW)],
+        "province of account 6",
+    );
 }

@@ -1,12 +1,11 @@
 //! Mergers, divisions and successions: who proposes, who is liable, and that all are published.
 
 use super::stories::*;
-use super::{Entry, alone, forged, forged_under, judged, officers, sound, story};
+use super::{forged, sound};
 use crate::EventKind;
 use crate::TransferCause::{self, Court, Division, Merger, Succession};
-use crate::tests::compliance::{HUBEI, approved};
-use crate::tests::money::Change;
-use crate::tests::story::{BUYER, OFFICER, POOR, SELLER, cea};
+use crate::tests::compliance::approved;
+use crate::tests::fixture::*;
 
 const PROVINCE: &str = "province/42";
 
@@ -46,8 +45,8 @@ fn officers_decide_all_others() {
 #[test]
 fn a_loaded_account_that_merges_without_its_province_must_be_the_provinces_own() {
     let reviewed = given(Merger, LOADED, Some(HUBEI), None).by_two(PROVINCE, OFFICER);
-    assert!(!sound(&[assigned(LOADED), reviewed]).compliance.allocators.contains(&LOADED));
-    let auditor = sound(&[assigned(LOADED), given(Merger, LOADED, None, None)]);
+    assert!(!sound(&[assigned_to_hubei(LOADED), reviewed]).compliance.allocators.contains(&LOADED));
+    let auditor = sound(&[assigned_to_hubei(LOADED), given(Merger, LOADED, None, None)]);
     assert!(auditor.compliance.allocators.contains(&LOADED), "the node is asked for its kind");
 }
 

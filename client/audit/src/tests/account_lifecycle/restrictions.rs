@@ -1,16 +1,14 @@
 //! Restrictions: who decides them, and what each scope forbids.
 
+use registry_core::formats::ClearingHasher;
 use registry_proto::registry as wire;
 
 use super::stories::*;
-use super::{Entry, HOUR_MS, OPEN_DAY, alone, forged, forged_under, officers, settled, sha256};
-use super::{judged, sound, story, streamed, traded};
+use super::{forged, sound};
 use crate::RestrictionScope::{self, All, Cash, Trading, Units};
+use crate::tests::fixture::*;
 use crate::tests::pledges;
-use crate::tests::rules::NEXT_DAY_MS;
-use crate::tests::story::{BUYER, OFFICER, POOR, SELLER, cash, cea, date, pot};
 use crate::{Authority, CashPot, EventKind, PositionPart, TradeLine, TransferCause};
-use registry_core::formats::ClearingHasher;
 
 const FORBIDDEN: &str = "no restriction that forbids this operation";
 const EXCHANGE: &str = "exchange/sh";

@@ -1,57 +1,15 @@
 //! Entries that several stories share.
 
-use super::{Entry, HOUR_MS, alone, officers};
-use crate::tests::compliance::{self, HUBEI};
-use crate::tests::money::Change;
-use crate::tests::story::{BUYER, DAY, OFFICER, SELLER, cash, cea, goods, pot};
-use crate::tests::{dated_parameters, parameters, pledges, repos};
-use crate::{
-    Authority, CashPart, CashPot, DailyLimits, EventKind, HolderKind, ParameterName, PositionPart,
-    Posting, RepoTerms, RestrictionScope, TransferCause,
-};
-
-/// Two representatives of `SELLER`.
-pub(in crate::tests) const A: &str = "firm/1-a";
-pub(in crate::tests) const B: &str = "firm/1-b";
-pub(in crate::tests) const BANK: &str = "bank/102";
-/// Was loaded with 300 t registered.
-pub(in crate::tests) const LOADED: u64 = 4;
-/// The next account that is opened.
-pub(in crate::tests) const NEW: u64 = 6;
-
-pub(in crate::tests) fn document() -> String {
-    "request 7".to_owned()
-}
-
-pub(in crate::tests) fn opened(holder: HolderKind) -> Entry {
-    let (uscc, name) = ("913301007996550586".to_owned(), "New".to_owned());
-    alone(OFFICER, (EventKind::AccountOpened { account: NEW, uscc, name, holder }, vec![]))
-}
-
-pub(super) fn assigned(account: u64) -> Entry {
-    alone(OFFICER, compliance::assigned(account, HUBEI))
-}
+use crate::tests::fixture::*;
+use crate::tests::{compliance, dated_parameters, pledges, repos};
+use crate::{CashPot, EventKind, ParameterName, PositionPart, RepoTerms, TransferCause};
 
 pub(super) fn switched(number: u64, name: ParameterName, value: &str) -> Entry {
-    officers(parameters::set(number, name, "", value, DAY))
+    officers(set(number, name, "", value, DAY))
 }
 
 pub(in crate::tests) fn frozen(account: u64) -> Entry {
     officers(dated_parameters::frozen(account).1)
-}
-
-pub(super) fn restricted_by(by: Authority, account: u64, scope: RestrictionScope) -> Entry {
-    let (reason, document) = ("licence".to_owned(), document());
-    officers((EventKind::AccountRestricted { account, by, scope, reason, document }, vec![]))
-}
-
-pub(in crate::tests) fn restricted(account: u64, scope: RestrictionScope) -> Entry {
-    restricted_by(Authority::Registry, account, scope)
-}
-
-pub(in crate::tests) fn limited(account: u64, limits: Option<(i64, i64)>) -> Entry {
-    let limits = limits.map(|(tonnes, fen)| DailyLimits { tonnes, fen });
-    officers((EventKind::LimitsSet { account, limits, document: document() }, vec![]))
 }
 
 pub(in crate::tests) fn surrendered(number: u64, tonnes: i64) -> Entry {
@@ -60,25 +18,6 @@ pub(in crate::tests) fn surrendered(number: u64, tonnes: i64) -> Entry {
 
 pub(in crate::tests) fn cancelled(number: u64, tonnes: i64) -> Entry {
     alone(A, compliance::cancelled(number, tonnes))
-}
-
-pub(in crate::tests) fn withdrawn(withdrawal: u64, fen: i64) -> Entry {
-    let waits = Posting::Cash { account: SELLER, bank: 103, part: CashPart::PendingOut, fen };
-    alone(A, (EventKind::WithdrawalRequested { withdrawal }, vec![cash(SELLER, 103, -fen), waits]))
-}
-
-pub(in crate::tests) fn help_asked(helper: u64) -> Entry {
-    let (account, province, instrument) = (SELLER, HUBEI, cea());
-    let what = EventKind::HelpAsked {
-        surrender: 1,
-        account,
-        helper,
-        province,
-        year: 2020,
-        instrument,
-        tonnes: 200,
-    };
-    alone(A, (what, vec![]))
 }
 
 pub(in crate::tests) fn repo_offered(buyer: u64) -> Entry {
@@ -109,7 +48,7 @@ pub(in crate::tests) fn pledged() -> Vec<Entry> {
 /// 900 yuan are claimed, and the pledgor has 1,000 at the pledgee.
 pub(in crate::tests) fn defaulted() -> Vec<Entry> {
     let default = alone(BANK, (pledges::default(90_000), vec![])).later(200 * 24 * HOUR_MS);
-    let deposit = alone(OFFICER, crate::tests::story::deposit(SELLER, 100_000));
+    let deposit = alone(OFFICER, deposit(SELLER, 100_000));
     [pledged(), vec![default, deposit]].concat()
 }
 

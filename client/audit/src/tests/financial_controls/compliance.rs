@@ -5,10 +5,8 @@ use crate::ParameterName::{GraceDays, SurrenderDeadline};
 use crate::PositionPart::{PendingIn, PendingOut, Registered};
 use crate::compliance::in_force;
 use crate::tests::account_lifecycle::stories::{repo_offered, repo_opened, surrendered};
-use crate::tests::account_lifecycle::{settled, traded};
-use crate::tests::compliance::{HUBEI, approved, corrected, declined, pot};
+use crate::tests::compliance::{approved, corrected, declined};
 use crate::tests::rules_v9::carry_over::{days, fixed, limit};
-use crate::tests::rules_v9::delivered;
 use crate::{CarryOverLimit, GoodsPot, Sector};
 
 const PROVINCE: &str = "province/42";
@@ -20,7 +18,7 @@ pub(super) fn met() -> Vec<Entry> {
 fn returned(receiver: u64, tonnes: i64) -> Entry {
     let what = EventKind::ExcessReturned { surrender: 1, account: SELLER, document: document() };
     let lines =
-        vec![goods(receiver, Registered, tonnes), pot(cea(), GoodsPot::Surrendered, -tonnes)];
+        vec![goods(receiver, Registered, tonnes), goods_pot(cea(), GoodsPot::Surrendered, -tonnes)];
     officers((what, lines))
 }
 

@@ -5,10 +5,7 @@ use crate::ParameterName::{CoverLimit, ReserveAccount};
 use crate::PositionPart::{PendingIn, Pledged, Registered};
 use crate::TradeLine;
 use crate::TradeStatus::{FailedForCash, HeldForCash};
-use crate::tests::account_lifecycle::traded;
 use crate::tests::rules_v9::defaults::{LACKS_FEN, funded, late, lent, result, unpaid};
-use crate::tests::rules_v9::finished;
-use crate::tests::story::place_of;
 
 /// Five days after the story's day.
 const REPAY_BY: u32 = 20_211_221;
@@ -106,10 +103,7 @@ fn an_overdue_debt_takes_the_fewest_tonnes_that_pay_it() {
 
 #[test]
 fn a_debtor_of_the_reserve_gives_nothing_away() {
-    let lines = vec![
-        goods(POOR, Registered, -1),
-        crate::tests::compliance::pot(cea(), crate::GoodsPot::Cancelled, 1),
-    ];
+    let lines = vec![goods(POOR, Registered, -1), goods_pot(cea(), crate::GoodsPot::Cancelled, 1)];
     let (beneficiary, reason) = ("games".to_owned(), "neutral".to_owned());
     let what = EventKind::UnitsCancelled { cancellation: 1, beneficiary, reason };
     forged(&all![covered(), officers((what, lines))], "account 3 owes the reserve");

@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::ParameterName::*;
-use crate::tests::parameters::set;
 
 #[test]
 fn the_new_parameters_have_their_ranges_and_need_version_12() {

@@ -4,9 +4,7 @@ use super::*;
 use crate::ParameterName::MarginVolume;
 use crate::TradeLine;
 use crate::tests::account_lifecycle::stories::{pledge_offered, pledged};
-use crate::tests::account_lifecycle::traded;
 use crate::tests::pledges::{default, offer, parties, taken};
-use crate::tests::rules_v9::{delivered, plain};
 
 /// The principal is 1,000 yuan.
 fn ceiling(ceiling_fen: i64, document: &str) -> Change {

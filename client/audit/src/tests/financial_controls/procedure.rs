@@ -1,14 +1,8 @@
 //! Who must act under `strict`: the bank, a second officer, a second representative.
 
 use super::*;
-use crate::tests::account_lifecycle::stories::{
-    LOADED, NEW, limited, opened, repo_offered, repo_opened, surrendered, withdrawn,
-};
-use crate::tests::account_lifecycle::traded;
-use crate::tests::compliance::{HUBEI, assigned, emitted};
+use crate::tests::account_lifecycle::stories::{repo_offered, repo_opened, surrendered};
 use crate::tests::repos;
-use crate::tests::rules_v9::{closed, day_opened, delivered, finished};
-use crate::tests::story::deposit;
 use crate::{HolderKind, RepoTerms};
 
 #[test]

@@ -3,9 +3,6 @@
 use super::*;
 use crate::tests::account_lifecycle::stories::frozen;
 use crate::tests::compliance::applied;
-use crate::tests::dated_parameters::{officer, under};
-use crate::tests::rules::activated;
-use crate::tests::story::{add_event, approved, deposit, issued, proposed};
 use crate::{AuditState, Posting, Reader, Wire as _};
 
 /// The issuance of 1,500 t to `SELLER` before the story.
@@ -85,9 +82,9 @@ fn an_older_state_accepts_one_reversal_of_an_event_that_it_does_not_know() {
         let made = steps.iter().filter(|step| step.event.what.name() == "Proposed").count();
         let proposal = made as u64 + 1;
         let (what, postings) = tonnes_back(ISSUANCE, 1_500).events.remove(0);
-        add_event(&mut steps, (log_index + 1, now_ms, MAKER), proposed(proposal), vec![]);
+        add_event(&mut steps, (log_index + 1, now_ms, MAKER), proposal_of(proposal), vec![]);
         add_event(&mut steps, (log_index + 2, now_ms, OFFICER), what, postings);
-        add_event(&mut steps, (log_index + 2, now_ms, OFFICER), approved(proposal), vec![]);
+        add_event(&mut steps, (log_index + 2, now_ms, OFFICER), approval_of(proposal), vec![]);
     }
     let (_, mut auditor) = state.into_parts();
     let finding = steps[known..].iter().find_map(|step| {

@@ -4,7 +4,7 @@ use super::*;
 use crate::CarryOverLimit;
 use crate::ParameterName::{CarryOverCutOff, CarryOverSalesFrom, GraceDays, SurrenderDeadline};
 use crate::compliance::in_force;
-use crate::tests::account_lifecycle::stories::{help_asked, surrendered};
+use crate::tests::account_lifecycle::stories::surrendered;
 use crate::tests::entrusted::entrusted;
 use crate::tests::help;
 use crate::tests::rules_v9::carry_over::{fixed, limit};

@@ -5,7 +5,6 @@ use registry_proto::registry as wire;
 use super::*;
 use crate::FreezeTarget;
 use crate::PositionPart::Frozen;
-use crate::tests::account_lifecycle::stories::withdrawn;
 
 /// All the money that `POOR` has.
 const ALL_FEN: i64 = 69_400;

@@ -4,7 +4,6 @@ use super::*;
 use crate::ParameterName::Controls;
 use crate::TradeStatus::Delivered;
 use crate::tests::rules_v9::defaults::{covered, result, undelivered};
-use crate::tests::story::issued;
 
 /// The price of the 20 t that the reserve lends.
 const LOCKED_FEN: i64 = 86_120;

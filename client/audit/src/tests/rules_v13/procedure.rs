@@ -3,10 +3,8 @@
 use super::*;
 use crate::PositionPart::Pledged;
 use crate::tests::account_lifecycle::stories::pledged;
-use crate::tests::account_lifecycle::{HOUR_MS, settled, streamed};
 use crate::tests::financial_controls::issuance;
 use crate::tests::pledges;
-use crate::tests::story::issued;
 use crate::{FreezeTarget, TradeWay};
 
 /// Asserts that `last` is a finding only under `strict` in version 13.

@@ -4,12 +4,11 @@ use super::*;
 use crate::TradeStatus::{Delivered, FailedForGoods};
 use crate::TransferCause::{Court, Succession};
 use crate::tests::account_lifecycle::stories::{
-    cancelled, help_asked, opened, pledge_offered, pledged, repo_offered, repo_opened, surrendered,
-    transfer,
+    cancelled, pledge_offered, pledged, repo_offered, repo_opened, surrendered, transfer,
 };
-use crate::tests::compliance::{HUBEI, assigned, recalled};
+use crate::tests::compliance::recalled;
 use crate::tests::rules_v9::defaults::{covered, late, result, undelivered};
-use crate::tests::rules_v9::{closed, locks};
+use crate::tests::rules_v9::locks;
 use crate::tests::{help, pledges};
 
 const BLOCKED: &str = "has a pending recall";

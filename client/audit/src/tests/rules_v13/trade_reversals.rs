@@ -4,8 +4,6 @@ use super::*;
 use crate::PositionPart::PendingIn;
 use crate::TradeStatus::{FailedForCash, HeldForCash};
 use crate::cash::fees::Fees;
-use crate::tests::account_lifecycle::stories::withdrawn;
-use crate::tests::rules_v9::day_opened;
 use crate::tests::rules_v9::defaults::{late, result};
 
 const AMOUNT_FEN: i64 = 430_600;

@@ -1,8 +1,8 @@
 //! Allocations, recalls and deductions follow from a row's target and the earlier events.
 
 use super::*;
-use crate::tests::account_lifecycle::stories::{cancelled, opened};
-use crate::tests::compliance::{self, assigned};
+use crate::tests::account_lifecycle::stories::cancelled;
+use crate::tests::compliance;
 use crate::tests::entrusted::entrusted;
 use crate::{GoodsPot, HolderKind};
 
@@ -27,7 +27,7 @@ fn true_up(allocation: u64, tonnes: i64) -> Change {
 
 fn recalled(allocation: u64, tonnes: i64) -> Change {
     let (province, allocated, document) = (HUBEI, AllocationKind::Recall, DOCUMENT.into());
-    let retired = compliance::pot(cea(), GoodsPot::Recalled, tonnes);
+    let retired = goods_pot(cea(), GoodsPot::Recalled, tonnes);
     let postings = vec![goods(SELLER, Registered, -tonnes), retired];
     (E::Allocated { allocation, province, allocated, document }, postings)
 }

@@ -2,7 +2,6 @@
 
 use super::declarations::{declared, month, ready};
 use super::*;
-use crate::tests::compliance::emitted;
 use crate::{
     ClassIntensity, Declaration, EmissionsFlag as Flag, Factor, Intensity, IntensityPeriod, Measure,
 };

@@ -1,7 +1,6 @@
 //! A file takes effect only as it was uploaded and approved, part by part.
 
 use super::*;
-use crate::tests::compliance::assigned;
 
 fn pre_allocation() -> File {
     file(Step::PreAllocation, row(300), vec![pre_allocated(1, 300)])
@@ -89,7 +88,7 @@ fn a_part_is_one_log_entry_of_the_leader() {
     forged(&all![ready, unfinished, alone(LEADER, end.clone())], "log index");
     forged(&all![ready, alone(LEADER, end)], "cause of the event");
 
-    let deposit = crate::tests::story::deposit(SELLER, 1);
+    let deposit = deposit(SELLER, 1);
     let with_deposit = File { effects: vec![pre_allocated(1, 300), deposit], ..pre_allocation() };
     forged(&all![ready, with_deposit.application(file, 1)], "the effect of a row");
 }

@@ -1,10 +1,8 @@
 //! An insurer pays the whole claim, and then takes the pledgee's place.
 
 use super::*;
-use crate::tests::account_lifecycle::stories::{defaulted, opened, paid, pledged};
-use crate::tests::account_lifecycle::{OPEN_DAY, settled};
+use crate::tests::account_lifecycle::stories::{defaulted, paid, pledged};
 use crate::tests::pledges::{self, back, parties, release};
-use crate::tests::story::deposit;
 use crate::{CashPot, HolderKind, PositionPart, RestrictionScope};
 
 const INSURER: &str = "firm/6-a";

@@ -3,8 +3,7 @@
 use super::*;
 use crate::HolderKind;
 use crate::tests::account_lifecycle::stories::surrendered;
-use crate::tests::compliance::{self, emitted};
-use crate::tests::help;
+use crate::tests::{compliance, help};
 
 #[test]
 fn a_list_of_emitters_opens_and_equips_exactly_the_listed_firms() {
@@ -32,7 +31,7 @@ fn a_list_of_emitters_opens_and_equips_exactly_the_listed_firms() {
     sound(&with(vec![]).after(&opened));
     let larger = vec![Installation { capacity: figure("601"), ..unit() }];
     let changes = [
-        (1, compliance::assigned(NEW, 31)),
+        (1, assigned(NEW, 31)),
         (2, plain(E::InstallationsSet { account, installations: larger })),
         (4, key("firm/6", [3; 32])),
         (4, key("firm/6-li", [4; 32])),

@@ -1,9 +1,6 @@
 //! An undertaking becomes an offer only after an allocation, and only on its own terms.
 
 use super::*;
-use crate::tests::account_lifecycle::stories::opened;
-use crate::tests::compliance::assigned;
-use crate::tests::financial_controls::strict;
 use crate::tests::pledges::{self, parties};
 use crate::{HolderKind, PledgeTerms, RestrictionScope, UndertakingTerms};
 

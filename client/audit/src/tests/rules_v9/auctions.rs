@@ -2,9 +2,7 @@
 
 use super::*;
 use crate::PositionPart::{Registered, Trading};
-use crate::tests::account_lifecycle::stories::{frozen, restricted};
-use crate::tests::account_lifecycle::{HOUR_MS, settled, traded};
-use crate::tests::story::{BUYER, MAKER, POOR, SELLER, goods};
+use crate::tests::account_lifecycle::stories::frozen;
 use crate::{AuctionNotice, AuctionSide, RestrictionScope};
 
 fn notice() -> AuctionNotice {

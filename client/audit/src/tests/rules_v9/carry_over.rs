@@ -6,10 +6,8 @@ use crate::ParameterName::{
     CarryOverCutOff, CarryOverDeadline, CarryOverSalesFrom, CarryOverYears,
 };
 use crate::PositionPart::{PendingOut, Registered};
-use crate::tests::account_lifecycle::stories::{A, document, frozen, surrendered};
-use crate::tests::compliance::{self, part, pot};
-use crate::tests::money::Change;
-use crate::tests::story::{BUYER, MAKER, SELLER, goods};
+use crate::tests::account_lifecycle::stories::{frozen, surrendered};
+use crate::tests::compliance;
 use crate::{CarryOverLimit, GoodsPot, Instrument, Sector};
 
 fn new() -> Instrument {
@@ -81,9 +79,9 @@ fn processing(
 ) -> Change {
     let lines = vec![
         part(account, from, PendingOut, -tonnes),
-        pot(from, GoodsPot::CarriedOut, tonnes),
+        goods_pot(from, GoodsPot::CarriedOut, tonnes),
         part(account, to, Registered, tonnes),
-        pot(to, GoodsPot::Issued, -tonnes),
+        goods_pot(to, GoodsPot::Issued, -tonnes),
     ];
     let document = "CEA".to_owned();
     (EventKind::CarryOverProcessed { application: number, carry_over: number, document }, lines)
@@ -214,7 +212,7 @@ fn an_order_shares_the_limit_with_applications() {
 #[test]
 fn any_holder_turns_2019_into_2020_at_once() {
     let old = code("CEA-2019");
-    let issue = vec![part(BUYER, old, Registered, 9), pot(old, GoodsPot::Issued, -9)];
+    let issue = vec![part(BUYER, old, Registered, 9), goods_pot(old, GoodsPot::Issued, -9)];
     let note = "version 9: decision 7".to_owned();
     let change = crate::ClusterChange::RulesActivated;
     let ninth = EventKind::ClusterChanged {
@@ -225,7 +223,7 @@ fn any_holder_turns_2019_into_2020_at_once() {
         note,
     };
     let asked = all![
-        alone(OFFICER, compliance::registered("CEA-2019")),
+        alone(OFFICER, registered("CEA-2019")),
         officers((EventKind::Issued { document: document() }, issue)),
         officers((ninth, vec![])),
     ];

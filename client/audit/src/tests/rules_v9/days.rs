@@ -2,9 +2,6 @@
 
 use super::*;
 use crate::ParameterName::*;
-use crate::tests::account_lifecycle::stories::document;
-use crate::tests::account_lifecycle::traded;
-use crate::tests::story::{BUYER, MAKER, POOR, SELLER, cash, pot};
 use crate::{CashPot, EarlierTotals};
 
 const MONDAY: u32 = 20_211_220;
@@ -22,7 +19,7 @@ fn on_monday(trade: TradeLine) -> Vec<Entry> {
     single.add(&trade.to_wire()).expect("a trade");
     let mut clearing = ClearingHasher::new(&date.to_string()).expect("a date");
     clearing.add(&trade.to_wire()).expect("a trade");
-    let mut settled = crate::tests::account_lifecycle::settled(trade);
+    let mut settled = settled(trade);
     settled.events[0].0 =
         EventKind::TradesSettled { date, first: 1, count: 1, trades_sha256: single.finish() };
     let trades_sha256 = TradesHasher::new(&date.to_string()).expect("a date").finish();
@@ -97,7 +94,7 @@ fn trading_fees_are_each_days_share_once_and_two_officers_pay_them_out() {
         alone(OFFICER, (what, if fen == 0 { vec![] } else { lines }))
     };
     // 0.25 % of 4,306 yuan are 1,076.5 fen; Friday had no fee.
-    let rate = officers(parameters::set(1, TradingFee, "", "0.25", MONDAY));
+    let rate = officers(set(1, TradingFee, "", "0.25", MONDAY));
     let days = all![rate, final_day(), on_monday(traded(SELLER, BUYER))];
     let paid = all![days, charged(OPEN_DAY, 0), charged(MONDAY, 1_077)];
     forged(&all![days, charged(MONDAY, 1_076)], "expected 1077");
@@ -138,7 +135,7 @@ fn earlier_totals_end_before_the_first_day() {
 
 #[test]
 fn new_parameters_have_their_values_and_days() {
-    let set = |name, value| [officers(parameters::set(1, name, "", value, MONDAY))];
+    let set = |name, value| [officers(set(1, name, "", value, MONDAY))];
     for (name, good, bad) in [
         (BuyerDeadline, "10080", "10081"),
         (BuyerCover, "fees,reserve", "registered"),

@@ -8,10 +8,7 @@ use crate::PositionPart::{Registered, Trading};
 use crate::TradeStatus::{
     Delivered, FailedForCash, FailedForFreeze, FailedForGoods, HeldForCash, HeldForGoods,
 };
-use crate::tests::account_lifecycle::stories::{LOADED, document, frozen};
-use crate::tests::account_lifecycle::traded;
-use crate::tests::money::Change;
-use crate::tests::story::{BUYER, POOR, SELLER, cash, deposit, goods, issued, pot};
+use crate::tests::account_lifecycle::stories::frozen;
 use crate::{CashPart, CashPot, Posting};
 
 /// Longer than top-ups take.
@@ -113,16 +110,14 @@ fn a_trade_fails_only_if_nothing_covers_it() {
 fn a_party_has_its_time() {
     // A row begins after the last day that was opened, so these are entered the day before.
     let judge = |name, entries: &[Entry]| {
-        let mut steps = story(
-            9,
-            &all![officers(parameters::set(1, name, "", "1", 20_211_218)), entries.to_vec()],
-        );
-        let row = crate::tests::story::place_of(&steps, "ParameterSet", 0);
+        let mut steps =
+            story(9, &all![officers(set(1, name, "", "1", 20_211_218)), entries.to_vec()]);
+        let row = place_of(&steps, "ParameterSet", 0);
         let EventKind::ParameterSet { valid_from, .. } = &mut steps[row].event.what else {
             unreachable!()
         };
         *valid_from = date(OPEN_DAY);
-        let opened = crate::tests::story::place_of(&steps, "DayOpened", 1);
+        let opened = place_of(&steps, "DayOpened", 1);
         let mut day = steps.remove(opened);
         let approval = &steps[row].event;
         (day.event.log_index, day.event.ledger_time_ms) =

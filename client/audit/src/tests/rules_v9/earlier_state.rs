@@ -2,9 +2,6 @@
 
 use super::*;
 use crate::tests::compliance;
-use crate::tests::dated_parameters::{after, by, officer, under};
-use crate::tests::rules::activated;
-use crate::tests::story::{BUYER, SELLER, audit};
 use crate::{AuditState, PositionPart};
 
 /// Written by that release, behind the application below.

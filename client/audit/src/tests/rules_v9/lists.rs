@@ -8,13 +8,10 @@ use registry_proto::registry as wire;
 use super::*;
 use crate::InstructionKind::{Cancel, Release};
 use crate::PositionPart::{PendingOut, Registered};
-use crate::tests::account_lifecycle::stories::{A, document, surrendered};
-use crate::tests::compliance::{self, HUBEI};
-use crate::tests::dated_parameters::Deed;
+use crate::tests::account_lifecycle::stories::surrendered;
 use crate::tests::node::{Held, LINEARIZABLE, held_after, listed, script};
 use crate::tests::scripted::{Listed, Script, Scripted};
-use crate::tests::story::{BUYER, SELLER, Step, goods, place_of};
-use crate::tests::{entrusted, help};
+use crate::tests::{compliance, entrusted, help};
 use crate::{AuditError, GoodsPot, LockParties, OffsetItem, OffsetRefusal, audit_node};
 
 const PROVINCE: &str = "province/42";
@@ -75,7 +72,7 @@ fn market() -> Vec<Step> {
         row(1, ParameterName::CcerBridge, "", "on"),
         row(2, ParameterName::CarryOverSalesFrom, "2025", "2021-12-01"),
         row(3, ParameterName::CarryOverCutOff, "2025", "2021-12-16"),
-        officers(parameters::set(4, ParameterName::ListedBand, "CEA-2020", "7.5", 20_211_218)),
+        officers(set(4, ParameterName::ListedBand, "CEA-2020", "7.5", 20_211_218)),
     ];
     let others = vec![
         surrendered(5, 100),
@@ -99,7 +96,7 @@ fn market() -> Vec<Step> {
         carry_over::applied(3, 300),
         officers(carry_over::processed(1, 100)),
         carry_over::declined(2, 200),
-        alone(OFFICER, compliance::assigned(SELLER, SHANGHAI)),
+        alone(OFFICER, assigned(SELLER, SHANGHAI)),
         officers(compliance::corrected(2, 1, 900)),
         lock_offered(1),
         locks::accepted(),
@@ -579,7 +576,7 @@ fn books_without_lists_compare_the_place_of_earlier_rows_and_all_of_later_ones()
     let right = lists(&steps);
     // At the end of every log entry that an earlier program may have audited last.
     let first = place_of(&steps, "ParameterSet", 0);
-    for end in (first..steps.len()).filter(|end| crate::tests::story::entry_ends(&steps, end - 1)) {
+    for end in (first..steps.len()).filter(|end| entry_ends(&steps, end - 1)) {
         let mut auditor = Auditor::default();
         for (place, step) in steps.iter().enumerate() {
             if place == end {

@@ -2,10 +2,7 @@
 
 use super::*;
 use crate::PositionPart::{PendingOut, Registered};
-use crate::tests::account_lifecycle::stories::{
-    A, B, NEW, document, frozen, limited, opened, restricted,
-};
-use crate::tests::story::{BUYER, MAKER, POOR, SELLER, goods};
+use crate::tests::account_lifecycle::stories::frozen;
 use crate::{HolderKind, LockParties, RestrictionScope};
 
 const HOUSE: &str = "clearing/2";

@@ -6,12 +6,8 @@ use super::*;
 use crate::InstructionKind::{self, Cancel, Release};
 use crate::OffsetRefusal::{self, EmittersProject, NotBound};
 use crate::ParameterName::{CcerBridge, CcerRegisteredFrom, OldCcerUntil};
-use crate::tests::account_lifecycle::stories::{
-    A, LOADED, NEW, frozen, limited, opened, surrendered,
-};
-use crate::tests::compliance::{self, HUBEI};
-use crate::tests::money::Change;
-use crate::tests::story::{BUYER, MAKER, SELLER};
+use crate::tests::account_lifecycle::stories::{frozen, surrendered};
+use crate::tests::compliance;
 use crate::{HolderKind, OffsetItem};
 
 const BRIDGE: &str = "bridge/ccer";

@@ -2,12 +2,8 @@
 
 use super::*;
 use crate::PositionPart::{Pledged, Registered};
-use crate::tests::account_lifecycle::stories::{
-    BANK, LOADED, document, pledge_offered, repo_offered, repo_opened, restricted,
-};
-use crate::tests::account_lifecycle::traded;
+use crate::tests::account_lifecycle::stories::{pledge_offered, repo_offered, repo_opened};
 use crate::tests::pledges;
-use crate::tests::story::{BUYER, POOR, SELLER, cash, pot};
 use crate::{CashPot, RestrictionScope as Scope};
 
 #[track_caller]

@@ -3,12 +3,9 @@
 use super::*;
 use crate::PositionPart::{Registered, Trading};
 use crate::tests::account_lifecycle::stories::{
-    A, BANK, defaulted, document, paid, pledge_offered, pledged, repo_offered, repo_opened,
-    withdrawn,
+    defaulted, paid, pledge_offered, pledged, repo_offered, repo_opened,
 };
-use crate::tests::account_lifecycle::{HOUR_MS, traded};
-use crate::tests::story::{BUYER, SELLER};
-use crate::tests::{compliance, pledges};
+use crate::tests::pledges;
 
 #[track_caller]
 fn refused(entries: &[Entry], what: &str) {
@@ -74,10 +71,10 @@ fn a_close_that_may_not_stand_neither_begins_nor_ends_a_pledge() {
 
 #[test]
 fn neither_2019_nor_reductions_beside_the_bridge_are_made_here() {
-    refused(&[alone(OFFICER, compliance::registered("CEA-2019"))], "includes the 2019 vintage");
+    refused(&[alone(OFFICER, registered("CEA-2019"))], "includes the 2019 vintage");
     let lines = vec![
-        compliance::part(SELLER, code("CCER"), Registered, 1),
-        compliance::pot(code("CCER"), crate::GoodsPot::Issued, -1),
+        part(SELLER, code("CCER"), Registered, 1),
+        goods_pot(code("CCER"), crate::GoodsPot::Issued, -1),
     ];
     let issued = officers((EventKind::Issued { document: document() }, lines));
     sound(&all![issued]);
