@@ -1,6 +1,6 @@
 //! Another name or credit code of a holder.
 
-use registry_ledger::journal::{Event, EventKind, HolderEvent};
+use registry_ledger::journal::{EventKind, HolderEvent};
 use registry_ledger::{AccountId, AccountKind, Command, Reason, Receipt};
 
 use crate::fixture::*;
@@ -43,7 +43,7 @@ fn a_holder_has_another_name_and_code_and_its_event_says_what_they_were() {
 
     world.ledger.seal();
     let events = world.ledger.take_events();
-    let last = Event::from_bytes(&events.last().unwrap().bytes).unwrap();
+    let last = decoded(&events.last().unwrap().bytes);
     let expected = EventKind::Holder(HolderEvent::AccountChanged {
         account: SELLER,
         uscc: credit_code(70),

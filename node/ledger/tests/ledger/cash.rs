@@ -1,7 +1,7 @@
 //! Money outside trades: withdrawals, fees, suspense, the reserve, reports and
 //! payment instructions.
 
-use registry_ledger::journal::{CashEvent, Event, EventKind, Subject};
+use registry_ledger::journal::{CashEvent, EventKind, Subject};
 use registry_ledger::{
     AccountId, BankId, CashBalance, Command, ControlAccounts, DayState, Fen, Ledger,
     OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, PaymentLine, Reason, Receipt, ReportedBalance,
@@ -10,8 +10,8 @@ use registry_ledger::{
 
 use crate::fixture::*;
 
-/// What the test trade costs.
-const PRICE: Fen = Fen(430_600);
+/// The amount of one test trade.
+const PRICE: Fen = Fen(TRADE_FEN);
 
 pub(crate) fn confirm(bank: BankId, withdrawal: u64) -> Command {
     Command::ConfirmWithdrawal { bank, withdrawal }
@@ -73,62 +73,37 @@ fn held() -> World {
 
 /// The same with so much in the reserve that trade 1 can be covered.
 fn funded() -> World {
-    let mut world = held();
-    world.ok(fund(ICBC, PRICE));
-    world
+    held().after([fund(ICBC, PRICE)])
 }
 
 fn with_withdrawal() -> World {
-    let mut world = World::market();
-    world.ok(withdraw(BUYER, ICBC, Fen(500)));
-    world
+    World::market().after([withdraw(BUYER, ICBC, Fen(500))])
 }
 
 fn with_claim() -> World {
-    let mut world = funded();
-    world.ok(cover(1));
-    world.ok(Command::Deposit { account: POOR, bank: ICBC, amount: MONEY });
-    world
+    funded().after([cover(1), Command::Deposit { account: POOR, bank: ICBC, amount: MONEY }])
 }
 
-fn without_text(command: Command) -> Command {
-    let empty = String::new();
-    match command {
-        Command::RejectWithdrawal { bank, withdrawal, .. } => {
-            Command::RejectWithdrawal { bank, withdrawal, reason: empty }
-        }
-        Command::ChargeFee { account, bank, amount, .. } => {
-            Command::ChargeFee { account, bank, amount, document: empty }
-        }
-        Command::DepositToSuspense { bank, amount, .. } => {
-            Command::DepositToSuspense { bank, amount, reference: empty }
-        }
-        Command::AllocateSuspense { bank, account, amount, .. } => {
-            Command::AllocateSuspense { bank, account, amount, document: empty }
-        }
-        Command::ReturnSuspense { bank, amount, .. } => {
-            Command::ReturnSuspense { bank, amount, document: empty }
-        }
-        Command::FundReserve { bank, amount, .. } => {
-            Command::FundReserve { bank, amount, document: empty }
-        }
-        Command::UseReserve { date, number, .. } => {
-            Command::UseReserve { date, number, document: empty }
-        }
+fn without_text(mut command: Command) -> Command {
+    match &mut command {
+        Command::RejectWithdrawal { reason, .. } => reason.clear(),
+        Command::DepositToSuspense { reference, .. } => reference.clear(),
+        Command::ChargeFee { document, .. }
+        | Command::AllocateSuspense { document, .. }
+        | Command::ReturnSuspense { document, .. }
+        | Command::FundReserve { document, .. }
+        | Command::UseReserve { document, .. } => document.clear(),
         other => panic!("{other:?} has no text"),
     }
+    command
 }
-
-const NOBODY: AccountId = AccountId(9);
 
 fn market(command: Command) -> (World, Command) {
     (World::market(), command)
 }
 
 fn with_suspense(command: Command) -> (World, Command) {
-    let mut world = World::market();
-    world.ok(suspense(ABC, Fen(70)));
-    (world, command)
+    (World::market().after([suspense(ABC, Fen(70))]), command)
 }
 
 /// Rows for [`crate::rejections`].
@@ -156,19 +131,13 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::UnknownWithdrawal, "withdrawal_id", || (with_withdrawal(), confirm(ABC, 1))),
     (Reason::UnknownWithdrawal, "withdrawal_id", || (with_withdrawal(), reject(ABC, 1))),
     (Reason::WithdrawalClosed, "withdrawal_id", || {
-        let mut world = with_withdrawal();
-        world.ok(confirm(ICBC, 1));
-        (world, confirm(ICBC, 1))
+        (with_withdrawal().after([confirm(ICBC, 1)]), confirm(ICBC, 1))
     }),
     (Reason::WithdrawalClosed, "withdrawal_id", || {
-        let mut world = with_withdrawal();
-        world.ok(reject(ICBC, 1));
-        (world, confirm(ICBC, 1))
+        (with_withdrawal().after([reject(ICBC, 1)]), confirm(ICBC, 1))
     }),
     (Reason::WithdrawalClosed, "withdrawal_id", || {
-        let mut world = with_withdrawal();
-        world.ok(confirm(ICBC, 1));
-        (world, reject(ICBC, 1))
+        (with_withdrawal().after([confirm(ICBC, 1)]), reject(ICBC, 1))
     }),
     (Reason::FieldMissing, "reason", || (with_withdrawal(), without_text(reject(ICBC, 1)))),
     // Fees.
@@ -202,11 +171,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::UnknownTrade, "trade_number", || (funded(), cover(9))),
     (Reason::GoodsShort, "trade_number", || (funded(), cover(2))),
     (Reason::TradeNotHeld, "trade_number", || (funded(), cover(3))),
-    (Reason::TradeNotHeld, "trade_number", || {
-        let mut world = funded();
-        world.ok(cover(1));
-        (world, cover(1))
-    }),
+    (Reason::TradeNotHeld, "trade_number", || (funded().after([cover(1)]), cover(1))),
     (Reason::TradeNotHeld, "trade_number", || {
         let mut world = funded();
         world.now.0 += WINDOW_MS + 1;
@@ -215,21 +180,13 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     (Reason::FieldMissing, "document", || (funded(), without_text(cover(1)))),
     (Reason::ReserveNotNeeded, "trade_number", || {
-        let mut world = funded();
-        world.ok(Command::Deposit { account: POOR, bank: ICBC, amount: PRICE });
-        (world, cover(1))
+        (funded().after([Command::Deposit { account: POOR, bank: ICBC, amount: PRICE }]), cover(1))
     }),
     (Reason::ReserveExhausted, "trade_number", || {
-        let mut world = held();
-        world.ok(fund(ICBC, Fen(PRICE.0 - 1)));
-        (world, cover(1))
+        (held().after([fund(ICBC, Fen(PRICE.0 - 1))]), cover(1))
     }),
     // Another bank's reserve does not help.
-    (Reason::ReserveExhausted, "trade_number", || {
-        let mut world = held();
-        world.ok(fund(ABC, PRICE));
-        (world, cover(1))
-    }),
+    (Reason::ReserveExhausted, "trade_number", || (held().after([fund(ABC, PRICE)]), cover(1))),
     // The seller's tonnes went elsewhere while the trade was held.
     (Reason::GoodsShort, "trade_number", || {
         // Since version 9, the seller cannot move allowances that a held trade needs.
@@ -240,11 +197,7 @@ pub(crate) const ROWS: &[Row] = &[
         world.ok(Command::MoveHolding { account: SELLER, instrument, from, quantity: trading });
         (world, cover(1))
     }),
-    (Reason::TradeNotHeld, "trade_numbers[0]", || {
-        let mut world = funded();
-        world.ok(cover(1));
-        (world, retry(&[1]))
-    }),
+    (Reason::TradeNotHeld, "trade_numbers[0]", || (funded().after([cover(1)]), retry(&[1]))),
     (Reason::UnknownAccount, "account_id", || (with_claim(), repay(NOBODY, ICBC, Fen(1)))),
     (Reason::UnknownBank, "bank_id", || (with_claim(), repay(POOR, NO_BANK, Fen(1)))),
     (Reason::NotPositive, "amount_yuan", || (with_claim(), repay(POOR, ICBC, Fen(0)))),
@@ -318,7 +271,7 @@ fn open_withdrawals_are_listed_by_bank_and_account_in_pages() {
         let page = ledger.withdrawals_after(WithdrawalFilter { bank, account }, after, limit);
         page.iter().map(|withdrawal| withdrawal.number).collect()
     };
-    for ledger in [&world.ledger, &Ledger::load(world.ledger.records()).unwrap()] {
+    for ledger in [&world.ledger, &loaded(&world.ledger)] {
         assert_eq!(listed(ledger, None, None, 0, 9), [1, 2, 4, 5, 6]);
         assert_eq!(listed(ledger, None, None, 0, 2), [1, 2]);
         assert_eq!(listed(ledger, None, None, 2, 2), [4, 5]);
@@ -449,32 +402,20 @@ fn lived_through() -> World {
     world
 }
 
-fn events(world: &mut World) -> Vec<Event> {
-    let events = world.ledger.take_events();
-    events.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap()).collect()
-}
-
 #[test]
 fn postings_give_every_balance_and_control_account() {
     let mut replay = Replay::default();
     let mut world = lived_through();
     replay.follow(&mut world.ledger);
-    let mut loaded = Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(loaded.seal().state_digest, world.state_digest());
-    loaded.check_invariants().unwrap();
+    reloaded(&mut world);
 }
 
 #[test]
 fn events_are_golden_and_name_whom_they_are_about() {
     let _rules = pin_rules(1);
     let mut world = lived_through();
-    let events = events(&mut world);
-    // What follows the log's place, time and actor: from the kind on.
-    let found: Vec<String> = events
-        .iter()
-        .filter(|event| (60..75).contains(&kind(event)))
-        .map(|event| hex(&event.to_bytes()[START..]))
-        .collect();
+    let events = take_events(&mut world.ledger);
+    let found: Vec<_> = bodies_of_kinds(&events, 60..75).into_iter().map(|it| it.1).collect();
     assert_eq!(found, GOLDEN_EVENTS);
     let about = |wanted: fn(&EventKind) -> bool| {
         events.iter().find(|event| wanted(&event.what)).unwrap().subjects()
@@ -486,46 +427,18 @@ fn events_are_golden_and_name_whom_they_are_about() {
     let refused =
         about(|what| matches!(what, EventKind::Cash(CashEvent::WithdrawalRejected { .. })));
     assert_eq!(refused, [Subject::Account(BUYER), Subject::Bank(ICBC)]);
-    for event in &events {
-        let bytes = event.to_bytes();
-        for end in 0..bytes.len() {
-            assert!(Event::from_bytes(&bytes[..end]).is_err(), "{end} bytes of {event:?}");
-        }
-    }
-}
-
-/// Bytes before an event's kind: numbers and times are alike in this world.
-const START: usize = 1 + 1 + 1 + 6 + 1 + "registry/officer-1".len();
-
-fn kind(event: &Event) -> u8 {
-    event.to_bytes()[START]
+    assert_truncated_events_fail(&events);
 }
 
 #[test]
 fn records_are_golden_and_come_back() {
     let _rules = pin_rules(1);
     let mut world = lived_through();
-    let mut found = Vec::new();
-    for (key, value) in world.ledger.records() {
-        if (25..=27).contains(&key[0]) {
-            found.push(format!("{} {}", hex(&key), hex(&value)));
-        }
-    }
-    assert_eq!(found, GOLDEN_RECORDS);
+    assert_eq!(checked_records(&mut world, 25..=27), GOLDEN_RECORDS);
     // Trade 1 covered, trade 2 held for goods, trade 3 delivered.
     let statuses = world.ledger.records().into_iter().find(|(key, _)| key[0] == 10);
     assert_eq!(statuses.map(|(_, value)| value), Some(vec![1, 8, 3, 2]));
-    let digest = world.state_digest();
-    let records = world.ledger.records();
-    assert_eq!(Ledger::load(records.clone()).unwrap().state_digest(), digest);
-    for (at, (key, value)) in records.iter().enumerate() {
-        for end in (0..value.len()).filter(|_| (25..=27).contains(&key[0])) {
-            let mut cut = records.clone();
-            cut[at].1.truncate(end);
-            assert!(Ledger::load(cut).is_err(), "{end} bytes of {}", hex(key));
-        }
-    }
-    let mut without_bank = records;
+    let mut without_bank = world.ledger.records();
     without_bank.retain(|(key, _)| key[0] != 5);
     assert!(Ledger::load(without_bank).unwrap_err().problem.contains("bank"));
 }
@@ -534,15 +447,7 @@ fn records_are_golden_and_come_back() {
 fn receipts_are_golden() {
     let _rules = pin_rules(1);
     let mut world = held();
-    let mut answered = |command: Command| {
-        world.ok(command);
-        let mut answers = world.ledger.records();
-        answers.retain(|(key, _)| key[0] == 14);
-        let (_, value) = answers.pop().unwrap();
-        // Behind the fingerprint.
-        let at = value.windows(32).position(|window| window == [7; 32]).unwrap() + 32;
-        hex(&value[at..])
-    };
+    let mut answered = |command| stored_receipt(&mut world, command);
     let found = [
         answered(withdraw(BUYER, ICBC, Fen(500))),
         answered(fund(ICBC, PRICE)),

@@ -4,18 +4,10 @@ use std::collections::BTreeSet;
 
 use registry_ledger::{
     ClusterCommand, Command, Layout, NodeDescription, RULES_KNOWN, Reason, Receipt, Recovery,
-    Rejection, Standing, Topology, VoterSets,
+    Rejection, Standing, VoterSets,
 };
 
 use crate::fixture::*;
-
-pub(crate) fn formed() -> World {
-    World::founded()
-}
-
-pub(crate) fn topology(world: &World) -> Topology {
-    world.ledger.topology().map(|topology| (**topology).clone()).unwrap()
-}
 
 pub(crate) fn asked(world: &mut World, command: ClusterCommand) -> Result<Receipt, Rejection> {
     let answer = world.apply_as("operator/1", Command::Cluster(command));
@@ -78,7 +70,7 @@ fn a_founded_cluster_has_the_voters_of_its_genesis() {
     // The first activation of rules writes the cluster's record.
     for rules in [1, RULES_KNOWN] {
         let _rules = pin_rules(rules);
-        let world = formed();
+        let world = World::founded();
         let founded = topology(&world);
         assert_eq!(founded.layout, Layout::DualCity);
         assert_eq!(founded.voters(), sets(BOTH));
@@ -91,7 +83,7 @@ fn a_founded_cluster_has_the_voters_of_its_genesis() {
 
 #[test]
 fn a_node_takes_a_place_and_the_one_before_never_comes_back() {
-    let mut world = formed();
+    let mut world = World::founded();
     asked(&mut world, add_learner(14, "shanghai")).unwrap();
     let before = world.ledger.state_digest();
     asked(&mut world, add_learner(14, "shanghai")).unwrap();
@@ -112,7 +104,7 @@ fn a_node_takes_a_place_and_the_one_before_never_comes_back() {
 
 #[test]
 fn a_machine_serves_again_but_no_name_and_no_data_folder_does() {
-    let mut world = formed();
+    let mut world = World::founded();
     asked(&mut world, add_learner(14, "shanghai")).unwrap();
     asked(&mut world, ClusterCommand::RetireNode { node_id: 14 }).unwrap();
     let ClusterCommand::AddLearner(first) = add_learner(14, "shanghai") else { unreachable!() };
@@ -128,14 +120,14 @@ fn a_machine_serves_again_but_no_name_and_no_data_folder_does() {
     ];
     for (node, field) in rows {
         let refused = asked(&mut world, ClusterCommand::AddLearner(node)).unwrap_err();
-        assert_eq!((refused.reason, &*refused.field), (Reason::NodeIdUsed, field), "{refused}");
+        assert_eq!(why(&refused), (Reason::NodeIdUsed, field), "{refused}");
     }
     asked(&mut world, ClusterCommand::AddLearner(second)).unwrap();
 }
 
 #[test]
 fn no_node_moves_to_where_another_is_found() {
-    let mut world = formed();
+    let mut world = World::founded();
     for node in [14, 15] {
         asked(&mut world, add_learner(node, "shanghai")).unwrap();
     }
@@ -146,14 +138,14 @@ fn no_node_moves_to_where_another_is_found() {
     };
     for (peer, client, field) in [(14, 15, "peer_address"), (15, 14, "client_address")] {
         let refused = moved(peer, client).unwrap_err();
-        assert_eq!((refused.reason, &*refused.field), (Reason::NodeIdUsed, field), "{refused}");
+        assert_eq!(why(&refused), (Reason::NodeIdUsed, field), "{refused}");
     }
     moved(15, 16).unwrap();
 }
 
 #[test]
 fn a_city_leaves_and_comes_back_and_everybody_knows_meanwhile() {
-    let mut world = formed();
+    let mut world = World::founded();
     decided(&mut world, leave("shanghai")).unwrap();
     let out = topology(&world);
     assert_eq!(out.voters(), sets(&[&[21, 22, 23]]));
@@ -172,7 +164,7 @@ fn a_city_leaves_and_comes_back_and_everybody_knows_meanwhile() {
 
 #[test]
 fn a_recovered_city_goes_on_alone_until_new_nodes_take_the_place_of_the_lost_ones() {
-    let mut world = formed();
+    let mut world = World::founded();
     asked(&mut world, recovery(1, "shanghai", &[21, 23])).unwrap();
     let alone = topology(&world);
     assert_eq!(alone.voters(), sets(&[&[21, 23]]));
@@ -206,7 +198,7 @@ fn a_recovered_city_goes_on_alone_until_new_nodes_take_the_place_of_the_lost_one
 
 #[test]
 fn every_refusal_changes_nothing() {
-    let mut world = formed();
+    let mut world = World::founded();
     asked(&mut world, add_learner(14, "shanghai")).unwrap();
     let other_folder = NodeDescription {
         node_id: 15,
@@ -291,7 +283,7 @@ fn while_one_change_is_under_way_no_other_begins() {
     // Since version 3, a city that is out can promote a learner.
     for rules in [2, RULES_KNOWN] {
         let _rules = pin_rules(rules);
-        let mut world = formed();
+        let mut world = World::founded();
         for (node, city) in [(14, "shanghai"), (24, "wuhan")] {
             asked(&mut world, add_learner(node, city)).unwrap();
         }
@@ -322,7 +314,7 @@ fn the_record_comes_back_from_its_bytes() {
     // The record includes the activation of the next version.
     for rules in [1, RULES_KNOWN - 1] {
         let _rules = pin_rules(rules);
-        let mut world = formed();
+        let mut world = World::founded();
         asked(&mut world, add_learner(14, "shanghai")).unwrap();
         let (city, document) = ("wuhan".to_owned(), "d".to_owned());
         let sealed = ClusterCommand::IssueOverride { city, secret_sha256: [9; 32], document };
@@ -333,13 +325,6 @@ fn the_record_comes_back_from_its_bytes() {
         let activation =
             ClusterCommand::ActivateRules { rules_version: rules + 1, document: "d".to_owned() };
         decided(&mut world, activation).unwrap();
-        world.state_digest();
-        let mut loader = registry_ledger::Loader::default();
-        for (key, value) in world.ledger.records() {
-            loader.add(&key, &value).unwrap();
-        }
-        let loaded = loader.finish().unwrap();
-        assert_eq!(loaded.topology(), world.ledger.topology());
-        assert_eq!(loaded.state_digest(), world.ledger.state_digest());
+        assert_eq!(reloaded(&mut world).topology(), world.ledger.topology());
     }
 }

@@ -13,8 +13,8 @@ mod workload;
 use std::collections::{BTreeMap, BTreeSet};
 
 use registry_ledger::{
-    ClusterCommand, Command, Genesis, Layout, Ledger, LedgerTime, Member, ProposalId, Reason,
-    Receipt, Rejection, Topology, VoterSets,
+    ClusterCommand, Command, Genesis, Layout, LedgerTime, Member, ProposalId, Reason, Receipt,
+    Rejection, Topology, VoterSets,
 };
 
 use crate::fixture::*;
@@ -154,10 +154,6 @@ impl Walk {
         }
     }
 
-    fn topology(&self) -> Topology {
-        self.world.ledger.topology().map(|topology| (**topology).clone()).unwrap()
-    }
-
     fn step(&mut self, show: bool) -> Result<(), String> {
         if self.workload.random.percent(10) {
             self.pass_time();
@@ -166,9 +162,9 @@ impl Walk {
         if show {
             eprintln!("{asked:?} {command:?}");
         }
-        let before = self.topology();
+        let before = topology(&self.world);
         self.ask(asked, &command).map_err(|difference| format!("{difference}\n{command:?}"))?;
-        let after = self.topology();
+        let after = topology(&self.world);
         let against = |broken| format!("{broken}\n{command:?}\nbefore {before:?}\nafter {after:?}");
         self.compare(&after).map_err(against)?;
         always_holds(&before, &after, &mut self.retired).map_err(against)?;
@@ -295,7 +291,7 @@ impl Walk {
     /// What was written is what is read.
     fn restart(&mut self) -> Result<(), String> {
         let digest = self.world.state_digest();
-        let loaded = Ledger::load(self.world.ledger.records()).unwrap();
+        let loaded = loaded(&self.world.ledger);
         let same =
             loaded.topology() == self.world.ledger.topology() && loaded.state_digest() == digest;
         if !same {

@@ -4,15 +4,14 @@ use registry_ledger::{
     Command, DayState, Fen, FreePosition, PledgeOffer, Quantity, Reason, Trade, TradeKind,
 };
 
-use crate::default::{overdue, purchase};
+use crate::default::overdue;
 use crate::fixture::*;
 use crate::holder::{firms, first_chunk, pay, repo_offer};
 use crate::pledge::{add, offer, offered, other_tonnes, substitute};
 use crate::repo::accept;
 
 pub(crate) fn take_out(tonnes: i64) -> Command {
-    let (from, quantity) = (FreePosition::Trading, Quantity(tonnes));
-    Command::MoveHolding { account: SELLER, instrument: cea(), from, quantity }
+    to_registered(SELLER, tonnes)
 }
 
 /// Two trades of 100 t and 4,306 yuan wait.

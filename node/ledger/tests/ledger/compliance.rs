@@ -1,25 +1,20 @@
 //! A year from allocation to surrender, carry-over, cancellation, and transfers
 //! without a trade.
 
-use registry_ledger::journal::{ComplianceEvent, Event, EventKind, Subject};
+use std::collections::BTreeMap;
+
+use registry_ledger::journal::{ComplianceEvent, EventKind, Subject};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand, ComplianceReceipt,
     ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, ProvinceCode, Quantity,
-    RULES_KNOWN, Reason, Receipt, Retired, Succession, SurrenderQuantities, SurrenderState, Trade,
+    RULES_KNOWN, Reason, Retired, Succession, SurrenderQuantities, SurrenderState, Trade,
     TransferCause,
 };
 
 use crate::fixture::*;
 
 pub(crate) fn allocate(account: AccountId, tonnes: i64) -> Command {
-    Command::Compliance(ComplianceCommand::Allocate {
-        province: hubei(),
-        account,
-        instrument: cea(),
-        kind: AllocationKind::PreAllocation,
-        quantity: Quantity(tonnes),
-        document: province_document(),
-    })
+    pre_allocation(account, cea(), tonnes)
 }
 
 pub(crate) fn recall(account: AccountId, instrument: InstrumentCode, tonnes: i64) -> Command {
@@ -78,27 +73,13 @@ pub(crate) fn carry(account: AccountId, from: &str, to: &str, tonnes: i64) -> Co
 }
 
 pub(crate) fn carry_window(from: &str, to: &str) -> Command {
-    let Command::Compliance(ComplianceCommand::CarryOver {
-        account,
-        from: old,
-        to: new,
-        quantity,
-        document,
-        ..
-    }) = carry(SELLER, "CEA-2020", "CEA-2025", 1)
-    else {
-        unreachable!()
-    };
-    let (sold_from, sold_to) = (date(from), date(to));
-    Command::Compliance(ComplianceCommand::CarryOver {
-        account,
-        from: old,
-        to: new,
-        quantity,
-        sold_from,
-        sold_to,
-        document,
-    })
+    let mut command = carry(SELLER, "CEA-2020", "CEA-2025", 1);
+    if let Command::Compliance(ComplianceCommand::CarryOver { sold_from, sold_to, .. }) =
+        &mut command
+    {
+        (*sold_from, *sold_to) = (date(from), date(to));
+    }
+    command
 }
 
 pub(crate) fn cancel(account: AccountId, instrument: InstrumentCode, tonnes: i64) -> Command {
@@ -165,19 +146,17 @@ fn without_text(command: Command) -> Command {
 /// Firm 1 has 2,000 t of the year, 100 t of reductions and 50 t of 2025; it
 /// emitted 1,000 t in 2020.
 fn due() -> World {
-    let mut world = with_provinces();
-    world.ok(allocate(SELLER, 2_000));
-    world.ok(issue_of(SELLER, ccer(), 100));
-    world.ok(issue_of(SELLER, code("CEA-2025"), 50));
-    world.ok(record(SELLER, 2020, 1_000));
-    world
+    with_provinces().after([
+        allocate(SELLER, 2_000),
+        issue_of(SELLER, ccer(), 100),
+        issue_of(SELLER, code("CEA-2025"), 50),
+        record(SELLER, 2020, 1_000),
+    ])
 }
 
 /// The same with an application of 600 t.
 fn applied() -> World {
-    let mut world = due();
-    world.ok(apply(SELLER, 2020, cea(), 600));
-    world
+    due().after([apply(SELLER, 2020, cea(), 600)])
 }
 
 /// After a final day on which firm 1 sold 100 t net, and firm 2 bought them.
@@ -200,13 +179,6 @@ pub(crate) fn sold() -> World {
 fn retired(world: &World, instrument: InstrumentCode) -> Retired {
     let views = world.ledger.instruments();
     views.iter().find(|view| view.code == instrument).unwrap().retired
-}
-
-fn with(mut world: World, before: &[Command], command: Command) -> (World, Command) {
-    before.iter().for_each(|command| {
-        world.ok(command.clone());
-    });
-    (world, command)
 }
 
 /// The same as [`applied`], and a court froze firm 1's account.
@@ -233,7 +205,7 @@ pub(crate) const ROWS: &[Row] = &[
         let (uscc, name) = (credit_code(6), "second".to_owned());
         let kind = AccountKind::Province;
         let open = Command::OpenAccount { uscc, name, kind };
-        with(with_provinces(), &[open], assign(AccountId(6), hubei()))
+        (with_provinces().after([open]), assign(AccountId(6), hubei()))
     }),
     // Allocation.
     (Reason::UnknownAccount, "account_id", || (with_provinces(), allocate(NOBODY, 1))),
@@ -241,12 +213,10 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::AccountKind, "account_id", || (with_provinces(), allocate(OWN, 1))),
     (Reason::OtherProvince, "province", || (with_provinces(), allocate(POOR, 1))),
     (Reason::ProvinceMissing, "account_id", || {
-        with(with_provinces(), &[open_account(6)], allocate(AccountId(6), 1))
+        (with_provinces().after([open_account(6)]), allocate(AccountId(6), 1))
     }),
     (Reason::ProvinceMissing, "province", || {
-        let mut world = World::market();
-        world.ok(assign(SELLER, hubei()));
-        (world, allocate(SELLER, 1))
+        (World::market().after([assign(SELLER, hubei())]), allocate(SELLER, 1))
     }),
     (Reason::NotPositive, "quantity_tco2e", || (with_provinces(), allocate(SELLER, 0))),
     (Reason::InsufficientHolding, "quantity_tco2e", || {
@@ -299,7 +269,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::UnknownEmissions, "corrects_emissions_id", || (due(), correct(2, 1))),
     (Reason::UnknownEmissions, "corrects_emissions_id", || (due(), correct(0, 1))),
     (Reason::EmissionsSuperseded, "corrects_emissions_id", || {
-        with(due(), &[correct(1, 900)], correct(1, 800))
+        (due().after([correct(1, 900)]), correct(1, 800))
     }),
     (Reason::OutOfRange, "verified_tco2e", || (due(), correct(1, i64::MIN))),
     (Reason::FieldMissing, "document", || (due(), without_text(correct(1, 900)))),
@@ -307,7 +277,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::UnknownAccount, "account_id", || (due(), apply(NOBODY, 2020, cea(), 1))),
     (Reason::AccountKind, "account_id", || (due(), apply(FUND, 2020, cea(), 1))),
     (Reason::ProvinceMissing, "account_id", || {
-        with(due(), &[open_account(6)], apply(AccountId(6), 2020, cea(), 1))
+        (due().after([open_account(6)]), apply(AccountId(6), 2020, cea(), 1))
     }),
     (Reason::NoObligation, "year", || (due(), apply(SELLER, 2021, cea(), 1))),
     (Reason::WrongInstrument, "instrument", || (due(), apply(SELLER, 2020, code("CEA-2030"), 1))),
@@ -315,14 +285,14 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::InsufficientHolding, "quantity_tco2e", || (due(), apply(SELLER, 2020, cea(), 2_001))),
     (Reason::VintageNotAllowed, "instrument", || (due(), apply(SELLER, 2020, code("CEA-2025"), 1))),
     (Reason::VintageNotAllowed, "instrument", || {
-        with(due(), &[record(SELLER, 2025, 1_000)], apply(SELLER, 2025, cea(), 1))
+        (due().after([record(SELLER, 2025, 1_000)]), apply(SELLER, 2025, cea(), 1))
     }),
     (Reason::OverSurrender, "quantity_tco2e", || (due(), apply(SELLER, 2020, cea(), 1_001))),
     (Reason::OverSurrender, "quantity_tco2e", || (applied(), apply(SELLER, 2020, cea(), 401))),
     (Reason::CcerShare, "quantity_tco2e", || (due(), apply(SELLER, 2020, ccer(), 51))),
     // Of all applications together.
     (Reason::CcerShare, "quantity_tco2e", || {
-        with(due(), &[apply(SELLER, 2020, ccer(), 50)], apply(SELLER, 2020, ccer(), 1))
+        (due().after([apply(SELLER, 2020, ccer(), 50)]), apply(SELLER, 2020, ccer(), 1))
     }),
     (Reason::UnknownSurrender, "surrender_id", || (applied(), approve(hubei(), 0))),
     (Reason::UnknownSurrender, "surrender_id", || (applied(), approve(hubei(), 2))),
@@ -330,21 +300,21 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::UnknownSurrender, "surrender_id", || (applied(), approve(shanghai(), 1))),
     (Reason::UnknownSurrender, "surrender_id", || (applied(), decline(shanghai(), 1))),
     (Reason::SurrenderClosed, "surrender_id", || {
-        with(applied(), &[approve(hubei(), 1)], approve(hubei(), 1))
+        (applied().after([approve(hubei(), 1)]), approve(hubei(), 1))
     }),
     (Reason::SurrenderClosed, "surrender_id", || {
-        with(applied(), &[approve(hubei(), 1)], decline(hubei(), 1))
+        (applied().after([approve(hubei(), 1)]), decline(hubei(), 1))
     }),
     (Reason::SurrenderClosed, "surrender_id", || {
-        with(applied(), &[decline(hubei(), 1)], approve(hubei(), 1))
+        (applied().after([decline(hubei(), 1)]), approve(hubei(), 1))
     }),
     (Reason::FieldMissing, "reason", || (applied(), without_text(decline(hubei(), 1)))),
     // The obligation became smaller than what was asked.
     (Reason::OverSurrender, "surrender_id", || {
-        with(applied(), &[correct(1, 599)], approve(hubei(), 1))
+        (applied().after([correct(1, 599)]), approve(hubei(), 1))
     }),
     (Reason::CcerShare, "surrender_id", || {
-        with(due(), &[apply(SELLER, 2020, ccer(), 50), correct(1, 999)], approve(hubei(), 1))
+        (due().after([apply(SELLER, 2020, ccer(), 50), correct(1, 999)]), approve(hubei(), 1))
     }),
     // Carry-over.
     (Reason::UnknownAccount, "account_id", || (sold(), carry(NOBODY, "CEA-2020", "CEA-2025", 1))),
@@ -381,7 +351,7 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     (Reason::CarryOverLimit, "quantity_tco2e", || {
         let first = carry(SELLER, "CEA-2020", "CEA-2025", 10_000);
-        with(sold_much(), &[first], carry(SELLER, "CEA-2021", "CEA-2025", 151))
+        (sold_much().after([first]), carry(SELLER, "CEA-2021", "CEA-2025", 151))
     }),
     (Reason::FieldMissing, "document", || {
         (sold(), without_text(carry(SELLER, "CEA-2020", "CEA-2025", 1)))
@@ -419,10 +389,7 @@ pub(crate) const ROWS: &[Row] = &[
 
 /// Firm 1 sold 100 t and has more registered than it may carry over.
 fn sold_much() -> World {
-    let mut world = sold();
-    world.ok(allocate(SELLER, 20_000));
-    world.ok(issue_of(SELLER, code("CEA-2021"), 20_000));
-    world
+    sold().after([allocate(SELLER, 20_000), issue_of(SELLER, code("CEA-2021"), 20_000)])
 }
 
 #[test]
@@ -437,8 +404,8 @@ fn only_provinces_that_exist_have_a_code() {
 #[test]
 fn a_province_allocates_and_takes_back_what_was_too_much() {
     let mut world = with_provinces();
-    let Receipt::Compliance(receipt) = world.ok(allocate(SELLER, 2_000)) else { panic!() };
-    let ComplianceReceipt::Allocated { allocation, holding: after } = *receipt else { panic!() };
+    let receipt = of_compliance(world.ok(allocate(SELLER, 2_000)));
+    let ComplianceReceipt::Allocated { allocation, holding: after } = receipt else { panic!() };
     assert_eq!((allocation.number, allocation.province), (1, hubei()));
     assert_eq!(after.registered, Quantity(2_000));
     assert_eq!(holding(&world, OWN, cea()).registered, Quantity(ISSUED.0 - 2_000));
@@ -545,7 +512,7 @@ fn the_shortfall_report_pages_over_provinces() {
     let refused = world.ledger.obligation(SELLER, year(2020), Some(shanghai())).unwrap_err();
     assert_eq!(refused.reason, Reason::OtherProvince);
     let refused = world.ledger.obligation(SELLER, year(2021), None).unwrap_err();
-    assert_eq!((refused.reason, refused.field.as_str()), (Reason::NoObligation, "year"));
+    assert_eq!(why(&refused), (Reason::NoObligation, "year"));
 }
 
 #[test]
@@ -557,11 +524,8 @@ fn a_carry_over_burns_as_much_as_it_mints() {
     };
     let before = issued(&world, "CEA-2025");
     // 10,000 + 1.5 x 100.
-    let Receipt::Compliance(receipt) = world.ok(carry(SELLER, "CEA-2020", "CEA-2025", 10_150))
-    else {
-        panic!()
-    };
-    let ComplianceReceipt::CarriedOver { carry_over, from, to } = *receipt else { panic!() };
+    let receipt = of_compliance(world.ok(carry(SELLER, "CEA-2020", "CEA-2025", 10_150)));
+    let ComplianceReceipt::CarriedOver { carry_over, from, to } = receipt else { panic!() };
     assert_eq!(carry_over.net_sold, Quantity(100));
     assert_eq!((from.registered, to.registered), (Quantity(11_850), Quantity(10_200)));
     assert_eq!(retired(&world, cea()).carried_out, Quantity(10_150));
@@ -601,10 +565,8 @@ fn a_transfer_moves_a_part_or_everything_registered() {
         world.ok(officers_transfer(SELLER, BUYER, Some((cea(), 500))));
         assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(500));
         let trading = holding(&world, SELLER, cea()).trading;
-        let Receipt::Compliance(receipt) = world.ok(officers_transfer(SELLER, BUYER, None)) else {
-            panic!()
-        };
-        let ComplianceReceipt::Transferred { moved, .. } = *receipt else { panic!() };
+        let receipt = of_compliance(world.ok(officers_transfer(SELLER, BUYER, None)));
+        let ComplianceReceipt::Transferred { moved, .. } = receipt else { panic!() };
         let expected = [(ccer(), 100), (cea(), 1_500), (code("CEA-2025"), 50)];
         assert_eq!(moved, expected.map(|(instrument, tonnes)| (instrument, Quantity(tonnes))));
         let rest = Holding { trading, ..Holding::default() };
@@ -636,20 +598,11 @@ fn what_needs_a_checker_has_one() {
         ];
         for (commands, accepted) in [(&two[..], true), (&one[..], false)] {
             for command in commands {
-                let mut world = sold();
-                let Receipt::Proposed { proposal, .. } = world.ok(propose(command)) else {
-                    panic!()
-                };
-                let approve = Command::Approve(approval(proposal, command.clone()));
-                let outcome = world.apply_as("registry/officer-2", approve).outcome;
-                match outcome {
+                match controlled(&mut sold(), command.clone()) {
                     Ok(_) => assert!(accepted, "{command:?}"),
                     Err(refused) => {
                         assert!(!accepted, "{command:?}: {refused:?}");
-                        assert_eq!(
-                            (refused.reason, &*refused.field),
-                            (Reason::Malformed, "content")
-                        );
+                        assert_eq!(why(&refused), (Reason::Malformed, "content"));
                     }
                 }
             }
@@ -682,9 +635,7 @@ fn postings_give_every_holding_and_control_account() {
         let mut replay = Replay::default();
         let mut world = lived_through();
         replay.follow(&mut world.ledger);
-        let mut loaded = Ledger::load(world.ledger.records()).unwrap();
-        assert_eq!(loaded.seal().state_digest, world.state_digest());
-        loaded.check_invariants().unwrap();
+        let loaded = reloaded(&mut world);
         assert_eq!(loaded.instruments(), world.ledger.instruments());
         let report =
             |ledger: &Ledger| ledger.obligations_after(year(2020), None, false, AccountId(0), 9);
@@ -698,23 +649,13 @@ fn postings_give_every_holding_and_control_account() {
     }
 }
 
-/// Bytes before an event's kind: numbers and times are alike in this world.
-const START: usize = 1 + 1 + 1 + 6 + 1 + "registry/officer-1".len();
-
 #[test]
 fn events_are_golden_and_name_whom_they_are_about() {
     let _rules = pin_rules(1);
     let mut world = lived_through();
-    let events = world.ledger.take_events();
-    let events: Vec<_> =
-        events.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap()).collect();
-    let kind = |event: &Event| event.to_bytes()[START];
-    let mut found = std::collections::BTreeMap::new();
-    for event in events.iter().filter(|event| (90..120).contains(&kind(event))) {
-        // The last of each kind.
-        found.insert(kind(event), hex(&event.to_bytes()[START..]));
-    }
-    assert_eq!(found.into_values().collect::<Vec<_>>(), GOLDEN_EVENTS);
+    let events = take_events(&mut world.ledger);
+    let last_of_kind = BTreeMap::from_iter(bodies_of_kinds(&events, 90..120));
+    assert_eq!(last_of_kind.into_values().collect::<Vec<_>>(), GOLDEN_EVENTS);
     let about = |wanted: fn(&EventKind) -> bool| {
         events.iter().find(|event| wanted(&event.what)).unwrap().subjects()
     };
@@ -730,36 +671,18 @@ fn events_are_golden_and_name_whom_they_are_about() {
         about(|what| matches!(what, EventKind::Compliance(ComplianceEvent::CarriedOver { .. })));
     let minted = Subject::Instrument(code("CEA-2025"));
     assert_eq!(carried, [Subject::Account(SELLER), goods, minted]);
-    for event in &events {
-        let bytes = event.to_bytes();
-        for end in 0..bytes.len() {
-            assert!(Event::from_bytes(&bytes[..end]).is_err(), "{end} bytes of {event:?}");
-        }
-    }
+    assert_truncated_events_fail(&events);
 }
 
 #[test]
 fn records_are_golden_and_come_back() {
     let _rules = pin_rules(1);
     let mut world = lived_through();
-    let mut last_of_kind = std::collections::BTreeMap::new();
-    for (key, value) in world.ledger.records() {
-        if (30..=35).contains(&key[0]) {
-            last_of_kind.insert(key[0], format!("{} {}", hex(&key), hex(&value)));
-        }
-    }
-    assert_eq!(last_of_kind.into_values().collect::<Vec<_>>(), GOLDEN_RECORDS);
-    let digest = world.state_digest();
-    let records = world.ledger.records();
-    assert_eq!(Ledger::load(records.clone()).unwrap().state_digest(), digest);
-    for (at, (key, value)) in records.iter().enumerate() {
-        for end in (0..value.len()).filter(|_| (30..=35).contains(&key[0])) {
-            let mut cut = records.clone();
-            cut[at].1.truncate(end);
-            assert!(Ledger::load(cut).is_err(), "{end} bytes of {}", hex(key));
-        }
-    }
-    let mut without_first = records.clone();
+    let last_of_kind =
+        (30..=35).map(|kind| checked_records(&mut world, kind..=kind).pop().unwrap());
+    assert_eq!(last_of_kind.collect::<Vec<_>>(), GOLDEN_RECORDS);
+
+    let mut without_first = world.ledger.records();
     without_first.retain(|(key, _)| key != &[31, 0, 0, 0, 0, 0, 0, 0, 1]);
     assert!(Ledger::load(without_first).unwrap_err().problem.contains("follows entry"));
 }
@@ -768,15 +691,7 @@ fn records_are_golden_and_come_back() {
 fn receipts_are_golden() {
     let _rules = pin_rules(1);
     let mut world = sold_much();
-    let mut answered = |command: Command| {
-        world.ok(command);
-        let mut answers = world.ledger.records();
-        answers.retain(|(key, _)| key[0] == 14);
-        let (_, value) = answers.pop().unwrap();
-        // Behind the fingerprint.
-        let at = value.windows(32).position(|window| window == [7; 32]).unwrap() + 32;
-        hex(&value[at..])
-    };
+    let mut answered = |command| stored_receipt(&mut world, command);
     let found = [
         answered(allocate(SELLER, 10)),
         answered(correct(1, 900)),

@@ -8,8 +8,6 @@ use sha2::{Digest as _, Sha256};
 
 use crate::fixture::*;
 
-const CHECKER: &str = "registry/officer-2";
-
 fn hundred() -> Command {
     issue(SELLER, Quantity(100))
 }
@@ -129,7 +127,7 @@ fn what_the_rules_refuse_stays_open_until_they_allow_it() {
     let id = proposal_of(&mut world, &Command::ResumeDay(today()));
     let approve = || approval(id, Command::ResumeDay(today()));
     let refused = refused_by_checker(&mut world, approve());
-    assert_eq!((refused.reason, refused.field.as_str()), (Reason::DayState, "date"));
+    assert_eq!(why(&refused), (Reason::DayState, "date"));
     let suspend = proposal_of(&mut world, &Command::SuspendDay(today()));
     let suspend = Command::Approve(approval(suspend, Command::SuspendDay(today())));
     world.apply_as(CHECKER, suspend).outcome.unwrap();
@@ -144,7 +142,7 @@ fn what_needs_no_checker_gets_none() {
     let command = Command::ClearDay(today());
     let id = proposal_of(&mut world, &command);
     let refused = refused_by_checker(&mut world, approval(id, command));
-    assert_eq!((refused.reason, refused.field.as_str()), (Reason::Malformed, "content"));
+    assert_eq!(why(&refused), (Reason::Malformed, "content"));
 }
 
 #[test]
@@ -174,7 +172,5 @@ fn proposals_are_declined_withdrawn_and_expire() {
 fn a_proposal_is_in_the_state() {
     let mut world = World::market();
     let id = proposal_of(&mut world, &hundred());
-    let restarted = registry_ledger::Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(restarted.proposal(id), world.ledger.proposal(id));
-    assert_eq!(restarted.state_digest(), world.state_digest());
+    assert_eq!(reloaded(&mut world).proposal(id), world.ledger.proposal(id));
 }

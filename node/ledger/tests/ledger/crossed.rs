@@ -2,68 +2,41 @@
 //! one's step is under way.
 
 use registry_ledger::{
-    Command, DayState, FreePosition, LedgerTime, Pledge, PledgeCommand, PledgeId, PledgeState,
-    Price, Quantity, Reason, Receipt, SubstitutionOffer, calendar,
+    Command, DayState, LedgerTime, PledgeState, Price, Reason, SubstitutionOffer, calendar,
 };
 
 use crate::fixture::*;
 use crate::pledge::{
-    accept, activate, active, add, called, close_at, command, default, done, offer, offered,
-    release, settled,
+    active, active_with, add, called, close_at, default, done, offer, offered, other_tonnes,
+    pledge, release, release_by_court, settled, substitute,
 };
-
-fn court_release(version: u32) -> Command {
-    let document = "order 7".to_owned();
-    command(PledgeCommand::ReleaseByCourt { pledge: PledgeId(1), version, document })
-}
-
-fn pledge(world: &World) -> Pledge {
-    world.ledger.pledge(PledgeId(1)).unwrap().into_owned()
-}
-
-/// 1,000 t of the same vintage at the last settled close.
-fn substitution(close: i64, settled_on: &str) -> SubstitutionOffer {
-    SubstitutionOffer {
-        instrument: cea(),
-        quantity: Quantity(1_000),
-        from: FreePosition::Trading,
-        reference_price: Price(close),
-        reference_date: date(settled_on),
-        warning_price: Price(4_000),
-        disposal_price: Price(3_500),
-        time_to_live_ms: DAY_MS,
-    }
-}
 
 #[test]
 fn other_tonnes_for_an_overdue_loan_must_still_be_usable_today() {
-    let mut world = settled();
     let mut offer = offer();
     offer.terms.maturity = date("2021-12-17");
-    done(&mut world, PLEDGOR, offered(offer));
-    done(&mut world, PLEDGEE, accept(1));
-    controlled(&mut world, activate(2, "filing 1")).unwrap();
+    let mut world = active_with(offer);
     // Due on the 17th, usable until the 18th, and now it is the 20th.
     let usable_until = Some(date("2021-12-18"));
     world.ok(Command::SetUsableUntil { instrument: cea(), usable_until });
     world.now = LedgerTime(calendar::beijing_midnight(date("2021-12-20")).0 + HOUR_MS);
-    let offer = Box::new(substitution(4_306, "2021-12-16"));
+    let offer = SubstitutionOffer {
+        warning_price: Price(4_000),
+        disposal_price: Price(3_500),
+        ..other_tonnes(1_000)
+    };
     let version = pledge(&world).version;
-    let substitute = PledgeCommand::Substitute { pledge: PledgeId(1), version, offer };
-    let refused = world.refused_as(PLEDGOR, command(substitute));
+    let refused = world.refused_as(PLEDGOR, substitute(version, offer));
     assert_eq!(refused.reason, Reason::VintageExpiring);
     assert_eq!(refused.field, "offer.instrument");
 }
 
 #[test]
 fn a_loan_is_not_in_default_on_the_day_it_is_due() {
-    let mut world = settled();
     let mut offer = offer();
     offer.terms.maturity = date("2021-12-17");
     offer.terms.cure_period_ms = HOUR_MS;
-    done(&mut world, PLEDGOR, offered(offer));
-    done(&mut world, PLEDGEE, accept(1));
-    controlled(&mut world, activate(2, "filing 1")).unwrap();
+    let mut world = active_with(offer);
     // Three o'clock in the night before the bank opens.
     world.now = LedgerTime(calendar::beijing_midnight(date("2021-12-17")).0 + 3 * HOUR_MS);
     let refused = world.refused_as(PLEDGEE, default(3));
@@ -72,17 +45,13 @@ fn a_loan_is_not_in_default_on_the_day_it_is_due() {
 
 #[test]
 fn a_call_at_a_disputed_close_ends_in_no_default() {
-    let mut world = settled();
     let mut offer = offer();
     offer.terms.cure_period_ms = HOUR_MS;
-    done(&mut world, PLEDGOR, offered(offer));
-    done(&mut world, PLEDGEE, accept(1));
-    controlled(&mut world, activate(2, "filing 1")).unwrap();
+    let mut world = active_with(offer);
     close_at(&mut world, 3_990);
     assert_eq!(pledge(&world).state, PledgeState::MarginCall);
     let day = date("2021-12-17");
-    world.ok(Command::ClearDay(day));
-    world.ok(Command::ConfirmClearing { date: day, clearing_sha256: [0; 32] });
+    world.advance(DayState::Disputed);
     assert_eq!(world.ledger.day(day).unwrap().state, DayState::Disputed);
     assert!(!world.ledger.daily_price(cea(), day).unwrap().settled, "no such close is settled");
     // The price is being corrected while the time to cure runs out.
@@ -97,8 +66,7 @@ fn a_contract_is_not_made_at_a_disputed_close() {
     let mut world = settled();
     close_at(&mut world, 4_700);
     let day = date("2021-12-17");
-    world.ok(Command::ClearDay(day));
-    world.ok(Command::ConfirmClearing { date: day, clearing_sha256: [0; 32] });
+    world.advance(DayState::Disputed);
     let mut offer = offer();
     offer.terms.reference_price = Price(4_700);
     offer.terms.reference_date = day;
@@ -109,12 +77,10 @@ fn a_contract_is_not_made_at_a_disputed_close() {
 #[test]
 fn a_court_s_release_is_carried_out_although_the_parties_go_on() {
     let mut world = active();
-    let order = court_release(3);
-    let Receipt::Proposed { proposal, .. } = world.ok(propose(&order)) else { panic!() };
+    let approve = proposed_by(&mut world, OFFICER, release_by_court(3));
     // Before the second officer comes, the bank gives one tonne back.
     done(&mut world, PLEDGEE, release(3, Some(1)));
-    let approve = Command::Approve(approval(proposal, order));
-    let answer = world.apply_as("registry/officer-2", approve);
+    let answer = world.apply_as(CHECKER, approve);
     assert!(answer.outcome.is_ok(), "{:?}", answer.outcome);
     assert_eq!(pledge(&world).state, PledgeState::Released);
 }

@@ -11,17 +11,6 @@ use crate::fixture::*;
 
 const NO_TONNES: TradeStatus = TradeStatus::Failed(HeldReason::GoodsShort);
 const NO_MONEY: TradeStatus = TradeStatus::Failed(HeldReason::CashShort);
-/// What a test trade costs.
-const PRICE: i64 = 430_600;
-
-/// Of firm 3, which has neither tonnes nor money.
-pub(crate) fn sale(number: u64) -> Trade {
-    Trade { seller: POOR, ..trade(number) }
-}
-
-pub(crate) fn purchase(number: u64) -> Trade {
-    Trade { buyer: POOR, ..trade(number) }
-}
 
 /// Right after the day's window for top-ups.
 pub(crate) fn overdue(before: impl IntoIterator<Item = Command>, trades: &[Trade]) -> World {
@@ -66,7 +55,7 @@ fn tonnes_now(world: &World) -> [i64; 3] {
 /// Reserve, fees, and what accounts owe.
 fn money_now(world: &World) -> [i64; 3] {
     let controls = world.ledger.banks()[0].control_accounts;
-    [controls.reserve.0, controls.fees.0, world.ledger.claims().map(|(.., claim)| claim.0).sum()]
+    [controls.reserve.0, controls.fees.0, reserve_debt(world)]
 }
 
 /// Firm 3 owes 100 t, and has 150 t again.
@@ -84,7 +73,8 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::UnknownAccount, "value", || (market(), set(Name::ReserveAccount, "9"))),
     (Reason::ReserveOwed, "account_id", || (owing_tonnes(), withdraw(POOR, ABC, Fen(1)))),
     (Reason::ReserveOwed, "account_id", || {
-        let world = overdue(money(PRICE, 1), &[purchase(1)]).after([fail(&[1]), deposit(POOR, 9)]);
+        let world =
+            overdue(money(TRADE_FEN, 1), &[purchase(1)]).after([fail(&[1]), deposit(POOR, 9)]);
         (world, withdraw(POOR, ICBC, Fen(1)))
     }),
     (Reason::ClaimExceeded, "quantity_tco2e", || (owing_tonnes(), give_back(POOR, 101))),
@@ -134,15 +124,15 @@ fn a_buyers_money_comes_from_each_source_in_its_turn_or_from_none() {
     let cover = |order| set(Name::BuyerCover, order);
     let (covered, held) = (TradeStatus::Covered, TradeStatus::Held(HeldReason::CashShort));
     let rows = [
-        (money(500_000, 9), covered, [69_400, 9, PRICE]),
-        (money(400_000, 40_000), covered, [0, 9_400, PRICE]),
+        (money(500_000, 9), covered, [69_400, 9, TRADE_FEN]),
+        (money(400_000, 40_000), covered, [0, 9_400, TRADE_FEN]),
         (and(money(400_000, 9), deposit(POOR, 30_600)), covered, [0, 9, 400_000]),
-        (and(money(400_000, 40_000), cover("fees,reserve")), covered, [9_400, 0, PRICE]),
-        (and(money(9, PRICE), cover("fees")), covered, [9, 0, PRICE]),
+        (and(money(400_000, 40_000), cover("fees,reserve")), covered, [9_400, 0, TRADE_FEN]),
+        (and(money(9, TRADE_FEN), cover("fees")), covered, [9, 0, TRADE_FEN]),
         (money(400_000, 30_599), NO_MONEY, [400_000, 30_599, 0]),
         (and(money(400_000, 40_000), cover("reserve")), NO_MONEY, [400_000, 40_000, 0]),
-        (and(money(PRICE, PRICE), cover("none")), NO_MONEY, [PRICE, PRICE, 0]),
-        (and(money(9, 9), fund(ABC, Fen(PRICE))), NO_MONEY, [9, 9, 0]),
+        (and(money(TRADE_FEN, TRADE_FEN), cover("none")), NO_MONEY, [TRADE_FEN, TRADE_FEN, 0]),
+        (and(money(9, 9), fund(ABC, Fen(TRADE_FEN))), NO_MONEY, [9, 9, 0]),
         (and(money(9, 9), set(Name::MustCover, "on")), held, [9, 9, 0]),
     ];
     for (row, (before, status, left)) in rows.into_iter().enumerate() {
@@ -156,25 +146,25 @@ fn with_the_duty_to_cover_a_day_waits_until_the_reserve_is_funded() {
     let mut it = Checked::new(overdue([set(Name::MustCover, "on")], &[purchase(1)]));
     it.play(fail(&[1]));
     assert_eq!(it.refused(Command::FinalizeDay(today())).reason, Reason::TradesHeld);
-    it.play(fund(ICBC, Fen(PRICE)));
+    it.play(fund(ICBC, Fen(TRADE_FEN)));
     assert_eq!(ended(&mut it, &[1]), [TradeStatus::Covered]);
     it.until(DayState::Final);
 }
 
 #[test]
 fn what_a_trade_lacks_now_decides_and_a_frozen_account_fails_it() {
-    let mut paid = Checked::new(overdue(money(PRICE, 9), &[purchase(1), purchase(2)]));
-    paid.play(deposit(POOR, 2 * PRICE));
+    let mut paid = Checked::new(overdue(money(TRADE_FEN, 9), &[purchase(1), purchase(2)]));
+    paid.play(deposit(POOR, 2 * TRADE_FEN));
     assert_eq!(ended(&mut paid, &[1]), [TradeStatus::Delivered]);
     paid.play(retry(&[2]));
-    assert_eq!(money_now(&paid.world), [PRICE, 9, 0]);
+    assert_eq!(money_now(&paid.world), [TRADE_FEN, 9, 0]);
     assert_eq!(paid.world.ledger.day(today()).unwrap().held_count, 0);
 
     for account in [POOR, SELLER] {
-        let before = and(money(PRICE, 9), set(Name::BuyerDeadline, "999"));
+        let before = and(money(TRADE_FEN, 9), set(Name::BuyerDeadline, "999"));
         let mut it = Checked::new(overdue(before, &[purchase(1)])).after([freeze(account)]);
         assert_eq!(ended(&mut it, &[1]), [TradeStatus::Failed(HeldReason::AccountFrozen)]);
-        assert_eq!(money_now(&it.world), [PRICE, 9, 0]);
+        assert_eq!(money_now(&it.world), [TRADE_FEN, 9, 0]);
     }
 }
 
@@ -196,9 +186,9 @@ fn each_party_has_its_own_deadline_from_the_end_of_delivery() {
 fn a_trade_that_lacks_both_draws_on_neither_unless_both_are_there() {
     let of_two = Trade { seller: POOR, buyer: OWN, ..trade(1) };
     let rows = [
-        (100, PRICE - 10, NO_TONNES, [0, 100, 0], [PRICE - 10, 9, 0]),
-        (99, PRICE, NO_TONNES, [0, 99, 0], [PRICE, 9, 0]),
-        (100, PRICE - 9, TradeStatus::Covered, [0, 0, 100], [0, 0, PRICE]),
+        (100, TRADE_FEN - 10, NO_TONNES, [0, 100, 0], [TRADE_FEN - 10, 9, 0]),
+        (99, TRADE_FEN, NO_TONNES, [0, 99, 0], [TRADE_FEN, 9, 0]),
+        (100, TRADE_FEN - 9, TradeStatus::Covered, [0, 0, 100], [0, 0, TRADE_FEN]),
     ];
     for (lent, reserve, status, tonnes_left, money_left) in rows {
         let before = tonnes(0, lent).into_iter().chain(money(reserve, 9));
@@ -211,7 +201,7 @@ fn a_trade_that_lacks_both_draws_on_neither_unless_both_are_there() {
 
 #[test]
 fn trades_of_one_call_draw_in_the_order_named_and_events_tell_that_order() {
-    let before = tonnes(0, 150).into_iter().chain(money(PRICE - 9, 9));
+    let before = tonnes(0, 150).into_iter().chain(money(TRADE_FEN - 9, 9));
     let mut it = Checked::new(overdue(before, &[sale(1), sale(2), purchase(3), purchase(4)]));
     let told = it.events_of(fail(&[2, 1, 4, 3])).into_iter().map(|what| match what {
         EventKind::Settlement(SettlementEvent::TonnesCovered { trade, .. }) => {
@@ -249,19 +239,19 @@ fn trades_of_one_call_draw_in_the_order_named_and_events_tell_that_order() {
 fn who_has_repaid_withdraws_again() {
     let mut it = Checked::new(owing_tonnes()).after([give_back(POOR, 99)]);
     assert_eq!(it.refused(withdraw(POOR, ABC, Fen(1))).reason, Reason::ReserveOwed);
-    let it = it.after([give_back(POOR, 1), withdraw(POOR, ABC, Fen(PRICE))]);
+    let it = it.after([give_back(POOR, 1), withdraw(POOR, ABC, Fen(TRADE_FEN))]);
     assert_eq!(tonnes_now(&it.world), [50, 100, 0]);
 
-    let world = overdue(money(PRICE - 9, 9), &[purchase(1)]).after([fail(&[1])]);
-    let repaid = [deposit(POOR, PRICE + 1), repay(POOR, ICBC, Fen(PRICE))];
+    let world = overdue(money(TRADE_FEN - 9, 9), &[purchase(1)]).after([fail(&[1])]);
+    let repaid = [deposit(POOR, TRADE_FEN + 1), repay(POOR, ICBC, Fen(TRADE_FEN))];
     let it = Checked::new(world).after(repaid).after([withdraw(POOR, ICBC, Fen(1))]);
-    assert_eq!(money_now(&it.world), [PRICE, 0, 0]);
+    assert_eq!(money_now(&it.world), [TRADE_FEN, 0, 0]);
 }
 
 #[test]
 fn an_account_that_has_nothing_but_a_debt_of_tonnes_is_not_closed() {
     let world = overdue(tonnes(0, 100), &[sale(1)]).after([fail(&[1])]).until(DayState::Final);
-    let refused = world.after([fee(POOR, ABC, Fen(PRICE))]).refused(close(POOR, None));
+    let refused = world.after([fee(POOR, ABC, Fen(TRADE_FEN))]).refused(close(POOR, None));
     assert_eq!(refused.reason, Reason::AccountInUse);
     assert!(refused.to_string().contains("owes the reserve"), "{refused}");
 }

@@ -14,9 +14,7 @@ use crate::fixture::*;
 use crate::offsets::{bridged, item, offset_for, receive};
 use crate::prices::listed;
 use crate::publication::volume;
-use crate::served::{
-    FIRM, VINTAGE, entrust, frozen, of_receipt, owing, pre_allocate, shortfall, tonnes,
-};
+use crate::served::{FIRM, VINTAGE, entrust, frozen, owing, pre_allocate, shortfall, tonnes};
 
 /// An open day on which an instrument has this previous close, and firm 1 much of it to sell.
 fn open_at(world: World, day: &str, instrument: InstrumentCode, close: i64) -> World {
@@ -158,7 +156,7 @@ fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrear
 fn example_6_3_a_frozen_firm_gets_the_surplus_and_owes_the_gap() {
     for (withheld, surplus, gap) in [(1_200_000, 200_000, 0), (800_000, 0, 200_000)] {
         let mut world = frozen(under_rules_v9(owing()), FIRM);
-        let done = of_receipt(world.ok(entrust(withheld)));
+        let done = of_compliance(world.ok(entrust(withheld)));
         let ComplianceReceipt::Entrusted { surrender, surplus: got, shortfall: owes } = done else {
             panic!("{done:?}");
         };

@@ -7,7 +7,6 @@ use registry_ledger::{
 use crate::fixture::*;
 use crate::{cash, compliance, freeze, locks, pledge};
 
-const OFFICER: &str = "registry/officer-1";
 const BALANCES_RECORD: u8 = 7;
 
 /// Applies `reserve`, and then puts the accounts' balances back to what they were before it.

@@ -4,7 +4,7 @@ use registry_ledger::{
     AccountId, BankId, Command, DayState, Fen, MarketReceipt, ParameterName as Name, Reason, Scope,
 };
 
-use crate::default::{money, purchase};
+use crate::default::money;
 use crate::fixture::*;
 
 pub(crate) fn charge(account: AccountId, bank: BankId, through: &str) -> Command {

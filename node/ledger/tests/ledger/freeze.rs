@@ -2,12 +2,11 @@
 
 use registry_ledger::{
     AccountId, Command, DayState, Fen, FreezeCommand, FreezeId, FreezeTarget, FreezeTerms,
-    HeldReason, Ledger, PledgeId, PledgeState, Quantity, Reason, Receipt, Rejection, Trade,
-    TradeStatus,
+    HeldReason, PledgeId, PledgeState, Quantity, Reason, Receipt, Rejection, Trade, TradeStatus,
 };
 
 use crate::fixture::*;
-use crate::pledge::{accept, accepted, active, done, offer, offered, release, settled};
+use crate::pledge::{accept, accepted, active, done, on_offer, release, settled};
 
 pub(crate) fn lift(freeze: u64) -> Command {
     let document = "(2022) 3".to_owned();
@@ -22,10 +21,6 @@ pub(crate) fn execute(freeze: u64, to: AccountId, tonnes: i64) -> Command {
         document: "(2022) 4".to_owned(),
         document_sha256: [4; 32],
     })
-}
-
-fn tonnes(account: AccountId, tonnes: i64) -> FreezeTarget {
-    FreezeTarget::Tonnes { account, instrument: cea(), quantity: Quantity(tonnes) }
 }
 
 pub(crate) fn freeze_pledge(world: &mut World) {
@@ -61,19 +56,19 @@ fn nothing_leaves_a_frozen_account() {
     freeze_account(&mut world, SELLER);
     freeze_account(&mut world, SELLER);
     let refused = world.refused(settle(trade(1)));
-    assert_eq!((refused.reason, &*refused.field), (Reason::AccountFrozen, "trade.seller_account"));
+    assert_eq!(why(&refused), (Reason::AccountFrozen, "trade.seller_account"));
     let back = Trade { buyer: SELLER, seller: BUYER, ..trade(1) };
     let refused = world.refused(settle(back));
-    assert_eq!((refused.reason, &*refused.field), (Reason::AccountFrozen, "trade.buyer_account"));
+    assert_eq!(why(&refused), (Reason::AccountFrozen, "trade.buyer_account"));
     let refused = world.refused(to_trading(SELLER, Quantity(1)));
-    assert_eq!((refused.reason, &*refused.field), (Reason::AccountFrozen, "account_id"));
+    assert_eq!(why(&refused), (Reason::AccountFrozen, "account_id"));
     world.ok(Command::Deposit { account: SELLER, bank: ICBC, amount: Fen(100) });
     let ask = Command::RequestWithdrawal { account: SELLER, bank: ICBC, amount: Fen(100) };
     let refused = world.refused(ask.clone());
-    assert_eq!((refused.reason, &*refused.field), (Reason::AccountFrozen, "account_id"));
+    assert_eq!(why(&refused), (Reason::AccountFrozen, "account_id"));
     controlled(&mut world, lift(1)).unwrap();
     assert!(world.ledger.is_frozen(SELLER), "the second order stands");
-    let restarted = Ledger::load(world.ledger.records()).unwrap();
+    let restarted = loaded(&world.ledger);
     assert!(restarted.is_frozen(SELLER));
     controlled(&mut world, lift(2)).unwrap();
     world.ok(settle(trade(1)));
@@ -85,7 +80,7 @@ fn trades_of_the_day_are_held_for_what_stands_in_their_way() {
     // Of 5,000,000 t in trading all but 150 t are frozen.
     let mut world = World::open();
     assert_eq!(
-        frozen(controlled(&mut world, impose(tonnes(SELLER, GOODS.0 - 150)))).0,
+        frozen(controlled(&mut world, impose(tonnes_of(SELLER, GOODS.0 - 150)))).0,
         GOODS.0 - 150
     );
     world.stream(&[trade(1), trade(2), Trade { seller: POOR, seller_bank: ABC, ..trade(3) }]);
@@ -96,8 +91,7 @@ fn trades_of_the_day_are_held_for_what_stands_in_their_way() {
     assert_eq!(status(&world, 1), TradeStatus::Delivered);
     assert_eq!(status(&world, 2), TradeStatus::Held(HeldReason::AccountFrozen));
     assert_eq!(status(&world, 3), TradeStatus::Held(HeldReason::GoodsShort));
-    let restarted = Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(restarted.recompute_digests(), world.ledger.recompute_digests());
+    reloaded(&mut world);
     controlled(&mut world, lift(1)).unwrap();
     world.ok(retry(&[2]));
     assert_eq!(status(&world, 2), TradeStatus::Delivered);
@@ -110,7 +104,7 @@ fn a_freeze_takes_free_tonnes_then_offers_then_stays_pledges() {
     let trading = positions(&world)[1];
     assert_eq!(positions(&world), [0, trading, 1_000, 0]);
     // Everything free, and one tonne that is pledged.
-    let receipt = controlled(&mut world, impose(tonnes(SELLER, trading + 1)));
+    let receipt = controlled(&mut world, impose(tonnes_of(SELLER, trading + 1)));
     assert_eq!(frozen(receipt), (trading, vec![PledgeId(1)]));
     assert_eq!(positions(&world), [0, 0, 1_000, trading]);
     let pledge = world.ledger.pledge(PledgeId(1)).unwrap();
@@ -122,14 +116,10 @@ fn a_freeze_takes_free_tonnes_then_offers_then_stays_pledges() {
     done(&mut world, PLEDGEE, release(version + 1, None));
 
     // What is only offered is not recognised: the court comes first.
-    for mut world in [accepted(), {
-        let mut world = settled();
-        done(&mut world, PLEDGOR, offered(offer()));
-        world
-    }] {
+    for mut world in [accepted(), on_offer()] {
         let trading = positions(&world)[1];
         assert_eq!(
-            frozen(controlled(&mut world, impose(tonnes(SELLER, trading + 1)))).0,
+            frozen(controlled(&mut world, impose(tonnes_of(SELLER, trading + 1)))).0,
             trading + 1
         );
         assert_eq!(positions(&world), [0, 999, 0, trading + 1]);
@@ -146,7 +136,7 @@ fn a_court_takes_what_it_froze_and_the_rest_stays() {
     let trading = positions(&world)[1];
     let registered = positions(&world)[0];
     let all = registered + trading;
-    controlled(&mut world, impose(tonnes(SELLER, all))).unwrap();
+    controlled(&mut world, impose(tonnes_of(SELLER, all))).unwrap();
     // Two orders about the same tonnes do not hinder it: the court ordered both.
     freeze_account(&mut world, SELLER);
     freeze_account(&mut world, BUYER);
@@ -162,8 +152,7 @@ fn a_court_takes_what_it_froze_and_the_rest_stays() {
     let held = world.ledger.freeze(FreezeId(1)).unwrap();
     assert_eq!((held.registered.0, held.trading.0), (0, trading - 1));
     world.ledger.check_invariants().unwrap();
-    let restarted = Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(restarted.recompute_digests(), world.ledger.recompute_digests());
+    reloaded(&mut world);
 
     // Not one tonne of another freeze, and nothing twice.
     let refused = controlled(&mut world, execute(1, BUYER, trading)).unwrap_err();
@@ -178,7 +167,7 @@ fn a_freeze_that_was_executed_stands_until_it_is_lifted() {
     // All that is free, and a stay over the pledge.
     let mut world = active();
     let trading = positions(&world)[1];
-    controlled(&mut world, impose(tonnes(SELLER, trading + 1))).unwrap();
+    controlled(&mut world, impose(tonnes_of(SELLER, trading + 1))).unwrap();
     controlled(&mut world, impose(FreezeTarget::Pledge { pledge: PledgeId(1) })).unwrap();
     let receipt = controlled(&mut world, execute(1, BUYER, trading));
     assert_eq!(frozen(receipt), (0, vec![PledgeId(1)]));
@@ -194,7 +183,7 @@ fn a_freeze_that_was_executed_stands_until_it_is_lifted() {
 fn an_execution_takes_from_its_own_freeze_only() {
     let mut world = World::open();
     for frozen in [100, 70] {
-        controlled(&mut world, impose(tonnes(SELLER, frozen))).unwrap();
+        controlled(&mut world, impose(tonnes_of(SELLER, frozen))).unwrap();
     }
     let refused = controlled(&mut world, execute(1, BUYER, 101)).unwrap_err();
     assert_eq!(
@@ -208,15 +197,12 @@ fn an_execution_takes_from_its_own_freeze_only() {
 
 #[test]
 fn a_refused_execution_names_reason_and_field_and_changes_nothing() {
-    let with = |document: &str| {
-        let Command::Freeze(FreezeCommand::Execute {
-            freeze, to, quantity, document_sha256, ..
-        }) = execute(1, BUYER, 1)
-        else {
-            panic!("an execution");
-        };
-        let document = document.to_owned();
-        Command::Freeze(FreezeCommand::Execute { freeze, to, quantity, document, document_sha256 })
+    let with = |text: &str| {
+        let mut command = execute(1, BUYER, 1);
+        if let Command::Freeze(FreezeCommand::Execute { document, .. }) = &mut command {
+            text.clone_into(document);
+        }
+        command
     };
     let long = "x".repeat(201);
     // Freeze 1 holds 10 t, 2 is of the account, 3 of a pledge, 4 was lifted.
@@ -236,54 +222,46 @@ fn a_refused_execution_names_reason_and_field_and_changes_nothing() {
         (with(&long), Reason::TooLong, "document"),
     ];
     let mut world = active();
-    controlled(&mut world, impose(tonnes(SELLER, 10))).unwrap();
+    controlled(&mut world, impose(tonnes_of(SELLER, 10))).unwrap();
     freeze_account(&mut world, SELLER);
     freeze_pledge(&mut world);
-    controlled(&mut world, impose(tonnes(SELLER, 5))).unwrap();
+    controlled(&mut world, impose(tonnes_of(SELLER, 5))).unwrap();
     controlled(&mut world, lift(4)).unwrap();
     for (row, (command, reason, field)) in rows.into_iter().enumerate() {
-        let Receipt::Proposed { proposal, .. } = world.ok(propose(&command)) else { panic!() };
-        let digest = world.state_digest();
-        let approval = Command::Approve(approval(proposal, command));
-        let refused = world.apply_as("registry/officer-2", approval).outcome.unwrap_err();
-        assert_eq!((refused.reason, &*refused.field), (reason, field), "row {row}: {refused}");
-        assert_eq!(world.state_digest(), digest, "row {row}");
+        let approval = proposed_by(&mut world, OFFICER, command);
+        let refused = world.refused_as(CHECKER, approval);
+        assert_eq!(why(&refused), (reason, field), "row {row}: {refused}");
     }
     controlled(&mut world, execute(1, BUYER, 10)).unwrap();
 }
 
 #[test]
 fn a_frozen_account_goes_on_with_no_pledge() {
-    let mut world = settled();
-    done(&mut world, PLEDGOR, offered(offer()));
+    let mut world = on_offer();
     freeze_account(&mut world, SELLER);
     assert_eq!(world.refused_as(PLEDGEE, accept(1)).reason, Reason::AccountFrozen);
 }
 
 #[test]
 fn every_refusal_names_reason_and_field() {
-    type Row = (Reason, &'static str, fn() -> (World, Command));
-    let court = |court: &str, document: &str| {
-        let target = FreezeTarget::Account { account: SELLER };
-        let (court, document) = (court.to_owned(), document.to_owned());
-        Command::Freeze(FreezeCommand::Impose {
-            target,
-            court,
-            document,
-            terms: FreezeTerms::default(),
-        })
+    let court = |court, document| {
+        court_order(
+            FreezeTarget::Account { account: SELLER },
+            [court, document],
+            FreezeTerms::default(),
+        )
     };
     let rows: [Row; 8] = [
         (Reason::UnknownAccount, "account_id", || {
             (World::market(), impose(FreezeTarget::Account { account: AccountId(99) }))
         }),
         (Reason::UnknownAccount, "account_id", || {
-            (World::market(), impose(tonnes(AccountId(99), 1)))
+            (World::market(), impose(tonnes_of(AccountId(99), 1)))
         }),
         (Reason::InsufficientHolding, "quantity_tco2e", || {
-            (World::market(), impose(tonnes(SELLER, GOODS.0 + 1)))
+            (World::market(), impose(tonnes_of(SELLER, GOODS.0 + 1)))
         }),
-        (Reason::NotPositive, "quantity_tco2e", || (World::market(), impose(tonnes(SELLER, 0)))),
+        (Reason::NotPositive, "quantity_tco2e", || (World::market(), impose(tonnes_of(SELLER, 0)))),
         (Reason::UnknownPledge, "pledge_id", || {
             (World::market(), impose(FreezeTarget::Pledge { pledge: PledgeId(1) }))
         }),
@@ -300,10 +278,10 @@ fn every_refusal_names_reason_and_field() {
     for (row, (reason, field, set_up)) in rows.into_iter().enumerate() {
         let (mut world, command) = set_up();
         let refused = controlled(&mut world, command).unwrap_err();
-        assert_eq!((refused.reason, &*refused.field), (reason, field), "row {row}: {refused}");
+        assert_eq!(why(&refused), (reason, field), "row {row}: {refused}");
     }
     for (command, field) in [(court(" ", "1"), "court"), (court("court", ""), "document")] {
         let refused = controlled(&mut World::market(), command).unwrap_err();
-        assert_eq!((refused.reason, &*refused.field), (Reason::FieldMissing, field));
+        assert_eq!(why(&refused), (Reason::FieldMissing, field));
     }
 }

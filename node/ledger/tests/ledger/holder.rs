@@ -162,11 +162,7 @@ pub(crate) fn lift(account: AccountId, restriction: u64, by: Authority) -> Comma
 
 /// [`firms`] after commands of an officer.
 pub(crate) fn after(commands: impl IntoIterator<Item = Command>) -> World {
-    let mut world = firms();
-    for command in commands {
-        world.ok(command);
-    }
-    world
+    firms().after(commands)
 }
 
 fn without_document(command: Command) -> Command {

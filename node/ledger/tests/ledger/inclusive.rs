@@ -1,6 +1,6 @@
 //! Grams of persons: quotas, accounts, credits, vouchers.
 
-use registry_ledger::journal::{Event, EventKind, InclusiveEvent, Subject};
+use registry_ledger::journal::{EventKind, InclusiveEvent, Subject};
 use registry_ledger::{
     BankId, Command, CreditBatch, CreditLine, Fen, Grams, InclusiveAccountId, InclusiveCommand,
     InclusiveReceipt, Ledger, LedgerTime, OwnerId, PlatformId, PlatformView, Reason, Receipt,
@@ -11,7 +11,6 @@ use crate::fixture::*;
 
 pub(crate) const NAME: &str = "sh-carbon";
 pub(crate) const OTHER: &str = "wh-carbon";
-const NO_BANK: BankId = BankId(998);
 const PLATFORM: PlatformId = PlatformId(1);
 
 pub(crate) fn quota(platform: &str, grams: i64) -> Command {
@@ -67,11 +66,11 @@ pub(crate) fn redeem(bank: BankId, voucher: u32) -> Command {
 
 /// Three persons and a quota of 10 kg, of which 4,005 g are credited.
 fn credited() -> World {
-    let mut world = World::market();
-    world.ok(quota(NAME, 10_000));
-    world.ok(open(NAME, &[1, 2, 3]));
-    world.ok(credit(batch(1, &[(1, 3_000), (2, 5), (1, 1_000)])));
-    world
+    World::market().after([
+        quota(NAME, 10_000),
+        open(NAME, &[1, 2, 3]),
+        credit(batch(1, &[(1, 3_000), (2, 5), (1, 1_000)])),
+    ])
 }
 
 /// Admits two platforms, and credits 10 kg to person 1 of each.
@@ -84,14 +83,7 @@ pub(crate) fn two_platforms() -> impl Iterator<Item = Command> {
 
 /// With a voucher of 8 fen.
 fn with_voucher() -> World {
-    let mut world = credited();
-    world.ok(burn(1, ICBC, 40, HOUR_MS));
-    world
-}
-
-fn after_an_hour(mut world: World) -> World {
-    world.now = LedgerTime(world.now.0 + HOUR_MS);
-    world
+    credited().after([burn(1, ICBC, 40, HOUR_MS)])
 }
 
 fn refused_batch(change: fn(&mut CreditBatch)) -> (World, Command) {
@@ -154,13 +146,11 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::VoucherRedeemed, "voucher_id", || {
         let mut world = with_voucher();
         world.ok(redeem(ICBC, 1));
-        (after_an_hour(world), redeem(ICBC, 1))
+        (world.later(HOUR_MS), redeem(ICBC, 1))
     }),
-    (Reason::VoucherExpired, "voucher_id", || (after_an_hour(with_voucher()), redeem(ICBC, 1))),
+    (Reason::VoucherExpired, "voucher_id", || (with_voucher().later(HOUR_MS), redeem(ICBC, 1))),
     (Reason::VoucherExpired, "voucher_id", || {
-        let mut world = after_an_hour(with_voucher());
-        world.ok(Command::ExpireDue);
-        (world, redeem(ICBC, 1))
+        (with_voucher().later(HOUR_MS).after([Command::ExpireDue]), redeem(ICBC, 1))
     }),
 ];
 
@@ -246,20 +236,15 @@ fn vouchers_end_in_time_and_are_listed_by_bank_and_status() {
     assert_eq!(listed(VoucherFilter { bank: Some(ICBC), ..expired }, 0, 9), [3]);
     let nobody = VoucherFilter { platform: Some(PlatformId(2)), ..at };
     assert_eq!(listed(nobody, 0, 9), Vec::<u32>::new());
-    let mut loaded = Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(loaded.seal().state_digest, world.state_digest());
+    let loaded = reloaded(&mut world);
     assert_eq!(loaded.next_due(), world.ledger.next_due());
-    loaded.check_invariants().unwrap();
 }
 
 #[test]
 fn a_quota_needs_a_checker_and_nothing_else_does() {
     for (command, needs) in [(quota(NAME, 1), true), (open(NAME, &[8]), false)] {
-        let mut world = credited();
-        world.apply_as("registry/officer-1", propose(&command)).outcome.unwrap();
-        let approve = approval(registry_ledger::ProposalId(1), command);
-        let answer = world.apply_as("registry/officer-2", Command::Approve(approve));
-        assert_eq!(answer.outcome.is_ok(), needs, "{answer:?}");
+        let outcome = controlled(&mut credited(), command);
+        assert_eq!(outcome.is_ok(), needs, "{outcome:?}");
     }
 }
 
@@ -269,31 +254,19 @@ fn lived_through() -> World {
     world.ok(burn(1, ICBC, 40, HOUR_MS));
     world.ok(burn(1, ABC, 1_000, HOUR_MS));
     world.ok(redeem(ICBC, 1));
-    let mut world = after_an_hour(world);
-    world.ok(Command::ExpireDue);
-    world
+    world.later(HOUR_MS).after([Command::ExpireDue])
 }
-
-/// Bytes before an event's kind: numbers and times are alike in this world.
-const START: usize = 1 + 1 + 1 + 6 + 1 + "registry/officer-1".len();
 
 #[test]
 fn events_are_golden_and_name_whom_they_are_about() {
     let _rules = pin_rules(1);
     let mut world = lived_through();
-    let sealed = world.ledger.take_events();
-    let events: Vec<_> =
-        sealed.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap()).collect();
-    let own = |event: &&Event| (120..130).contains(&event.to_bytes()[START]);
-    let found: Vec<_> =
-        events.iter().filter(own).map(|event| hex(&event.to_bytes()[START..])).collect();
+    let events = take_events(&mut world.ledger);
+    let found: Vec<_> = bodies_of_kinds(&events, 120..130).into_iter().map(|it| it.1).collect();
     assert_eq!(found, GOLDEN_EVENTS);
-    for event in events.iter().filter(own) {
+    assert_truncated_events_fail(&events);
+    for event in events.iter().filter(|event| matches!(event.what, EventKind::Inclusive(_))) {
         assert!(event.postings.is_empty(), "grams are in the event itself");
-        let bytes = event.to_bytes();
-        for end in 0..bytes.len() {
-            assert!(Event::from_bytes(&bytes[..end]).is_err(), "{end} bytes of {event:?}");
-        }
     }
     let issued = events.iter().find(|event| {
         matches!(event.what, EventKind::Inclusive(InclusiveEvent::VoucherIssued { .. }))
@@ -305,22 +278,11 @@ fn events_are_golden_and_name_whom_they_are_about() {
 fn records_are_golden_and_come_back() {
     let _rules = pin_rules(1);
     let mut world = lived_through();
-    let records = world.ledger.records();
-    let own = |key: &[u8]| (36..=38).contains(&key[0]);
-    let found: Vec<_> = records
-        .iter()
-        .filter(|(key, _)| own(key))
-        .map(|(key, value)| format!("{} {}", hex(key), hex(value)))
-        .collect();
-    assert_eq!(found, GOLDEN_RECORDS);
-    let digest = world.state_digest();
-    assert_eq!(Ledger::load(records.clone()).unwrap().state_digest(), digest);
-    for (at, (key, value)) in records.iter().enumerate().filter(|(_, (key, _))| own(key)) {
-        for end in 0..value.len() {
-            let mut cut = records.clone();
-            cut[at].1.truncate(end);
-            assert!(Ledger::load(cut).is_err(), "{end} bytes of {}", hex(key));
-        }
+    assert_eq!(checked_records(&mut world, 36..=38), GOLDEN_RECORDS);
+    let (digest, records) = (world.state_digest(), world.ledger.records());
+    for (at, (key, _)) in
+        records.iter().enumerate().filter(|(_, (key, _))| (36..=38).contains(&key[0]))
+    {
         let mut without = records.clone();
         without.remove(at);
         let last = !records.iter().skip(at + 1).any(|(other, _)| other[0] == key[0]);
@@ -334,15 +296,7 @@ fn records_are_golden_and_come_back() {
 fn receipts_and_the_hash_of_a_batch_are_golden() {
     let _rules = pin_rules(1);
     let mut world = credited();
-    let mut answered = |command: Command| {
-        world.ok(command);
-        let mut answers = world.ledger.records();
-        answers.retain(|(key, _)| key[0] == 14);
-        let (_, value) = answers.pop().unwrap();
-        // Behind the fingerprint.
-        let at = value.windows(32).position(|window| window == [7; 32]).unwrap() + 32;
-        hex(&value[at..])
-    };
+    let mut answered = |command| stored_receipt(&mut world, command);
     let found = [
         answered(open(NAME, &[7, 8])),
         answered(quota(NAME, 5)),

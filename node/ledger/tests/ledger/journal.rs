@@ -29,7 +29,7 @@ fn lived_through() -> (World, Vec<Event>) {
     for command in [Command::SuspendDay(today()), Command::ResumeDay(today())] {
         let Receipt::Proposed { proposal, .. } = world.ok(propose(&command)) else { panic!() };
         let approve = Command::Approve(approval(proposal, command));
-        world.apply_as("registry/officer-2", approve).outcome.unwrap();
+        world.apply_as(CHECKER, approve).outcome.unwrap();
         world.ledger.seal();
     }
     for actor in ["registry/officer-1", "registry/officer-2"] {
@@ -54,8 +54,7 @@ fn lived_through() -> (World, Vec<Event>) {
     world.ok(object(BUYER));
     world.ok(resolve(BUYER));
     world.ok(Command::FinalizeDay(today()));
-    let events = world.ledger.take_events();
-    let events = events.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap()).collect();
+    let events = take_events(&mut world.ledger);
     (world, events)
 }
 
@@ -116,11 +115,9 @@ fn events_are_golden() {
 #[test]
 fn damaged_events_are_refused() {
     let (_, events) = lived_through();
+    assert_truncated_events_fail(&events);
     for event in &events {
         let bytes = event.to_bytes();
-        for end in 0..bytes.len() {
-            assert!(Event::from_bytes(&bytes[..end]).is_err(), "{end} bytes of {event:?}");
-        }
         let longer = [&bytes[..], &[0]].concat();
         assert!(Event::from_bytes(&longer).is_err());
         let newer = [&[bytes[0] + 2], &bytes[1..]].concat();

@@ -1,9 +1,9 @@
 //! Books taken over from elsewhere: many accounts at once, all or none.
 
 use registry_ledger::{
-    AccountId, AccountKind, BankId, Command, DayState, Entry, Fen, InstrumentCode, Ledger,
-    OPENING_ACCOUNTS_LIMIT, OpeningBooks, OpeningHolding, Price, Quantity, RULES_KNOWN, Reason,
-    Receipt, Request, Trade, TradeNumber, TradeResult, TradeStatus,
+    AccountId, AccountKind, BankId, Command, DayState, Entry, Fen, OPENING_ACCOUNTS_LIMIT,
+    OpeningBooks, OpeningHolding, Price, Quantity, RULES_KNOWN, Reason, Receipt, Request, Trade,
+    TradeNumber, TradeResult, TradeStatus,
 };
 
 use crate::fixture::*;
@@ -11,7 +11,6 @@ use crate::fixture::*;
 /// The first account that a market's World does not have.
 const FIRST: u32 = 4;
 const BOOKS: &str = "books of 2021-12-15";
-const CREDITS: &str = "CCER";
 /// What fits beside a market and one account's books.
 const TONNES_LEFT: i64 = i64::MAX - GOODS.0 - 1_000;
 const FEN_LEFT: Fen = Fen(i64::MAX - MONEY.0 - 1_000_005);
@@ -34,10 +33,6 @@ pub(crate) fn books(number: u32) -> OpeningBooks {
         holdings: vec![holding(300, 700)],
         cash: vec![(ABC, Fen(5)), (ICBC, Fen(1_000_000))],
     }
-}
-
-fn credits() -> InstrumentCode {
-    InstrumentCode::parse(CREDITS).unwrap()
 }
 
 #[test]
@@ -89,10 +84,10 @@ fn state_is_what_opening_issuing_moving_and_depositing_make() {
 fn holdings_count_as_issued_and_money_as_deposited() {
     let mut world = World::market();
     let registered =
-        Command::RegisterInstrument { instrument: credits(), reference_price: Price(4_306) };
+        Command::RegisterInstrument { instrument: ccer(), reference_price: Price(4_306) };
     world.ok(registered);
     let both = OpeningBooks {
-        holdings: vec![holding(0, 20), OpeningHolding { instrument: credits(), ..holding(3, 0) }],
+        holdings: vec![holding(0, 20), OpeningHolding { instrument: ccer(), ..holding(3, 0) }],
         ..books(5)
     };
     world.ok(load(vec![books(FIRST), both]));
@@ -102,7 +97,7 @@ fn holdings_count_as_issued_and_money_as_deposited() {
         (known.issued, known.held)
     };
     assert_eq!(sums(cea()), (Quantity(GOODS.0 + 1_020), Quantity(GOODS.0 + 1_020)));
-    assert_eq!(sums(credits()), (Quantity(3), Quantity(3)));
+    assert_eq!(sums(ccer()), (Quantity(3), Quantity(3)));
     let banks: Vec<_> =
         world.ledger.banks().iter().map(|bank| (bank.id, bank.deposited, bank.balance)).collect();
     let at_icbc = Fen(MONEY.0 + 2_000_000);
@@ -116,10 +111,7 @@ fn one_refused_account_among_many_opens_none() {
     let mut many: Vec<_> = (FIRST..104).map(books).collect();
     many.last_mut().unwrap().cash.push((BankId(104), Fen(1)));
     let refused = world.refused(load(many.clone()));
-    assert_eq!(
-        (refused.reason, refused.field.as_str()),
-        (Reason::UnknownBank, "accounts[99].cash[2].bank_id")
-    );
+    assert_eq!(why(&refused), (Reason::UnknownBank, "accounts[99].cash[2].bank_id"));
     assert_eq!(world.ledger.account_count(), 3);
 
     // Nothing is left behind that would stand in the way of the corrected books.
@@ -132,13 +124,13 @@ fn one_refused_account_among_many_opens_none() {
 fn the_same_request_opens_nothing_twice() {
     let mut world = World::market();
     let request = Some(Request::new("books", [1; 32]));
-    let entry = Entry { request, ..world.entry("registry/officer-1", load(vec![books(FIRST)])) };
+    let entry = Entry { request, ..world.entry(OFFICER, load(vec![books(FIRST)])) };
     let first = world.ledger.apply(&entry);
     let digest = world.state_digest();
     assert_eq!(world.ledger.apply(&entry), first);
     assert_eq!(world.state_digest(), digest);
     // A node that starts from its records remembers the answer too.
-    let mut restarted = Ledger::load(world.ledger.records()).unwrap();
+    let mut restarted = loaded(&world.ledger);
     assert_eq!(restarted.apply(&entry), first);
     assert_eq!(restarted.seal().state_digest, digest);
 }
@@ -190,9 +182,7 @@ fn one_request_takes_as_many_accounts_as_its_limit() {
     let receipt = world.ok(load((FIRST..FIRST + limit).map(books).collect()));
     assert_eq!(receipt, Receipt::AccountsOpened { first: AccountId(FIRST), count: limit });
     assert_eq!(world.ledger.account_count(), limit + 3);
-    let digest = world.state_digest();
-    let restarted = Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(restarted.state_digest(), digest);
+    let restarted = reloaded(&mut world);
     let last = AccountId(limit + 3);
     assert_eq!(restarted.account(last), world.ledger.account(last));
     world.ledger.check_invariants().unwrap();
@@ -250,7 +240,7 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     // Holdings.
     (Reason::WrongInstrument, "accounts[1].holdings[1].instrument", || {
-        holds(&[holding(1, 0), OpeningHolding { instrument: credits(), ..holding(1, 0) }])
+        holds(&[holding(1, 0), OpeningHolding { instrument: ccer(), ..holding(1, 0) }])
     }),
     (Reason::Malformed, "accounts[1].holdings[1].instrument", || {
         holds(&[holding(1, 0), holding(0, 1)])

@@ -1,6 +1,5 @@
 //! Dated parameters: their values as text, which row counts, and that each binds what it names.
 
-use registry_ledger::journal::Event;
 use registry_ledger::{
     Command, DayState, Ledger, LedgerTime, PARAMETER_ROWS_LIMIT, ParameterName as Name, Price,
     Quantity, RULES_V9, Reason, Receipt, Scope, Scoped, Setting, Trade, TradeKind, calendar,
@@ -15,10 +14,7 @@ fn market() -> World {
 
 /// With one row from today on, and the day open.
 fn open_with(name: Name, value: &str) -> World {
-    let mut world = market();
-    world.ok(set_for(name, Scope::All, value, None));
-    world.ok(open_day(today()));
-    world
+    market().after([set_for(name, Scope::All, value, None), open_day(today())])
 }
 
 fn band(from: &str) -> Command {
@@ -54,9 +50,15 @@ pub(crate) const ROWS: &[Row] = &[
         (world, band("2022-01-04"))
     }),
     (Reason::NotTradingDay, "date", || {
-        let mut world = market();
-        world.ok(set_for(Name::ClosedDays, Scope::Year(year(2021)), "10-01,12-15..12-17", None));
-        (world, open_day(today()))
+        (
+            market().after([set_for(
+                Name::ClosedDays,
+                Scope::Year(year(2021)),
+                "10-01,12-15..12-17",
+                None,
+            )]),
+            open_day(today()),
+        )
     }),
     (Reason::SwitchedOff, "", || (repos_off(market()), repo::propose_for(repo::terms(), HOUR_MS))),
     (Reason::SwitchedOff, "", || {
@@ -124,7 +126,7 @@ fn a_value_is_kept_in_one_form_and_what_is_none_is_refused() {
         }
         for text in *refused {
             let refusal = Setting::parse(*name, scope, text).expect_err(text);
-            assert_eq!((refusal.reason, refusal.field.as_str()), (Reason::Malformed, "value"));
+            assert_eq!(why(&refusal), (Reason::Malformed, "value"));
         }
     }
 }
@@ -211,7 +213,7 @@ fn the_row_of_the_scope_that_began_last_counts_then_that_for_all_then_the_defaul
     ] {
         world.ok(set_for(Name::ListedBand, scope, value, Some(from)));
     }
-    let loaded = Ledger::load(world.ledger.records()).unwrap();
+    let loaded = loaded(&world.ledger);
     for ledger in [&world.ledger, &loaded] {
         let of = |name, scope, on| ledger.parameter(name, scope, date(on)).to_string();
         let days = ["2022-01-03", "2022-01-04", "2022-03-01", "2022-06-01"];
@@ -281,7 +283,7 @@ fn a_row_its_event_and_its_answer_are_golden() {
     let fields = "01070001e90f03372e35013488c8086e6f746963652034";
     let sealed = world.ledger.take_events().pop().unwrap();
     assert!(hex(&sealed.bytes).contains(&format!("1b{fields}00")), "{}", hex(&sealed.bytes));
-    assert_eq!(Event::from_bytes(&sealed.bytes).unwrap().to_bytes(), sealed.bytes);
+    assert_eq!(decoded(&sealed.bytes).to_bytes(), sealed.bytes);
     let records = world.ledger.records();
     let last_of = |kind| records.iter().rev().find(|(key, _)| key[0] == kind).unwrap();
     assert_eq!(hex(&last_of(18).0), "120000000000000001");

@@ -1,20 +1,20 @@
 //! Pledges: offered, accepted, recognised, watched, given back.
 
 use registry_ledger::{
-    BankId, Command, DayState, Fen, FreePosition, Ledger, PledgeCommand, PledgeId, PledgeOffer,
+    BankId, Chunk, Command, DayState, Fen, FreePosition, PledgeCommand, PledgeId, PledgeOffer,
     PledgeState, PledgeTerms, Price, Quantity, Reason, Receipt, SubstitutionOffer, Trade,
     TradeNumber,
 };
 
 use crate::fixture::*;
 
+/// The fen that a pledgee claims when it declares a default.
+pub(crate) const CLAIM: i64 = 2_100_000;
 const OTHER: &str = "bank/103";
 
 /// A registry with a settled close of 43.06 and free tonnes in account 1.
 pub(crate) fn settled() -> World {
-    let mut world = World::with_trades(&[trade(1)], DayState::Final);
-    world.ok(issue(SELLER, Quantity(1_000)));
-    world
+    World::with_trades(&[trade(1)], DayState::Final).after([issue(SELLER, Quantity(1_000))])
 }
 
 /// 1,000 t for a loan of 20,000 yuan: 43,060 yuan at half of it is 21,530.
@@ -64,7 +64,7 @@ pub(crate) fn add(version: u32, tonnes: i64) -> Command {
 }
 
 pub(crate) fn default(version: u32) -> Command {
-    let (claim, evidence_sha256) = (Fen(2_100_000), [9; 32]);
+    let (claim, evidence_sha256) = (Fen(CLAIM), [9; 32]);
     command(PledgeCommand::Default { pledge: PledgeId(1), version, claim, evidence_sha256 })
 }
 
@@ -78,28 +78,42 @@ pub(crate) fn enforce(version: u32) -> Command {
     command(PledgeCommand::Enforce { pledge: PledgeId(1), version, document })
 }
 
+pub(crate) fn release_by_court(version: u32) -> Command {
+    let document = "order 7".to_owned();
+    command(PledgeCommand::ReleaseByCourt { pledge: PledgeId(1), version, document })
+}
+
 pub(crate) fn done(world: &mut World, actor: &str, command: Command) -> (PledgeState, u32) {
-    let shown = format!("{command:?}");
-    let answer = world.apply_as(actor, command);
-    world.state_digest();
-    world.ledger.check_invariants().unwrap();
-    match answer.outcome {
-        Ok(Receipt::Pledge { state, version, .. }) => (state, version),
-        other => panic!("{shown}: {other:?}"),
+    match ok_as(world, actor, command) {
+        Receipt::Pledge { state, version, .. } => (state, version),
+        other => panic!("expected the receipt of a pledge, found {other:?}"),
     }
 }
 
-pub(crate) fn accepted() -> World {
+/// Returns [`settled`] after [`offer`] was made.
+pub(crate) fn on_offer() -> World {
     let mut world = settled();
     done(&mut world, PLEDGOR, offered(offer()));
+    world
+}
+
+pub(crate) fn accepted() -> World {
+    let mut world = on_offer();
     done(&mut world, PLEDGEE, accept(1));
     world
 }
 
-pub(crate) fn active() -> World {
-    let mut world = accepted();
+/// Returns [`settled`] after an offer was accepted and activated.
+pub(crate) fn active_with(offer: PledgeOffer) -> World {
+    let mut world = settled();
+    done(&mut world, PLEDGOR, offered(offer));
+    done(&mut world, PLEDGEE, accept(1));
     controlled(&mut world, activate(2, "filing 1")).unwrap();
     world
+}
+
+pub(crate) fn active() -> World {
+    active_with(offer())
 }
 
 /// The next day, settled at this price.
@@ -107,22 +121,9 @@ pub(crate) fn close_at(world: &mut World, price: i64) {
     world.now.0 += DAY_MS;
     let next = date("2021-12-17");
     world.ok(open_day(next));
-    let sale = Trade {
-        price: Price(price),
-        traded_at: registry_ledger::LedgerTime(trade(1).traded_at.0 + DAY_MS),
-        ..trade(1)
-    };
-    let chunk = registry_ledger::Chunk { date: next, number: 1, trades: vec![sale] };
-    world.ok(Command::SubmitTrades(chunk));
-    let mut hasher = registry_ledger::formats::TradesHasher::new(next);
-    hasher.add(&sale);
-    let manifest = registry_ledger::Manifest {
-        trade_count: 1,
-        quantity: sale.quantity,
-        amount: sale.amount().unwrap(),
-        trades_sha256: hasher.finish(),
-    };
-    world.ok(Command::SubmitManifest { date: next, manifest });
+    let sale = traded_on(next, Trade { price: Price(price), ..trade(1) });
+    world.ok(Command::SubmitTrades(Chunk { date: next, number: 1, trades: vec![sale] }));
+    world.advance(DayState::Closed);
 }
 
 pub(crate) fn called() -> World {
@@ -137,9 +138,8 @@ fn stayed() -> World {
     world
 }
 
-pub(crate) fn after_maturity(mut world: World) -> World {
-    world.now.0 += 300 * DAY_MS;
-    world
+pub(crate) fn after_maturity(world: World) -> World {
+    world.later(300 * DAY_MS)
 }
 
 fn with(change: fn(&mut PledgeOffer)) -> (World, Command) {
@@ -156,7 +156,7 @@ pub(crate) const ROWS: &[PartyRow] = &[
         with(|offer| offer.pledgor = registry_ledger::AccountId(99))
     }),
     ("firm/2", Reason::NotCounterparty, "pledge_id", || with(|_| ())),
-    ("registry/officer-1", Reason::NotCounterparty, "pledge_id", || with(|_| ())),
+    (OFFICER, Reason::NotCounterparty, "pledge_id", || with(|_| ())),
     (PLEDGOR, Reason::UnknownBank, "pledgee_bank", || with(|o| o.pledgee = BankId(999))),
     (PLEDGOR, Reason::WrongInstrument, "instrument", || {
         with(|o| o.instrument = registry_ledger::InstrumentCode::parse("CEA-2030").unwrap())
@@ -187,9 +187,7 @@ pub(crate) const ROWS: &[PartyRow] = &[
         (world, offered(offer()))
     }),
     (PLEDGOR, Reason::PriceStale, "terms.reference_price_yuan", || {
-        let mut world = World::market();
-        world.ok(issue(SELLER, Quantity(1_000)));
-        (world, offered(offer()))
+        (World::market().after([issue(SELLER, Quantity(1_000))]), offered(offer()))
     }),
     (PLEDGOR, Reason::VintageExpiring, "terms.maturity_date", || {
         let mut world = settled();
@@ -212,8 +210,7 @@ pub(crate) const ROWS: &[PartyRow] = &[
     (PLEDGEE, Reason::StaleVersion, "version", || (accepted(), accept(1))),
     (PLEDGEE, Reason::PledgeNotActive, "pledge_id", || (accepted(), accept(2))),
     (PLEDGEE, Reason::ProposalExpired, "pledge_id", || {
-        let mut world = settled();
-        done(&mut world, PLEDGOR, offered(offer()));
+        let mut world = on_offer();
         world.now.0 += DAY_MS;
         (world, accept(1))
     }),
@@ -253,15 +250,13 @@ fn every_refusal_names_reason_and_field_and_moves_nothing() {
     for (row, (actor, reason, field, set_up)) in ROWS.iter().enumerate() {
         let (mut world, command) = set_up();
         let rejection = world.refused_as(actor, command);
-        let got = (rejection.reason, rejection.field.as_str());
-        assert_eq!(got, (*reason, *field), "row {row}: {rejection}");
+        assert_eq!(why(&rejection), (*reason, *field), "row {row}: {rejection}");
     }
 }
 
 #[test]
 fn officers_are_refused_by_the_same_rules() {
-    type Officers = (Reason, &'static str, fn() -> (World, Command));
-    let rows: [Officers; 5] = [
+    let rows: [Row; 5] = [
         (Reason::FilingReferenceMissing, "filing_reference", || (accepted(), activate(2, " "))),
         (Reason::StaleVersion, "version", || (accepted(), activate(1, "filing 1"))),
         (Reason::PledgeNotActive, "pledge_id", || (active(), activate(3, "filing 1"))),
@@ -275,7 +270,7 @@ fn officers_are_refused_by_the_same_rules() {
     for (reason, field, set_up) in rows {
         let (mut world, command) = set_up();
         let refused = controlled(&mut world, command).unwrap_err();
-        assert_eq!((refused.reason, refused.field.as_str()), (reason, field), "{refused}");
+        assert_eq!(why(&refused), (reason, field), "{refused}");
     }
 }
 
@@ -304,7 +299,7 @@ fn a_pledge_is_held_recognised_and_given_back() {
     // 929 t x 43.06 / 2 is just 20,000 yuan and a little.
     assert_eq!(done(&mut world, PLEDGEE, release(3, Some(71))), (PledgeState::Active, 4));
     assert_eq!(held(&world), (71, 929));
-    let restarted = Ledger::load(world.ledger.records()).unwrap();
+    let restarted = loaded(&world.ledger);
     assert_eq!(restarted.pledge(PledgeId(1)), world.ledger.pledge(PledgeId(1)));
     assert_eq!(restarted.next_due(), world.ledger.next_due());
     // Never by maturity alone.
@@ -317,8 +312,7 @@ fn a_pledge_is_held_recognised_and_given_back() {
 
 #[test]
 fn the_same_tonnes_are_pledged_once() {
-    let mut world = settled();
-    done(&mut world, PLEDGOR, offered(offer()));
+    let mut world = on_offer();
     let again = offered(PledgeOffer { pledgee: ABC, ..offer() });
     let refused = world.refused_as(PLEDGOR, again);
     assert_eq!(refused.reason, Reason::InsufficientHolding, "{refused}");
@@ -339,7 +333,7 @@ fn pledged_tonnes_are_not_for_sale() {
     let traded_at = registry_ledger::LedgerTime(trade(1).traded_at.0 + DAY_MS);
     let trade = Trade { traded_at, ..trade(1) };
     let refused = world.refused(Command::SettleTrade { date: next, trade });
-    assert_eq!((refused.reason, &*refused.field), (Reason::Pledged, "trade.seller_account"));
+    assert_eq!(why(&refused), (Reason::Pledged, "trade.seller_account"));
 }
 
 #[test]
@@ -350,8 +344,7 @@ fn an_offer_that_is_declined_or_forgotten_gives_the_tonnes_back() {
         assert_eq!(done(&mut world, actor, decline), (ended, 3));
         assert_eq!(held(&world), (1_000, 0));
     }
-    let mut world = settled();
-    done(&mut world, PLEDGOR, offered(offer()));
+    let mut world = on_offer();
     assert_eq!(world.ledger.next_due().unwrap().0, world.now.0 + DAY_MS);
     world.now.0 += DAY_MS;
     world.ok(Command::ExpireDue);
@@ -388,7 +381,7 @@ fn a_default_follows_the_time_to_cure() {
     assert_eq!(done(&mut world, PLEDGEE, release(4, None)).0, PledgeState::Released, "paid late");
 }
 
-fn pledge(world: &World) -> registry_ledger::Pledge {
+pub(crate) fn pledge(world: &World) -> registry_ledger::Pledge {
     world.ledger.pledge(PledgeId(1)).unwrap().into_owned()
 }
 
@@ -426,10 +419,7 @@ fn a_sale_pays_the_pledgee_its_claim_and_the_rest_to_the_pledgor() {
         (pledge(&world).state, pledge(&world).quantity),
         (PledgeState::Enforcing, Quantity(700))
     );
-    let at_icbc = |world: &World| {
-        let account = world.ledger.account(SELLER).unwrap();
-        account.cash.iter().find(|(bank, _)| *bank == ICBC).unwrap().1.available.0
-    };
+    let at_icbc = |world: &World| cash_balance(world, SELLER, ICBC).available.0;
     assert_eq!((pledge(&world).proceeds, at_icbc(&world)), (Fen(300 * 4_306), 0));
     // 2,100,000 fen are claimed: 488 t bring 2,101,328.
     let held_before = held(&world).0;
@@ -444,7 +434,7 @@ fn a_sale_pays_the_pledgee_its_claim_and_the_rest_to_the_pledgor() {
     let taken = world.ok(command(PledgeCommand::TakeProceeds { bank: ICBC, amount: Fen(100_000) }));
     assert_eq!(taken, Receipt::Proceeds { bank: ICBC, left: Fen(2_000_000) });
     world.ledger.check_invariants().unwrap();
-    let restarted = Ledger::load(world.ledger.records()).unwrap();
+    let restarted = loaded(&world.ledger);
     assert_eq!(restarted.banks(), world.ledger.banks());
 }
 
@@ -468,7 +458,7 @@ fn a_sale_is_of_what_is_pledged_and_no_more_than_is_claimed() {
     ];
     for (reason, field, trade) in cases {
         let refused = enforcing().refused_as("exchange/sh", sell(trade));
-        assert_eq!((refused.reason, refused.field.as_str()), (reason, field), "{refused}");
+        assert_eq!(why(&refused), (reason, field), "{refused}");
     }
     let refused = after_maturity(active()).refused_as("exchange/sh", sell(sale(1, 1)));
     assert_eq!(refused.reason, Reason::PledgeNotActive);
@@ -513,7 +503,7 @@ fn other_tonnes_are_held_until_the_pledgee_has_decided() {
     assert_eq!(held(&world), (1_000, 950));
     let now = pledge(&world);
     assert_eq!((now.quantity, now.terms.warning_price), (Quantity(950), Price(4_100)));
-    for (actor, late) in [(PLEDGEE, false), (PLEDGOR, false), ("registry/officer-1", true)] {
+    for (actor, late) in [(PLEDGEE, false), (PLEDGOR, false), (OFFICER, true)] {
         let mut world = active();
         done(&mut world, PLEDGOR, substitute(3, other_tonnes(950)));
         if late {
@@ -587,11 +577,7 @@ fn other_tonnes_cover_the_loan_too() {
     ];
     for (row, (actor, reason, field, (mut world, command))) in rows.into_iter().enumerate() {
         let refused = world.refused_as(actor, command);
-        assert_eq!(
-            (refused.reason, refused.field.as_str()),
-            (reason, field),
-            "row {row}: {refused}"
-        );
+        assert_eq!(why(&refused), (reason, field), "row {row}: {refused}");
     }
     let mut world = active();
     let offer = SubstitutionOffer { time_to_live_ms: 3 * DAY_MS, ..other_tonnes(950) };

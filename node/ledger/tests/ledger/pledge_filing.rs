@@ -29,7 +29,7 @@ fn found(ledger: &Ledger, typed: &str, after: u64) -> Vec<u64> {
 fn one_filing_covers_several_pledges_however_it_is_typed() {
     let mut world = filed(&["ZD 2021-77", "ZD 2021-7", "ｚｄ２０２１－７７"]);
     done(&mut world, PLEDGEE, release(3, None));
-    let restarted = Ledger::load(world.ledger.records()).unwrap();
+    let restarted = loaded(&world.ledger);
     for ledger in [&world.ledger, &restarted] {
         for typed in ["ZD 2021-77", "zd2021-77", " ＺＤ　2021 - 77 "] {
             assert_eq!(found(ledger, typed, 0), [1, 3], "{typed}");

@@ -3,23 +3,21 @@
 
 use std::collections::BTreeMap;
 
-use registry_ledger::journal::Event;
 use registry_ledger::{
-    Command, Fen, FreezeCommand, FreezeId, FreezeTarget, Ledger, PledgeCommand, PledgeId, Quantity,
+    Command, Fen, FreezeCommand, FreezeId, FreezeTarget, PledgeCommand, PledgeId, Quantity,
 };
 
 use crate::fixture::*;
 use crate::freeze::execute;
 use crate::pledge::{
     accept, activate, add, after_maturity, close_at, command, default, done, enforce, leave_others,
-    offer, offered, other_tonnes, release, sale, sell, settled, substitute, take_others,
+    offer, offered, on_offer, other_tonnes, release, sale, sell, settled, substitute, take_others,
 };
 
 /// Every kind of event of pledges and freezes happens in one of these worlds.
 fn lived_through() -> Vec<World> {
     // Declined, expired, and released by a court.
-    let mut first = settled();
-    done(&mut first, PLEDGOR, offered(offer()));
+    let mut first = on_offer();
     let decline = PledgeCommand::Decline { pledge: PledgeId(1), version: 1 };
     done(&mut first, PLEDGEE, command(decline));
     done(&mut first, PLEDGOR, offered(offer()));
@@ -29,8 +27,7 @@ fn lived_through() -> Vec<World> {
     first.ok(Command::SetUsableUntil { instrument: cea(), usable_until });
 
     // Called, cured, substituted, frozen, partly given back.
-    let mut second = settled();
-    done(&mut second, PLEDGOR, offered(offer()));
+    let mut second = on_offer();
     done(&mut second, PLEDGEE, accept(1));
     controlled(&mut second, activate(2, "filing 1")).unwrap();
     done(&mut second, PLEDGOR, substitute(3, other_tonnes(950)));
@@ -66,35 +63,17 @@ fn lived_through() -> Vec<World> {
     vec![first, second, third, fourth]
 }
 
-/// Bytes before an event's kind.
-pub(crate) fn start(event: &Event) -> usize {
-    let short = |number: u64| if number < 128 { 1 } else { 2 };
-    let time = 6;
-    1 + short(event.ordinal) + short(event.log_index) + time + 1 + event.actor.len()
-}
-
 #[test]
 fn events_are_golden() {
     let _rules = pin_rules(1);
-    let mut kinds: BTreeMap<u8, String> = BTreeMap::new();
-    for mut world in lived_through() {
-        for sealed in world.ledger.take_events() {
-            let event = Event::from_bytes(&sealed.bytes).unwrap();
-            let from_kind = &sealed.bytes[start(&event)..];
-            if (40..60).contains(&from_kind[0]) || from_kind[0] == 100 {
-                kinds.entry(from_kind[0]).or_insert_with(|| hex(from_kind));
-                for end in 0..sealed.bytes.len() {
-                    assert!(Event::from_bytes(&sealed.bytes[..end]).is_err(), "{event:?}");
-                }
-            }
-        }
-    }
-    assert!(
-        kinds.keys().copied().eq((40..60).chain([100])),
-        "every kind happened: {:?}",
-        kinds.keys()
-    );
-    assert_eq!(kinds.into_values().collect::<Vec<_>>(), GOLDEN_EVENTS);
+    let events: Vec<_> =
+        lived_through().iter_mut().flat_map(|it| take_events(&mut it.ledger)).collect();
+    assert_truncated_events_fail(&events);
+    let bodies = [40..60, 100..101].map(|kinds| bodies_of_kinds(&events, kinds)).concat();
+    let first_of_kind = BTreeMap::from_iter(bodies.into_iter().rev());
+    let kinds: Vec<_> = first_of_kind.keys().copied().collect();
+    assert_eq!(kinds, Vec::from_iter((40..60).chain([100])), "every kind happened");
+    assert_eq!(first_of_kind.into_values().collect::<Vec<_>>(), GOLDEN_EVENTS);
 }
 
 #[test]
@@ -104,22 +83,8 @@ fn records_are_golden_and_come_back() {
     for mut world in lived_through() {
         let mut replay = Replay::default();
         replay.follow(&mut world.ledger);
-        let digest = world.state_digest();
-        let records = world.ledger.records();
-        let loaded = Ledger::load(records.clone()).unwrap();
-        assert_eq!(loaded.state_digest(), digest);
-        assert_eq!(loaded.next_due(), world.ledger.next_due());
-        for (at, (key, value)) in records.iter().enumerate() {
-            if !(20..=24).contains(&key[0]) {
-                continue;
-            }
-            found.push(format!("{} {}", hex(key), hex(value)));
-            for end in 0..value.len() {
-                let mut cut = records.clone();
-                cut[at].1.truncate(end);
-                assert!(Ledger::load(cut).is_err(), "{end} bytes of {}", hex(key));
-            }
-        }
+        assert_eq!(restarted(&mut world).ledger.next_due(), world.ledger.next_due());
+        found.extend(checked_records(&mut world, 20..=24));
     }
     assert_eq!(found, GOLDEN_RECORDS);
 }
@@ -127,20 +92,9 @@ fn records_are_golden_and_come_back() {
 #[test]
 fn receipts_are_golden() {
     let _rules = pin_rules(1);
-    let mut found = BTreeMap::new();
-    for world in lived_through() {
-        for (key, value) in world.ledger.records() {
-            if key[0] != 14 {
-                continue;
-            }
-            // Behind the fingerprint.
-            let at = value.windows(32).position(|window| window == [7; 32]).unwrap() + 32;
-            if (20..=22).contains(&value[at]) {
-                found.insert(value[at], hex(&value[at..]));
-            }
-        }
-    }
-    assert_eq!(found.into_values().collect::<Vec<_>>(), GOLDEN_RECEIPTS);
+    let outcomes: Vec<_> = lived_through().iter().flat_map(stored_outcomes).collect();
+    let last_of_kind = |kind| outcomes.iter().rfind(|it| it.starts_with(&hex(&[kind]))).unwrap();
+    assert_eq!([20, 21, 22].map(last_of_kind), GOLDEN_RECEIPTS);
 }
 
 const GOLDEN_EVENTS: [&str; 21] = [

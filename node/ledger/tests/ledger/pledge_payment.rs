@@ -1,21 +1,18 @@
 //! A default ends without a sale: the pledgor pays the claim, or the pledge is released.
 
 use registry_ledger::journal::{EventKind, PledgeEvent};
-use registry_ledger::{
-    Command, Fen, Pledge, PledgeCommand, PledgeId, PledgeState, Quantity, Reason,
-};
+use registry_ledger::{Command, Fen, PledgeCommand, PledgeId, PledgeState, Quantity, Reason};
 
 use crate::fixture::*;
 use crate::freeze::{freeze_account, freeze_pledge};
 use crate::holder::{firms, pay};
-use crate::pledge::{active, after_maturity, command, default, done, enforce, release, sale, sell};
-
-const CLAIM: i64 = 2_100_000;
+use crate::pledge::{
+    CLAIM, active, after_maturity, command, default, done, enforce, pledge, release,
+    release_by_court, sale, sell,
+};
 
 fn with_money(world: World) -> World {
-    let mut world = under_new_rules(world);
-    world.ok(deposit(SELLER, CLAIM + 5));
-    world
+    under_new_rules(world).after([deposit(SELLER, CLAIM + 5)])
 }
 
 /// Pledge 1 has version 4.
@@ -28,20 +25,6 @@ fn defaulted() -> World {
 /// Pledge 1 has version 5.
 fn enforcing() -> World {
     with_money(crate::pledge::enforcing())
-}
-
-fn pledge(world: &World) -> Pledge {
-    world.ledger.pledge(PledgeId(1)).unwrap().into_owned()
-}
-
-fn at_pledgee(world: &World) -> i64 {
-    let cash = world.ledger.account(SELLER).unwrap().cash;
-    cash.iter().find(|(bank, _)| *bank == ICBC).unwrap().1.available.0
-}
-
-fn by_court(version: u32) -> Command {
-    let document = "order 6".to_owned();
-    command(PledgeCommand::ReleaseByCourt { pledge: PledgeId(1), version, document })
 }
 
 #[test]
@@ -77,7 +60,10 @@ fn the_last_fen_of_the_claim_gives_all_tonnes_back() {
 
         let mut world = restarted(&mut world);
         let held = holding(&world, SELLER, cea());
-        assert_eq!((held.registered, held.pledged, at_pledgee(&world)), (quantity, left, 5));
+        assert_eq!(
+            (held.registered, held.pledged, cash_balance(&world, SELLER, ICBC).available.0),
+            (quantity, left, 5)
+        );
         assert_eq!(world.refused_as(PLEDGOR, pay(1, 4, 1)).reason, Reason::PledgeNotActive);
         let take = |fen| command(PledgeCommand::TakeProceeds { bank: ICBC, amount: Fen(fen) });
         assert_eq!(world.refused(take(CLAIM + 1)).reason, Reason::InsufficientCash);
@@ -158,7 +144,7 @@ fn the_bank_or_a_court_releases_what_is_left_of_an_enforced_pledge() {
     sold.ok(sell(sale(1, 300)));
     let (mut bank, mut court) = (sold.clone(), sold.clone());
     done(&mut bank, PLEDGEE, release(6, None));
-    controlled(&mut court, by_court(5)).unwrap();
+    controlled(&mut court, release_by_court(5)).unwrap();
     for mut world in [bank, court] {
         assert_eq!(pledge(&world).state, PledgeState::Released);
         assert_eq!(holding(&world, SELLER, cea()).registered, Quantity(700));
@@ -166,7 +152,7 @@ fn the_bank_or_a_court_releases_what_is_left_of_an_enforced_pledge() {
     }
     freeze_pledge(&mut sold);
     assert_eq!(sold.refused_as(PLEDGEE, release(7, None)).reason, Reason::CourtStay);
-    assert_eq!(sold.refused(by_court(7)).reason, Reason::CourtStay);
+    assert_eq!(sold.refused(release_by_court(7)).reason, Reason::CourtStay);
 }
 
 #[test]

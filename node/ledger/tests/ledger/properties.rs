@@ -305,7 +305,7 @@ proptest! {
         let mut store: std::collections::BTreeMap<_, _> = world.ledger.records().into_iter().collect();
         for step in &steps {
             let Some((party, command)) = asked(&mut world, step) else { continue };
-            let answer = world.apply_as(party.as_deref().unwrap_or("registry/officer-1"), command);
+            let answer = world.apply_as(party.as_deref().unwrap_or(OFFICER), command);
             let chunk = matches!(answer.outcome, Ok(Receipt::Chunk { .. }));
             world.ledger.seal();
             for (key, value) in world.ledger.take_changes().iter() {

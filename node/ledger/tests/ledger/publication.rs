@@ -7,7 +7,6 @@ use registry_ledger::{
 
 use crate::auctions::{announce, bid, notice};
 use crate::compliance::{apply, approve, decline, record};
-use crate::default::sale;
 use crate::fixture::*;
 use crate::prices::listed;
 

@@ -195,7 +195,8 @@ fn settle_published_days() -> Vec<String> {
         world.ok(Command::Deposit { account, bank, amount: Fen(100_000_000_000) });
         world.ok(Command::OpenDay { date: trading_day, topup_window_ms: 1 });
         let chunk = registry_ledger::Chunk { date: trading_day, number: 1, trades: trades(day) };
-        settle_day(&mut world, chunk);
+        world.ok(Command::SubmitTrades(chunk));
+        world.advance(DayState::Delivered);
 
         let price = world.ledger.daily_price(cea(), trading_day).unwrap();
         let found = [price.open, price.high, price.low].map(|price| price.unwrap().0);
@@ -211,22 +212,4 @@ fn settle_published_days() -> Vec<String> {
         world.ledger.check_invariants().unwrap();
     }
     digests
-}
-
-fn settle_day(world: &mut World, chunk: registry_ledger::Chunk) {
-    let date = chunk.date;
-    let mut hasher = registry_ledger::formats::TradesHasher::new(date);
-    chunk.trades.iter().for_each(|trade| hasher.add(trade));
-    let manifest = registry_ledger::Manifest {
-        trade_count: chunk.trades.len() as u64,
-        quantity: Quantity(chunk.trades.iter().map(|trade| trade.quantity.0).sum()),
-        amount: Fen(chunk.trades.iter().map(|trade| trade.amount().unwrap().0).sum()),
-        trades_sha256: hasher.finish(),
-    };
-    world.ok(Command::SubmitTrades(chunk));
-    world.ok(Command::SubmitManifest { date, manifest });
-    world.ok(Command::ClearDay(date));
-    let clearing_sha256 = world.ledger.clearing(date).unwrap().sha256;
-    world.ok(Command::ConfirmClearing { date, clearing_sha256 });
-    world.ok(Command::DeliverTrades { date, from_sequence: 1, max_trades: 8_192 });
 }

@@ -36,20 +36,12 @@ impl Twins {
 
     /// Gives both the same entry; they answer alike and come to the same digests.
     fn play(&mut self, command: Command) -> Answer {
-        let entry = self.whole.entry("registry/officer-1", command);
+        let entry = self.whole.entry(OFFICER, command);
         let answer = self.whole.ledger.apply(&entry);
         assert_eq!(self.lean.apply(&entry), answer, "{entry:?}");
         assert_eq!(self.lean.seal(), self.whole.ledger.seal(), "{entry:?}");
         assert_eq!(self.lean.take_events(), self.whole.ledger.take_events(), "{entry:?}");
-        for (key, value) in self.lean.take_changes().iter() {
-            match value {
-                Some(value) => self.records.insert(key.to_vec(), value.to_vec()),
-                None => self.records.remove(key),
-            };
-        }
-        for finished in self.lean.finished_days() {
-            self.lean.evict_trades(finished, &DayStore::new(self.records.clone()));
-        }
+        persist_and_evict(&mut self.lean, &mut self.records);
         answer
     }
 

@@ -159,12 +159,7 @@ fn holders_come_in_pages_that_look_at_few_accounts() {
 #[test]
 fn totals_by_position_are_those_of_all_accounts() {
     let mut world = World::with_trades(&[trade(1)], DayState::Delivered);
-    world.ok(Command::MoveHolding {
-        account: SELLER,
-        instrument: cea(),
-        from: registry_ledger::FreePosition::Trading,
-        quantity: Quantity(30),
-    });
+    world.ok(to_registered(SELLER, 30));
     let check = |ledger: &Ledger| {
         let [totals] = &ledger.instrument_totals()[..] else { panic!("one instrument") };
         let positions = totals.positions;
@@ -174,7 +169,7 @@ fn totals_by_position_are_those_of_all_accounts() {
         assert_eq!(totals.control_accounts, [(GoodsControl::Issued, Quantity(-GOODS.0))]);
     };
     check(&world.ledger);
-    check(&Ledger::load(world.ledger.records()).unwrap());
+    check(&loaded(&world.ledger));
     world.ok(to_trading(SELLER, Quantity(30)));
     world.ledger.check_invariants().unwrap();
 }

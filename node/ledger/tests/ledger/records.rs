@@ -131,7 +131,7 @@ fn immediate_trades_of_one_log_entry_share_a_batch() {
         })
         .collect();
     assert_eq!(found, [(0, 0, 2), (2, 0, 1), (3, 0, 1), (4, 1, 1), (5, 0, 1)]);
-    let loaded = Ledger::load(world.ledger.records()).unwrap();
+    let loaded = loaded(&world.ledger);
     assert_eq!(loaded.records(), world.ledger.records());
 }
 
@@ -220,7 +220,7 @@ fn accounts_that_change_again_and_again_are_not_counted_as_many() {
         let mut counted = Vec::new();
         for _ in 0..100 {
             // Without a request id, so that no answer is remembered.
-            let entry = world.entry("registry/officer-1", deposit.clone());
+            let entry = world.entry(OFFICER, deposit.clone());
             world.ledger.apply(&entry).outcome.unwrap();
             world.ledger.seal();
             counted.push(world.ledger.changed_records());

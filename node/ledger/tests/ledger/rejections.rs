@@ -12,19 +12,9 @@ use crate::{
     repo, served,
 };
 
-/// A trade that lacks tonnes on the seller's side.
-fn short_of_goods(number: u64) -> Trade {
-    Trade { seller: POOR, seller_bank: ABC, ..trade(number) }
-}
-
 /// A day with held trade 1, whose top-up window runs.
 fn held() -> World {
-    World::with_trades(&[short_of_goods(1), trade(2)], DayState::Delivered)
-}
-
-fn after_deadline(mut world: World) -> World {
-    world.now = LedgerTime(world.now.0 + WINDOW_MS + 1);
-    world
+    World::with_trades(&[sale(1), trade(2)], DayState::Delivered)
 }
 
 fn in_chunk(bad: Trade) -> (World, Command) {
@@ -36,9 +26,7 @@ fn at(state: DayState) -> World {
 }
 
 fn suspended() -> World {
-    let mut world = at(DayState::Closed);
-    world.ok(Command::SuspendDay(today()));
-    world
+    at(DayState::Closed).after([Command::SuspendDay(today())])
 }
 
 fn manifest_with(change: fn(&mut registry_ledger::Manifest)) -> (World, Command) {
@@ -164,9 +152,7 @@ const ROWS: &[Row] = &[
         (at(DayState::Open), submit(2, &[trade(3), Trade { quantity: Quantity(1), ..trade(1) }]))
     }),
     (Reason::TradeDuplicate, "chunk.trades[0].trade_number", || {
-        let mut world = World::open();
-        world.ok(settle(trade(5)));
-        (world, submit(1, &[trade(5)]))
+        (World::open().after([settle(trade(5))]), submit(1, &[trade(5)]))
     }),
     (Reason::WrongInstrument, "chunk.trades[1].instrument", || {
         in_chunk(Trade { instrument: InstrumentCode::parse("CEA-2019").unwrap(), ..trade(2) })
@@ -233,7 +219,7 @@ const ROWS: &[Row] = &[
     (Reason::SelfTrade, "trade.seller_account", || {
         (World::open(), settle(Trade { seller: BUYER, ..trade(1) }))
     }),
-    (Reason::GoodsShort, "trade.seller_account", || (World::open(), settle(short_of_goods(1)))),
+    (Reason::GoodsShort, "trade.seller_account", || (World::open(), settle(sale(1)))),
     (Reason::CashShort, "trade.buyer_account", || {
         (World::open(), settle(Trade { buyer: POOR, ..trade(1) }))
     }),
@@ -263,9 +249,7 @@ const ROWS: &[Row] = &[
         (world, amend(5, None))
     }),
     (Reason::UnknownTrade, "trade_number", || {
-        let mut world = at(DayState::Disputed);
-        world.ok(amend(1, None));
-        (world, amend(1, None))
+        (at(DayState::Disputed).after([amend(1, None)]), amend(1, None))
     }),
     (Reason::TradeConflict, "replacement.trade_number", || {
         (at(DayState::Disputed), amend(1, Some(trade(9))))
@@ -294,9 +278,9 @@ const ROWS: &[Row] = &[
     (Reason::UnknownTrade, "trade_numbers[1]", || (held(), retry(&[1, 7]))),
     (Reason::TradeNotHeld, "trade_numbers[0]", || (held(), retry(&[2]))),
     // Since version 9, a held trade can be retried after the deadline.
-    (Reason::TopupDeadline, "date", || (after_deadline(built_under(8, held)), retry(&[1]))),
+    (Reason::TopupDeadline, "date", || (built_under(8, held).later(WINDOW_MS + 1), retry(&[1]))),
     (Reason::TopupOpen, "date", || (held(), fail(&[1]))),
-    (Reason::TradeNotHeld, "trade_numbers[1]", || (after_deadline(held()), fail(&[1, 2]))),
+    (Reason::TradeNotHeld, "trade_numbers[1]", || (held().later(WINDOW_MS + 1), fail(&[1, 2]))),
     // The end of the day.
     (Reason::TradesHeld, "date", || (held(), Command::IssueStatements(today()))),
     (Reason::TradesHeld, "date", || (held(), Command::FinalizeDay(today()))),
@@ -323,15 +307,11 @@ const ROWS: &[Row] = &[
 ];
 
 fn with_statements() -> World {
-    let mut world = at(DayState::Delivered);
-    world.ok(Command::IssueStatements(today()));
-    world
+    at(DayState::Delivered).after([Command::IssueStatements(today())])
 }
 
 fn with_objection() -> World {
-    let mut world = with_statements();
-    world.ok(object(BUYER));
-    world
+    with_statements().after([object(BUYER)])
 }
 
 fn all_rows() -> impl Iterator<Item = &'static Row> {
@@ -367,8 +347,7 @@ fn every_refusal_names_reason_and_field_and_moves_nothing() {
     for (row, (reason, field, set_up)) in all_rows().enumerate() {
         let (mut world, command) = set_up();
         let rejection = world.refused(command);
-        let got = (rejection.reason, rejection.field.as_str());
-        assert_eq!(got, (*reason, *field), "row {row}: {rejection}");
+        assert_eq!(why(&rejection), (*reason, *field), "row {row}: {rejection}");
         assert!(!rejection.to_string().is_empty(), "row {row}");
     }
 }

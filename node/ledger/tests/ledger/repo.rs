@@ -1,17 +1,15 @@
 //! Repos: title now, title back on a day, both legs delivered versus payment.
 
-use registry_ledger::journal::{Event, EventKind, RepoEvent, Subject};
+use std::collections::BTreeMap;
+
+use registry_ledger::journal::{EventKind, RepoEvent, Subject};
 use registry_ledger::{
-    AccountId, BankId, CashBalance, Command, Date, Fen, InstrumentCode, Ledger, LedgerTime, Price,
-    Quantity, Reason, Receipt, Repo, RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
-    calendar,
+    AccountId, BankId, Command, Date, Fen, InstrumentCode, Ledger, LedgerTime, Price, Quantity,
+    Reason, Receipt, Repo, RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms, calendar,
 };
 
 use crate::fixture::*;
 
-const DAY_MS: i64 = 24 * HOUR_MS;
-const NOBODY: AccountId = AccountId(9);
-const NO_BANK: BankId = BankId(104);
 /// 100 t at 40.00, back at 41.00, due in two days with six hours of grace.
 const OPENING: Fen = Fen(400_000);
 const RETURN: Fen = Fen(410_000);
@@ -53,15 +51,11 @@ pub(crate) fn give_back(repo: u64, account: Option<AccountId>) -> Command {
 }
 
 fn proposed() -> World {
-    let mut world = World::market();
-    world.ok(propose(terms()));
-    world
+    World::market().after([propose(terms())])
 }
 
 fn opened() -> World {
-    let mut world = proposed();
-    world.ok(accept(1, BUYER));
-    world
+    proposed().after([accept(1, BUYER)])
 }
 
 /// The seller can pay for the return, and it is due.
@@ -76,11 +70,6 @@ fn due() -> World {
 fn unpaid() -> World {
     let mut world = opened();
     world.now = terms().due_at();
-    world
-}
-
-fn later(mut world: World, ms: i64) -> World {
-    world.now = LedgerTime(world.now.0 + ms);
     world
 }
 
@@ -130,28 +119,20 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::RepoState, "repo_id", || (opened(), accept(1, BUYER))),
     (Reason::RepoState, "repo_id", || (opened(), decline(1, SELLER, "no"))),
     (Reason::RepoState, "repo_id", || (proposed(), give_back(1, Some(SELLER)))),
-    (Reason::RepoState, "repo_id", || {
-        let mut world = due();
-        world.ok(give_back(1, None));
-        (world, give_back(1, None))
-    }),
+    (Reason::RepoState, "repo_id", || (due().after([give_back(1, None)]), give_back(1, None))),
     (Reason::FieldMissing, "reason", || (proposed(), decline(1, BUYER, ""))),
-    (Reason::RepoExpired, "repo_id", || (later(proposed(), HOUR_MS), accept(1, BUYER))),
-    (Reason::RepoExpired, "repo_id", || (later(proposed(), HOUR_MS), decline(1, BUYER, "no"))),
+    (Reason::RepoExpired, "repo_id", || (proposed().later(HOUR_MS), accept(1, BUYER))),
+    (Reason::RepoExpired, "repo_id", || (proposed().later(HOUR_MS), decline(1, BUYER, "no"))),
     (Reason::ReturnDatePassed, "return_date", || {
         let mut world = World::market();
         world.ok(propose_for(terms(), 30 * DAY_MS));
-        (later(world, 3 * DAY_MS), accept(1, BUYER))
+        (world.later(3 * DAY_MS), accept(1, BUYER))
     }),
     (Reason::GoodsShort, "repo_id", || {
-        let mut world = World::market();
-        world.ok(propose(RepoTerms { seller: POOR, ..terms() }));
-        (world, accept(1, BUYER))
+        (World::market().after([propose(RepoTerms { seller: POOR, ..terms() })]), accept(1, BUYER))
     }),
     (Reason::CashShort, "repo_id", || {
-        let mut world = World::market();
-        world.ok(propose(RepoTerms { buyer: POOR, ..terms() }));
-        (world, accept(1, POOR))
+        (World::market().after([propose(RepoTerms { buyer: POOR, ..terms() })]), accept(1, POOR))
     }),
     (Reason::ReturnNotDue, "repo_id", || (opened(), give_back(1, Some(SELLER)))),
     (Reason::CashShort, "repo_id", || (unpaid(), give_back(1, Some(BUYER)))),
@@ -169,14 +150,11 @@ fn repo(world: &World) -> Repo {
 }
 
 fn trading(world: &World, account: AccountId) -> i64 {
-    let holdings = world.ledger.account(account).unwrap().holdings;
-    holdings.first().map_or(0, |(_, holding)| holding.trading.0)
+    holding(world, account, cea()).trading.0
 }
 
 fn cash(world: &World, account: AccountId, bank: BankId) -> i64 {
-    let cash = world.ledger.account(account).unwrap().cash;
-    let found = cash.iter().find(|(of, _)| *of == bank);
-    found.map_or(CashBalance::default(), |(_, balance)| *balance).available.0
+    cash_balance(world, account, bank).available.0
 }
 
 #[test]
@@ -195,7 +173,6 @@ fn title_and_money_go_there_and_back() {
     assert_eq!(interbank(&world), [-OPENING.0, OPENING.0], "ICBC owes, ABC receives");
 
     // The buyer owns them and may dispose of them, but must own them again.
-    let mut world = later(world, 0);
     world.ok(Command::Deposit { account: SELLER, bank: ABC, amount: Fen(10_000) });
     world.now = terms().due_at();
     let receipt = world.ok(give_back(1, Some(BUYER)));
@@ -226,7 +203,7 @@ fn a_return_that_is_short_has_its_grace_and_then_fails() {
     // Nothing is tried again before the end of the grace, unless somebody asks.
     assert_eq!(world.ledger.next_due(), Some(terms().deadline()));
     let digest = world.state_digest();
-    let mut world = later(world, HOUR_MS);
+    let mut world = world.later(HOUR_MS);
     world.ok(Command::ExpireDue);
     assert_eq!(world.state_digest(), digest);
     let mut topped_up = world.clone();
@@ -257,7 +234,7 @@ fn offers_end_unanswered_or_by_a_no_and_make_room() {
     world.ok(propose(terms()));
     world.ok(propose(terms()));
     assert_eq!(world.refused(propose(terms())).reason, Reason::TooManyRepos);
-    let mut world = later(world, HOUR_MS);
+    let mut world = world.later(HOUR_MS);
     world.ok(Command::ExpireDue);
     let states = |state| world.ledger.repos_after(None, Some(state), 0, 1_000).len();
     assert_eq!((states(RepoState::Expired), states(RepoState::Declined)), (100, 2));
@@ -279,10 +256,8 @@ fn repos_are_listed_by_party_and_state() {
     assert_eq!(listed(Some(SELLER), None, 1, 2), [2, 3]);
     assert_eq!(listed(None, Some(RepoState::Open), 0, 9), [3]);
     assert_eq!(listed(Some(BUYER), Some(RepoState::Proposed), 0, 9), [1]);
-    let mut loaded = Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(loaded.seal().state_digest, world.state_digest());
+    let loaded = reloaded(&mut world);
     assert_eq!(loaded.next_due(), world.ledger.next_due());
-    loaded.check_invariants().unwrap();
 }
 
 /// One of every event.
@@ -316,27 +291,14 @@ fn postings_give_every_balance() {
     assert_eq!(states, [returned, failed, RepoState::Declined, expired, expired]);
 }
 
-/// Bytes before an event's kind: numbers and times are alike in this world.
-const START: usize = 1 + 1 + 1 + 6 + 1 + "registry/officer-1".len();
-
 #[test]
 fn events_are_golden_and_name_whom_they_are_about() {
     let _rules = pin_rules(1);
     let mut world = lived_through();
-    let sealed = world.ledger.take_events();
-    let events: Vec<_> =
-        sealed.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap()).collect();
-    let mut found = std::collections::BTreeMap::new();
-    for event in &events {
-        let bytes = event.to_bytes();
-        if (130..140).contains(&bytes[START]) {
-            found.entry(bytes[START]).or_insert_with(|| hex(&bytes[START..]));
-        }
-        for end in 0..bytes.len() {
-            assert!(Event::from_bytes(&bytes[..end]).is_err(), "{end} bytes of {event:?}");
-        }
-    }
-    assert_eq!(found.into_values().collect::<Vec<_>>(), GOLDEN_EVENTS);
+    let events = take_events(&mut world.ledger);
+    assert_truncated_events_fail(&events);
+    let first_of_kind = BTreeMap::from_iter(bodies_of_kinds(&events, 130..140).into_iter().rev());
+    assert_eq!(first_of_kind.into_values().collect::<Vec<_>>(), GOLDEN_EVENTS);
     let opened = events
         .iter()
         .find(|event| matches!(event.what, EventKind::Repo(RepoEvent::RepoOpened { .. })));
@@ -360,33 +322,12 @@ fn events_are_golden_and_name_whom_they_are_about() {
 fn records_and_receipts_are_golden_and_come_back() {
     let _rules = pin_rules(1);
     let mut world = lived_through();
-    let records = world.ledger.records();
-    let own = |key: &[u8]| key[0] == 40;
-    let found: Vec<_> = records
-        .iter()
-        .filter(|(key, _)| own(key))
-        .map(|(key, value)| format!("{} {}", hex(key), hex(value)))
-        .collect();
-    assert_eq!(found, GOLDEN_RECORDS);
-    let digest = world.state_digest();
-    assert_eq!(Ledger::load(records.clone()).unwrap().state_digest(), digest);
-    for (at, (key, value)) in records.iter().enumerate().filter(|(_, (key, _))| own(key)) {
-        for end in 0..value.len() {
-            let mut cut = records.clone();
-            cut[at].1.truncate(end);
-            assert!(Ledger::load(cut).is_err(), "{end} bytes of {}", hex(key));
-        }
-    }
-    let mut without_first = records.clone();
+    assert_eq!(checked_records(&mut world, 40..=40), GOLDEN_RECORDS);
+    let mut without_first = world.ledger.records();
     without_first.retain(|(key, _)| key[..] != [40, 0, 0, 0, 0, 0, 0, 0, 1]);
     assert!(Ledger::load(without_first).is_err());
 
-    let mut world = World::market();
-    world.ok(propose(terms()));
-    let answers = world.ledger.records();
-    let (_, value) = answers.iter().rfind(|(key, _)| key[0] == 14).unwrap();
-    let at = value.windows(32).position(|window| window == [7; 32]).unwrap() + 32;
-    assert_eq!(hex(&value[at..]), GOLDEN_RECEIPT);
+    assert_eq!(stored_receipt(&mut World::market(), propose(terms())), GOLDEN_RECEIPT);
 }
 
 #[test]

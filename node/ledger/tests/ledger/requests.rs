@@ -16,10 +16,10 @@ fn ask(world: &mut World, actor: &str, id: &str, content: u8, command: Command) 
 #[test]
 fn same_id_and_content_gets_the_identical_answer() {
     let mut world = World::market();
-    let first = ask(&mut world, "registry/officer-1", "a", 1, open_account(9));
+    let first = ask(&mut world, OFFICER, "a", 1, open_account(9));
     let digest = world.state_digest();
     world.now.0 += 1_000;
-    let again = ask(&mut world, "registry/officer-1", "a", 1, open_account(9));
+    let again = ask(&mut world, OFFICER, "a", 1, open_account(9));
     assert_eq!(again, first, "term, log index and time included");
     assert_eq!(world.state_digest(), digest);
 }
@@ -42,18 +42,18 @@ fn a_rejection_is_remembered_too() {
 #[test]
 fn other_content_under_the_same_id_is_refused_and_not_remembered() {
     let mut world = World::market();
-    let first = ask(&mut world, "registry/officer-1", "a", 1, open_account(9));
+    let first = ask(&mut world, OFFICER, "a", 1, open_account(9));
     let digest = world.state_digest();
-    let reused = ask(&mut world, "registry/officer-1", "a", 2, open_account(10));
+    let reused = ask(&mut world, OFFICER, "a", 2, open_account(10));
     assert_eq!(reused.outcome.unwrap_err().reason, Reason::RequestIdReused);
     assert_eq!(world.state_digest(), digest);
-    assert_eq!(ask(&mut world, "registry/officer-1", "a", 1, open_account(9)), first);
+    assert_eq!(ask(&mut world, OFFICER, "a", 1, open_account(9)), first);
 }
 
 #[test]
 fn ids_belong_to_their_actor() {
     let mut world = World::market();
-    let one = ask(&mut world, "registry/officer-1", "a", 1, open_account(9));
+    let one = ask(&mut world, OFFICER, "a", 1, open_account(9));
     let other = ask(&mut world, "registry/officer-2", "a", 2, open_account(10));
     assert!(one.outcome.is_ok() && other.outcome.is_ok());
 }
@@ -70,7 +70,7 @@ fn malformed_ids_are_refused() {
         let mut world = World::market();
         let digest = world.state_digest();
         let rejection = ask(&mut world, "x/y", id, 1, open_account(9)).outcome.unwrap_err();
-        assert_eq!((rejection.reason, rejection.field.as_str()), (reason, "request_id"), "{id:?}");
+        assert_eq!(why(&rejection), (reason, "request_id"), "{id:?}");
         assert_eq!(world.state_digest(), digest);
     }
 }

@@ -33,7 +33,7 @@ pub(crate) fn founding(cluster_id: &str) -> Command {
 #[test]
 fn what_a_registry_holds_stays_and_what_it_was_of_does_not() {
     let mut world = World::market();
-    let answered = world.apply_as("registry/officer-1", open_account(7));
+    let answered = world.apply_as(OFFICER, open_account(7));
     let (digest, events) = (world.state_digest(), world.ledger.journal().leaves());
     let root = world.ledger.journal().root();
     let accounts: Vec<_> =
@@ -48,7 +48,7 @@ fn what_a_registry_holds_stays_and_what_it_was_of_does_not() {
     assert_eq!(kept, accounts);
     world.ledger.check_invariants().unwrap();
 
-    let refused = world.refused_as("registry/officer-1", open_account(8));
+    let refused = world.refused_as(OFFICER, open_account(8));
     assert_eq!(refused.reason, Reason::NotBootstrapped);
     for other in ["test", "another"] {
         let refused = world.refused_as("operator/1", founding(other));
@@ -57,7 +57,7 @@ fn what_a_registry_holds_stays_and_what_it_was_of_does_not() {
     world.ok(founding(NEW_CLUSTER));
     world.ok(open_account(8));
     // A retry is answered with the account that was opened before, not with another.
-    let mut again = world.entry("registry/officer-1", open_account(7));
+    let mut again = world.entry(OFFICER, open_account(7));
     again.request = Some(Request::new(format!("r{}", answered.log_index), [7; 32]));
     assert_eq!(world.ledger.apply(&again), answered);
 }
@@ -67,7 +67,7 @@ fn the_record_of_a_restoration_is_read_back_and_never_goes() {
     let mut world = World::market();
     cut_off(&mut world, NEW_CLUSTER).unwrap();
     let same = |ledger: &Ledger| {
-        let loaded = Ledger::load(ledger.records()).unwrap();
+        let loaded = loaded(ledger);
         assert_eq!(loaded.records(), ledger.records());
         assert_eq!(loaded.restoration(), ledger.restoration());
         assert_eq!(loaded.genesis(), ledger.genesis());

@@ -21,9 +21,6 @@ use registry_ledger::{
 use crate::compliance::{allocate, apply, approve, cancel, carry, recall, sold, transfer};
 use crate::fixture::*;
 
-const MAKER: &str = "registry/officer-1";
-const CHECKER: &str = "registry/officer-2";
-
 fn usable_until(instrument: InstrumentCode, until: Option<&str>) -> Command {
     Command::SetUsableUntil { instrument, usable_until: until.map(date) }
 }
@@ -31,10 +28,7 @@ fn usable_until(instrument: InstrumentCode, until: Option<&str>) -> Command {
 /// The day after a trading day that was 2020's last usable one, with a surrender
 /// that was applied for in time.
 fn the_day_after() -> World {
-    let mut world = sold();
-    world.ok(apply(SELLER, 2020, cea(), 100));
-    world.ok(usable_until(cea(), Some("2021-12-16")));
-    world
+    sold().after([apply(SELLER, 2020, cea(), 100), usable_until(cea(), Some("2021-12-16"))])
 }
 
 /// Everything but the proposals, the version of the rules and the journal.
@@ -47,9 +41,7 @@ fn records(world: &World) -> Vec<(Vec<u8>, Vec<u8>)> {
 #[test]
 fn old_and_new_rules_differ_in_surrenders_and_carry_overs_after_the_last_day_only() {
     let _rules = pin_rules(1);
-    let old = the_day_after();
-    let mut new = old.clone();
-    activate_next_rules(&mut new);
+    let [old, new] = before_and_under(2, the_day_after());
     let binds_now = [
         (apply(SELLER, 2020, cea(), 10), "instrument"),
         (carry(SELLER, "CEA-2020", "CEA-2025", 10), "from_instrument"),
@@ -57,11 +49,7 @@ fn old_and_new_rules_differ_in_surrenders_and_carry_overs_after_the_last_day_onl
     for (command, field) in binds_now {
         old.clone().ok(command.clone());
         let refused = new.clone().refused(command.clone());
-        assert_eq!(
-            (refused.reason, refused.field.as_str()),
-            (Reason::VintageExpiring, field),
-            "{command:?}: {refused}"
-        );
+        assert_eq!(why(&refused), (Reason::VintageExpiring, field), "{command:?}: {refused}");
     }
     let everything_else = [
         apply(SELLER, 2020, ccer(), 10),
@@ -80,7 +68,7 @@ fn old_and_new_rules_differ_in_surrenders_and_carry_overs_after_the_last_day_onl
         let (mut one, mut other) = (old.clone(), new.clone());
         let outcomes = [&mut one, &mut other].map(|world| {
             world.now = new.now;
-            world.apply_as(MAKER, command.clone()).outcome
+            world.apply_as(OFFICER, command.clone()).outcome
         });
         assert_eq!(outcomes[0], outcomes[1], "{command:?}");
         assert_eq!(records(&one), records(&other), "{command:?}");
@@ -110,14 +98,14 @@ fn tail(world: &mut World) -> Vec<Entry> {
     let proposal =
         ProposalId(next.proposals_after(ProposalId(0)).last().map_or(0, |open| open.id.0) + 1);
     let commands = [
-        (MAKER, apply(SELLER, 2020, cea(), 10)),
-        (MAKER, propose(&activation(2))),
-        (MAKER, Command::Approve(approval(proposal, activation(2)))),
+        (OFFICER, apply(SELLER, 2020, cea(), 10)),
+        (OFFICER, propose(&activation(2))),
+        (OFFICER, Command::Approve(approval(proposal, activation(2)))),
         (CHECKER, Command::Approve(approval(proposal, activation(2)))),
-        (MAKER, apply(SELLER, 2020, cea(), 10)),
-        (MAKER, carry(SELLER, "CEA-2020", "CEA-2025", 10)),
-        (MAKER, apply(SELLER, 2020, ccer(), 10)),
-        (MAKER, cancel(SELLER, cea(), 10)),
+        (OFFICER, apply(SELLER, 2020, cea(), 10)),
+        (OFFICER, carry(SELLER, "CEA-2020", "CEA-2025", 10)),
+        (OFFICER, apply(SELLER, 2020, ccer(), 10)),
+        (OFFICER, cancel(SELLER, cea(), 10)),
     ];
     let number = |(number, (actor, command)): (usize, (&str, Command))| {
         world.now.0 += 1;

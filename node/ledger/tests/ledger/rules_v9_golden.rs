@@ -6,7 +6,7 @@ use registry_ledger::{CarryOverFigures, DayState, OffsetItem, ParameterName as N
 use crate::auctions::{announce, bid, notice, of_hubei};
 use crate::compliance::{approve, decline};
 use crate::consents::consent;
-use crate::default::{give_back, money, overdue, purchase, sale, tonnes};
+use crate::default::{give_back, money, overdue, tonnes};
 use crate::fixture::*;
 use crate::prices::previous_close;
 use crate::publication::{earlier, volume};
@@ -15,12 +15,9 @@ use crate::{carry_over, fees, locks, offsets};
 const CEA25: &str = "4345412d32303235";
 const CCER: &str = "4343455200000000";
 
-/// Of the last command: behind the fingerprint, outcome 80 and this.
+/// Compares the stored outcome of the last command, after its kind 80, with golden bytes.
 fn assert_outcome(world: &World, golden: &str) {
-    let records = world.ledger.records();
-    let answer = hex(&records.iter().rfind(|(key, _)| key[0] == 14).unwrap().1);
-    let outcome = answer.split_once(&hex(&[7; 32])).unwrap().1;
-    assert_eq!(outcome, format!("50{golden}").replace(' ', ""));
+    assert_eq!(stored_outcomes(world).pop().unwrap(), format!("50{golden}").replace(' ', ""));
 }
 
 #[test]

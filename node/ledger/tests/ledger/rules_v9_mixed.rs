@@ -6,7 +6,7 @@ use registry_ledger::{Command, DayState, Fen, OffsetItem, ParameterName as Name,
 use crate::carry_over::{self, cut_off, figures, fix};
 use crate::cash::{fund, repay};
 use crate::compliance::{apply, approve, correct, decline, record};
-use crate::default::{give_back, money, purchase, sale, tonnes};
+use crate::default::{give_back, money, tonnes};
 use crate::fees::{charge, pay_out};
 use crate::fixture::*;
 use crate::freeze::lift;

@@ -1,16 +1,16 @@
 //! A year since version 7 of the rules: deadlines and arrears, and surrender for a firm that
 //! cannot do it itself.
 
-use registry_ledger::journal::{ComplianceEvent, Event, EventKind, Subject};
+use registry_ledger::journal::{ComplianceEvent, EventKind, Subject};
 use registry_ledger::{
-    AccountId, AllocationKind, Command, ComplianceCommand, ComplianceReceipt, EntryFilter,
-    HELP_ASKED_LIMIT, Holding, Ledger, ParameterName as Name, Quantity, Reason, Receipt, Scope,
-    calendar,
+    AccountId, Command, ComplianceCommand, ComplianceReceipt, EntryFilter, HELP_ASKED_LIMIT,
+    Holding, ParameterName as Name, Quantity, Reason, Scope, calendar,
 };
 
 use crate::compliance::{apply, approve, carry, decline, record, sold};
 use crate::fixture::*;
 use crate::freeze::freeze_account;
+use crate::holder::give_help;
 
 pub(crate) const FIRM: AccountId = SELLER;
 /// Of another province.
@@ -32,19 +32,12 @@ pub(crate) fn owing() -> World {
     world
 }
 
-fn after(mut world: World, commands: impl IntoIterator<Item = Command>) -> World {
-    for command in commands {
-        world.ok(command);
-    }
-    world
-}
-
 pub(crate) fn frozen(mut world: World, account: AccountId) -> World {
     freeze_account(&mut world, account);
     world
 }
 
-fn entrust_of(account: AccountId, of: u32, instrument: &str, tonnes: i64) -> Command {
+pub(crate) fn entrust_of(account: AccountId, of: u32, instrument: &str, tonnes: i64) -> Command {
     Command::Compliance(ComplianceCommand::EntrustSurrender {
         province: hubei(),
         account,
@@ -69,10 +62,6 @@ fn ask(tonnes: i64) -> Command {
     ask_of(HELPER, VINTAGE, tonnes)
 }
 
-fn give(helper: AccountId, surrender: u64) -> Command {
-    Command::Compliance(ComplianceCommand::GiveHelp { helper, surrender })
-}
-
 fn refuse(party: AccountId, surrender: u64) -> Command {
     Command::Compliance(ComplianceCommand::DeclineHelp {
         party,
@@ -82,18 +71,11 @@ fn refuse(party: AccountId, surrender: u64) -> Command {
 }
 
 fn asked() -> World {
-    after(owing(), [ask(300)])
+    owing().after([ask(300)])
 }
 
 pub(crate) fn pre_allocate(instrument: &str, tonnes: i64) -> Command {
-    Command::Compliance(ComplianceCommand::Allocate {
-        province: hubei(),
-        account: BUYER,
-        instrument: code(instrument),
-        kind: AllocationKind::PreAllocation,
-        quantity: Quantity(tonnes),
-        document: "d".to_owned(),
-    })
+    pre_allocation(BUYER, code(instrument), tonnes)
 }
 
 pub(crate) fn shortfall(world: &World) -> i64 {
@@ -106,11 +88,6 @@ pub(crate) fn tonnes(world: &World, account: AccountId) -> (i64, i64) {
     (held.registered.0, held.pending_out.0)
 }
 
-pub(crate) fn of_receipt(receipt: Receipt) -> ComplianceReceipt {
-    let Receipt::Compliance(receipt) = receipt else { panic!("{receipt:?}") };
-    *receipt
-}
-
 pub(crate) const ROWS: &[Row] = &[
     (Reason::RulesVersion, "rules_version", || (built_under(6, with_provinces), entrust(1))),
     (Reason::OtherProvince, "province", || (owing(), entrust_of(HELPER, 2025, VINTAGE, 1))),
@@ -118,12 +95,10 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::InsufficientHolding, "quantity_tco2e", || (owing(), entrust(2_000_001))),
     (Reason::VintageNotAllowed, "instrument", || (owing(), entrust_of(FIRM, 2025, "CEA-2020", 1))),
     (Reason::VintageNotAllowed, "instrument", || {
-        (after(owing(), [issue_of(OWN, ccer(), 1)]), entrust_of(FIRM, 2025, "CCER", 1))
+        (owing().after([issue_of(OWN, ccer(), 1)]), entrust_of(FIRM, 2025, "CCER", 1))
     }),
     (Reason::NoObligation, "year", || (owing(), entrust_of(FIRM, 2026, VINTAGE, 1))),
-    (Reason::OverSurrender, "quantity_tco2e", || {
-        (after(owing(), [entrust(1_000_000)]), entrust(1))
-    }),
+    (Reason::OverSurrender, "quantity_tco2e", || (owing().after([entrust(1_000_000)]), entrust(1))),
     (Reason::RulesVersion, "rules_version", || (built_under(6, with_provinces), ask(1))),
     (Reason::UnknownAccount, "helper_account_id", || (owing(), ask_of(NOBODY, VINTAGE, 1))),
     (Reason::AccountKind, "helper_account_id", || (owing(), ask_of(OWN, VINTAGE, 1))),
@@ -132,39 +107,39 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::VintageNotAllowed, "instrument", || (owing(), ask_of(HELPER, "CCER", 1))),
     (Reason::OverSurrender, "quantity_tco2e", || (owing(), ask(1_000_001))),
     (Reason::TooManyRequests, "account_id", || {
-        (after(owing(), vec![ask(1); HELP_ASKED_LIMIT]), ask(1))
+        (owing().after(vec![ask(1); HELP_ASKED_LIMIT]), ask(1))
     }),
-    (Reason::UnknownSurrender, "surrender_id", || (asked(), give(FUND, 1))),
+    (Reason::UnknownSurrender, "surrender_id", || (asked(), give_help(FUND, 1))),
     (Reason::UnknownSurrender, "surrender_id", || (asked(), refuse(FUND, 1))),
-    (Reason::NotCounterparty, "account_id", || (asked(), give(FIRM, 1))),
-    (Reason::AccountFrozen, "account_id", || (frozen(asked(), HELPER), give(HELPER, 1))),
+    (Reason::NotCounterparty, "account_id", || (asked(), give_help(FIRM, 1))),
+    (Reason::AccountFrozen, "account_id", || (frozen(asked(), HELPER), give_help(HELPER, 1))),
     (Reason::InsufficientHolding, "quantity_tco2e", || {
-        (after(owing(), [ask(501)]), give(HELPER, 1))
+        (owing().after([ask(501)]), give_help(HELPER, 1))
     }),
     (Reason::OverSurrender, "surrender_id", || {
-        (after(asked(), [entrust(999_701)]), give(HELPER, 1))
+        (asked().after([entrust(999_701)]), give_help(HELPER, 1))
     }),
     (Reason::SurrenderClosed, "surrender_id", || {
-        (after(asked(), [give(HELPER, 1)]), give(HELPER, 1))
+        (asked().after([give_help(HELPER, 1)]), give_help(HELPER, 1))
     }),
     (Reason::SurrenderClosed, "surrender_id", || {
-        (after(asked(), [give(HELPER, 1)]), refuse(HELPER, 1))
+        (asked().after([give_help(HELPER, 1)]), refuse(HELPER, 1))
     }),
     (Reason::SurrenderClosed, "surrender_id", || {
-        (after(asked(), [refuse(FIRM, 1)]), give(HELPER, 1))
+        (asked().after([refuse(FIRM, 1)]), give_help(HELPER, 1))
     }),
     (Reason::HelpNotGiven, "surrender_id", || (asked(), approve(hubei(), 1))),
     (Reason::UnknownSurrender, "surrender_id", || {
-        (after(asked(), [give(HELPER, 1)]), approve(province(31), 1))
+        (asked().after([give_help(HELPER, 1)]), approve(province(31), 1))
     }),
     (Reason::PreAllocationLimit, "quantity_tco2e", || {
-        (after(owing(), [record(BUYER, 2024, 10)]), pre_allocate(VINTAGE, 6))
+        (owing().after([record(BUYER, 2024, 10)]), pre_allocate(VINTAGE, 6))
     }),
 ];
 
 #[test]
 fn an_entrusted_surrender_leaves_room_for_what_waits() {
-    let mut world = after(asked(), [give(HELPER, 1), entrust(1_000_000)]);
+    let mut world = asked().after([give_help(HELPER, 1), entrust(1_000_000)]);
     assert_eq!((tonnes(&world, FIRM).0, shortfall(&world)), (300, 300));
     world.ok(approve(hubei(), 1));
     assert_eq!(shortfall(&world), 0);
@@ -178,7 +153,7 @@ fn a_helpers_tonnes_meet_a_frozen_firms_obligation_and_never_enter_its_account()
     let steps = [
         (ask(300), (500, 0), 1_000_000, [1, 1], Holding::default()),
         (
-            give(HELPER, 1),
+            give_help(HELPER, 1),
             (200, 300),
             1_000_000,
             [1, 1],
@@ -187,7 +162,7 @@ fn a_helpers_tonnes_meet_a_frozen_firms_obligation_and_never_enter_its_account()
         (approve(hubei(), 1), (200, 0), 999_700, [0, 0], Holding::default()),
     ];
     for (command, of_helper, owed, waits, told) in steps {
-        let ComplianceReceipt::Surrender { holding, .. } = of_receipt(world.ok(command)) else {
+        let ComplianceReceipt::Surrender { holding, .. } = of_compliance(world.ok(command)) else {
             panic!("no surrender");
         };
         assert_eq!(holding, told, "nobody but the helper is told what it holds");
@@ -202,12 +177,12 @@ fn whoever_says_no_the_helper_keeps_its_tonnes_and_both_hear_of_it() {
     let ways = [
         vec![refuse(HELPER, 1)],
         vec![refuse(FIRM, 1)],
-        vec![give(HELPER, 1), decline(hubei(), 1)],
+        vec![give_help(HELPER, 1), decline(hubei(), 1)],
     ];
     for way in ways {
-        let mut world = after(asked(), way);
+        let mut world = asked().after(way);
         assert_eq!((tonnes(&world, HELPER), shortfall(&world)), ((500, 0), 1_000_000));
-        let last = Event::from_bytes(&world.ledger.take_events().pop().unwrap().bytes).unwrap();
+        let last = decoded(&world.ledger.take_events().pop().unwrap().bytes);
         assert!(matches!(last.what, EventKind::Compliance(ComplianceEvent::HelpDeclined { .. })));
         assert!(last.subjects().starts_with(&[FIRM, HELPER].map(Subject::Account)));
         world.ok(ask(1_000_000));
@@ -218,12 +193,9 @@ fn whoever_says_no_the_helper_keeps_its_tonnes_and_both_hear_of_it() {
 #[test]
 fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor_a_later_one() {
     let _rules = pin_rules(6);
-    let mut old = after(with_provinces(), [record(FIRM, 2020, 100), issue_of(FIRM, cea(), 1)]);
+    let mut old = with_provinces().after([record(FIRM, 2020, 100), issue_of(FIRM, cea(), 1)]);
     old.ok(issue_of(FIRM, code(VINTAGE), 1));
     old.ok(Command::SetUsableUntil { instrument: cea(), usable_until: Some(date("2025-12-31")) });
-    while old.ledger.rules_version() < 6 {
-        activate_next_rules(&mut old);
-    }
     on(&mut old, "2026-12-24");
     let mut new = under_market_rules(old.clone());
     for (instrument, before) in
@@ -236,15 +208,15 @@ fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor
 
 #[test]
 fn rows_move_a_years_deadline_and_vintages() {
-    let mut world = after(owing(), [issue_of(FIRM, cea(), 9)]);
+    let mut world = owing().after([issue_of(FIRM, cea(), 9)]);
     let (old, of_2025) = (apply(FIRM, 2025, cea(), 1), Scope::Year(year(2025)));
     assert_eq!(world.refused(old.clone()).reason, Reason::VintageNotAllowed);
     world.ok(set_for(Name::Vintages, of_2025, "2020-2025", None));
     world.ok(old.clone());
     on(&mut world, "2027-01-05");
     assert_eq!(world.refused(old.clone()).reason, Reason::VintageNotAllowed);
-    after(world.clone(), [set_for(Name::ArrearsVintages, of_2025, "2020", None), old.clone()]);
-    after(world, [set_for(Name::SurrenderDeadline, of_2025, "2027-01-15", None), old]);
+    world.clone().after([set_for(Name::ArrearsVintages, of_2025, "2020", None), old.clone()]);
+    world.after([set_for(Name::SurrenderDeadline, of_2025, "2027-01-15", None), old]);
 }
 
 #[test]
@@ -254,18 +226,18 @@ fn rows_give_base_and_share_of_a_carry_over() {
         set_for(Name::CarryOverBase, into, "7", None),
         set_for(Name::CarryOverShare, into, "50.5", None),
     ];
-    let mut world = after(under_market_rules(sold()), rows);
+    let mut world = under_market_rules(sold()).after(rows);
     assert_eq!(world.refused(carry(FIRM, "CEA-2020", VINTAGE, 58)).reason, Reason::CarryOverLimit);
     world.ok(carry(FIRM, "CEA-2020", VINTAGE, 57));
 }
 
 #[test]
 fn a_year_is_met_when_all_is_approved_and_in_time_as_far_as_it_was_applied_for() {
-    let mut world = after(asked(), [give(HELPER, 1), ask(100), entrust(999_600)]);
+    let mut world = asked().after([give_help(HELPER, 1), ask(100), entrust(999_600)]);
     let standing = |world: &World| world.ledger.year_standing(FIRM, year(2025), None).unwrap();
     on(&mut world, "2027-01-01");
     world.ok(approve(hubei(), 1));
-    world.ok(give(HELPER, 2));
+    world.ok(give_help(HELPER, 2));
     assert_eq!(standing(&world).require_met().unwrap_err().reason, Reason::ObligationOpen);
     world.ok(approve(hubei(), 2));
     let met = standing(&world);
@@ -285,8 +257,8 @@ fn postings_give_the_balances_and_records_the_same_ledger_in_every_state() {
         ask(300),
         ask(100),
         ask(50),
-        give(HELPER, 1),
-        give(HELPER, 2),
+        give_help(HELPER, 1),
+        give_help(HELPER, 2),
         refuse(HELPER, 3),
         approve(hubei(), 1),
         decline(hubei(), 2),
@@ -295,9 +267,7 @@ fn postings_give_the_balances_and_records_the_same_ledger_in_every_state() {
     for command in steps {
         world.ok(command);
         replay.follow(&mut world.ledger);
-        let mut loaded = Ledger::load(world.ledger.records()).unwrap();
-        assert_eq!(loaded.seal().state_digest, world.state_digest());
-        loaded.check_invariants().unwrap();
+        let loaded = reloaded(&mut world);
         let of_helper = EntryFilter { account: Some(HELPER), province: None };
         assert_eq!(
             loaded.surrenders_after(of_helper, 0, 9),

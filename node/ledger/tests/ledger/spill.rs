@@ -20,7 +20,6 @@ use crate::pledge::{self, offer, offered};
 use crate::pledge_steps::pledging;
 use crate::repo;
 
-const OFFICER: &str = "registry/officer-1";
 const FIRMS: u32 = 10;
 
 /// A spill file that counts its reads and can be full.

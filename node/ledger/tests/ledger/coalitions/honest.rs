@@ -21,9 +21,6 @@ use crate::fixture::*;
 use crate::holder::lift;
 use crate::{auctions, cash};
 
-const EXCHANGE: &str = "exchange/sh";
-const OFFICER: &str = OFFICERS[0];
-
 impl Market {
     pub(super) fn run_day(&mut self) {
         let date = self.date();

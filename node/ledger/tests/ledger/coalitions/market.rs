@@ -231,7 +231,7 @@ impl Market {
 
     /// A firm's representative acts, and brings a second representative if the ledger demands one.
     pub(super) fn act_for(&mut self, account: AccountId, command: Command) -> bool {
-        let [first, second] = ['a', 'b'].map(|name| format!("firm/{}-{name}", account.0));
+        let [first, second] = representatives(account);
         match self.apply(&first, command.clone(), false) {
             Err(rejection) if rejection.reason == Reason::SecondPersonNeeded => {
                 self.act_jointly([&first, &second], order(account, command))

@@ -10,24 +10,13 @@ use registry_ledger::{
 use crate::auctions::{announce, bid, notice};
 use crate::cash::fund;
 use crate::controls::set_pending_recall;
-use crate::default::{overdue, purchase, sale};
+use crate::default::overdue;
 use crate::fixture::*;
 use crate::pledge;
 
 fn auction_at_any_price(day: &str) -> AuctionNotice {
     let quantity = Quantity(1_000);
     AuctionNotice { date: date(day), quantity, lowest: Price(1), highest: None, ..notice() }
-}
-
-fn debt(world: &World) -> i64 {
-    world.ledger.claims().map(|(.., claim)| claim.0).sum()
-}
-
-/// Lets the last day's only trade fail, and makes the day final.
-fn failed(world: World) -> World {
-    let date = world.ledger.last_day().unwrap().date;
-    let fail = Command::FailHeld { date, numbers: vec![TradeNumber(1)] };
-    world.later(WINDOW_MS + 1).after([fail]).until(DayState::Final)
 }
 
 #[test]
@@ -37,7 +26,7 @@ fn failed_trades_of_one_tonne_move_the_close_that_bounds_the_cover() {
         let close =
             world.ledger.instruments().iter().find(|it| it.code == cea()).unwrap().last_close;
         let rise = Trade { quantity: Quantity(1), price: Price(close.0 * 11 / 10), ..sale(1) };
-        world = failed(world.day(day, &[rise], DayState::Delivered));
+        world = world.day(day, &[rise], DayState::Delivered).with_first_trade_failed();
     }
     // Nothing was delivered since the close of 43.06, and the reserve pays 90.00 a tonne.
     let (kind, quantity, price) = (TradeKind::Block, Quantity(100_000), Price(9_000));
@@ -46,7 +35,7 @@ fn failed_trades_of_one_tonne_move_the_close_that_bounds_the_cover() {
         &[Trade { kind, quantity, price, ..purchase(1) }],
         DayState::Delivered,
     );
-    assert_eq!(debt(&failed(world)), 900_000_000);
+    assert_eq!(reserve_debt(&world.with_first_trade_failed()), 900_000_000);
 }
 
 #[test]
@@ -68,12 +57,13 @@ fn one_officer_leaves_a_firm_one_millisecond_to_top_up() {
 
 #[test]
 fn a_debtor_of_the_reserve_passes_its_other_money_to_a_friend() {
-    let mut world = failed(strict_13(overdue([fund(ICBC, Fen(430_600))], &[purchase(1)])));
+    let mut world =
+        strict_13(overdue([fund(ICBC, Fen(430_600))], &[purchase(1)])).with_first_trade_failed();
     ok_as(&mut world, "bank/102", payment("P1", deposit(POOR, 1_000_000)));
     let gift = Trade { buyer: POOR, quantity: Quantity(1), price: Price(1_000_000), ..bid(1) };
     let world = world.after([announce(auction_at_any_price("2021-12-17"))]);
     let world = world.day("2021-12-17", &[gift], DayState::Final);
-    assert_eq!((available(&world, POOR), debt(&world)), (0, 430_600));
+    assert_eq!((available(&world, POOR), reserve_debt(&world)), (0, 430_600));
 }
 
 #[test]

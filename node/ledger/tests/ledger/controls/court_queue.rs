@@ -1,9 +1,7 @@
 //! Courts queue behind each other for allowances and for money.
 
 use registry_ledger::journal::{EventKind, FreezeEvent};
-use registry_ledger::{
-    Command, Fen, FreezeCommand, FreezeId, FreezeTarget, FreezeTerms, Quantity, Reason,
-};
+use registry_ledger::{Command, Fen, FreezeId, FreezeTarget, FreezeTerms, Quantity, Reason};
 
 use super::frozen_money::{money, pay};
 use super::{assert_needs_version_13, assert_rejected, cash_at};
@@ -11,9 +9,7 @@ use crate::fixture::*;
 use crate::freeze::{execute, lift};
 
 pub(crate) fn impose_with(target: FreezeTarget, queues: bool, last_day: Option<&str>) -> Command {
-    let terms = FreezeTerms { expires_on: last_day.map(date), queues };
-    let (court, document) = ("court".to_owned(), "order".to_owned());
-    Command::Freeze(FreezeCommand::Impose { target, court, document, terms })
+    court_order(target, ["court", "order"], FreezeTerms { expires_on: last_day.map(date), queues })
 }
 
 pub(super) fn queue(target: FreezeTarget) -> Command {
@@ -21,7 +17,7 @@ pub(super) fn queue(target: FreezeTarget) -> Command {
 }
 
 pub(super) fn tonnes(tonnes: i64) -> FreezeTarget {
-    FreezeTarget::Tonnes { account: POOR, instrument: cea(), quantity: Quantity(tonnes) }
+    tonnes_of(POOR, tonnes)
 }
 
 /// Firm 3 has 600 t registered, 400 t in trading and 1,000 fen.

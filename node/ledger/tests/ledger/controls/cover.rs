@@ -8,12 +8,10 @@ use registry_ledger::{
 use super::{assert_accepted, assert_newly_rejected, assert_rejected, both_modes, document};
 use crate::auctions::{announce, bid, notice};
 use crate::cash::{cover, fund, repay};
-use crate::default::{overdue, purchase, sale, tonnes};
+use crate::default::{overdue, tonnes};
 use crate::fixture::*;
 
 const BEYOND: (Reason, &str) = (Reason::CoverLimit, "trade_number");
-/// The price of one test trade, in fen.
-pub(super) const PRICE: i64 = 430_600;
 
 fn reserves() -> Vec<Command> {
     let money = [ICBC, ABC].map(|bank| fund(bank, Fen(5_000_000_000)));
@@ -94,19 +92,21 @@ fn debtor(own_fen: i64) -> Checked {
 /// The debtor's pledged, pending and trading tonnes, and its debt.
 fn position(it: &Checked) -> [i64; 4] {
     let held = holding(&it.world, POOR, cea());
-    let debt = it.world.ledger.claims().map(|(.., claim)| claim.0).sum();
-    [held.pledged.0, held.pending_in.0, held.trading.0, debt]
+    [held.pledged.0, held.pending_in.0, held.trading.0, reserve_debt(&it.world)]
 }
 
 #[test]
 fn what_the_reserve_paid_for_is_locked_until_the_last_fen_is_repaid() {
     for command in [fail(&[1]), cover(1)] {
         let worlds = both_modes(short_buyer(0)).map(|it| it.after([command.clone()]));
-        assert_eq!(worlds.each_ref().map(position), [[0, 100, 0, PRICE], [100, 0, 0, PRICE]]);
+        assert_eq!(
+            worlds.each_ref().map(position),
+            [[0, 100, 0, TRADE_FEN], [100, 0, 0, TRADE_FEN]]
+        );
     }
     let mut it = debtor(0).until(DayState::Final).day("2021-12-17", &[], DayState::Final);
-    assert_accepted(&mut it, "bank/102", payment("P1", deposit(POOR, PRICE)));
-    it.play(repay(POOR, ICBC, Fen(PRICE - 1)));
+    assert_accepted(&mut it, "bank/102", payment("P1", deposit(POOR, TRADE_FEN)));
+    it.play(repay(POOR, ICBC, Fen(TRADE_FEN - 1)));
     assert_eq!(position(&it), [100, 0, 0, 1]);
     it.play(repay(POOR, ICBC, Fen(1)));
     assert_eq!(position(&it), [0, 100, 0, 0]);
@@ -130,8 +130,8 @@ fn a_further_cover_adds_to_the_security_and_keeps_its_deadline() {
 #[test]
 fn the_security_is_taken_after_the_last_day_to_repay_and_only_as_far_as_needed() {
     // A debt of 430.61 yuan is one fen more than 10 t at 43.06.
-    for (debt, taken) in [(PRICE, 100), (43_060, 10), (43_061, 11)] {
-        let mut it = debtor(PRICE - debt).on("2021-12-21").later(8 * HOUR_MS - 1);
+    for (debt, taken) in [(TRADE_FEN, 100), (43_060, 10), (43_061, 11)] {
+        let mut it = debtor(TRADE_FEN - debt).on("2021-12-21").later(8 * HOUR_MS - 1);
         assert_rejected(&mut it, OFFICER, take_security(), (Reason::CurePeriodOpen, "account_id"));
         let mut it = it.later(1).after([take_security()]);
         assert_eq!(position(&it), [0, 100 - taken, 0, 0]);

@@ -7,10 +7,7 @@ use registry_ledger::{
 };
 
 use super::{assert_newly_rejected, assert_rejected, both_modes, document, order_of_officers};
-use crate::default::sale;
 use crate::fixture::*;
-
-const SECOND_OFFICER: (Reason, &str) = (Reason::SecondOfficerNeeded, "");
 
 #[test]
 fn skipping_a_trading_day_needs_two_officers_but_skipping_a_weekend_does_not() {

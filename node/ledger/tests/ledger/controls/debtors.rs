@@ -8,7 +8,7 @@ use registry_ledger::{
 use super::{assert_newly_rejected, both_modes};
 use crate::cash::fund;
 use crate::compliance::{cancel, record};
-use crate::default::{overdue, purchase};
+use crate::default::overdue;
 use crate::fixture::*;
 use crate::holder::{ask_help, give_help, pay, transfer};
 use crate::{locks, pledge, repo};

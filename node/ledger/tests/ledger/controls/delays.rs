@@ -1,21 +1,14 @@
 //! From version 13 on, a delay by officers or by a province does not make a firm late. The deadline
 //! for 2020 is 31 December 2021, and the grace is 30 days.
 
-use registry_ledger::ObligationStatus::{self, InArrears, Met, MetLate, Open};
-use registry_ledger::{
-    AccountId, Command, ComplianceCommand, DayState, Quantity, Trade, TradeNumber,
-};
+use registry_ledger::ObligationStatus::{InArrears, Met, MetLate, Open};
+use registry_ledger::{Command, ComplianceCommand, DayState, Quantity, Trade, TradeNumber};
 
 use super::{document, versions_12_and_13};
 use crate::compliance::{apply, approve, decline, record};
-use crate::default::sale;
 use crate::fixture::*;
 use crate::holder::{ask_help, give_help};
-
-fn status(it: &Checked, account: AccountId, on: &str) -> ObligationStatus {
-    let line = it.world.ledger.obligation(account, year(2020), None).unwrap();
-    it.world.ledger.obligation_status(&line, date(on))
-}
+use crate::served::entrust_of;
 
 /// Firm 2 emitted `tonnes`, and bought 100 t on the deadline day. The day is not delivered yet.
 pub(super) fn undelivered(tonnes: i64) -> World {
@@ -33,7 +26,7 @@ fn a_purchase_that_is_delivered_late_can_be_surrendered_until_the_end_of_its_gra
         let statuses = versions_12_and_13(undelivered(100)).map(|it| {
             let it = it.on("2022-01-04").until(DayState::Final);
             let it = it.on("2022-02-03").later(8 * HOUR_MS - 1 + delay_ms);
-            status(
+            obligation_status(
                 &it.after([apply(BUYER, 2020, cea(), 100), approve(hubei(), 1)]),
                 BUYER,
                 "2022-03-01",
@@ -47,7 +40,7 @@ fn a_purchase_that_is_delivered_late_can_be_surrendered_until_the_end_of_its_gra
 fn nobody_is_late_while_the_deadline_day_awaits_its_delivery_within_the_grace() {
     let _rules = pin_rules(12);
     let statuses = versions_12_and_13(undelivered(100))
-        .map(|it| ["2022-01-30", "2022-01-31"].map(|on| status(&it, BUYER, on)));
+        .map(|it| ["2022-01-30", "2022-01-31"].map(|on| obligation_status(&it, BUYER, on)));
     assert_eq!(statuses, [[InArrears; 2], [Open, InArrears]]);
 }
 
@@ -57,7 +50,7 @@ fn a_delivery_excuses_only_if_it_is_after_the_deadline_and_within_the_grace() {
         [("2021-12-31", InArrears), ("2022-01-30", Open), ("2022-01-31", InArrears)]
     {
         assert_eq!(
-            status(&delivered_on(day, undelivered(100)), BUYER, "2022-01-31"),
+            obligation_status(&delivered_on(day, undelivered(100)), BUYER, "2022-01-31"),
             expected,
             "{day}"
         );
@@ -70,7 +63,7 @@ fn a_late_delivery_before_the_deadline_excuses_nothing() {
         market().after([record(BUYER, 2020, 100)]).day("2021-12-30", &[trade(1)], DayState::Closed);
     for (day, expected) in [("2021-12-31", InArrears), ("2022-01-01", Open)] {
         assert_eq!(
-            status(&delivered_on(day, world.clone()), BUYER, "2022-01-02"),
+            obligation_status(&delivered_on(day, world.clone()), BUYER, "2022-01-02"),
             expected,
             "{day}"
         );
@@ -95,7 +88,10 @@ fn a_late_delivery_excuses_only_the_net_purchase() {
             "2022-01-04",
             world.day("2021-12-31", &[trade(1), resale], DayState::Closed),
         );
-        assert_eq!([BUYER, SELLER].map(|of| status(&it, of, "2022-01-04")), [expected, InArrears]);
+        assert_eq!(
+            [BUYER, SELLER].map(|of| obligation_status(&it, of, "2022-01-04")),
+            [expected, InArrears]
+        );
     }
 }
 
@@ -112,9 +108,13 @@ fn a_held_purchase_that_settles_after_the_deadline_has_days_of_grace() {
     let (date, numbers) = (date("2021-12-31"), vec![TradeNumber(1)]);
     let retry = [to_trading(POOR, Quantity(100)), Command::RetryHeld { date, numbers }];
     let statuses = versions_12_and_13(held_purchase()).map(|it| {
-        let while_held = status(&it, BUYER, "2022-01-04");
+        let while_held = obligation_status(&it, BUYER, "2022-01-04");
         let it = it.on("2022-01-04").after(retry.clone());
-        [while_held, status(&it, BUYER, "2022-02-03"), status(&it, BUYER, "2022-02-04")]
+        [
+            while_held,
+            obligation_status(&it, BUYER, "2022-02-03"),
+            obligation_status(&it, BUYER, "2022-02-04"),
+        ]
     });
     assert_eq!(statuses, [[InArrears; 3], [Open, Open, InArrears]]);
 }
@@ -126,7 +126,7 @@ fn a_held_purchase_that_officers_cover_after_the_deadline_has_days_of_grace() {
     let statuses = versions_12_and_13(held_purchase()).map(|it| {
         let it = it.on("2022-01-04").after([fail.clone()]).until(DayState::Final);
         let it = it.after([apply(BUYER, 2020, cea(), 100), approve(hubei(), 1)]);
-        status(&it, BUYER, "2022-03-01")
+        obligation_status(&it, BUYER, "2022-03-01")
     });
     assert_eq!(statuses, [MetLate, Met]);
 }
@@ -145,7 +145,7 @@ fn help_that_the_province_declines_counts_until_the_firm_could_replace_it() {
     let _rules = pin_rules(12);
     let statuses = versions_12_and_13(asked_for_help().after([give_help(BUYER, 1)])).map(|it| {
         let it = it.on("2022-01-10").after([decline(hubei(), 1)]);
-        ["2022-02-09", "2022-02-10"].map(|on| status(&it, SELLER, on))
+        ["2022-02-09", "2022-02-10"].map(|on| obligation_status(&it, SELLER, on))
     });
     assert_eq!(statuses, [[InArrears; 2], [Open, InArrears]]);
 }
@@ -157,19 +157,12 @@ fn help_that_the_helper_declines_or_gives_after_the_deadline_excuses_nothing() {
         [vec![Command::Compliance(refusal)], vec![give_help(BUYER, 1), decline(hubei(), 1)]]
     {
         let it = Checked::new(version_13(asked_for_help())).on("2022-01-10").after(commands);
-        assert_eq!(status(&it, SELLER, "2022-01-10"), InArrears);
+        assert_eq!(obligation_status(&it, SELLER, "2022-01-10"), InArrears);
     }
 }
 
 fn entrust(tonnes: i64) -> Command {
-    Command::Compliance(ComplianceCommand::EntrustSurrender {
-        province: hubei(),
-        account: SELLER,
-        year: year(2020),
-        instrument: cea(),
-        quantity: Quantity(tonnes),
-        document: document(),
-    })
+    entrust_of(SELLER, 2020, "CEA-2020", tonnes)
 }
 
 #[test]
@@ -178,8 +171,9 @@ fn an_entrusted_surrender_after_the_deadline_is_punctual_but_the_firms_own_part_
     let world = market().after([record(SELLER, 2020, 100), issue_of(SELLER, cea(), 1)]);
     let own = [entrust(99), apply(SELLER, 2020, cea(), 1), approve(hubei(), 2)];
     for (commands, expected) in [(vec![entrust(100)], Met), (own.to_vec(), MetLate)] {
-        let statuses = versions_12_and_13(world.clone())
-            .map(|it| status(&it.on("2022-01-10").after(commands.clone()), SELLER, "2022-01-10"));
+        let statuses = versions_12_and_13(world.clone()).map(|it| {
+            obligation_status(&it.on("2022-01-10").after(commands.clone()), SELLER, "2022-01-10")
+        });
         assert_eq!(statuses, [MetLate, expected]);
     }
 }

@@ -3,7 +3,7 @@
 use registry_ledger::{Command, DayState, Fen, PROOFS, Sector};
 use sha2::{Digest as _, Sha256};
 
-use super::cover::{PRICE, short_buyer, take_security};
+use super::cover::{short_buyer, take_security};
 use super::{
     days, document, documents, excess, next_event, persons, pledges, punctuality, reverse_deposit,
     sectors,
@@ -75,9 +75,9 @@ fn a_security_is_golden() {
     let taken = format!("ae 03 66 00 {ruling} 02 01 03 {CEA_HEX} 04 c701 01 05 {CEA_HEX} 01 c801");
     assert_events(&mut world.clone().on("2021-12-22"), take_security(), &[&taken]);
 
-    ok_as(&mut world, "bank/102", payment("P1", deposit(POOR, PRICE)));
+    ok_as(&mut world, "bank/102", payment("P1", deposit(POOR, TRADE_FEN)));
     let released = format!("ad 03 66 02 01 03 {CEA_HEX} 04 c701 01 03 {CEA_HEX} 03 c801");
-    assert_events(&mut world, repay(POOR, ICBC, Fen(PRICE)), &["", &released]);
+    assert_events(&mut world, repay(POOR, ICBC, Fen(TRADE_FEN)), &["", &released]);
     assert!(!has_record(&world, 59));
 }
 

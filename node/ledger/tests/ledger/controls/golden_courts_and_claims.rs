@@ -3,7 +3,6 @@
 use registry_ledger::{Command, DayState, Fen};
 
 use super::court_queue::{defendant, queue, tonnes};
-use super::cover::PRICE;
 use super::freeze_expiry::{renew, until};
 use super::frozen_money::{money, pay};
 use super::golden::small;
@@ -12,7 +11,7 @@ use super::pending_recalls::set_pending;
 use super::trade_reversals::{objected, reversal};
 use super::{delays, document, documents, next_event};
 use crate::compliance::{decline, record};
-use crate::default::{self, give_back, overdue, sale};
+use crate::default::{self, give_back, overdue};
 use crate::fixture::*;
 use crate::freeze::lift;
 use crate::holder::{ask_help, give_help};
@@ -74,7 +73,7 @@ fn a_queue_for_allowances_and_a_held_withdrawal_are_golden() {
 fn a_reversed_trade_is_golden() {
     let _rules = pin_rules(1);
     let (mut world, ruling) = (version_13(objected()), text(&document()));
-    let (event, more, less) = (small(next_event(&world)), signed(PRICE), signed(-PRICE));
+    let (event, more, less) = (small(next_event(&world)), signed(TRADE_FEN), signed(-TRADE_FEN));
     let allowances = format!("01 02 {CEA_HEX} 03 c701 01 01 {CEA_HEX} 02 c801");
     let money = format!("03 01 67 01 {less} 03 02 66 01 {more} 04 67 02 {more} 04 66 02 {less}");
     assert_events(
@@ -93,9 +92,10 @@ fn a_reversed_trade_is_golden() {
 fn locked_proceeds_are_golden() {
     let _rules = pin_rules(1);
     let (mut world, repay_by) = (strict(version_13(short_seller(0))), day(20_211_221));
-    let locked = format!("bc {DAY_HEX} 01 03 67 {CEA_HEX} {repay_by} {}", reserved("67", PRICE));
+    let locked =
+        format!("bc {DAY_HEX} 01 03 67 {CEA_HEX} {repay_by} {}", reserved("67", TRADE_FEN));
     assert_events(&mut world, fail(&[1]), &["", "", &locked]);
-    let (more, less) = (signed(PRICE), signed(-PRICE));
+    let (more, less) = (signed(TRADE_FEN), signed(-TRADE_FEN));
     assert_record(
         &mut world,
         &format!("46 00000003 {CEA_HEX} 0067"),
@@ -107,7 +107,7 @@ fn locked_proceeds_are_golden() {
     assert_events(&mut world.clone().on("2021-12-22"), take_proceeds(ABC), &[&taken]);
 
     world.ok(issue_of(POOR, cea(), 100));
-    let unlocked = format!("bd 03 67 {CEA_HEX} {}", released("67", PRICE));
+    let unlocked = format!("bd 03 67 {CEA_HEX} {}", released("67", TRADE_FEN));
     assert_events(&mut world, give_back(POOR, 100), &["", &unlocked]);
     assert!(!has_record(&world, 70));
 }

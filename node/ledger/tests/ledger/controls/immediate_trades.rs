@@ -2,9 +2,7 @@
 
 use registry_ledger::{DayState, Quantity, Reason, Trade};
 
-use super::cover::PRICE;
 use super::{assert_accepted, assert_strict_since_13};
-use crate::default::{purchase, sale};
 use crate::fixture::*;
 
 fn of(tonnes: i64, trade: Trade) -> registry_ledger::Command {
@@ -14,7 +12,7 @@ fn of(tonnes: i64, trade: Trade) -> registry_ledger::Command {
 #[test]
 fn an_immediate_purchase_takes_only_money_that_no_accepted_trade_needs() {
     let _rules = pin_rules(12);
-    let world = market().after([deposit(POOR, PRICE + 4_306)]);
+    let world = market().after([deposit(POOR, TRADE_FEN + 4_306)]);
     let world = world.day("2021-12-16", &[purchase(1)], DayState::Open);
     let expected = (Reason::OwedForTrades, "amount_yuan");
     let mut it = assert_strict_since_13(world, OFFICER, of(2, purchase(2)), expected);

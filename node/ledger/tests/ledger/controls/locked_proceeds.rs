@@ -2,14 +2,13 @@
 
 use registry_ledger::{
     AuctionNotice, BankId, Command, ControlsCommand, DayState, Fen, FreezeTarget, Price, Quantity,
-    Reason, Trade, TradeKind, TradeNumber,
+    Reason, Trade, TradeKind,
 };
 
-use super::cover::PRICE;
 use super::{assert_rejected, cash_at, document, three_regimes};
 use crate::auctions::{announce, bid, notice};
 use crate::cash::fund;
-use crate::default::{give_back, overdue, sale, tonnes};
+use crate::default::{give_back, overdue, tonnes};
 use crate::fixture::*;
 
 pub(super) fn take_proceeds(bank: BankId) -> Command {
@@ -30,27 +29,22 @@ fn owed(it: &Checked) -> i64 {
     it.world.ledger.tonnes_owed_by(POOR).map(|(_, tonnes)| tonnes.0).sum()
 }
 
-fn fail_first_trade(it: Checked, day: &str) -> Checked {
-    let fail = Command::FailHeld { date: date(day), numbers: vec![TradeNumber(1)] };
-    it.later(WINDOW_MS + 1).after([fail]).until(DayState::Final)
-}
-
 #[test]
 fn only_the_proceeds_of_the_lent_tonnes_are_locked() {
     let _rules = pin_rules(12);
-    for (own, locked) in [(0, PRICE), (30, 301_420), (100, 0)] {
+    for (own, locked) in [(0, TRADE_FEN), (30, 301_420), (100, 0)] {
         let cash =
             three_regimes(short_seller(own)).map(|it| cash_at(&it.after([fail(&[1])]), POOR, ABC));
-        assert_eq!(cash, [[PRICE, 0], [PRICE, 0], [PRICE - locked, locked]], "{own} t");
+        assert_eq!(cash, [[TRADE_FEN, 0], [TRADE_FEN, 0], [TRADE_FEN - locked, locked]], "{own} t");
     }
 }
 
 #[test]
 fn the_proceeds_are_locked_when_the_reserve_also_pays_for_the_buyer() {
-    let before = tonnes(0, 1_000).into_iter().chain([fund(ICBC, Fen(PRICE))]);
+    let before = tonnes(0, 1_000).into_iter().chain([fund(ICBC, Fen(TRADE_FEN))]);
     let world = overdue(before, &[Trade { buyer: SELLER, ..sale(1) }]);
     let it = Checked::new(strict_13(world)).after([fail(&[1])]);
-    assert_eq!(cash_at(&it, POOR, ABC), [0, PRICE]);
+    assert_eq!(cash_at(&it, POOR, ABC), [0, TRADE_FEN]);
     it.check_history();
 }
 
@@ -77,25 +71,25 @@ fn the_proceeds_at_all_banks_are_unlocked_with_the_last_returned_tonne() {
         issue_of(POOR, cea(), 200),
         give_back(POOR, 199),
     ]);
-    assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[0, PRICE]; 2]);
+    assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[0, TRADE_FEN]; 2]);
     let it = it.after([give_back(POOR, 1)]);
-    assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[PRICE, 0]; 2]);
+    assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[TRADE_FEN, 0]; 2]);
     it.check_history();
 }
 
 #[test]
 fn a_further_loan_adds_to_the_lock_and_keeps_its_deadline() {
-    let it =
-        fail_first_trade(debtor().day("2021-12-17", &[sale(1)], DayState::Delivered), "2021-12-17");
+    let it = debtor().day("2021-12-17", &[sale(1)], DayState::Delivered).with_first_trade_failed();
     let locks = it.world.ledger.locked_proceeds_of(POOR, cea());
     let locks: Vec<_> = locks.map(|(bank, it)| (bank, it.repay_by, it.amount.0)).collect();
-    assert_eq!(locks, [(ABC, date("2021-12-21"), 2 * PRICE)]);
+    assert_eq!(locks, [(ABC, date("2021-12-21"), 2 * TRADE_FEN)]);
 }
 
 #[test]
 fn the_reserve_takes_whole_tonnes_at_the_last_close_after_the_last_day_to_repay() {
     // At 47.00 the 4,306 yuan buy 91 t, and 29 yuan are left.
-    for (close, taken, still_owed) in [(4_306, PRICE, 0), (4_000, 400_000, 0), (4_700, 427_700, 9)]
+    for (close, taken, still_owed) in
+        [(4_306, TRADE_FEN, 0), (4_000, 400_000, 0), (4_700, 427_700, 9)]
     {
         let it = debtor().day(
             "2021-12-17",
@@ -110,7 +104,7 @@ fn the_reserve_takes_whole_tonnes_at_the_last_close_after_the_last_day_to_repay(
             (Reason::CurePeriodOpen, "account_id"),
         );
         let mut it = it.later(1).after([take_proceeds(ABC)]);
-        assert_eq!((cash_at(&it, POOR, ABC), owed(&it)), ([PRICE - taken, 0], still_owed));
+        assert_eq!((cash_at(&it, POOR, ABC), owed(&it)), ([TRADE_FEN - taken, 0], still_owed));
         assert_eq!(it.world.ledger.banks()[1].control_accounts.reserve, Fen(taken));
         assert_rejected(&mut it, OFFICER, take_proceeds(ABC), (Reason::UnknownClaim, "account_id"));
         it.check_history();
@@ -127,7 +121,10 @@ fn a_taking_that_ends_the_debt_unlocks_the_proceeds_at_other_banks() {
         give_back(POOR, 150),
     ]);
     let it = it.on("2021-12-22").after([take_proceeds(ABC)]);
-    assert_eq!([ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)), [[PRICE, 0], [PRICE / 2, 0]]);
+    assert_eq!(
+        [ICBC, ABC].map(|bank| cash_at(&it, POOR, bank)),
+        [[TRADE_FEN, 0], [TRADE_FEN / 2, 0]]
+    );
 }
 
 #[test]

@@ -45,7 +45,7 @@ pub(crate) use self::pending_recalls::set_pending as set_pending_recall;
 pub(crate) use self::trade_reversals::reverse_trade;
 use crate::cash::{self, fee, fund};
 use crate::compliance::cancel;
-use crate::default::{overdue, purchase};
+use crate::default::overdue;
 use crate::fixture::*;
 
 fn versions_12_and_13(world: World) -> [Checked; 2] {
@@ -129,8 +129,7 @@ fn next_event(world: &World) -> u64 {
 
 /// An account's available and pending fen at a bank.
 fn cash_at(it: &Checked, account: AccountId, bank: BankId) -> [i64; 2] {
-    let cash = it.world.ledger.account(account).unwrap().cash;
-    let balance = cash.iter().find(|(at, _)| *at == bank).map(|it| it.1).unwrap_or_default();
+    let balance = cash_balance(&it.world, account, bank);
     [balance.available.0, balance.pending_out.0]
 }
 

@@ -9,7 +9,7 @@ use super::{
     assert_accepted, assert_needs_version_13, assert_newly_rejected, assert_rejected, document,
 };
 use crate::compliance::{apply, cancel, recall, record};
-use crate::default::{overdue, sale};
+use crate::default::overdue;
 use crate::fixture::*;
 use crate::holder::{ask_help, give_help, transfer};
 use crate::{locks, pledge, repo};

@@ -12,9 +12,6 @@ use crate::compliance::{apply, record};
 use crate::fixture::*;
 use crate::holder::{deeds, firms};
 
-const SECOND_OFFICER: (Reason, &str) = (Reason::SecondOfficerNeeded, "");
-const SECOND_PERSON: (Reason, &str) = (Reason::SecondPersonNeeded, "account_id");
-
 #[test]
 fn each_operation_on_value_needs_an_order_of_two_officers() {
     let world = market().after([payment("P1", suspense(ICBC, Fen(100)))]);

@@ -22,8 +22,7 @@ pub(super) fn surrendered() -> World {
 }
 
 pub(super) fn status(it: &Checked, on: &str) -> ObligationStatus {
-    let line = it.world.ledger.obligation(SELLER, year(2020), None).unwrap();
-    it.world.ledger.obligation_status(&line, date(on))
+    obligation_status(it, SELLER, on)
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! Two officers reverse a wrong deposit, fee or issuance.
 
-use registry_ledger::journal::Event;
 use registry_ledger::{Command, DayState, Fen, Quantity, Reason, Reversible};
 
 use super::{assert_rejected, next_event, reverse, reverse_deposit};
@@ -12,9 +11,8 @@ use crate::fixture::*;
 fn mistake(world: &mut World, command: Command) -> (u64, Option<Reversible>) {
     let number = next_event(world);
     world.ok(command);
-    let events = world.ledger.clone().take_events();
-    let sealed = events.iter().find(|it| it.ordinal == number).unwrap();
-    (number, Reversible::of(&Event::from_bytes(&sealed.bytes).unwrap()))
+    let events = take_events(&mut world.ledger.clone());
+    (number, Reversible::of(events.iter().find(|it| it.ordinal == number).unwrap()))
 }
 
 fn after_mistake(mut world: World, command: Command) -> (Checked, Command) {

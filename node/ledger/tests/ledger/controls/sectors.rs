@@ -1,9 +1,7 @@
 //! A firm's recorded sectors decide its pre-allocation share and its carry-over base.
 
 use registry_ledger::Sector::{self, Aluminium, Cement, Power, Steel};
-use registry_ledger::{
-    AccountId, AllocationKind, Command, ComplianceCommand, ControlsCommand, Quantity, Reason,
-};
+use registry_ledger::{AccountId, Command, ControlsCommand, Reason};
 
 use super::{assert_rejected, document};
 use crate::carry_over::{cut_off, figures, later_vintage, limit};
@@ -16,14 +14,7 @@ pub(super) fn set_sectors(account: AccountId, sectors: &[Sector]) -> Command {
 }
 
 fn pre_allocate(tonnes: i64) -> Command {
-    Command::Compliance(ComplianceCommand::Allocate {
-        province: hubei(),
-        account: SELLER,
-        instrument: later_vintage(),
-        kind: AllocationKind::PreAllocation,
-        quantity: Quantity(tonnes),
-        document: document(),
-    })
+    pre_allocation(SELLER, later_vintage(), tonnes)
 }
 
 #[test]

@@ -12,7 +12,6 @@ use super::cover::short_buyer;
 use super::punctuality::{apply, owing, status};
 use super::{assert_rejected, document};
 use crate::compliance::approve;
-use crate::default::sale;
 use crate::fixture::*;
 use crate::pledge;
 

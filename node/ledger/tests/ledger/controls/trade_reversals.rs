@@ -1,18 +1,17 @@
 //! Two officers reverse a settled trade after an objection. The trade is 100 t for 4,306 yuan.
 
 use registry_ledger::{
-    AccountId, Command, ControlsCommand, DayState, Fen, FreePosition, ParameterName as Name,
-    Quantity, Reason, Trade, TradeNumber, history,
+    AccountId, Command, ControlsCommand, DayState, Fen, ParameterName as Name, Quantity, Reason,
+    Trade, TradeNumber, history,
 };
 
 use super::banks::difference;
-use super::cover::PRICE;
 use super::repos::instructed;
 use super::{assert_needs_version_13, assert_rejected, document, next_event};
 use crate::carry_over::later_vintage;
 use crate::cash::fund;
 use crate::compliance::recall;
-use crate::default::{overdue, purchase};
+use crate::default::overdue;
 use crate::fees;
 use crate::fixture::*;
 
@@ -39,11 +38,6 @@ fn positions(it: &Checked, account: AccountId) -> [i64; 3] {
     [held.pending_in.0, held.trading.0, held.registered.0]
 }
 
-fn to_registered(tonnes: i64) -> Command {
-    let (from, quantity) = (FreePosition::Trading, Quantity(tonnes));
-    Command::MoveHolding { account: BUYER, instrument: cea(), from, quantity }
-}
-
 #[test]
 fn both_legs_go_back_once_and_the_trade_keeps_its_status() {
     let _rules = pin_rules(12);
@@ -65,7 +59,7 @@ fn the_allowances_come_from_pending_in_then_trading_then_registered() {
     for (in_trading, expected) in [(90, [0, 20, 60]), (50, [0, 0, 80])] {
         let small = Trade { quantity: Quantity(30), ..trade(1) };
         let it = Checked::new(version_13(objected())).day("2021-12-17", &[small], DayState::Final);
-        let it = it.after([issue_of(BUYER, cea(), 50), to_registered(100 - in_trading)]);
+        let it = it.after([issue_of(BUYER, cea(), 50), to_registered(BUYER, 100 - in_trading)]);
         assert_eq!(positions(&it, BUYER), [30, in_trading, 150 - in_trading]);
         let it = it.after([reversal()]);
         assert_eq!(positions(&it, BUYER), expected);
@@ -88,14 +82,14 @@ fn a_trade_is_reversed_after_its_day_was_evicted_to_disk() {
 #[test]
 fn a_refund_between_two_banks_is_instructed_on_the_next_settlement_day() {
     let mut it = Checked::new(version_13(objected())).on("2021-12-17").after([reversal()]);
-    for (as_of, paid) in [("2021-12-16", PRICE), ("2021-12-17", 0)] {
+    for (as_of, paid) in [("2021-12-16", TRADE_FEN), ("2021-12-17", 0)] {
         assert_eq!(difference(&mut it, ICBC, as_of, MONEY.0 - paid), 0, "{as_of}");
         assert_eq!(difference(&mut it, ABC, as_of, paid), 0, "{as_of}");
     }
     let it = it.day("2021-12-17", &[], DayState::Final);
     let at = |bank| ["2021-12-16", "2021-12-17"].map(|day| instructed(&it, day, bank));
-    assert_eq!(at(ICBC), [[(2, -PRICE)], [(2, PRICE)]]);
-    assert_eq!(at(ABC), [[(1, PRICE)], [(1, -PRICE)]]);
+    assert_eq!(at(ICBC), [[(2, -TRADE_FEN)], [(2, TRADE_FEN)]]);
+    assert_eq!(at(ABC), [[(1, TRADE_FEN)], [(1, -TRADE_FEN)]]);
 }
 
 #[test]
@@ -104,7 +98,7 @@ fn a_refund_within_one_bank_leaves_its_balance_unchanged() {
     let it =
         Checked::new(version_13(world)).after([reversal()]).day("2021-12-17", &[], DayState::Final);
     assert_eq!(it.world.ledger.banks()[0].balance, MONEY);
-    assert_eq!(instructed(&it, "2021-12-17", ICBC), [(1, -PRICE), (2, PRICE)]);
+    assert_eq!(instructed(&it, "2021-12-17", ICBC), [(1, -TRADE_FEN), (2, TRADE_FEN)]);
 }
 
 #[test]
@@ -114,7 +108,7 @@ fn a_reversed_trade_costs_no_fee_unless_the_fee_was_already_charged() {
     let charge = fees::charge(BUYER, ICBC, "2021-12-16");
     for (commands, fee) in [([reversal(), charge.clone()], 1_077), ([charge, reversal()], 2_153)] {
         let it = Checked::new(version_13(world.clone())).after(commands);
-        assert_eq!(available(&it.world, BUYER), MONEY.0 - PRICE - fee);
+        assert_eq!(available(&it.world, BUYER), MONEY.0 - TRADE_FEN - fee);
     }
 }
 
@@ -154,7 +148,7 @@ fn only_a_settled_trade_of_a_party_that_objected_is_reversed() {
 fn a_trade_is_not_reversed_once_a_tonne_or_a_fen_is_gone_or_a_party_is_frozen() {
     let cases = [
         (
-            vec![to_registered(1), recall(BUYER, cea(), 1)],
+            vec![to_registered(BUYER, 1), recall(BUYER, cea(), 1)],
             (Reason::InsufficientHolding, "quantity_tco2e"),
         ),
         (vec![withdraw(SELLER, ABC, Fen(1))], (Reason::InsufficientCash, "amount_yuan")),
@@ -186,9 +180,9 @@ fn a_reversal_leaves_what_accepted_trades_need() {
 
 #[test]
 fn the_buyer_of_a_covered_trade_gets_the_refund_and_still_owes_the_reserve() {
-    let world = overdue([fund(ICBC, Fen(PRICE))], &[purchase(1)]).after([fail(&[1])]);
+    let world = overdue([fund(ICBC, Fen(TRADE_FEN))], &[purchase(1)]).after([fail(&[1])]);
     let mut it =
         Checked::new(version_13(world)).until(DayState::Final).after([object(POOR), reversal()]);
-    assert_eq!(available(&it.world, POOR), PRICE);
+    assert_eq!(available(&it.world, POOR), TRADE_FEN);
     assert_eq!(it.refused(withdraw(POOR, ICBC, Fen(1))).reason, Reason::ReserveOwed);
 }

@@ -1,9 +1,9 @@
 //! Bytes of the events and records of version 8, field by field; the events as
 //! `docs/formats.md` has them.
 
-use registry_ledger::journal::{Event, Subject};
+use registry_ledger::journal::Subject;
 use registry_ledger::{
-    Authority, Command, Fen, Ledger, ParameterName, PledgeId, Restricted, Scope, TransferCause,
+    Authority, Command, Fen, ParameterName, PledgeId, Restricted, Scope, TransferCause,
 };
 
 use super::{firms, lift, pay, persons, transfer};
@@ -12,37 +12,13 @@ use crate::fixture::*;
 /// The times of `World::market` and of `firms`.
 const THURSDAY: &str = "80c08aa4b85f";
 const MONDAY: &str = "8098f8dfba5f";
-const SALT_BYTES: usize = 16;
-
-fn text(text: &str) -> String {
-    format!("{:02x}{}", text.len(), hex(text.as_bytes()))
-}
 
 /// The last event of a command, from its kind to the end of its postings.
 fn assert_event(world: &mut World, command: Command, golden: &str, subjects: &[Subject]) {
     ok_as(world, ANNA, command);
     let sealed = world.ledger.take_events().pop().unwrap();
-    let event = Event::from_bytes(&sealed.bytes).unwrap();
-    let bytes = hex(&sealed.bytes[..sealed.bytes.len() - SALT_BYTES]);
-    assert_eq!(bytes.split_once(&text(ANNA)).unwrap().1, golden.replace(' ', ""));
-    assert_eq!((event.to_bytes(), event.subjects()), (sealed.bytes.clone(), subjects.to_vec()));
-    for end in 0..sealed.bytes.len() {
-        assert!(Event::from_bytes(&sealed.bytes[..end]).is_err(), "{end} bytes of {event:?}");
-    }
-}
-
-/// Also that it loads back, and no shorter or longer value does.
-fn assert_record(world: &mut World, key: &str, golden: &str) {
-    restarted(world);
-    let records = world.ledger.records();
-    let at = records.iter().position(|(of, _)| hex(of) == key).unwrap();
-    let value = &records[at].1;
-    assert_eq!(hex(value), golden.replace(' ', ""));
-    for length in (0..value.len()).chain([value.len() + 1]) {
-        let mut other = records.clone();
-        other[at].1.resize(length, 0);
-        assert!(Ledger::load(other).is_err(), "{length} bytes of {key}");
-    }
+    assert_event_bytes(&sealed.bytes, ANNA, golden);
+    assert_eq!(decoded(&sealed.bytes).subjects(), subjects);
 }
 
 /// The next event is number 32.
@@ -60,7 +36,7 @@ fn restrictions_are_golden() {
         restriction(BUYER, Authority::Exchange, Restricted::Trading, ["fraud", "order 1"]);
     assert_event(&mut world, by_exchange, &format!("1c 02 02 01 {why} {order} 00"), &of_buyer);
     let golden = format!("01 01 20 02 01 {why} {order} {THURSDAY} 00 00 00");
-    assert_record(&mut world, "1300000002", &golden);
+    assert_whole_record(&mut world, "1300000002", &golden);
 
     let golden = format!("1d 02 20 {} 00", text("order 2"));
     assert_event(&mut world, lift(BUYER, 32, Authority::Exchange), &golden, &of_buyer);
@@ -80,7 +56,7 @@ fn limits_are_golden() {
     let limits = set_limits(BUYER, Some(allowance(1_000, 50)));
     assert_event(&mut world, limits, &format!("23 02 01 d00f 64 {letter} 00"), &of_buyer);
     world.ok(withdraw(BUYER, ICBC, Fen(7)));
-    assert_record(&mut world, "1300000002", "01 00 01 d00f 64 01 01346610 00 0e 00");
+    assert_whole_record(&mut world, "1300000002", "01 00 01 d00f 64 01 01346610 00 0e 00");
     assert_event(&mut world, set_limits(BUYER, None), &format!("23 02 00 {letter} 00"), &of_buyer);
 }
 
@@ -91,7 +67,11 @@ fn a_closure_is_golden() {
     let request = text("request");
     let golden = format!("24 03 01 02 {request} 00");
     assert_event(&mut world, close(POOR, Some(BUYER)), &golden, &[Subject::Account(POOR)]);
-    assert_record(&mut world, "1300000003", &format!("01 00 00 00 01 01 02 {request} {THURSDAY}"));
+    assert_whole_record(
+        &mut world,
+        "1300000003",
+        &format!("01 00 00 00 01 01 02 {request} {THURSDAY}"),
+    );
 }
 
 #[test]
@@ -102,7 +82,7 @@ fn a_reorganisation_is_golden() {
     let both = [Subject::Account(SELLER), Subject::Account(POOR)];
     assert_event(&mut world, division, "25 01 01 03 012a 0103 00", &both);
     let golden = format!("01 01 02 01 03 012a 0103 {} {MONDAY}", text("deed 5"));
-    assert_record(&mut world, "270000000000000001", &golden);
+    assert_whole_record(&mut world, "270000000000000001", &golden);
 }
 
 #[test]

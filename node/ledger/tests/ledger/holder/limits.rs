@@ -9,8 +9,6 @@ use crate::cash::reject;
 use crate::compliance::{apply, cancel, decline};
 use crate::fixture::*;
 
-const TOO_MUCH: (Reason, &str) = (Reason::SecondPersonNeeded, "account_id");
-
 fn limited(tonnes: i64, fen: i64) -> World {
     after([set_limits(SELLER, Some(allowance(tonnes, fen)))])
 }
@@ -40,7 +38,11 @@ fn every_deed_commits_what_the_table_says_and_may_reach_the_limit() {
             _ => limited(tonnes - 1, i64::MAX),
         };
         for actor in [ANNA, "firm/1"] {
-            assert_eq!(why(&world.refused_as(actor, command.clone())), TOO_MUCH, "{command:?}");
+            assert_eq!(
+                why(&world.refused_as(actor, command.clone())),
+                SECOND_PERSON,
+                "{command:?}"
+            );
         }
     }
 }
@@ -48,7 +50,7 @@ fn every_deed_commits_what_the_table_says_and_may_reach_the_limit() {
 #[test]
 fn a_repo_takes_no_money_by_its_return_price_that_the_limits_keep() {
     let mut world = limited(100, 9_999);
-    assert_eq!(why(&world.refused_as(ANNA, repo_offer(SELLER, BUYER))), TOO_MUCH);
+    assert_eq!(why(&world.refused_as(ANNA, repo_offer(SELLER, BUYER))), SECOND_PERSON);
 }
 
 #[test]
@@ -69,8 +71,8 @@ fn all_who_act_alone_share_the_limits_officers_too() {
     }
     let mut world = restarted(&mut world);
     for actor in [ANNA, "firm/1-c", OFFICER] {
-        assert_eq!(why(&world.refused_as(actor, surrender(1))), TOO_MUCH);
-        assert_eq!(why(&world.refused_as(actor, take_out(1))), TOO_MUCH);
+        assert_eq!(why(&world.refused_as(actor, surrender(1))), SECOND_PERSON);
+        assert_eq!(why(&world.refused_as(actor, take_out(1))), SECOND_PERSON);
     }
     assert_eq!(
         world.refused_as(ANNA, take_out(5)).to_string(),
@@ -86,13 +88,13 @@ fn the_count_begins_anew_at_midnight_in_beijing() {
     ok_as(&mut world, ANNA, surrender(100));
     ok_as(&mut world, ANNA, take_out(1_000));
     world.now.0 = calendar::beijing_midnight(monday()).0 + DAY_MS - 1;
-    assert_eq!(why(&world.refused_as(ANNA, take_out(1))), TOO_MUCH);
+    assert_eq!(why(&world.refused_as(ANNA, take_out(1))), SECOND_PERSON);
     world.now.0 += 1;
     ok_as(&mut world, ANNA, take_out(1_000));
     assert_eq!(used(&world), allowance(0, 1_000));
     // A leader whose clock is behind does not bring another day.
     world.now.0 -= 1;
-    assert_eq!(why(&world.refused_as(ANNA, take_out(1))), TOO_MUCH);
+    assert_eq!(why(&world.refused_as(ANNA, take_out(1))), SECOND_PERSON);
 }
 
 #[test]
@@ -141,7 +143,7 @@ fn deeds_count_from_when_there_are_limits_until_those_are_taken_away() {
 
     // Other limits keep the count; tonnes beyond them do not stop money.
     world.ok(set_limits(SELLER, Some(allowance(50, 10))));
-    assert_eq!(why(&world.refused_as(ANNA, surrender(1))), TOO_MUCH);
+    assert_eq!(why(&world.refused_as(ANNA, surrender(1))), SECOND_PERSON);
     ok_as(&mut world, ANNA, take_out(10));
 
     world.ok(set_limits(SELLER, None));
@@ -158,7 +160,7 @@ fn second_person_leaves_nothing_to_one_person_unless_the_account_has_limits() {
     let mut world = after([on(None)]);
     assert_eq!(world.ledger.limits_of(SELLER), Some(allowance(0, 0)));
     for Deed { command, .. } in deeds() {
-        assert_eq!(why(&world.refused_as(ANNA, command)), TOO_MUCH);
+        assert_eq!(why(&world.refused_as(ANNA, command)), SECOND_PERSON);
     }
     world.ok(set_limits(SELLER, Some(allowance(0, 1))));
     ok_as(&mut world, ANNA, take_out(1));
@@ -167,7 +169,7 @@ fn second_person_leaves_nothing_to_one_person_unless_the_account_has_limits() {
 #[test]
 fn no_officer_alone_cancels_whatever_the_limits() {
     for mut world in [firms(), limited(i64::MAX, i64::MAX)] {
-        assert_eq!(why(&world.refused(cancel(SELLER, cea(), 1))), TOO_MUCH);
+        assert_eq!(why(&world.refused(cancel(SELLER, cea(), 1))), SECOND_PERSON);
         ok_as(&mut world, ANNA, cancel(SELLER, cea(), 1));
     }
 }

@@ -6,12 +6,13 @@ use registry_ledger::{
 };
 
 use super::{
-    ACTIVE, CLAIM, DEFAULTED, INSURER, assert_rejected, events_as, insured, pledge, remove_insurer,
+    ACTIVE, DEFAULTED, INSURER, assert_rejected, events_as, insured, pledge, remove_insurer,
     take_over, taken_over, waive,
 };
 use crate::controls::document;
 use crate::fixture::*;
 use crate::holder::pay;
+use crate::pledge::CLAIM;
 
 /// The money that the bank has received as a pledgee.
 fn proceeds(world: &World) -> i64 {

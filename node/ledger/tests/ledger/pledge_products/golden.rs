@@ -1,29 +1,22 @@
 //! Bytes of the events 219 to 226 and the records 90 to 93, field by field.
 
-use registry_ledger::journal::Event;
 use registry_ledger::{Command, calendar};
 
 use super::{
-    ACTIVE, BORROWER, CLAIM, DEFAULTED, INSURER, end_undertaking, insured, market, name_insurer,
+    ACTIVE, BORROWER, DEFAULTED, INSURER, end_undertaking, insured, market, name_insurer,
     remove_insurer, take_over, terms, undertake,
 };
 use crate::compliance::allocate;
 use crate::fixture::*;
 use crate::holder::pay;
-
-const SALT_BYTES: usize = 16;
+use crate::pledge::CLAIM;
 
 /// Compares one of a command's events, from its kind to the end of its postings.
 #[track_caller]
 fn assert_event(world: &mut World, (actor, command): (&str, Command), index: usize, golden: &str) {
-    world.ledger.seal();
-    world.ledger.take_events();
+    happened(world);
     ok_as(world, actor, command);
-    let bytes = &world.ledger.take_events()[index].bytes;
-    let found = hex(&bytes[..bytes.len() - SALT_BYTES]);
-    assert_eq!(found.split_once(&text(actor)).unwrap().1, golden.replace(' ', ""));
-    assert_eq!(Event::from_bytes(bytes).unwrap().to_bytes(), *bytes);
-    assert!((0..bytes.len()).all(|end| Event::from_bytes(&bytes[..end]).is_err()));
+    assert_event_bytes(&world.ledger.take_events()[index].bytes, actor, golden);
 }
 
 #[test]

@@ -4,12 +4,12 @@ use registry_ledger::journal::{EventKind, PledgeEvent};
 use registry_ledger::{AccountId, Command, Fen, Insurance, PledgeId, PledgeProductCommand, Reason};
 
 use super::{
-    ACTIVE, CLAIM, DEFAULTED, INSURER, assert_rejected, events_as, insured, market, name_insurer,
-    pledge, remove_insurer, take_over, waive,
+    ACTIVE, DEFAULTED, INSURER, assert_rejected, events_as, insured, market, name_insurer, pledge,
+    remove_insurer, take_over, waive,
 };
 use crate::cash::confirm;
 use crate::fixture::*;
-use crate::pledge::{offer, offered, release};
+use crate::pledge::{CLAIM, offer, offered, release};
 
 fn insured_by(world: &World, insurer: AccountId) -> Vec<(PledgeId, Insurance)> {
     let all = world.ledger.insured_after(insurer, PledgeId(0));

@@ -3,13 +3,11 @@
 use registry_ledger::{AccountId, Command, DailyTotals, Quantity, Reason};
 
 use super::{
-    CLAIM, DEFAULTED, assert_rejected, insured, market, take_over, taken_over, terms, undertake,
-    waive,
+    DEFAULTED, assert_rejected, insured, market, take_over, taken_over, terms, undertake, waive,
 };
 use crate::compliance::allocate;
 use crate::fixture::*;
-
-const NEEDS_TWO: (Reason, &str) = (Reason::SecondPersonNeeded, "account_id");
+use crate::pledge::CLAIM;
 
 /// Each command that commits a firm, with its account and what it counts towards the limits.
 fn commitments() -> [(World, AccountId, Command, DailyTotals); 3] {
@@ -18,10 +16,6 @@ fn commitments() -> [(World, AccountId, Command, DailyTotals); 3] {
         (insured(), FUND, take_over(FUND, DEFAULTED, CLAIM), allowance(0, CLAIM)),
         (taken_over(), FUND, waive(FUND, DEFAULTED), allowance(0, CLAIM)),
     ]
-}
-
-fn representatives(account: AccountId) -> [String; 2] {
-    ['a', 'b'].map(|name| format!("firm/{}-{name}", account.0))
 }
 
 fn used_today(world: &World, account: AccountId) -> DailyTotals {
@@ -35,7 +29,7 @@ fn one_person_acts_up_to_the_daily_limit_in_both_modes() {
         let less = allowance((counted.quantity.0 - 1).max(0), (counted.amount.0 - 1).max(0));
         for world in [world.clone(), strict(world)] {
             let mut world = world.after([set_limits(account, Some(less))]);
-            assert_rejected(&mut world, &alone, command.clone(), NEEDS_TWO);
+            assert_rejected(&mut world, &alone, command.clone(), SECOND_PERSON);
             world.ok(set_limits(account, Some(counted)));
             ok_as(&mut world, &alone, command.clone());
             assert_eq!(used_today(&world, account), counted);
@@ -47,7 +41,7 @@ fn one_person_acts_up_to_the_daily_limit_in_both_modes() {
 fn strict_controls_demand_two_representatives_of_a_firm_without_limits() {
     for (world, account, command, _) in commitments() {
         let (mut world, [maker, checker]) = (strict(world), representatives(account));
-        assert_rejected(&mut world, &maker, command.clone(), NEEDS_TWO);
+        assert_rejected(&mut world, &maker, command.clone(), SECOND_PERSON);
         for [maker, checker] in [[OFFICER, CHECKER], [&maker, CHECKER], [&maker, "firm/2-a"]] {
             let approval = proposed_by(&mut world, maker, order(account, command.clone()));
             assert_rejected(&mut world, checker, approval, (Reason::WrongDeciders, "proposal_id"));
@@ -75,7 +69,7 @@ fn an_order_exceeds_the_limits_and_does_not_count_towards_them() {
 fn an_undertaking_counts_when_it_is_made_and_its_offer_does_not_count_again() {
     let mut world = strict(market()).after([set_limits(EMPTY, Some(allowance(1_999, 0)))]);
     ok_as(&mut world, "firm/6-a", undertake(EMPTY, terms()));
-    assert_rejected(&mut world, "firm/6-b", undertake(EMPTY, terms()), NEEDS_TWO);
+    assert_rejected(&mut world, "firm/6-b", undertake(EMPTY, terms()), SECOND_PERSON);
     let world = world.after([allocate(EMPTY, 1_000), Command::ExpireDue]);
     assert_eq!(holding(&world, EMPTY, cea()).pledged, Quantity(1_000));
     assert_eq!(used_today(&world, EMPTY), allowance(1_000, 0));

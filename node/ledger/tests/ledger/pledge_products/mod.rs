@@ -11,14 +11,13 @@ mod undertakings;
 use registry_ledger::history::Source as _;
 use registry_ledger::journal::EventKind;
 use registry_ledger::{
-    AccountId, Command, ComplianceStep, DayState, Fen, FileCommand, FileHeader, FirmRow,
-    MarketReceipt, Pledge, PledgeCommand, PledgeId, PledgeProductCommand as Product, Quantity,
-    Reason, Receipt, UndertakingTerms,
+    AccountId, Command, ComplianceStep, DayState, Fen, FileCommand, FileHeader, FirmRow, Pledge,
+    PledgeCommand, PledgeId, PledgeProductCommand as Product, Quantity, Reason, UndertakingTerms,
 };
 
 use crate::fixture::*;
 use crate::holder::firms;
-use crate::pledge::{offer, offered};
+use crate::pledge::{CLAIM, offer, offered};
 
 /// The firm of the account [`EMPTY`], which makes the undertakings.
 const BORROWER: &str = "firm/6";
@@ -26,9 +25,6 @@ const BORROWER: &str = "firm/6";
 const INSURER: &str = "firm/5";
 const ACTIVE: PledgeId = PledgeId(1);
 const DEFAULTED: PledgeId = PledgeId(2);
-/// The fen that the bank claims on the defaulted pledge.
-const CLAIM: i64 = 2_100_000;
-
 /// The reasons that these tests provoke. `rejections.rs` has no row for them, because its rows are
 /// all sent by an officer.
 pub(crate) const REASONS: [Reason; 4] =
@@ -137,17 +133,12 @@ pub(crate) fn apply_file(world: &mut World, step: ComplianceStep, of: u32, row: 
     let (province, document) = (hubei(), format!("file {}", world.log_index));
     let header =
         FileHeader { province, step, year: year(of), document, file_sha256: [1; 32], row_count: 1 };
-    let file = event_of(world.ok(Command::File(FileCommand::Begin(header.clone()))));
-    world.ok(Command::File(FileCommand::Upload { province, file, part: 1, rows: vec![row] }));
+    let file = event_of(world.ok(begin_file(header.clone())));
+    world.ok(upload_part(file, 1, &[row]));
     let rows_sha256 = world.ledger.compliance_file(province, file).unwrap().rows_sha256;
     world.ok(Command::File(FileCommand::Approve { file, header, rows_sha256 }));
     world.ok(Command::ExpireDue);
     assert_eq!(world.ledger.file_part(province, file, 1).unwrap().rows[0].result.refusal, None);
-}
-
-fn event_of(receipt: Receipt) -> u64 {
-    let MarketReceipt::Recorded { event } = of_market(receipt) else { panic!("not an event") };
-    event
 }
 
 fn pledge(world: &World, id: PledgeId) -> Pledge {

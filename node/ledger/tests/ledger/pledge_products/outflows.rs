@@ -6,14 +6,15 @@ use registry_ledger::{
 
 use super::fulfilment::postponements;
 use super::{
-    BORROWER, CLAIM, DEFAULTED, INSURER, assert_rejected, end_undertaking, insured, market,
-    take_over, taken_over, terms, undertake, undertaken, waive,
+    BORROWER, DEFAULTED, INSURER, assert_rejected, end_undertaking, insured, market, take_over,
+    taken_over, terms, undertake, undertaken, waive,
 };
 use crate::cash::fund;
 use crate::compliance::allocate;
 use crate::controls::set_pending_recall;
 use crate::fixture::*;
 use crate::holder::{first_chunk, pay};
+use crate::pledge::CLAIM;
 
 /// The conditions that block an undertaking and its offer in both modes.
 fn blocks_of_allowances() -> [(Command, Reason); 4] {
@@ -43,7 +44,7 @@ fn in_debt(world: World, account: AccountId) -> World {
 /// not learn the reason.
 #[track_caller]
 fn assert_blocked(world: &mut World, account: AccountId, command: &Command, reason: Reason) {
-    let [maker, checker] = ['a', 'b'].map(|name| format!("firm/{}-{name}", account.0));
+    let [maker, checker] = representatives(account);
     assert_eq!(world.refused_as(&maker, command.clone()).reason, reason, "{command:?}");
     let approval = proposed_by(world, &maker, order(account, command.clone()));
     assert_eq!(world.refused_as(&checker, approval).reason, reason, "{command:?}");

@@ -8,7 +8,7 @@ use registry_ledger::{
 use super::{fen, open, reserve, tonnes, version_14};
 use crate::cash::{fee, fund, repay};
 use crate::controls::{reverse, reverse_trade};
-use crate::default::{overdue, purchase};
+use crate::default::overdue;
 use crate::fixture::*;
 use crate::holder::{firms, pay, repo_offer};
 use crate::pledge::{self, offer, offered};

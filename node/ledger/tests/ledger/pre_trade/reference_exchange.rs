@@ -24,7 +24,6 @@ use crate::pledge::{offer, offered};
 const DAYS: u64 = 1_000;
 const STEPS_PER_DAY: usize = 80;
 const DAY: &str = "2021-12-17";
-const EXCHANGE: &str = "exchange/sh";
 /// Each firm starts with 700 tradable tonnes and 10,000 yuan.
 const FIRMS: [u32; 6] = [6, 7, 8, 9, 10, 11];
 

@@ -10,9 +10,6 @@ use super::{fen, open, release, reserve, tonnes, version_14};
 use crate::fixture::*;
 use crate::pledge;
 
-/// The value of the test trade, in fen.
-const VALUE: i64 = 430_600;
-
 fn reserved(it: &Checked, account: AccountId) -> Vec<Asset> {
     it.world.ledger.reservations_of(account)
 }
@@ -116,7 +113,8 @@ fn money_is_reserved_and_spendable_only_together_with_its_fee() {
 
 #[test]
 fn an_immediate_trade_uses_up_the_reservations_of_its_parties() {
-    let it = Checked::new(open()).after([reserve(SELLER, tonnes(130)), reserve(BUYER, fen(VALUE))]);
+    let it =
+        Checked::new(open()).after([reserve(SELLER, tonnes(130)), reserve(BUYER, fen(TRADE_FEN))]);
     let it = it.after([settle(trade(1))]);
     assert_eq!((reserved(&it, SELLER), reserved(&it, BUYER)), (vec![tonnes(30)], vec![]));
     assert_eq!(reserved(&it.after([settle(trade(2))]), SELLER), []);
@@ -129,7 +127,7 @@ fn a_sale_of_collateral_leaves_the_pledgors_reservation() {
         |account, asset| Command::PreTrade(PreTradeCommand::Reserve { date, account, asset });
     let world = version_14(pledge::enforcing()).after([
         reserve(SELLER, tonnes(130)),
-        reserve(BUYER, fen(VALUE + 9)),
+        reserve(BUYER, fen(TRADE_FEN + 9)),
         pledge::sell(pledge::sale(7, 100)),
     ]);
     assert_eq!(world.ledger.reservations_of(SELLER), [tonnes(130)]);
@@ -152,7 +150,7 @@ fn reservations_last_until_the_last_trade_is_delivered() {
     });
     assert_eq!(it.events_of(deliver(2, 1)).last(), Some(&ended));
     assert_eq!(it.events_of(deliver(1, 2)), []);
-    it.after([withdraw(BUYER, ICBC, Fen(MONEY.0 - 2 * VALUE))]).check_history();
+    it.after([withdraw(BUYER, ICBC, Fen(MONEY.0 - 2 * TRADE_FEN))]).check_history();
 }
 
 #[test]

@@ -8,6 +8,8 @@ use registry_ledger::{
     AccountId, FeedUpdate, Ledger, PreTradeAccount, PreTradeFeed, PreTradeMarket, Rejection,
 };
 
+use crate::fixture::*;
+
 pub(super) struct Subscriber {
     feed: PreTradeFeed,
     events: BTreeMap<u64, Event>,
@@ -50,7 +52,7 @@ impl Subscriber {
     /// Receives and applies one update.
     pub(super) fn receive(&mut self, ledger: &mut Ledger) -> FeedUpdate {
         for sealed in ledger.take_events() {
-            self.events.insert(sealed.ordinal, Event::from_bytes(&sealed.bytes).unwrap());
+            self.events.insert(sealed.ordinal, decoded(&sealed.bytes));
         }
         let node = Node(ledger, &self.events);
         let update = std::iter::repeat_with(|| self.feed.step(&node).unwrap()).flatten().next();

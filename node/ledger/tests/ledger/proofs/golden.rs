@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use registry_ledger::journal::Event;
 use registry_ledger::{
     CertificateSubject, Fen, Ledger, Movement, Quantity, SigningRole, StatementFigures,
 };
@@ -52,8 +51,7 @@ fn events_and_records_are_golden_and_come_back() {
     let mut found = BTreeMap::new();
     for mut world in lived_through() {
         for sealed in world.ledger.take_events() {
-            let event = Event::from_bytes(&sealed.bytes).unwrap();
-            let kind = sealed.bytes[crate::pledge_golden::start(&event)];
+            let kind = event_body(&decoded(&sealed.bytes))[0];
             if (150..=160).contains(&kind) {
                 found.entry(format!("event {kind}")).or_insert_with(|| hex(&sealed.bytes));
             }

@@ -1,6 +1,6 @@
 //! Who must sign what, and which key counts where in the log.
 
-use registry_ledger::journal::{Event, EventKind, PledgeEvent, ProofEvent};
+use registry_ledger::journal::{EventKind, PledgeEvent, ProofEvent};
 use registry_ledger::{Command, Reason, Receipt, Request, Signed, SigningRole};
 
 use super::{KEY, demand, pledged, register, revoke};
@@ -24,8 +24,7 @@ pub(super) fn send(
     let before = world.ledger.journal().leaves();
     let outcome = world.ledger.apply(&entry).outcome;
     world.state_digest();
-    let events = world.ledger.clone().take_events();
-    let events = events.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap());
+    let events = take_events(&mut world.ledger.clone()).into_iter();
     let new: Vec<_> = events.filter(|it| it.ordinal > before).map(|it| it.what).collect();
     assert_eq!(world.ledger.journal().leaves(), before + new.len() as u64);
     assert!(outcome.is_ok() || new.is_empty(), "a refusal wrote {new:?}");
@@ -104,11 +103,11 @@ fn a_demand_holds_from_its_day_for_its_role_and_for_what_binds() {
 #[test]
 fn officers_who_lost_their_keys_can_still_waive_the_demand() {
     let mut world = pledged().after([demand(SigningRole::Registry, Some("2021-12-16"))]);
-    let command = register("registry/officer-2", KEY);
+    let command = register(CHECKER, KEY);
     let Receipt::Proposed { proposal, .. } = world.ok(propose(&command)) else { panic!() };
     let approve = Command::Approve(approval(proposal, command));
-    let refused = world.refused_as("registry/officer-2", approve.clone());
+    let refused = world.refused_as(CHECKER, approve.clone());
     assert_eq!(refused.reason, Reason::SignatureNeeded);
     controlled(&mut world, demand(SigningRole::Registry, None)).unwrap();
-    world.apply_as("registry/officer-2", approve).outcome.unwrap();
+    world.apply_as(CHECKER, approve).outcome.unwrap();
 }

@@ -1,24 +1,20 @@
 //! Version 3: a return can be taken back, and a city that is out promotes learners.
 
-use registry_ledger::journal::{ClusterEvent, Event, EventKind};
+use registry_ledger::journal::{ClusterEvent, EventKind};
 use registry_ledger::{
     ClusterChange, ClusterCommand, Command, Entry, Reason, Receipt, Rejection, Request, Standing,
     Topology,
 };
 
-use super::{CHECKER, MAKER, from_every_position};
+use super::from_every_position;
 use crate::cluster::{
-    add_learner, asked, come_back, confirm, decided, formed, leave, promote, recovery, sets,
-    topology,
+    add_learner, asked, come_back, confirm, decided, leave, promote, recovery, sets,
 };
 use crate::fixture::*;
 
 /// A cluster under some version of the rules, in which a node stands by in each city.
 fn cluster(rules_version: u32) -> World {
-    let mut world = formed();
-    while world.ledger.rules_version() < rules_version {
-        activate_next_rules(&mut world);
-    }
+    let mut world = at_least(rules_version, World::founded());
     for (node_id, city) in [(14, "shanghai"), (24, "wuhan")] {
         asked(&mut world, add_learner(node_id, city)).unwrap();
     }
@@ -198,13 +194,12 @@ fn a_return_that_is_taken_back_keeps_the_city_needed_until_the_leader_confirms()
     let document = "change 9".to_owned();
     decided(&mut world, ClusterCommand::LeaveCity { city, document }).unwrap();
     let sealed = world.ledger.take_events();
-    let told =
-        sealed.iter().filter_map(|event| match Event::from_bytes(&event.bytes).unwrap().what {
-            EventKind::Cluster(ClusterEvent::ClusterChanged { change, city, note, .. }) => {
-                Some((change, city, note))
-            }
-            _ => None,
-        });
+    let told = sealed.iter().filter_map(|event| match decoded(&event.bytes).what {
+        EventKind::Cluster(ClusterEvent::ClusterChanged { change, city, note, .. }) => {
+            Some((change, city, note))
+        }
+        _ => None,
+    });
     let left = (ClusterChange::CityLeft, "shanghai".to_owned(), "change 9".to_owned());
     assert_eq!(told.collect::<Vec<_>>(), [left]);
 
@@ -291,19 +286,19 @@ fn a_log_over_the_third_activation_gives_one_state_wherever_a_node_begins() {
     };
     let mut by_two = |world: &mut World, entries: &mut Vec<Entry>, command: Command| {
         let Receipt::Proposed { proposal, .. } = proposals.ok(propose(&command)) else { panic!() };
-        add(world, entries, MAKER, propose(&command));
+        add(world, entries, OFFICER, propose(&command));
         add(world, entries, CHECKER, Command::Approve(approval(proposal, command)));
     };
     let alone = |command: ClusterCommand| Command::Cluster(command);
     let wuhan = sets(&[&[21, 22, 23]]);
     by_two(&mut world, &mut entries, alone(leave("shanghai")));
-    add(&mut world, &mut entries, MAKER, alone(promote(16, Some(12))));
+    add(&mut world, &mut entries, OFFICER, alone(promote(16, Some(12))));
     by_two(&mut world, &mut entries, activation(3));
-    add(&mut world, &mut entries, MAKER, alone(promote(16, Some(12))));
+    add(&mut world, &mut entries, OFFICER, alone(promote(16, Some(12))));
     by_two(&mut world, &mut entries, alone(leave("shanghai")));
     let confirms = alone(ClusterCommand::ConfirmVoters { voters: wuhan });
-    add(&mut world, &mut entries, MAKER, confirms);
-    add(&mut world, &mut entries, MAKER, alone(promote(16, Some(12))));
+    add(&mut world, &mut entries, OFFICER, confirms);
+    add(&mut world, &mut entries, OFFICER, alone(promote(16, Some(12))));
     by_two(&mut world, &mut entries, alone(come_back("shanghai")));
     let (live, reasons) = from_every_position(&world.ledger, &entries);
     let (changing, out) = (Some(Reason::VotersChanging), Some(Reason::CityOut));

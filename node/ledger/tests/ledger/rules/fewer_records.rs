@@ -11,9 +11,11 @@ const BALANCES: u8 = 7;
 const ANSWERS: u8 = 14;
 
 fn ninth() -> World {
-    let mut world = under_rules_v9(World::market());
-    world.ok(Command::Deposit { account: POOR, bank: ICBC, amount: MONEY });
-    world
+    under_rules_v9(World::market()).after([Command::Deposit {
+        account: POOR,
+        bank: ICBC,
+        amount: MONEY,
+    }])
 }
 
 fn tenth() -> World {
@@ -105,7 +107,7 @@ fn a_day_may_open_in_the_entry_that_changed_a_buyer() {
     let deposit = Command::Deposit { account: BUYER, bank: ABC, amount: Fen(1) };
     let again = Command::SettleTrade { date: next, trade: traded_on(next, bought_by(POOR, 1)) };
     for command in [deposit, open_day(next), again] {
-        world.apply_as("registry/officer-1", command).outcome.unwrap();
+        world.apply_as(OFFICER, command).outcome.unwrap();
     }
     world.state_digest();
     world.ledger.check_invariants().unwrap();

@@ -3,43 +3,27 @@
 //! early for its contract is refused.
 
 use registry_ledger::{
-    AccountId, Command, DayState, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT,
-    PROPOSAL_BYTES_LIMIT, Price, ProposalId, Quantity, Reason, Trade, TradeStatus, calendar,
+    Command, DayState, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, PROPOSAL_BYTES_LIMIT,
+    Price, ProposalId, Quantity, Reason, Trade, TradeStatus, calendar,
 };
 
 use crate::compliance::{allocate, carry_window, recall, sold};
 use crate::fixture::*;
 use crate::freeze::freeze_account;
 use crate::pledge::{
-    accept, activate as activate_pledge, close_at, default, done, offer, offered, settled,
+    accept, activate as activate_pledge, active_with, close_at, default, done, offer, offered,
+    settled,
 };
 use crate::repo::{accept as accept_repo, propose_for, terms};
 
-/// Hubei's own.
-const OF_HUBEI: AccountId = AccountId(4);
-
-/// The same world under the third and the fourth version.
-fn old_and_new(mut world: World) -> [World; 2] {
-    while world.ledger.rules_version() < 3 {
-        activate_next_rules(&mut world);
-    }
-    let mut new = world.clone();
-    activate_next_rules(&mut new);
-    [world, new]
-}
-
 /// A call at a close that is in dispute; its time to cure is over, and the day suspended.
 fn called_at_a_suspended_close(price: i64) -> World {
-    let mut world = settled();
     let mut offer = offer();
     offer.terms.cure_period_ms = HOUR_MS;
-    done(&mut world, PLEDGOR, offered(offer));
-    done(&mut world, PLEDGEE, accept(1));
-    controlled(&mut world, activate_pledge(2, "filing 1")).unwrap();
+    let mut world = active_with(offer);
     close_at(&mut world, price);
     let day = date("2021-12-17");
-    world.ok(Command::ClearDay(day));
-    world.ok(Command::ConfirmClearing { date: day, clearing_sha256: [0; 32] });
+    world.advance(DayState::Disputed);
     world.now.0 += 2 * HOUR_MS;
     world.ok(Command::SuspendDay(day));
     world
@@ -48,7 +32,7 @@ fn called_at_a_suspended_close(price: i64) -> World {
 #[test]
 fn a_suspension_hid_a_dispute_before_the_fourth_version() {
     let _rules = pin_rules(1);
-    let [mut old, mut new] = old_and_new(called_at_a_suspended_close(3_990));
+    let [mut old, mut new] = before_and_under(4, called_at_a_suspended_close(3_990));
     done(&mut old, PLEDGEE, default(4));
     assert_eq!(new.refused_as(PLEDGEE, default(4)).reason, Reason::CurePeriodOpen);
 
@@ -57,10 +41,11 @@ fn a_suspension_hid_a_dispute_before_the_fourth_version() {
     at_the_close.terms.principal.0 = 1;
     at_the_close.terms.reference_price = Price(4_700);
     at_the_close.terms.reference_date = date("2021-12-17");
-    let [mut old, mut new] = old_and_new(called_at_a_suspended_close(4_700)).map(|mut world| {
-        world.ok(issue(SELLER, Quantity(1)));
-        world
-    });
+    let [mut old, mut new] =
+        before_and_under(4, called_at_a_suspended_close(4_700)).map(|mut world| {
+            world.ok(issue(SELLER, Quantity(1)));
+            world
+        });
     done(&mut old, PLEDGOR, offered(at_the_close.clone()));
     assert_eq!(new.refused_as(PLEDGOR, offered(at_the_close)).reason, Reason::PriceStale);
 }
@@ -69,11 +54,11 @@ fn a_suspension_hid_a_dispute_before_the_fourth_version() {
 fn a_frozen_province_allocates_nothing_since_the_fourth_version() {
     let _rules = pin_rules(1);
     let mut world = sold();
-    freeze_account(&mut world, OF_HUBEI);
-    let [mut old, mut new] = old_and_new(world);
+    freeze_account(&mut world, OWN);
+    let [mut old, mut new] = before_and_under(4, world);
     old.ok(allocate(SELLER, 10));
     let refused = new.refused(allocate(SELLER, 10));
-    assert_eq!((refused.reason, refused.field.as_str()), (Reason::AccountFrozen, "province"));
+    assert_eq!(why(&refused), (Reason::AccountFrozen, "province"));
     // What it takes back is not its own.
     new.ok(recall(SELLER, cea(), 10));
 }
@@ -95,7 +80,7 @@ fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
     held.ok(issue(POOR, Quantity(100)));
     held.ok(to_trading(POOR, Quantity(100)));
     let ends = held.ledger.day(today()).unwrap().topup_deadline;
-    let [old, new] = old_and_new(held.clone()).map(|world| after_a_suspension(world, 1));
+    let [old, new] = before_and_under(4, held.clone()).map(|world| after_a_suspension(world, 1));
     assert_eq!(old.ledger.day(today()).unwrap().topup_deadline, ends);
     assert_eq!(old.clone().refused(retry(&[1])).reason, Reason::TopupDeadline);
     let deadline = new.ledger.day(today()).unwrap().topup_deadline.unwrap();
@@ -107,7 +92,8 @@ fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
     assert_eq!(status, TradeStatus::Delivered);
 
     // What was over before the day was suspended stays so.
-    let [old, new] = old_and_new(held).map(|world| after_a_suspension(world, WINDOW_MS + 1));
+    let [old, new] =
+        before_and_under(4, held).map(|world| after_a_suspension(world, WINDOW_MS + 1));
     for mut world in [old, new] {
         assert_eq!(world.ledger.day(today()).unwrap().topup_deadline, ends);
         world.ok(fail(&[1]));
@@ -116,7 +102,7 @@ fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
     // Nothing waits: the deadline is what it was.
     let paid = World::with_trades(&[trade(1)], DayState::Delivered);
     let ends = paid.ledger.day(today()).unwrap().topup_deadline;
-    for world in old_and_new(paid).map(|world| after_a_suspension(world, 1)) {
+    for world in before_and_under(4, paid).map(|world| after_a_suspension(world, 1)) {
         assert_eq!(world.ledger.day(today()).unwrap().topup_deadline, ends);
     }
 }
@@ -131,14 +117,14 @@ fn one_maker_leaves_room_for_proposals_of_others_since_the_fourth_version() {
         (small, MAKERS_PROPOSALS_LIMIT),
     ];
     for (proposal, most) in fill {
-        let [mut old, mut new] = old_and_new(World::market());
+        let [mut old, mut new] = before_and_under(4, World::market());
         for _ in 0..most {
             old.ok(proposal.clone());
             new.ok(proposal.clone());
         }
         old.ok(proposal.clone());
         assert_eq!(new.refused(proposal.clone()).reason, Reason::TooManyProposals);
-        let other = new.apply_as("registry/officer-2", propose(&issue(SELLER, Quantity(1))));
+        let other = new.apply_as(CHECKER, propose(&issue(SELLER, Quantity(1))));
         other.outcome.expect("there is room for others");
         let last = new.ledger.proposals_after(ProposalId(0)).next().unwrap().id;
         new.ok(Command::WithdrawProposal(last));
@@ -151,7 +137,7 @@ fn a_repo_opens_before_its_return_is_due_since_the_fourth_version() {
     let _rules = pin_rules(1);
     let mut world = World::market();
     world.ok(propose_for(terms(), 3 * DAY_MS));
-    let [mut old, mut new] = old_and_new(world);
+    let [mut old, mut new] = before_and_under(4, world);
     let mut in_time = new.clone();
     in_time.now.0 = terms().due_at().0 - 1;
     in_time.ok(accept_repo(1, BUYER));
@@ -159,8 +145,7 @@ fn a_repo_opens_before_its_return_is_due_since_the_fourth_version() {
     (old.now, new.now) = (terms().due_at(), terms().due_at());
     old.ok(accept_repo(1, BUYER));
     let refused = new.refused(accept_repo(1, BUYER));
-    let found = (refused.reason, refused.field.as_str());
-    assert_eq!(found, (Reason::ReturnDatePassed, "return_date"));
+    assert_eq!(why(&refused), (Reason::ReturnDatePassed, "return_date"));
     // Both know that this one is due at once.
     new.ok(propose_for(terms(), HOUR_MS));
     new.ok(accept_repo(2, BUYER));
@@ -179,23 +164,23 @@ fn no_pledge_begins_after_its_loans_maturity_since_the_fourth_version() {
     let overdue = calendar::beijing_midnight(date("2021-12-18"));
     let too_late = (Reason::OutOfRange, "maturity_date");
 
-    let [mut old, mut new] = old_and_new(proposed);
+    let [mut old, mut new] = before_and_under(4, proposed);
     let mut in_time = new.clone();
     in_time.now.0 = overdue.0 - 1;
     done(&mut in_time, PLEDGEE, accept(1));
     (old.now, new.now) = (overdue, overdue);
     done(&mut old, PLEDGEE, accept(1));
     let refused = new.refused_as(PLEDGEE, accept(1));
-    assert_eq!((refused.reason, refused.field.as_str()), too_late);
+    assert_eq!(why(&refused), too_late);
 
-    let [mut old, mut new] = old_and_new(accepted);
+    let [mut old, mut new] = before_and_under(4, accepted);
     let mut in_time = new.clone();
     in_time.now.0 = overdue.0 - 1;
     controlled(&mut in_time, activate_pledge(2, "filing 1")).unwrap();
     (old.now, new.now) = (overdue, overdue);
     controlled(&mut old, activate_pledge(2, "filing 1")).unwrap();
     let refused = controlled(&mut new, activate_pledge(2, "filing 1")).unwrap_err();
-    assert_eq!((refused.reason, refused.field.as_str()), too_late);
+    assert_eq!(why(&refused), too_late);
 }
 
 #[test]
@@ -204,14 +189,13 @@ fn a_carry_over_counts_no_days_that_can_still_be_opened_since_the_fourth_version
     // The last settlement day was a Thursday; it is the Monday after.
     let mut world = sold();
     world.now.0 += 3 * DAY_MS;
-    let [mut old, mut new] = old_and_new(world);
+    let [mut old, mut new] = before_and_under(4, world);
     let with_friday = carry_window("2021-12-16", "2021-12-17");
     old.ok(with_friday.clone());
     old.ok(open_day(date("2021-12-17")));
 
     let refused = new.refused(with_friday.clone());
-    let found = (refused.reason, refused.field.as_str());
-    assert_eq!(found, (Reason::PreviousDayUnresolved, "sold_to_date"));
+    assert_eq!(why(&refused), (Reason::PreviousDayUnresolved, "sold_to_date"));
     new.ok(carry_window("2021-12-01", "2021-12-16"));
     new.ok(carry_window("2021-12-18", "2021-12-19"));
     new.ok(Command::SetHolidays(vec![date("2021-12-17")]));

@@ -8,7 +8,7 @@ use crate::fixture::*;
 fn with_refused_request(version: u32) -> (World, Entry, Rejection) {
     let _rules = pin_rules(version);
     let mut world = World::market();
-    let mut entry = world.entry("registry/officer-1", issue(AccountId(999), Quantity(1)));
+    let mut entry = world.entry(OFFICER, issue(AccountId(999), Quantity(1)));
     entry.request = Some(Request::new("refused", [7; 32]));
     let rejection = world.ledger.apply(&entry).outcome.unwrap_err();
     (world, entry, rejection)

@@ -2,10 +2,11 @@
 //! bank calls it.
 
 use registry_ledger::{
-    AccountId, Answer, BankId, BankReference, Command, Entry, Fen, ProposalId, Reason, Request,
+    AccountId, Answer, BankId, Command, Entry, Fen, ProposalId, Reason, Request,
 };
 
 use super::from_every_position;
+use crate::cash::{allocate, fee, fund, give_back, suspense};
 use crate::fixture::*;
 
 /// `1000.00`, as the registry writes it.
@@ -15,21 +16,12 @@ const SHORT: [u8; 32] = [2; 32];
 /// `01000.0`.
 const ODD: [u8; 32] = [3; 32];
 
-/// A market under the fourth version of the rules.
-fn under_the_fourth() -> World {
-    let mut world = World::market();
-    while world.ledger.rules_version() < 4 {
-        activate_next_rules(&mut world);
-    }
-    world
-}
-
 /// Asks for the same deposit, written in one of these ways.
 fn deposit(world: &mut World, id: &str, written: [u8; 32]) -> Answer {
     let command = Command::Deposit { account: BUYER, bank: ICBC, amount: Fen(100_000) };
     let canonical = (written != CANONICAL).then(|| Box::new(CANONICAL));
     let request = Some(Request { canonical, ..Request::new(id, written) });
-    let entry = Entry { request, ..world.entry("registry/officer-1", command) };
+    let entry = Entry { request, ..world.entry(OFFICER, command) };
     world.ledger.apply(&entry)
 }
 
@@ -40,9 +32,7 @@ fn is_reused(answer: &Answer) -> bool {
 #[test]
 fn a_repeat_that_is_written_otherwise_is_known_since_the_fifth_version() {
     let _rules = pin_rules(1);
-    let mut old = under_the_fourth();
-    let mut new = old.clone();
-    activate_next_rules(&mut new);
+    let [mut old, mut new] = before_and_under(5, World::market());
     for (first, again) in [(CANONICAL, SHORT), (SHORT, CANONICAL), (SHORT, ODD)] {
         let id = format!("{}-{}", first[0], again[0]);
         let done = deposit(&mut old, &id, first);
@@ -58,7 +48,7 @@ fn a_repeat_that_is_written_otherwise_is_known_since_the_fifth_version() {
 #[test]
 fn answers_from_before_the_fifth_version_are_found_as_they_were_asked_for() {
     let _rules = pin_rules(1);
-    let mut world = under_the_fourth();
+    let mut world = at_least(4, World::market());
     let written = [CANONICAL, SHORT];
     let first = written.map(|written| deposit(&mut world, &format!("a{}", written[0]), written));
     activate_next_rules(&mut world);
@@ -83,62 +73,25 @@ fn whose_id_is_used_is_told_what_became_of_the_first_request() {
     assert!(refused.to_string().contains(&place), "{refused}");
 }
 
-fn reference(text: &str) -> BankReference {
-    BankReference::parse(text).unwrap()
-}
-
-fn payment(text: &str, booking: Command) -> Command {
-    Command::Payment { reference: reference(text), booking: Box::new(booking) }
-}
-
 fn into_account(account: AccountId, bank: BankId) -> Command {
     Command::Deposit { account, bank, amount: Fen(5_000) }
-}
-
-fn into_suspense() -> Command {
-    let reference = "no account named".to_owned();
-    Command::DepositToSuspense { bank: ICBC, amount: Fen(5_000), reference }
-}
-
-fn into_reserve() -> Command {
-    let document = "decision 7".to_owned();
-    Command::FundReserve { bank: ICBC, amount: Fen(5_000), document }
-}
-
-fn allocated(fen: i64) -> Command {
-    let document = "letter 7".to_owned();
-    Command::AllocateSuspense { bank: ICBC, account: BUYER, amount: Fen(fen), document }
-}
-
-fn returned(fen: i64) -> Command {
-    Command::ReturnSuspense { bank: ICBC, amount: Fen(fen), document: "letter 8".to_owned() }
-}
-
-/// The same world under the fourth and the fifth version.
-fn old_and_new() -> [World; 2] {
-    let old = under_the_fourth();
-    let mut new = old.clone();
-    activate_next_rules(&mut new);
-    [old, new]
 }
 
 #[test]
 fn a_payment_is_booked_once_by_all_officers_since_the_fifth_version() {
     let _rules = pin_rules(1);
-    let [mut old, mut new] = old_and_new();
-    let every_way = [into_account(BUYER, ICBC), into_suspense(), into_reserve()];
+    let [mut old, mut new] = before_and_under(5, World::market());
+    let every_way = [into_account(BUYER, ICBC), suspense(ICBC, Fen(5_000)), fund(ICBC, Fen(5_000))];
     for (number, first) in (1..).zip(&every_way) {
         let name = format!("pay {number}");
-        let (officer, other) = ("registry/officer-1", "registry/officer-2");
         for world in [&mut old, &mut new] {
-            world.apply_as(officer, payment(&name, first.clone())).outcome.unwrap();
+            world.apply_as(OFFICER, payment(&name, first.clone())).outcome.unwrap();
         }
         for again in &every_way {
             let written = format!("ＰＡＹ{number}");
-            old.apply_as(other, payment(&written, again.clone())).outcome.unwrap();
-            let refused = new.refused_as(other, payment(&written, again.clone()));
-            let found = (refused.reason, &*refused.field);
-            assert_eq!(found, (Reason::PaymentBooked, "bank_reference"), "{again:?}");
+            old.apply_as(CHECKER, payment(&written, again.clone())).outcome.unwrap();
+            let refused = new.refused_as(CHECKER, payment(&written, again.clone()));
+            assert_eq!(why(&refused), (Reason::PaymentBooked, "bank_reference"), "{again:?}");
         }
     }
     // Another bank may call another payment the same.
@@ -152,7 +105,7 @@ fn a_payment_is_booked_once_by_all_officers_since_the_fifth_version() {
 fn who_books_a_payment_again_is_told_when_and_as_what_it_was_booked() {
     let mut new = World::market();
     new.ok(payment("p1", into_account(BUYER, ICBC)));
-    let event = new.ledger.payment(ICBC, &reference("P1")).unwrap().event;
+    let event = new.ledger.payment(ICBC, &bank_reference("P1")).unwrap().event;
     assert_eq!(event, new.ledger.journal().leaves() - 1, "the reference is an event of its own");
     new.now.0 += 48 * HOUR_MS;
     let refused = new.refused(payment("p1", into_account(SELLER, ICBC)));
@@ -167,64 +120,58 @@ fn a_refused_payment_can_still_be_booked() {
     let nobody = AccountId(99);
     let refused = new.refused(payment("p1", into_account(nobody, ICBC)));
     assert_eq!(refused.reason, Reason::UnknownAccount);
-    assert_eq!(new.ledger.payment(ICBC, &reference("p1")), None);
+    assert_eq!(new.ledger.payment(ICBC, &bank_reference("p1")), None);
     new.ok(payment("p1", into_account(BUYER, ICBC)));
 }
 
 #[test]
 fn no_more_of_a_payment_leaves_suspense_than_it_brought_since_the_fifth_version() {
     let _rules = pin_rules(1);
-    let [old, new] = old_and_new().map(|mut world| {
-        world.ok(payment("p1", into_suspense()));
-        world.ok(payment("p2", into_suspense()));
-        world.ok(payment("p1", allocated(3_000)));
-        world.ok(payment("p1", returned(2_000)));
+    let [old, new] = before_and_under(5, World::market()).map(|mut world| {
+        world.ok(payment("p1", suspense(ICBC, Fen(5_000))));
+        world.ok(payment("p2", suspense(ICBC, Fen(5_000))));
+        world.ok(payment("p1", allocate(ICBC, BUYER, Fen(3_000))));
+        world.ok(payment("p1", give_back(ICBC, Fen(2_000))));
         world
     });
-    for again in [allocated(1), returned(1)] {
+    for again in [allocate(ICBC, BUYER, Fen(1)), give_back(ICBC, Fen(1))] {
         old.clone().ok(payment("p1", again.clone()));
         let refused = new.clone().refused(payment("p1", again.clone()));
-        assert_eq!((refused.reason, &*refused.field), (Reason::SuspenseShort, "amount_yuan"));
+        assert_eq!(why(&refused), (Reason::SuspenseShort, "amount_yuan"));
         new.clone().ok(payment("p2", again.clone()));
         // As before, without a reference it is any money in suspense.
         new.clone().ok(again);
     }
     let mut new = new;
-    let unknown = new.refused(payment("p3", allocated(1)));
-    assert_eq!((unknown.reason, &*unknown.field), (Reason::UnknownPayment, "bank_reference"));
+    let unknown = new.refused(payment("p3", allocate(ICBC, BUYER, Fen(1))));
+    assert_eq!(why(&unknown), (Reason::UnknownPayment, "bank_reference"));
     new.ok(payment("p4", into_account(BUYER, ICBC)));
-    assert_eq!(new.refused(payment("p4", returned(1))).reason, Reason::UnknownPayment);
+    assert_eq!(new.refused(payment("p4", give_back(ICBC, Fen(1)))).reason, Reason::UnknownPayment);
 }
 
 #[test]
 fn only_payments_have_references() {
     let mut new = World::market();
-    let fee = Command::ChargeFee {
-        account: BUYER,
-        bank: ICBC,
-        amount: Fen(1),
-        document: "tariff 3".to_owned(),
-    };
-    let refused = new.refused(payment("p1", fee));
-    assert_eq!((refused.reason, &*refused.field), (Reason::Malformed, "bank_reference"));
+    let refused = new.refused(payment("p1", fee(BUYER, ICBC, Fen(1))));
+    assert_eq!(why(&refused), (Reason::Malformed, "bank_reference"));
 }
 
 #[test]
 fn payments_are_known_wherever_a_node_begins() {
     let _rules = pin_rules(1);
-    let mut world = under_the_fourth();
+    let mut world = at_least(4, World::market());
     world.ledger.seal();
     let is_free = |id: &ProposalId| !world.ledger.was_proposed(*id);
     let proposal = (1..).map(ProposalId).find(is_free).unwrap();
     let commands = [
-        ("registry/officer-1", payment("p1", into_suspense())),
-        ("registry/officer-1", propose(&activation(5))),
-        ("registry/officer-2", Command::Approve(approval(proposal, activation(5)))),
+        (OFFICER, payment("p1", suspense(ICBC, Fen(5_000)))),
+        (OFFICER, propose(&activation(5))),
+        (CHECKER, Command::Approve(approval(proposal, activation(5)))),
         // Before the activation no reference was kept.
-        ("registry/officer-2", payment("p1", into_suspense())),
-        ("registry/officer-1", payment("p1", into_suspense())),
-        ("registry/officer-1", payment("p1", allocated(4_000))),
-        ("registry/officer-2", payment("p1", allocated(4_000))),
+        (CHECKER, payment("p1", suspense(ICBC, Fen(5_000)))),
+        (OFFICER, payment("p1", suspense(ICBC, Fen(5_000)))),
+        (OFFICER, payment("p1", allocate(ICBC, BUYER, Fen(4_000)))),
+        (CHECKER, payment("p1", allocate(ICBC, BUYER, Fen(4_000)))),
     ];
     let entries: Vec<Entry> = commands
         .into_iter()
@@ -244,9 +191,12 @@ fn payments_are_known_wherever_a_node_begins() {
 #[test]
 fn records_of_payments_are_golden() {
     let _rules = pin_rules(1);
-    let [_, mut new] = old_and_new();
-    let bookings =
-        [("p1", into_account(BUYER, ICBC)), ("p2", into_suspense()), ("p3", into_reserve())];
+    let [_, mut new] = before_and_under(5, World::market());
+    let bookings = [
+        ("p1", into_account(BUYER, ICBC)),
+        ("p2", suspense(ICBC, Fen(5_000))),
+        ("p3", fund(ICBC, Fen(5_000))),
+    ];
     for (name, booking) in bookings {
         new.ok(payment(name, booking));
     }

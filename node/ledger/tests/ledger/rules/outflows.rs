@@ -1,32 +1,26 @@
 //! Versions 11 and 12 of the rules side by side: the outflows that version 12 blocks.
 
 use registry_ledger::{
-    AccountId, AuctionNotice, AuctionSide, Command, DayState, Fen, HeldReason, PROOFS,
-    PledgeCommand, PledgeId, Quantity, Reason, Receipt, RepoCommand, RepoId, RepoShortage,
+    AccountId, AuctionNotice, AuctionSide, Command, DayState, FINANCIAL_CONTROLS, Fen, HeldReason,
+    PROOFS, PledgeCommand, PledgeId, Quantity, Reason, Receipt, RepoCommand, RepoId, RepoShortage,
     RepoState, RepoTerms, Restricted, Trade, TradeStatus,
 };
 
 use crate::auctions::{announce, bid, notice, of_hubei};
 use crate::cash::{fee, fund, repay};
 use crate::compliance::recall;
-use crate::default::{overdue, purchase, sale, tonnes};
+use crate::default::{overdue, tonnes};
 use crate::fixture::*;
 use crate::holder::{firms, repo_offer};
 use crate::pledge::{self, offer, offered};
 use crate::{locks, repo};
 
-/// The price of one test trade, in fen.
-const PRICE: i64 = 430_600;
 /// The number of the next pledge in [`firms`].
 const NEW_PLEDGE: PledgeId = PledgeId(3);
 
 /// Returns the world under version 11 and, after a restart, under version 12.
-fn under_both_versions(mut old: World) -> [World; 2] {
-    while old.ledger.rules_version() < PROOFS {
-        activate_next_rules(&mut old);
-    }
-    let mut new = old.clone();
-    activate_next_rules(&mut new);
+fn under_both_versions(world: World) -> [World; 2] {
+    let [old, mut new] = before_and_under(FINANCIAL_CONTROLS, world);
     [old, restarted(&mut new)]
 }
 
@@ -49,18 +43,18 @@ fn assert_newly_rejected(
 fn a_fee_leaves_the_money_that_trades_need() {
     let _rules = pin_rules(1);
     let world = market().day("2021-12-16", &[trade(1)], DayState::Open);
-    let too_much = fee(BUYER, ICBC, Fen(MONEY.0 - PRICE + 1));
+    let too_much = fee(BUYER, ICBC, Fen(MONEY.0 - TRADE_FEN + 1));
     let owed = (Reason::OwedForTrades, "amount_yuan");
     let world = assert_newly_rejected(world, OFFICER, too_much, owed);
-    let world = world.after([fee(BUYER, ICBC, Fen(MONEY.0 - PRICE))]).until(DayState::Final);
+    let world = world.after([fee(BUYER, ICBC, Fen(MONEY.0 - TRADE_FEN))]).until(DayState::Final);
     assert_eq!(world.ledger.last_day().unwrap().delivered_count, 1);
 }
 
 #[test]
 fn a_repayment_to_the_reserve_leaves_the_money_that_trades_need() {
     let _rules = pin_rules(1);
-    let world = overdue([fund(ICBC, Fen(PRICE))], &[purchase(1), purchase(2)]);
-    let world = world.after([fail(&[1]), deposit(POOR, PRICE + 5)]);
+    let world = overdue([fund(ICBC, Fen(TRADE_FEN))], &[purchase(1), purchase(2)]);
+    let world = world.after([fail(&[1]), deposit(POOR, TRADE_FEN + 5)]);
     let owed = (Reason::OwedForTrades, "amount_yuan");
     assert_newly_rejected(world, OFFICER, repay(POOR, ICBC, Fen(6)), owed).ok(repay(
         POOR,

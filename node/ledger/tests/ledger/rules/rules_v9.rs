@@ -9,7 +9,7 @@ use registry_ledger::{
 use super::{from_every_position, records};
 use crate::cash::{cover, fund};
 use crate::compliance::{self, approve, carry, record, sold};
-use crate::default::{give_back, purchase, sale};
+use crate::default::give_back;
 use crate::fixture::*;
 use crate::holder::{at_once, deeds, firms};
 use crate::pledge::{
@@ -19,10 +19,7 @@ use crate::prices::{listed, previous_close};
 use crate::{auctions, carry_over, committed, consents, fees, locks, offsets, publication, repo};
 
 fn old_and_new(world: World) -> [World; 2] {
-    let old = under_new_rules(world);
-    let mut new = old.clone();
-    activate_next_rules(&mut new);
-    [old, new]
+    before_and_under(RULES_V9, world)
 }
 
 /// Version 8 takes it, and version 9 refuses it.
@@ -274,7 +271,7 @@ fn a_log_over_the_ninth_activation_gives_one_state_wherever_a_node_begins() {
         locks::offer(OWN, FUND, 1),
     ];
     let entries = commands.map(|command| {
-        let mut entry = world.entry(super::CHECKER, command);
+        let mut entry = world.entry(CHECKER, command);
         entry.request = Some(Request::new(format!("t{}", entry.log_index), [9; 32]));
         entry
     });

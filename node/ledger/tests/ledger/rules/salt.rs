@@ -3,25 +3,22 @@
 use registry_ledger::journal::{ClusterEvent, Event, EventKind};
 use registry_ledger::{Command, Entry, Ledger, ProposalId, Quantity};
 
-use super::{CHECKER, MAKER, from_every_position};
+use super::from_every_position;
 use crate::fixture::*;
 
 /// The fourth version, and entries that go on into the fifth.
 fn over_the_activation() -> (Ledger, Vec<Entry>) {
-    let mut world = World::market();
-    while world.ledger.rules_version() < 4 {
-        activate_next_rules(&mut world);
-    }
+    let mut world = at_least(4, World::market());
     world.ledger.seal();
     world.ledger.take_events();
     let issued = propose(&issue(SELLER, Quantity(10)));
     let proposal = ProposalId(4);
     let approve = Command::Approve(approval(proposal, activation(5)));
     let commands = [
-        (MAKER, propose(&activation(5))),
+        (OFFICER, propose(&activation(5))),
         (CHECKER, approve),
-        (MAKER, issued.clone()),
-        (MAKER, issued),
+        (OFFICER, issued.clone()),
+        (OFFICER, issued),
     ];
     let entries = (1..).zip(commands).map(|(number, (actor, command))| Entry {
         salt: [number; 32],
@@ -32,8 +29,7 @@ fn over_the_activation() -> (Ledger, Vec<Entry>) {
 }
 
 fn events(mut ledger: Ledger) -> Vec<Event> {
-    let sealed = ledger.take_events();
-    sealed.iter().map(|sealed| Event::from_bytes(&sealed.bytes).unwrap()).collect()
+    take_events(&mut ledger)
 }
 
 #[test]

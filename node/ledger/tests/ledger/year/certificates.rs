@@ -1,13 +1,13 @@
 //! Certificates of intensity and of reduction measures.
 
 use registry_ledger::ComplianceStep::VerifiedEmissions;
-use registry_ledger::journal::{Event, EventKind, ProofEvent};
+use registry_ledger::journal::{EventKind, ProofEvent};
 use registry_ledger::{
     CertificateSubject, ClassIntensity, Command, EmissionsCommand, Installation, Intensity,
     IntensityPeriod, Measure, ProofCommand, Reason,
 };
 
-use super::{FIRM, activity, coal_unit, event_of, figure, kiln, market_with, month, verified};
+use super::{FIRM, activity, coal_unit, kiln, market_with, month, verified};
 use crate::consents::consent;
 use crate::fixture::*;
 
@@ -61,7 +61,7 @@ fn certificate(world: &World, actor: &str, about: CertificateSubject) -> Result<
         .outcome
         .map_err(|it| it.reason)?;
     world.ledger.seal();
-    Ok(Event::from_bytes(&world.ledger.take_events().pop().unwrap().bytes).unwrap().what)
+    Ok(decoded(&world.ledger.take_events().pop().unwrap().bytes).what)
 }
 
 fn only_class(world: &World, about: CertificateSubject) -> ClassIntensity {

@@ -4,43 +4,34 @@ use registry_ledger::ComplianceStep::{
     Certificates, Deductions, Emitters, Notices, PreAllocation, SurrenderDecisions,
     VerifiedEmissions,
 };
-use registry_ledger::journal::{ComplianceEvent, Event, EventKind};
+use registry_ledger::journal::{ComplianceEvent, EventKind};
 use registry_ledger::{
-    AccountId, Command, EmissionsCommand, EmissionsFlag, FileCommand, FileHeader, FileState,
-    FirmRow, Installation, Measure, OPEN_FILES_LIMIT, Quantity, Reason, Receipt, Sector,
-    SurrenderState,
+    AccountId, Command, EmissionsCommand, EmissionsFlag, FileCommand, FileState, FirmRow,
+    Installation, Measure, OPEN_FILES_LIMIT, Quantity, Reason, Receipt, Sector, SurrenderState,
 };
 
 use super::{
-    FIRM, ISSUED, activity, coal_unit, deduction, emitter, event_of, figure, kiln, market,
-    market_with, refusal, row, verified,
+    FIRM, ISSUED, activity, coal_unit, deduction, emitter, kiln, market, market_with, refusal, row,
+    verified,
 };
 use crate::compliance::{self, apply};
 use crate::fixture::*;
 
-fn begin(header: FileHeader) -> Command {
-    Command::File(FileCommand::Begin(header))
-}
-
-fn upload(file: u64, part: u32, rows: &[FirmRow]) -> Command {
-    Command::File(FileCommand::Upload { province: hubei(), file, part, rows: rows.to_vec() })
-}
-
 /// Returns a market with a begun pre-allocation of two rows, and the file's id.
 fn begun() -> (World, u64) {
     let mut world = market();
-    let file = event_of(world.ok(begin(world.new_header(PreAllocation, 2025, 2))));
+    let file = event_of(world.ok(begin_file(world.new_header(PreAllocation, 2025, 2))));
     (world, file)
 }
 
 fn uploading(part: u32, rows: &[FirmRow]) -> (World, Command) {
     let (world, file) = begun();
-    (world, upload(file, part, rows))
+    (world, upload_part(file, part, rows))
 }
 
 pub(crate) const ROWS: &[Row] = &[
     (Reason::RulesVersion, "rules_version", || {
-        (built_under(14, with_provinces), upload(1, 1, &[]))
+        (built_under(14, with_provinces), upload_part(1, 1, &[]))
     }),
     (Reason::UnknownFile, "file_id", || {
         let (world, file) = begun();
@@ -59,8 +50,8 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::TooManyFiles, "province", || {
         let mut world = market();
         (0..OPEN_FILES_LIMIT)
-            .for_each(|_| drop(world.ok(begin(world.new_header(Notices, 2025, 1)))));
-        let next = begin(world.new_header(Notices, 2025, 1));
+            .for_each(|_| drop(world.ok(begin_file(world.new_header(Notices, 2025, 1)))));
+        let next = begin_file(world.new_header(Notices, 2025, 1));
         (world, next)
     }),
     (Reason::DeductionRemains, "account_id", || {
@@ -117,17 +108,17 @@ fn an_upload_has_no_effect_and_one_approval_applies_one_part_per_entry() {
 fn an_interrupted_upload_continues_and_a_stored_part_never_changes() {
     let mut world = market();
     let header = world.new_header(PreAllocation, 2025, 2);
-    let file = event_of(world.ok(begin(header.clone())));
-    world.ok(upload(file, 1, &[row(1, 5)]));
-    assert_eq!(event_of(world.ok(begin(header.clone()))), file);
-    world.ok(upload(file, 1, &[row(1, 5)]));
-    assert_eq!(world.refused(upload(file, 1, &[row(1, 6)])).reason, Reason::FileState);
+    let file = event_of(world.ok(begin_file(header.clone())));
+    world.ok(upload_part(file, 1, &[row(1, 5)]));
+    assert_eq!(event_of(world.ok(begin_file(header.clone()))), file);
+    world.ok(upload_part(file, 1, &[row(1, 5)]));
+    assert_eq!(world.refused(upload_part(file, 1, &[row(1, 6)])).reason, Reason::FileState);
     assert_eq!(
-        world.refused(upload(file, 2, &[row(1, 6)])).reason,
+        world.refused(upload_part(file, 2, &[row(1, 6)])).reason,
         Reason::Malformed,
         "the firm is in part 1"
     );
-    world.ok(upload(file, 2, &[row(2, 7)]));
+    world.ok(upload_part(file, 2, &[row(2, 7)]));
 
     let forged = FileCommand::Approve { file, header, rows_sha256: [0; 32] };
     assert_eq!(world.refused(Command::File(forged)).reason, Reason::ContentMismatch);
@@ -275,7 +266,7 @@ fn notices_decisions_and_certificates_follow_the_books() {
     let file = world.upload_file(&world.new_header(Certificates, 2025, 1), &[row(1, 900)]);
     let mut world = world.clone().after([world.file_approval(file), Command::ExpireDue]);
     let is_certificate = |bytes: &[u8]| {
-        let what = Event::from_bytes(bytes).unwrap().what;
+        let what = decoded(bytes).what;
         matches!(
             what,
             EventKind::Compliance(ComplianceEvent::ComplianceCertificateIssued {
@@ -290,9 +281,7 @@ fn notices_decisions_and_certificates_follow_the_books() {
 
 #[test]
 fn two_officers_cannot_decide_surrenders_for_a_province() {
-    for (maker, outcome) in
-        [("registry/officer-2", Err(Reason::WrongDeciders)), ("province/42", Ok(()))]
-    {
+    for (maker, outcome) in [(CHECKER, Err(Reason::WrongDeciders)), ("province/42", Ok(()))] {
         let mut world = market();
         let rows = [FirmRow { surrender: 1, ..row(1, 5) }];
         let file = world.upload_file(&world.new_header(SurrenderDecisions, 2025, 1), &rows);
@@ -302,8 +291,7 @@ fn two_officers_cannot_decide_surrenders_for_a_province() {
         else {
             panic!("not proposed")
         };
-        let approved =
-            world.apply_as("registry/officer-1", Command::Approve(approval(proposal, command)));
+        let approved = world.apply_as(OFFICER, Command::Approve(approval(proposal, command)));
         assert_eq!(approved.outcome.map(drop).map_err(|it| it.reason), outcome);
     }
 }

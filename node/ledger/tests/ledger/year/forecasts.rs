@@ -8,8 +8,8 @@ use registry_ledger::{
 };
 
 use super::{
-    FIRM, activity, coal_unit, deduction, emitter, figure, kiln, market_with, month, row,
-    set_factor, verified,
+    FIRM, activity, coal_unit, deduction, emitter, kiln, market_with, month, row, set_factor,
+    verified,
 };
 use crate::compliance::apply;
 use crate::fixture::*;

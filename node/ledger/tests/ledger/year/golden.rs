@@ -7,7 +7,7 @@ use registry_ledger::ComplianceStep::{
 use registry_ledger::{CertificateSubject, Command, FileCommand, ProofCommand};
 
 use super::certificates::{cement_works, intensity, intensity_consent, record_measure};
-use super::{FIRM, deduction, event_of, row, set_factor};
+use super::{FIRM, deduction, row, set_factor};
 use crate::compliance::{apply, approve};
 use crate::fixture::*;
 

@@ -10,10 +10,9 @@ mod golden;
 mod plan;
 
 use registry_ledger::{
-    AccountId, Activity, Command, ComplianceStep, Declaration, EmissionsCommand, Factor, Figure,
+    AccountId, Activity, Command, ComplianceStep, Declaration, EmissionsCommand, Factor,
     FileCommand, FileHeader, FirmRow, Installation, InstallationClass, MarketReceipt, MonthFigures,
-    PART_ROWS_LIMIT, ProofCommand, Quantity, Reason, Receipt, Rejection, Request, RowResult,
-    Signed, YEAR_FROM_FILES,
+    PART_ROWS_LIMIT, ProofCommand, Quantity, Reason, Rejection, Request, RowResult, Signed,
 };
 
 use crate::fixture::*;
@@ -34,10 +33,7 @@ pub(crate) const OTHERS: &[Reason] = &[
 
 /// Returns the market in March 2026. Hubei holds allowances of 2025, and the firm has a signing key.
 fn market() -> World {
-    let mut world = with_provinces();
-    while world.ledger.rules_version() < YEAR_FROM_FILES {
-        activate_next_rules(&mut world);
-    }
+    let world = version_15(with_provinces());
     let (holder, document) = ("firm/1".to_owned(), "key".to_owned());
     let key = Command::Proof(ProofCommand::RegisterKey { holder, key: FIRM_KEY, document });
     world.on("2026-03-02").after([issue_of(OWN, code("CEA-2025"), ISSUED), key])
@@ -51,10 +47,6 @@ fn market_with(installations: &[Installation]) -> World {
         None
     );
     world
-}
-
-fn figure(text: &str) -> Figure {
-    Figure::parse(text, "figure").unwrap()
 }
 
 fn installation(name: &str, class: InstallationClass, capacity: &str) -> Installation {
@@ -113,11 +105,6 @@ fn set_factor(name: &str, of: u32, value: &str) -> Command {
     }))
 }
 
-fn event_of(receipt: Receipt) -> u64 {
-    let MarketReceipt::Recorded { event } = of_market(receipt) else { panic!("no event") };
-    event
-}
-
 fn refusal(result: &RowResult) -> Option<&str> {
     result.refusal.as_ref().map(|(reason, _)| &**reason)
 }
@@ -136,14 +123,9 @@ impl World {
     }
 
     fn upload_file(&mut self, header: &FileHeader, rows: &[FirmRow]) -> u64 {
-        let file = event_of(self.ok(Command::File(FileCommand::Begin(header.clone()))));
+        let file = event_of(self.ok(begin_file(header.clone())));
         for (part, rows) in (1..).zip(rows.chunks(PART_ROWS_LIMIT)) {
-            self.ok(Command::File(FileCommand::Upload {
-                province: hubei(),
-                file,
-                part,
-                rows: rows.to_vec(),
-            }));
+            self.ok(upload_part(file, part, rows));
         }
         file
     }

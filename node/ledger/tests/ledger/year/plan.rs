@@ -5,7 +5,7 @@ use registry_ledger::InstallationClass::{
 };
 use registry_ledger::{Figure, InstallationActivity, Reason, peak_factor, total_emissions};
 
-use super::{activity, figure, market, set_factor};
+use super::{activity, market, set_factor};
 use crate::fixture::*;
 
 fn line(class: InstallationClass, figures: [&str; 4]) -> InstallationActivity {
