@@ -14,7 +14,7 @@ use crate::tests::fixture::*;
 
 #[track_caller]
 fn sound(entries: &[Entry]) -> Auditor {
-    judged(&story(8, entries)).expect("nothing is wrong")
+    sound_under(8, entries)
 }
 
 #[track_caller]

@@ -26,9 +26,7 @@ fn events_out_of_line_are_caught() {
             "bootstraps the registry",
         ),
     ];
-    for (case, steps, what) in &cases {
-        caught(case, steps, what);
-    }
+    all_caught(&cases);
     // An event that is missing leaves a gap.
     let mut steps = life();
     steps.remove(5);
@@ -106,10 +104,8 @@ fn postings_that_do_not_add_up_are_caught() {
             "more moved than there is",
             "HoldingMoved",
             |s| {
-                s.event.postings = vec![
-                    goods(SELLER, PositionPart::Registered, -2_000),
-                    goods(SELLER, PositionPart::Trading, 2_000),
-                ]
+                s.event.postings =
+                    moved(SELLER, PositionPart::Registered, PositionPart::Trading, 2_000)
             },
             "registered CEA-2020 of account 1, in tonnes: expected 0 or more, found -500",
         ),
@@ -185,9 +181,7 @@ fn accounts_banks_and_instruments_are_made_once_and_in_order() {
             "number of items in the event",
         ),
     ];
-    for (case, steps, what) in &cases {
-        caught(case, steps, what);
-    }
+    all_caught(&cases);
 }
 
 /// What no single event can show, for its own postings are checked first.

@@ -6,10 +6,7 @@ use super::money::then;
 use crate::tests::fixture::*;
 
 pub(super) fn allocated(allocation: u64, province: u8, tonnes: i64) -> Change {
-    let postings = vec![
-        goods(POOR, PositionPart::Registered, -tonnes),
-        goods(BUYER, PositionPart::Registered, tonnes),
-    ];
+    let postings = handed_over(POOR, BUYER, tonnes);
     let allocated = AllocationKind::PreAllocation;
     (
         EventKind::Allocated { allocation, province, allocated, document: province_document() },
@@ -18,10 +15,7 @@ pub(super) fn allocated(allocation: u64, province: u8, tonnes: i64) -> Change {
 }
 
 pub(super) fn recalled(allocation: u64, tonnes: i64) -> Change {
-    let postings = vec![
-        goods(SELLER, PositionPart::Registered, -tonnes),
-        goods_pot(cea(), GoodsPot::Recalled, tonnes),
-    ];
+    let postings = retired(SELLER, GoodsPot::Recalled, tonnes);
     let (province, allocated) = (HUBEI, AllocationKind::Recall);
     (
         EventKind::Allocated { allocation, province, allocated, document: province_document() },
@@ -59,10 +53,7 @@ pub(super) fn approved(surrender: u64, of: Instrument, tonnes: i64) -> Change {
 }
 
 pub(super) fn declined(surrender: u64, tonnes: i64) -> Change {
-    let postings = vec![
-        goods(SELLER, PositionPart::PendingOut, -tonnes),
-        goods(SELLER, PositionPart::Registered, tonnes),
-    ];
+    let postings = moved(SELLER, PositionPart::PendingOut, PositionPart::Registered, tonnes);
     (EventKind::SurrenderDeclined { surrender, reason: "year".to_owned() }, postings)
 }
 
@@ -79,10 +70,7 @@ pub(super) fn carried(carry_over: u64, tonnes: i64, net_sold: i64) -> Change {
 }
 
 pub(super) fn cancelled(cancellation: u64, tonnes: i64) -> Change {
-    let postings = vec![
-        goods(SELLER, PositionPart::Registered, -tonnes),
-        goods_pot(cea(), GoodsPot::Cancelled, tonnes),
-    ];
+    let postings = retired(SELLER, GoodsPot::Cancelled, tonnes);
     let (beneficiary, reason) = ("games".to_owned(), "neutral".to_owned());
     (EventKind::UnitsCancelled { cancellation, beneficiary, reason }, postings)
 }
@@ -94,10 +82,7 @@ fn transferred(postings: Vec<Posting>) -> Change {
 
 /// Lives that end with what needs a checker and its approval.
 pub(super) fn controlled() -> Vec<(&'static str, Vec<Step>)> {
-    let one = vec![
-        goods(SELLER, PositionPart::Registered, -1),
-        goods(BUYER, PositionPart::Registered, 1),
-    ];
+    let one = handed_over(SELLER, BUYER, 1);
     vec![
         ("an allocation", prepared_then(&[allocated(1, HUBEI, 100)])),
         ("a recall", prepared_then(&[recalled(1, 40)])),
@@ -160,10 +145,7 @@ fn what_cannot_be_is_caught() {
         let sold_to = date(20_211_217);
         (EventKind::CarriedOver { carry_over, sold_from, sold_to, net_sold, document }, postings)
     };
-    let from_a_firm = vec![
-        goods(SELLER, PositionPart::Registered, -1),
-        goods(BUYER, PositionPart::Registered, 1),
-    ];
+    let from_a_firm = handed_over(SELLER, BUYER, 1);
     let rows: [(&str, Vec<Change>, &str); 22] = [
         (
             "a firm's tonnes",

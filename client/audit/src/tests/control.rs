@@ -5,17 +5,11 @@ use super::{compliance, inclusive};
 use crate::tests::fixture::*;
 
 const FIRST: u64 = 5;
-const HOUR_MS: i64 = 3_600_000;
-
-fn issue() -> Change {
-    let postings = vec![goods(SELLER, PositionPart::Registered, 1), issued(-1)];
-    (EventKind::Issued { document: "letter".to_owned() }, postings)
-}
 
 /// The life, and then a proposal of somebody.
 fn proposed_by(maker: &str, proposal: u64) -> Vec<Step> {
     let mut steps = life();
-    let last = &steps.last().expect("a life").event;
+    let last = last_event(&steps);
     let entry = (last.log_index + 1, last.ledger_time_ms, maker);
     add_event(&mut steps, entry, proposal_of(proposal), vec![]);
     steps
@@ -30,9 +24,9 @@ fn then(actor: &str, what: EventKind) -> Vec<Step> {
 
 /// An issuance that somebody approves as a proposal of somebody.
 fn approval(mut steps: Vec<Step>, actor: &str, what: EventKind, later_ms: i64) -> Vec<Step> {
-    let last = &steps.last().expect("a life").event;
+    let last = last_event(&steps);
     let entry = (last.log_index + 1, last.ledger_time_ms + later_ms, actor);
-    let (issued, postings) = issue();
+    let (issued, postings) = issue(SELLER, 1, "letter");
     add_event(&mut steps, entry, issued, postings);
     add_event(&mut steps, entry, what, vec![]);
     steps
@@ -91,14 +85,11 @@ fn a_checker_approves_once_and_in_time() {
         ),
         ("nothing approved", then(OFFICER, approval_of(FIRST)), "event before an approval"),
     ];
-    for (case, steps, what) in &cases {
-        caught(case, steps, what);
-    }
+    all_caught(&cases);
 }
 
 #[test]
 fn operators_may_approve_what_stands_already() {
-    const OPERATORS: [&str; 2] = ["operator/op-1", "operator/op-2"];
     let approved_by = |maker: &str, checker| {
         let mut steps = proposed_by(maker, FIRST);
         let approved = EventKind::Approved { proposal: FIRST, maker: maker.to_owned() };
@@ -157,7 +148,7 @@ fn what_needs_a_checker_is_approved_in_its_own_entry() {
         let mut alone = so_far.to_vec();
         let last = alone.last().expect("a life").event.clone();
         let entry = (last.log_index, last.ledger_time_ms, OFFICER);
-        add_event(&mut alone, entry, EventKind::HolidaysSet { dates: vec![] }, vec![]);
+        add_event(&mut alone, entry, unrelated_event(), vec![]);
         caught(case, &alone, "required follow-up event: expected Approval");
 
         let mut later = steps.clone();

@@ -8,10 +8,7 @@ use crate::tests::fixture::*;
 
 /// A court freezes all that leaves an account.
 pub(super) fn frozen(account: u64) -> Deed {
-    let target = FreezeTarget::Account { account };
-    let (court, document) = ("court".to_owned(), "order".to_owned());
-    let order = EventKind::Frozen { freeze: 1, target, account, court, document, stayed: vec![] };
-    officer((order, vec![]))
+    officer((account_freeze(account), vec![]))
 }
 
 /// Yesterday was its last usable day.

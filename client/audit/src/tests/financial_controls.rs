@@ -13,7 +13,7 @@ use crate::{Auditor, CashPot, EventKind, PositionPart};
 
 #[track_caller]
 fn sound(entries: &[Entry]) -> Auditor {
-    judged(&story(12, entries)).expect("nothing is wrong")
+    sound_under(12, entries)
 }
 
 #[track_caller]
@@ -38,11 +38,5 @@ fn received(account: u64, fen: i64, reference: &str) -> Entry {
 }
 
 pub(super) fn issuance(tonnes: i64, document: &str) -> Entry {
-    let lines = vec![goods(SELLER, PositionPart::Registered, tonnes), issued(-tonnes)];
-    officers((EventKind::Issued { document: document.to_owned() }, lines))
-}
-
-fn fee(fen: i64) -> Change {
-    let lines = vec![cash(BUYER, 102, -fen), pot(102, CashPot::Fees, fen)];
-    (EventKind::FeeCharged { document: document() }, lines)
+    officers(issue(SELLER, tonnes, document))
 }

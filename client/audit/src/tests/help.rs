@@ -7,39 +7,33 @@ use super::compliance::{applied, approved, corrected};
 use super::dated_parameters::{assert_listed, expired, frozen};
 use crate::tests::fixture::*;
 
-/// Was loaded with 300 t registered.
-const HELPER: u64 = 4;
-
 fn asked_of(helper: u64, surrender: u64, instrument: Instrument, tonnes: i64) -> Deed {
-    let (account, province, year) = (SELLER, HUBEI, 2020);
-    let what =
-        EventKind::HelpAsked { surrender, account, helper, province, year, instrument, tonnes };
-    ("firm/1", (what, vec![]), 0)
+    ("firm/1", help_request(surrender, helper, instrument, tonnes), 0)
 }
 
 pub(super) fn asked(surrender: u64) -> Deed {
-    asked_of(HELPER, surrender, cea(), 200)
+    asked_of(LOADED, surrender, cea(), 200)
 }
 
 pub(super) fn given(surrender: u64) -> Deed {
     let what = EventKind::HelpGiven { surrender, account: SELLER };
-    ("firm/4", (what, moved(HELPER, Registered, PendingOut, 200)), 0)
+    ("firm/4", (what, moved(LOADED, Registered, PendingOut, 200)), 0)
 }
 
 pub(super) fn accepted(surrender: u64) -> Deed {
     let postings =
-        vec![goods(HELPER, PendingOut, -200), goods_pot(cea(), GoodsPot::Surrendered, 200)];
+        vec![goods(LOADED, PendingOut, -200), goods_pot(cea(), GoodsPot::Surrendered, 200)];
     (PROVINCE, (EventKind::HelpApproved { surrender, account: SELLER }, postings), 0)
 }
 
 /// Before the helper has given.
 pub(super) fn refused(surrender: u64) -> Deed {
-    let (account, helper, reason) = (SELLER, HELPER, "no".to_owned());
+    let (account, helper, reason) = (SELLER, LOADED, "no".to_owned());
     ("firm/4", (EventKind::HelpDeclined { surrender, account, helper, reason }, vec![]), 0)
 }
 
 pub(super) fn given_back(surrender: u64) -> Deed {
-    by(PROVINCE, posting(refused(surrender), moved(HELPER, PendingOut, Registered, 200)))
+    by(PROVINCE, posting(refused(surrender), moved(LOADED, PendingOut, Registered, 200)))
 }
 
 fn posting((actor, (what, _), later_ms): Deed, postings: Vec<Posting>) -> Deed {
@@ -52,7 +46,7 @@ fn help_counts_for_the_firm_once_it_is_given() {
         (vec![asked(1)], 0, 0),
         (vec![by(OFFICER, asked(1)), given(1)], 0, 200),
         (vec![frozen(SELLER), asked(1), given(1), accepted(1)], 200, 0),
-        (vec![asked(1), given(1), frozen(HELPER), accepted(1)], 200, 0),
+        (vec![asked(1), given(1), frozen(LOADED), accepted(1)], 200, 0),
         (vec![asked(1), given(1), given_back(1)], 0, 0),
         (vec![asked(1), refused(1), asked(2), by("firm/1", refused(2))], 0, 0),
         (vec![asked(1), by(OFFICER, refused(1))], 0, 0),
@@ -82,8 +76,8 @@ fn help_that_cannot_be_is_caught() {
         ("of itself", vec![asked_of(SELLER, 1, cea(), 1)], "another holder"),
         ("of a province", vec![asked_of(POOR, 1, cea(), 1)], "not a province"),
         ("of nobody", vec![asked_of(99, 1, cea(), 1)], "one of the 5 accounts"),
-        ("for nothing", vec![asked_of(HELPER, 1, cea(), 0)], "requested quantity is positive"),
-        ("for reductions", vec![asked_of(HELPER, 1, code("CCER"), 1)], "an allowance"),
+        ("for nothing", vec![asked_of(LOADED, 1, cea(), 0)], "requested quantity is positive"),
+        ("for reductions", vec![asked_of(LOADED, 1, code("CCER"), 1)], "an allowance"),
         ("another province", vec![officer(assigned(SELLER, 31)), asked(1)], "province of account"),
         ("another vintage", vec![other_vintages(DAY), asked(1)], "vintage for 2020"),
         ("more than is left", vec![own(1, 801), asked(2)], "at most 1000"),
@@ -92,9 +86,9 @@ fn help_that_cannot_be_is_caught() {
         ("given after a no", vec![asked(1), refused(1), given(1)], waits),
         ("given by an officer", vec![asked(1), by(OFFICER, given(1))], "expected firm/4"),
         ("given for another", vec![asked(1), for_buyer], "firm whose obligation"),
-        ("given less", vec![asked(1), gives(HELPER, 199)], "quantity of surrender 1"),
+        ("given less", vec![asked(1), gives(LOADED, 199)], "quantity of surrender 1"),
         ("the firm's tonnes", vec![asked(1), gives(SELLER, 200)], "quantity of surrender 1"),
-        ("given though frozen", vec![asked(1), frozen(HELPER), given(1)], "account 4 is frozen"),
+        ("given though frozen", vec![asked(1), frozen(LOADED), given(1)], "account 4 is frozen"),
         ("no room since", vec![asked(1), own(2, 801), given(1)], "at most 1000"),
         ("unusable since", vec![asked(1), expired(cea()), given(1)], "last usable day"),
         ("given late", vec![other_vintages(DAY + 1), asked(1), next_day(given(1))], "vintage for"),

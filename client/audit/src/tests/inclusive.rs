@@ -8,7 +8,6 @@ use crate::inclusive::PersonsCompared;
 use crate::tests::fixture::*;
 
 const PLATFORM: &str = "platform/sh-carbon";
-const HOUR_MS: i64 = 3_600_000;
 
 fn owner(number: u8) -> [u8; 16] {
     [number; 16]
@@ -43,7 +42,7 @@ fn credited(batch: u64, grams: i64) -> Deed {
 }
 
 fn burned(voucher: u64, account: u64, grams: i64) -> Deed {
-    let expires_at_ms = life().last().expect("a life").event.ledger_time_ms + HOUR_MS;
+    let expires_at_ms = last_event(&life()).ledger_time_ms + HOUR_MS;
     let what = EventKind::VoucherIssued {
         voucher,
         account,
@@ -190,7 +189,7 @@ fn a_node_with_other_persons_or_grams_is_caught() {
     assert!(!platforms(wire::Platform { burned_grams: 99, ..platform.clone() }));
     assert!(!platforms(wire::Platform { quota_grams: 2_000, ..platform }));
 
-    let now = life().last().expect("a life").event.ledger_time_ms;
+    let now = last_event(&life()).ledger_time_ms;
     let voucher =
         |voucher_id: u32, quantity_grams: i64, amount: &str, closed_at_ms| wire::Voucher {
             voucher_id,

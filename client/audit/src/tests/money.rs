@@ -8,28 +8,20 @@ use crate::tests::fixture::*;
 const BANK: u64 = 102;
 
 fn avail(fen: i64) -> Posting {
-    Posting::Cash { account: BUYER, bank: BANK, part: CashPart::Available, fen }
+    cash(BUYER, BANK, fen)
 }
 
 fn pending(fen: i64) -> Posting {
-    Posting::Cash { account: BUYER, bank: BANK, part: CashPart::PendingOut, fen }
+    pending_out(BUYER, BANK, fen)
 }
 
 fn pot(pot: CashPot, fen: i64) -> Posting {
     Posting::CashPot { bank: BANK, pot, fen }
 }
 
-fn document() -> String {
-    "bill 7".to_owned()
-}
-
 /// The life with these events behind it.
 pub(super) fn then(more: &[Change]) -> Vec<Step> {
-    let mut steps = life();
-    for (what, postings) in more.iter().cloned() {
-        go_on(&mut steps, OFFICER, what, postings, 0);
-    }
-    steps
+    after_changes(life(), more)
 }
 
 fn asked() -> Change {
@@ -96,14 +88,7 @@ fn money_in_the_wrong_place_is_caught() {
             vec![(EventKind::WithdrawalRequested { withdrawal: 1 }, vec![avail(-1), other(1)])],
             "postings",
         ),
-        (
-            "more than there is",
-            vec![(
-                EventKind::FeeCharged { document: document() },
-                vec![avail(-too_much), pot(CashPot::Fees, too_much)],
-            )],
-            "available money of account",
-        ),
+        ("more than there is", vec![fee(too_much)], "available money of account"),
         (
             "a fee into the reserve",
             vec![(

@@ -14,18 +14,14 @@ use crate::tests::fixture::*;
 
 const EVENTS: u64 = 2_500;
 
-fn trade(number: u64) -> TradeLine {
+fn block(number: u64) -> TradeLine {
     TradeLine {
-        number,
         way: TradeWay::Block,
-        instrument: cea(),
-        buyer: BUYER,
-        seller: SELLER,
-        buyer_bank: 102,
         seller_bank: 102,
         tonnes: 1,
         price_fen: 4_300,
         traded_at_ms: 0,
+        ..trade(number, BUYER)
     }
 }
 
@@ -67,7 +63,7 @@ async fn a_thousand_events_with_a_trade_each_cost_two_round_trips() {
             let last = request.after_sequence + u64::from(request.page_size);
             let records = (request.after_sequence + 1..=last).map(|sequence| wire::TradeRecord {
                 sequence,
-                trade: Some(trade(sequence).to_wire()),
+                trade: Some(block(sequence).to_wire()),
                 ..Default::default()
             });
             let trades = records.collect();
@@ -79,7 +75,7 @@ async fn a_thousand_events_with_a_trade_each_cost_two_round_trips() {
     for number in 1..=EVENTS {
         let told = feed.next_through(EVENTS).await.expect("an answer").expect("an event");
         assert_eq!(told.wire.event, number);
-        assert_eq!(told.trades.expect("an answer"), [trade(number)]);
+        assert_eq!(told.trades.expect("an answer"), [block(number)]);
     }
     assert!(feed.next_through(EVENTS).await.expect("an answer").is_none());
     assert_eq!(calls.load(Ordering::Relaxed), 6);

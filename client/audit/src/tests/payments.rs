@@ -9,7 +9,7 @@ const BANK: u64 = 102;
 /// The life under a version of the rules, with these bookings behind it, each with the
 /// reference of a payment in the same log entry.
 fn paid(version: u32, bookings: Vec<(Change, &str)>) -> Vec<Step> {
-    let mut steps = (2..=version).fold(life(), activated);
+    let mut steps = life_under(version);
     for ((what, postings), reference) in bookings {
         go_on(&mut steps, OFFICER, what, postings, 0);
         refer(&mut steps, OFFICER, BANK, reference);
@@ -18,7 +18,7 @@ fn paid(version: u32, bookings: Vec<(Change, &str)>) -> Vec<Step> {
 }
 
 fn refer(steps: &mut Vec<Step>, actor: &str, bank: u64, reference: &str) {
-    let last = &steps.last().expect("a life").event;
+    let last = last_event(steps);
     let entry = (last.log_index, last.ledger_time_ms, actor);
     let what = EventKind::PaymentReferenced { bank, reference: reference.to_owned() };
     add_event(steps, entry, what, vec![]);

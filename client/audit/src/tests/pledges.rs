@@ -2,16 +2,11 @@
 
 mod proofs;
 
-use registry_core::formats::TradesHasher;
-
 use super::super::*;
+use crate::PositionPart::{Frozen, Pledged, Registered, Trading};
 use crate::tests::fixture::*;
 
 const FIRM: &str = "firm/1";
-const BANK: &str = "bank/102";
-/// The life's second day; it is open.
-const NEXT_DAY: u32 = 20_211_217;
-const HOUR_MS: i64 = 3_600_000;
 /// 2022-07-02 in Beijing: a day past maturity and the time to cure.
 const LATE_MS: i64 = 1_656_700_000_000;
 
@@ -31,19 +26,15 @@ impl Story {
 
     /// With this version of the rules in force.
     fn under(version: u32) -> Self {
-        let steps = (2..=version).fold(life(), activated);
-        let last = &steps.last().expect("a life").event;
+        let steps = life_under(version);
+        let last = last_event(&steps);
         let (now_ms, log_index) = (last.ledger_time_ms, last.log_index);
-        let proposals = steps.iter().filter(|step| step.event.what.name() == "Proposed").count();
-        Self { steps, now_ms, log_index, proposals: proposals as u64 }
+        Self { proposals: next_proposal(&steps) - 1, steps, now_ms, log_index }
     }
 
     fn push(&mut self, actor: &str, what: EventKind, postings: Vec<Posting>, trades: &[TradeLine]) {
-        let number = self.steps.len() as u64 + 1;
-        let (log_index, ledger_time_ms) = (self.log_index, self.now_ms);
-        let (actor, salt) = (actor.to_owned(), salt(&self.steps, &what));
-        let event = Event { number, log_index, ledger_time_ms, actor, what, postings, salt };
-        self.steps.push(Step { event, trades: trades.to_vec() });
+        add_event(&mut self.steps, (self.log_index, self.now_ms, actor), what, postings);
+        self.steps.last_mut().expect("it was just added").trades = trades.to_vec();
     }
 
     /// In an entry of its own.
@@ -88,9 +79,7 @@ impl Story {
     /// After one trade at this price.
     fn closed_at(mut self, price_fen: i64) -> Self {
         let trade = TradeLine { price_fen, ..trade(31, BUYER) };
-        let mut hasher = TradesHasher::new("2021-12-17").expect("a date");
-        hasher.add(&trade.to_wire()).expect("a trade");
-        let (date, trades_sha256) = (date(NEXT_DAY), hasher.finish());
+        let (date, trades_sha256) = (date(OPEN_DAY), trades_sha256(OPEN_DAY, &[trade]));
         self.log_index += 1;
         let taken = EventKind::TradesAccepted { date, chunk: 1, first: 1, count: 1, trades_sha256 };
         self.push("exchange/sh", taken, vec![], &[trade]);
@@ -109,16 +98,14 @@ impl Story {
         self.log_index += 1;
         let sold = EventKind::PledgedSold {
             parties: parties(),
-            date: date(NEXT_DAY),
+            date: date(OPEN_DAY),
             trade: 21,
             tonnes,
             left: 100 - tonnes,
         };
-        let way = moved(PositionPart::Pledged, PositionPart::Trading, tonnes);
+        let way = moved(SELLER, Pledged, Trading, tonnes);
         self.push("exchange/sh", sold, way, &[]);
-        let mut hasher = TradesHasher::new("2021-12-17").expect("a date");
-        hasher.add(&trade.to_wire()).expect("a trade");
-        let (date, trades_sha256) = (date(NEXT_DAY), hasher.finish());
+        let (date, trades_sha256) = (date(OPEN_DAY), trades_sha256(OPEN_DAY, &[trade]));
         let settled = EventKind::TradesSettled { date, first: 1, count: 1, trades_sha256 };
         self.push("exchange/sh", settled, vec![], &[trade]);
         self
@@ -127,7 +114,7 @@ impl Story {
     fn paid(self, fen: i64, disposed: bool, rest: i64) -> Self {
         let mut lines = vec![cash(SELLER, 102, -fen), pot(102, CashPot::Proceeds, fen)];
         if rest > 0 {
-            lines.extend(moved(PositionPart::Pledged, PositionPart::Registered, rest));
+            lines.extend(moved(SELLER, Pledged, Registered, rest));
         }
         self.and(
             "exchange/sh",
@@ -141,16 +128,12 @@ pub(super) fn parties() -> PledgeParties {
     PledgeParties { pledge: 1, pledgor: SELLER, pledgee: 102 }
 }
 
-pub(super) fn moved(from: PositionPart, to: PositionPart, tonnes: i64) -> Vec<Posting> {
-    vec![goods(SELLER, from, -tonnes), goods(SELLER, to, tonnes)]
-}
-
 pub(super) fn taken(tonnes: i64) -> Vec<Posting> {
-    moved(PositionPart::Registered, PositionPart::Pledged, tonnes)
+    moved(SELLER, Registered, Pledged, tonnes)
 }
 
 pub(super) fn back(tonnes: i64) -> Vec<Posting> {
-    moved(PositionPart::Pledged, PositionPart::Registered, tonnes)
+    moved(SELLER, Pledged, Registered, tonnes)
 }
 
 /// 100 t at 43.10 for a loan of 1,000 yuan at half of it.
@@ -208,12 +191,12 @@ pub(super) fn release(tonnes: i64, left: i64, document: &str) -> EventKind {
 }
 
 fn called(price_fen: i64, now_ms: i64) -> EventKind {
-    let (date, cure_deadline_ms) = (date(NEXT_DAY), now_ms + 24 * HOUR_MS);
+    let (date, cure_deadline_ms) = (date(OPEN_DAY), now_ms + 24 * HOUR_MS);
     EventKind::MarginCalled { parties: parties(), price_fen, date, cure_deadline_ms }
 }
 
 fn cured(price_fen: i64) -> EventKind {
-    EventKind::MarginCured { parties: parties(), price_fen, date: date(NEXT_DAY) }
+    EventKind::MarginCured { parties: parties(), price_fen, date: date(OPEN_DAY) }
 }
 
 fn margin_call() -> Story {
@@ -253,7 +236,7 @@ pub(super) fn other(tonnes: i64) -> OtherTonnes {
 }
 
 fn other_offered(tonnes: i64) -> Story {
-    let way = moved(PositionPart::Trading, PositionPart::Pledged, tonnes);
+    let way = moved(SELLER, Trading, Pledged, tonnes);
     let what = EventKind::SubstitutionOffered { parties: parties(), other: other(tonnes) };
     active().by(FIRM, what, way)
 }
@@ -267,9 +250,7 @@ fn other_ended() -> EventKind {
 }
 
 fn frozen(target: FreezeTarget, stayed: Vec<PledgeParties>) -> EventKind {
-    let text = |text: &str| text.to_owned();
-    let (court, document) = (text("court"), text("order"));
-    EventKind::Frozen { freeze: 1, target, account: SELLER, court, document, stayed }
+    court_order(1, SELLER, target, stayed)
 }
 
 fn second_freeze(target: FreezeTarget) -> EventKind {
@@ -287,9 +268,9 @@ fn lifted(stayed: Vec<PledgeParties>) -> EventKind {
 
 fn seized(registered: i64, trading: i64) -> Vec<Posting> {
     vec![
-        goods(SELLER, PositionPart::Registered, -registered),
-        goods(SELLER, PositionPart::Trading, -trading),
-        goods(SELLER, PositionPart::Frozen, registered + trading),
+        goods(SELLER, Registered, -registered),
+        goods(SELLER, Trading, -trading),
+        goods(SELLER, Frozen, registered + trading),
     ]
 }
 
@@ -305,10 +286,7 @@ fn executed(freeze: u64) -> EventKind {
 }
 
 fn to_buyer(tonnes: i64) -> Vec<Posting> {
-    vec![
-        goods(SELLER, PositionPart::Frozen, -tonnes),
-        goods(BUYER, PositionPart::Registered, tonnes),
-    ]
+    vec![goods(SELLER, Frozen, -tonnes), goods(BUYER, Registered, tonnes)]
 }
 
 /// 400 t registered, 600 t trading and a stay over the 100 t that are pledged.
@@ -357,15 +335,11 @@ fn lives_of_pledges_and_freezes_add_up() {
     let declined = EventKind::PledgeDeclined { parties: parties() };
     let expired = EventKind::PledgeExpired { parties: parties() };
     let later = offered().now_ms + HOUR_MS;
-    let until =
-        EventKind::UsableUntilSet { instrument: cea(), usable_until: Some(date(20_220_630)) };
+    let until = usable_until(20_220_630);
     let stories = [
         ("declined", accepted().by(FIRM, declined.clone(), back(100))),
         ("expired", offered().at(later).by("node/11", expired, back(100))),
-        (
-            "added to",
-            active().by(FIRM, add(5), moved(PositionPart::Trading, PositionPart::Pledged, 5)),
-        ),
+        ("added to", active().by(FIRM, add(5), moved(SELLER, Trading, Pledged, 5))),
         (
             "released in parts",
             active().by(BANK, release(40, 60, ""), back(40)).by(BANK, release(60, 0, ""), back(60)),
@@ -374,11 +348,7 @@ fn lives_of_pledges_and_freezes_add_up() {
         ("other tonnes taken", other_offered(90).by(BANK, substituted(), back(100))),
         (
             "other tonnes refused",
-            other_offered(90).by(
-                BANK,
-                other_ended(),
-                moved(PositionPart::Pledged, PositionPart::Trading, 90),
-            ),
+            other_offered(90).by(BANK, other_ended(), moved(SELLER, Pledged, Trading, 90)),
         ),
         (
             "usable until maturity",
@@ -392,10 +362,7 @@ fn lives_of_pledges_and_freezes_add_up() {
             stayed()
                 .controlled(executed(1), to_buyer(300))
                 .controlled(executed(1), to_buyer(250))
-                .controlled(
-                    lifted(vec![parties()]),
-                    moved(PositionPart::Frozen, PositionPart::Trading, 450),
-                ),
+                .controlled(lifted(vec![parties()]), moved(SELLER, Frozen, Trading, 450)),
         ),
         (
             "executed in full",
@@ -426,7 +393,7 @@ fn lives_of_pledges_and_freezes_add_up() {
     let lines = vec![pot(102, CashPot::Proceeds, -90_000), pot(102, CashPot::Withdrawn, 90_000)];
     let auditor = right("taken", &proceeds.by(BANK, EventKind::ProceedsTaken {}, lines));
     assert_eq!(auditor.books.banks[&102].pot(CashPot::Proceeds), 0);
-    assert_eq!(auditor.books.tonnes(SELLER, cea(), PositionPart::Pledged), 0);
+    assert_eq!(auditor.books.tonnes(SELLER, cea(), Pledged), 0);
 }
 
 #[test]
@@ -437,12 +404,11 @@ fn margin_is_called_and_cured_exactly_when_the_close_demands_it() {
     let story = margin_call().by(FIRM, add(3), taken(3));
     right("cured", &story.clone().and(FIRM, cured(3_900), vec![]));
     right("2 t are too few", &margin_call().by(FIRM, add(2), taken(2)));
-    let holiday = EventKind::HolidaysSet { dates: vec![] };
     let now_ms = active().now_ms;
     let cases = [
         (
             "no call",
-            active().closed_at(3_900).by(OFFICER, holiday.clone(), vec![]),
+            active().closed_at(3_900).by(OFFICER, unrelated_event(), vec![]),
             "required follow-up event",
         ),
         (
@@ -450,7 +416,11 @@ fn margin_is_called_and_cured_exactly_when_the_close_demands_it() {
             active().closed_at(4_000).and("exchange/sh", called(4_000, now_ms), vec![]),
             "required follow-up event",
         ),
-        ("no cure", story.clone().by(OFFICER, holiday, vec![]), "required follow-up event"),
+        (
+            "no cure",
+            story.clone().by(OFFICER, unrelated_event(), vec![]),
+            "required follow-up event",
+        ),
         (
             "a cure of too few tonnes",
             margin_call().by(FIRM, add(2), taken(2)).and(FIRM, cured(3_900), vec![]),
@@ -498,23 +468,21 @@ fn offers_keep_to_the_terms_that_are_possible() {
         &Story::new().at(late).by(FIRM, offer(|_| {}), taken(100)).steps,
         "ten days",
     );
-    let until =
-        EventKind::UsableUntilSet { instrument: cea(), usable_until: Some(date(20_220_629)) };
+    let until = usable_until(20_220_629);
     let spoiled = Story::new().by(OFFICER, until, vec![]).by(FIRM, offer(|_| {}), taken(100));
     caught("an old vintage", &spoiled.steps, "usable until the loan matures");
     // Usable on the day of maturity, and not any more when it is overdue.
-    let until =
-        EventKind::UsableUntilSet { instrument: cea(), usable_until: Some(date(20_220_701)) };
+    let until = usable_until(20_220_701);
     let overdue = active().by(OFFICER, until, vec![]);
     let overdue = overdue.at(Story::new().now_ms + 220 * 24 * HOUR_MS);
     let other = EventKind::SubstitutionOffered { parties: parties(), other: other(90) };
-    let way = moved(PositionPart::Trading, PositionPart::Pledged, 90);
+    let way = moved(SELLER, Trading, Pledged, 90);
     let spoiled = overdue.by(FIRM, other, way);
     caught("an old vintage for an overdue loan", &spoiled.steps, "usable until the loan matures");
     caught("a number twice", &offered().by(FIRM, offer(|_| {}), taken(100)).steps, "new pledge");
     caught("by another", &Story::new().by(BANK, offer(|_| {}), taken(100)).steps, "acting party");
     caught("fewer held", &Story::new().by(FIRM, offer(|_| {}), taken(99)).steps, "postings");
-    let elsewhere = moved(PositionPart::Trading, PositionPart::Pledged, 100);
+    let elsewhere = moved(SELLER, Trading, Pledged, 100);
     caught("from elsewhere", &Story::new().by(FIRM, offer(|_| {}), elsewhere).steps, "postings");
 }
 
@@ -525,7 +493,7 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
     let expired = || EventKind::PledgeExpired { parties: parties() };
     let stranger = PledgeParties { pledgee: 103, ..parties() };
     let lapsed = || offered().at(later);
-    let back_to_trading = moved(PositionPart::Pledged, PositionPart::Trading, 90);
+    let back_to_trading = moved(SELLER, Pledged, Trading, 90);
     let cases = [
         ("active before it is accepted", offered().controlled(activate(), vec![]), STATE),
         ("accepted twice", accepted().by(BANK, accept(), vec![]), STATE),
@@ -547,7 +515,7 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
             "declined by nobody",
             offered().by(OFFICER, EventKind::PledgeDeclined { parties: parties() }, back(100)).by(
                 OFFICER,
-                EventKind::HolidaysSet { dates: vec![] },
+                unrelated_event(),
                 vec![],
             ),
             "required follow-up event",
@@ -603,7 +571,7 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
             "ended by nobody",
             other_offered(90).by("node/11", other_ended(), back_to_trading).by(
                 OFFICER,
-                EventKind::HolidaysSet { dates: vec![] },
+                unrelated_event(),
                 vec![],
             ),
             "required follow-up event",
@@ -636,10 +604,9 @@ fn what_needs_a_checker_is_approved_in_its_own_entry() {
     ];
     for (case, story) in &alone {
         right(case, &story.clone().approved());
-        let holiday = EventKind::HolidaysSet { dates: vec![] };
         caught(
             case,
-            &story.clone().and(OFFICER, holiday, vec![]).steps,
+            &story.clone().and(OFFICER, unrelated_event(), vec![]).steps,
             "required follow-up event",
         );
         let approved = EventKind::Approved { proposal: story.proposals, maker: MAKER.to_owned() };
@@ -654,7 +621,6 @@ fn what_needs_a_checker_is_approved_in_its_own_entry() {
 fn what_a_sale_brings_goes_to_the_pledgee_as_far_as_its_claim() {
     let wrong_bank = TradeLine { seller_bank: 103, ..sold(21) };
     let wrong_number = TradeLine { number: 22, ..sold(21) };
-    let none = EventKind::HolidaysSet { dates: vec![] };
     let taken = vec![pot(102, CashPot::Proceeds, -1), pot(102, CashPot::Withdrawn, 1)];
     let cases = [
         (
@@ -694,7 +660,7 @@ fn what_a_sale_brings_goes_to_the_pledgee_as_far_as_its_claim() {
         ("paid without a sale", enforcing().paid(1, false, 0), "proceeds"),
         (
             "not paid",
-            enforcing().sale(21, sold(21)).by(OFFICER, none, vec![]),
+            enforcing().sale(21, sold(21)).by(OFFICER, unrelated_event(), vec![]),
             "required follow-up event",
         ),
         (
@@ -710,30 +676,12 @@ fn what_a_sale_brings_goes_to_the_pledgee_as_far_as_its_claim() {
 
 #[test]
 fn freezes_take_what_is_free_first_and_give_it_back() {
-    let of_pledge = |account: u64| EventKind::Frozen {
-        freeze: 1,
-        target: FreezeTarget::Pledge { pledge: 1 },
-        account,
-        court: "court".to_owned(),
-        document: "order".to_owned(),
-        stayed: vec![parties()],
-    };
+    let of_pledge =
+        |account| court_order(1, account, FreezeTarget::Pledge { pledge: 1 }, vec![parties()]);
     right("a pledge", &active().controlled(of_pledge(SELLER), vec![]));
-    let some =
-        vec![goods(SELLER, PositionPart::Trading, -50), goods(SELLER, PositionPart::Frozen, 50)];
-    let to_trading = moved(PositionPart::Registered, PositionPart::Trading, 1);
-    let asked = vec![
-        cash(BUYER, 102, -1),
-        Posting::Cash { account: BUYER, bank: 102, part: CashPart::PendingOut, fen: 1 },
-    ];
-    let buyer_frozen = EventKind::Frozen {
-        freeze: 1,
-        target: FreezeTarget::Account { account: BUYER },
-        account: BUYER,
-        court: "court".to_owned(),
-        document: "order".to_owned(),
-        stayed: vec![],
-    };
+    let some = moved(SELLER, Trading, Frozen, 50);
+    let to_trading = moved(SELLER, Registered, Trading, 1);
+    let asked = set_aside(BUYER, 102, 1);
     let all = || frozen(tonnes(1_050), vec![parties()]);
     let cases = [
         (
@@ -800,7 +748,7 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
         ),
         (
             "withdrawn though frozen",
-            Story::new().controlled(buyer_frozen, vec![]).by(
+            Story::new().controlled(account_freeze(BUYER), vec![]).by(
                 "firm/2",
                 EventKind::WithdrawalRequested { withdrawal: 1 },
                 asked,
@@ -828,21 +776,15 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
 #[test]
 fn a_court_takes_no_more_than_its_freeze_holds() {
     let two = || {
-        let ten = vec![
-            goods(SELLER, PositionPart::Registered, -10),
-            goods(SELLER, PositionPart::Frozen, 10),
-        ];
-        let five = vec![
-            goods(SELLER, PositionPart::Registered, -5),
-            goods(SELLER, PositionPart::Frozen, 5),
-        ];
+        let ten = moved(SELLER, Registered, Frozen, 10);
+        let five = moved(SELLER, Registered, Frozen, 5);
         active()
             .controlled(frozen(tonnes(10), vec![]), ten)
             .controlled(second_freeze(tonnes(5)), five)
     };
     right("of two", &two().controlled(executed(1), to_buyer(10)));
     let to = |account, part, tonnes: i64| {
-        vec![goods(SELLER, PositionPart::Frozen, -tonnes), goods(account, part, tonnes)]
+        vec![goods(SELLER, Frozen, -tonnes), goods(account, part, tonnes)]
     };
     let of_another = EventKind::FreezeExecuted {
         freeze: 1,
@@ -856,9 +798,8 @@ fn a_court_takes_no_more_than_its_freeze_holds() {
         document: " ".to_owned(),
         document_sha256: [3; 32],
     };
-    let taken_back =
-        || vec![goods(BUYER, PositionPart::Registered, -1), goods(SELLER, PositionPart::Frozen, 1)];
-    let registered = PositionPart::Registered;
+    let taken_back = || vec![goods(BUYER, Registered, -1), goods(SELLER, Frozen, 1)];
+    let registered = Registered;
     let cases = [
         (
             "more than it holds",
@@ -894,11 +835,7 @@ fn a_court_takes_no_more_than_its_freeze_holds() {
             "receiver differs",
         ),
         ("to nobody", two().controlled(executed(1), to(99, registered, 1)), "account"),
-        (
-            "into trading",
-            two().controlled(executed(1), to(BUYER, PositionPart::Trading, 1)),
-            "postings",
-        ),
+        ("into trading", two().controlled(executed(1), to(BUYER, Trading, 1)), "postings"),
         ("nothing", two().controlled(executed(1), vec![]), "postings"),
         ("backwards", two().controlled(executed(1), taken_back()), "receiver differs"),
         (
@@ -948,7 +885,7 @@ fn a_trade_is_held_for_what_stands_in_its_way() {
 
 /// Offered for three days; the loan is due on the next one.
 fn offered_for_short_loan(version: u32) -> Story {
-    let mut offer = offer(|terms| terms.maturity = date(NEXT_DAY));
+    let mut offer = offer(|terms| terms.maturity = date(OPEN_DAY));
     let EventKind::PledgeProposed { expires_at_ms, .. } = &mut offer else { unreachable!() };
     *expires_at_ms += 71 * HOUR_MS;
     Story::under(version).by(FIRM, offer, taken(100))

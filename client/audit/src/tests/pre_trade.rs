@@ -1,24 +1,15 @@
 //! Reservations for orders, which version 14 of the rules introduced.
 
 use super::account_lifecycle::stories::frozen;
-use super::pledges;
 use crate::PositionPart::{Registered, Trading};
 use crate::tests::fixture::*;
-use crate::{Auditor, CashPot, EventKind, Reader, RestrictionScope, Wire as _};
+use crate::{Auditor, EventKind, RestrictionScope};
 
-const EXCHANGE: &str = "exchange/sh";
 const UNCOVERED: &str = "has for its reservation";
 
-/// Also asserts that the books survive being saved and read.
 #[track_caller]
-fn sound(entries: &[Entry]) {
-    let saved = |auditor: &Auditor| {
-        let mut bytes = Vec::new();
-        auditor.put(&mut bytes);
-        bytes
-    };
-    let bytes = saved(&judged(&story(14, entries)).expect("nothing is wrong"));
-    assert!(saved(&Reader::new(&bytes).read().expect("books of this release")) == bytes);
+fn sound(entries: &[Entry]) -> Auditor {
+    sound_under(14, entries)
 }
 
 #[track_caller]
@@ -49,12 +40,7 @@ fn ended(expired: bool, accounts: &[u64]) -> Entry {
 }
 
 fn moved_out(tonnes: i64) -> Entry {
-    alone(A, (EventKind::HoldingMoved {}, pledges::moved(Trading, Registered, tonnes)))
-}
-
-fn fee(fen: i64) -> Entry {
-    let postings = vec![cash(BUYER, 102, -fen), pot(102, CashPot::Fees, fen)];
-    alone(OFFICER, (EventKind::FeeCharged { document: document() }, postings))
+    alone(A, (EventKind::HoldingMoved {}, moved(SELLER, Trading, Registered, tonnes)))
 }
 
 #[test]
@@ -72,9 +58,9 @@ fn only_the_exchange_reserves_and_only_what_the_account_may_trade() {
 
 #[test]
 fn an_outflow_leaves_what_is_reserved() {
-    sound(&[sale(500), moved_out(100), purchase(3_000_000), fee(706_200)]);
+    sound(&[sale(500), moved_out(100), purchase(3_000_000), alone(OFFICER, fee(706_200))]);
     forged(&[sale(500), moved_out(101)], UNCOVERED);
-    forged(&[purchase(3_000_000), fee(706_201)], UNCOVERED);
+    forged(&[purchase(3_000_000), alone(OFFICER, fee(706_201))], UNCOVERED);
 }
 
 #[test]

@@ -24,14 +24,9 @@ fn change(account: u64, from: &str, to: &str) -> EventKind {
     }
 }
 
-/// Under the rules that let holders change.
-fn market() -> Vec<Step> {
-    (2..=6).fold(life(), activated)
-}
-
 /// Both have another name and code, and later another name again.
 fn renamed() -> Vec<Step> {
-    let mut steps = market();
+    let mut steps = life_under(6);
     for account in RENAMED {
         let first = format!("Firm {account}");
         go_on(&mut steps, OFFICER, change(account, &first, "Firm A"), vec![], 500);
@@ -76,7 +71,7 @@ async fn a_former_name_that_was_never_had_is_caught() {
         assert!(finding.contains("former credit code and name"), "{finding}");
     }
     // One that was loaded, by the hash of all that were loaded with it.
-    let mut steps = market();
+    let mut steps = life_under(6);
     go_on(&mut steps, OFFICER, change(5, "Firm C", "Firm B"), vec![], 500);
     let mut node = held_after(&steps);
     node.accounts[4].name = "Firm B".to_owned();
@@ -87,8 +82,8 @@ async fn a_former_name_that_was_never_had_is_caught() {
 
 #[test]
 fn one_officer_alone_renames_nobody() {
-    let mut steps = market();
-    let last = &steps.last().expect("a life").event;
+    let mut steps = life_under(6);
+    let last = last_event(&steps);
     let entry = (last.log_index + 1, last.ledger_time_ms, OFFICER);
     add_event(&mut steps, entry, change(SELLER, "Firm 1", "Firm A"), vec![]);
     let later = (entry.0 + 1, entry.1, OFFICER);
@@ -99,7 +94,7 @@ fn one_officer_alone_renames_nobody() {
 
 #[test]
 fn nobody_is_renamed_before_the_rules_say_so() {
-    let mut steps = (2..=5).fold(life(), activated);
+    let mut steps = life_under(5);
     go_on(&mut steps, OFFICER, change(SELLER, "Firm 1", "Firm A"), vec![], 500);
     let finding = audit(&steps).expect_err("too early").to_string();
     assert!(finding.contains("version 6"), "{finding}");

@@ -1,10 +1,8 @@
 //! Repos: both legs as the contract says, once, and in time.
 
 use super::super::*;
-use crate::journal::code::{CashPart, CashPot, PositionPart};
+use crate::journal::code::{CashPot, PositionPart};
 use crate::tests::fixture::*;
-
-const DAY_MS: i64 = 86_400_000;
 
 /// What happened, its postings, who did it, and when behind the life, ms.
 type Deed = (EventKind, Vec<Posting>, &'static str, i64);
@@ -26,21 +24,14 @@ pub(super) fn terms() -> RepoTerms {
 }
 
 fn leg(giver: (u64, u64), taker: (u64, u64), fen: i64) -> Vec<Posting> {
-    let goods = |account, tonnes| Posting::Goods {
-        account,
-        instrument: cea(),
-        part: PositionPart::Trading,
-        tonnes,
-    };
-    let cash = |account, bank, fen| Posting::Cash { account, bank, part: CashPart::Available, fen };
-    let interbank = |bank, fen| Posting::CashPot { bank, pot: CashPot::Interbank, fen };
+    let ((giver, giver_bank), (taker, taker_bank)) = (giver, taker);
     vec![
-        goods(giver.0, -10),
-        goods(taker.0, 10),
-        cash(taker.0, taker.1, -fen),
-        cash(giver.0, giver.1, fen),
-        interbank(taker.1, fen),
-        interbank(giver.1, -fen),
+        goods(giver, PositionPart::Trading, -10),
+        goods(taker, PositionPart::Trading, 10),
+        cash(taker, taker_bank, -fen),
+        cash(giver, giver_bank, fen),
+        pot(taker_bank, CashPot::Interbank, fen),
+        pot(giver_bank, CashPot::Interbank, -fen),
     ]
 }
 
@@ -53,7 +44,7 @@ fn returning() -> Vec<Posting> {
 }
 
 fn end() -> i64 {
-    life().last().expect("a life").event.ledger_time_ms
+    last_event(&life()).ledger_time_ms
 }
 
 /// From the end of the life to the beginning of the return date.
@@ -100,21 +91,17 @@ fn expired(at: i64) -> Deed {
 
 /// The buyer moves its tonnes out of reach.
 fn disposed() -> Deed {
-    let goods = |part, tonnes| Posting::Goods { account: BUYER, instrument: cea(), part, tonnes };
     let (from, to) = (PositionPart::Trading, PositionPart::Registered);
     let all =
         audit(&then(&[proposed(), opened()])).expect("right").books.tonnes(BUYER, cea(), from);
-    (EventKind::HoldingMoved {}, vec![goods(from, -all), goods(to, all)], "firm/2", 2)
+    (EventKind::HoldingMoved {}, moved(BUYER, from, to, all), "firm/2", 2)
 }
 
 /// A court freezes the seller.
 fn frozen(at: i64) -> Vec<Deed> {
-    let (target, account) = (FreezeTarget::Account { account: SELLER }, SELLER);
-    let (court, document) = ("court".to_owned(), "order".to_owned());
-    let order = EventKind::Frozen { freeze: 1, target, account, court, document, stayed: vec![] };
     vec![
         (proposal_of(5), vec![], MAKER, at),
-        (order, vec![], OFFICER, at),
+        (account_freeze(SELLER), vec![], OFFICER, at),
         (approval_of(5), vec![], OFFICER, at),
     ]
 }
@@ -126,17 +113,9 @@ fn then(deeds: &[Deed]) -> Vec<Step> {
 
 fn after(mut steps: Vec<Step>, deeds: &[Deed]) -> Vec<Step> {
     for (what, postings, actor, at) in deeds.iter().cloned() {
-        let last = &steps.last().expect("a life").event;
-        let event = Event {
-            number: last.number + 1,
-            log_index: last.log_index + u64::from(!matches!(what, EventKind::Approved { .. })),
-            ledger_time_ms: end() + at,
-            actor: actor.to_owned(),
-            salt: salt(&steps, &what),
-            what,
-            postings,
-        };
-        steps.push(Step { event, trades: vec![] });
+        let last = last_event(&steps);
+        let log_index = last.log_index + u64::from(!matches!(what, EventKind::Approved { .. }));
+        add_event(&mut steps, (log_index, end() + at, actor), what, postings);
     }
     steps
 }
@@ -227,7 +206,7 @@ fn a_repo_does_not_open_after_its_return_fell_due_since_the_fourth_version() {
         let expires_at_ms = end() + DAY_MS;
         let offer = EventKind::RepoProposed { repo, terms, expires_at_ms };
         let deeds = [(offer, vec![], "firm/1", offered_at), (opened, postings, buyer, at)];
-        after((2..=version).fold(life(), activated), &deeds)
+        after(life_under(version), &deeds)
     };
     audit(&opened_at(3, 0, due())).expect("right before");
     caught("too late", &opened_at(4, 0, due()), "fell due before the offer was accepted");
@@ -238,11 +217,9 @@ fn a_repo_does_not_open_after_its_return_fell_due_since_the_fourth_version() {
 #[test]
 fn no_repo_is_made_while_they_are_switched_off() {
     use set;
-    let under_7 = || (2..=7).fold(life(), activated);
-    let switched = |mut steps: Vec<Step>, number, value, from| {
-        let (what, postings) = set(number, ParameterName::Repos, "", value, from);
-        go_on(&mut steps, OFFICER, what, postings, 0);
-        steps
+    let under_7 = || life_under(7);
+    let switched = |steps, number, value, from| {
+        after_changes(steps, &[set(number, ParameterName::Repos, "", value, from)])
     };
     let off = |steps| switched(steps, 1, "off", DAY);
     caught("offered", &after(off(under_7()), &[proposed()]), "switched off");

@@ -4,7 +4,7 @@ use super::super::*;
 use crate::tests::fixture::*;
 
 fn event(steps: &[Step], what: EventKind) -> Step {
-    let last = &steps.last().expect("a life").event;
+    let last = last_event(steps);
     let event = Event {
         number: last.number + 1,
         log_index: last.log_index + 1,

@@ -4,17 +4,12 @@
 use super::super::cluster::RULES_KNOWN;
 use super::super::*;
 use super::compliance::{allocated, applied, carried, recalled};
+use super::dated_parameters::frozen;
 use crate::tests::fixture::*;
 
-const OPERATORS: [&str; 2] = ["operator/op-1", "operator/op-2"];
-
 /// What happens on the day after the last usable one.
-fn the_day_after(mut steps: Vec<Step>, (what, postings): Change) -> Vec<Step> {
-    let until =
-        EventKind::UsableUntilSet { instrument: cea(), usable_until: Some(date(20_211_216)) };
-    go_on(&mut steps, OFFICER, until, vec![], 0);
-    go_on(&mut steps, OFFICER, what, postings, NEXT_DAY_MS);
-    steps
+fn the_day_after(steps: Vec<Step>, change: Change) -> Vec<Step> {
+    after(steps, &[officer((usable_until(DAY), vec![])), next_day(officer(change))])
 }
 
 #[test]
@@ -25,8 +20,7 @@ fn a_last_day_binds_surrenders_and_carry_overs_since_the_second_version() {
     }
     // Before it is over, and decided before the new rules.
     let mut in_time = activated(year(), 2);
-    let until =
-        EventKind::UsableUntilSet { instrument: cea(), usable_until: Some(date(20_301_231)) };
+    let until = usable_until(20_301_231);
     go_on(&mut in_time, OFFICER, until, vec![], 0);
     let (what, postings) = applied(1, 2020, cea(), 600);
     go_on(&mut in_time, OFFICER, what, postings, NEXT_DAY_MS);
@@ -39,26 +33,22 @@ fn a_last_day_binds_surrenders_and_carry_overs_since_the_second_version() {
 fn versions_follow_each_other_and_unknown_ones_are_not_judged() {
     caught("left out", &activated(year(), 3), "version of the rules that is activated");
     caught("twice", &activated(activated(year(), 2), 2), "version of the rules that is activated");
-    let later = under(RULES_KNOWN + 1);
+    let later = life_under(RULES_KNOWN + 1);
     caught("later than this audit", &later, "use a newer release");
 }
 
 #[test]
 fn events_have_a_salt_since_the_fifth_version() {
-    let salted: Vec<_> = under(5).iter().map(|step| step.event.salt.is_some()).collect();
+    let salted: Vec<_> = life_under(5).iter().map(|step| step.event.salt.is_some()).collect();
     let (rest, last) = salted.split_at(salted.len() - 2);
     assert!(!rest.contains(&true) && !last.contains(&false), "the activation and its approval");
-    audit(&under(5)).expect("as the rules say");
+    audit(&life_under(5)).expect("as the rules say");
     for place in [rest.len() - 1, rest.len(), rest.len() + 1] {
-        let mut steps = under(5);
+        let mut steps = life_under(5);
         let salt = &mut steps[place].event.salt;
         *salt = if salt.is_some() { None } else { Some([1; 16]) };
         caught("too early or too late", &steps, "whether the event has a salt");
     }
-}
-
-fn under(version: u32) -> Vec<Step> {
-    (2..=version).fold(life(), activated)
 }
 
 fn left(steps: Vec<Step>, city: &str) -> Vec<Step> {
@@ -92,7 +82,7 @@ fn seated(mut steps: Vec<Step>, city: &str) -> Vec<Step> {
 
 /// Shanghai, confirmed.
 fn out(version: u32) -> Vec<Step> {
-    confirmed(left(under(version), "shanghai"), "")
+    confirmed(left(life_under(version), "shanghai"), "")
 }
 
 #[test]
@@ -128,19 +118,8 @@ fn a_city_that_is_out_promotes_learners_since_the_third_version() {
 
 #[test]
 fn a_frozen_province_allocates_nothing_since_the_fourth_version() {
-    let frozen = |version| {
-        let mut steps = (2..=version).fold(year(), activated);
-        let target = FreezeTarget::Account { account: POOR };
-        let (court, document) = ("court".to_owned(), "order".to_owned());
-        let order =
-            EventKind::Frozen { freeze: 1, target, account: POOR, court, document, stayed: vec![] };
-        go_on(&mut steps, OFFICER, order, vec![], 0);
-        steps
-    };
-    let then = |mut steps: Vec<Step>, (what, postings): Change| {
-        go_on(&mut steps, OFFICER, what, postings, 0);
-        steps
-    };
+    let frozen = |version| under(version, &[frozen(POOR)]);
+    let then = |steps, change| after_changes(steps, &[change]);
     audit(&then(frozen(3), allocated(1, HUBEI, 10))).expect("right before");
     caught("frozen", &then(frozen(4), allocated(1, HUBEI, 10)), "account 3 is frozen");
     audit(&then(frozen(4), recalled(1, 10))).expect("a recall is by right");
@@ -154,9 +133,7 @@ fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
         (EventKind::HeldTradesTried { date: date(DAY), results: vec![(number, mark)] }, vec![])
     };
     let after = |version, later_ms, (what, postings): Change| {
-        let mut steps = life();
-        steps.truncate(place_of(&steps, "HeldTradesTried", 0));
-        let mut steps = (2..=version).fold(steps, activated);
+        let mut steps = life_before("HeldTradesTried", version);
         go_on(&mut steps, OFFICER, EventKind::DaySuspended { date: date(DAY) }, vec![], 0);
         go_on(&mut steps, OFFICER, EventKind::DayResumed { date: date(DAY) }, vec![], LATER_MS);
         let (paid, money) = deposit(POOR, 500_000);
@@ -183,9 +160,7 @@ fn a_carry_over_counts_no_days_that_can_still_be_opened_since_the_fourth_version
     let up_to = |version, sold_to_date, holidays: &[u32]| {
         let mut steps = life();
         steps.truncate(place_of(&steps, "DayOpened", 1));
-        for (what, postings) in prepared() {
-            go_on(&mut steps, OFFICER, what, postings, 0);
-        }
+        let mut steps = after_changes(steps, &prepared());
         let dates = holidays.iter().map(|holiday| date(*holiday)).collect();
         go_on(&mut steps, OFFICER, EventKind::HolidaysSet { dates }, vec![], 0);
         let mut steps = (2..=version).fold(steps, activated);

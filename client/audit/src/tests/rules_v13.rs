@@ -10,20 +10,11 @@ mod trade_reversals;
 use super::account_lifecycle::stories::frozen;
 use crate::PositionPart::{Registered, Trading};
 use crate::tests::fixture::*;
-use crate::{Auditor, CashPart, CashPot, EventKind, Posting, Reader, TradeLine, Wire as _};
+use crate::{Auditor, CashPart, CashPot, EventKind, Posting, TradeLine, Wire as _};
 
-/// Also asserts that the books survive being saved and read.
 #[track_caller]
 fn sound(entries: &[Entry]) -> Auditor {
-    let saved = |auditor: &Auditor| {
-        let mut bytes = Vec::new();
-        auditor.put(&mut bytes);
-        bytes
-    };
-    let bytes = saved(&judged(&story(13, entries)).expect("nothing is wrong"));
-    let auditor = Reader::new(&bytes).read().expect("books of this release");
-    assert!(saved(&auditor) == bytes);
-    auditor
+    sound_under(13, entries)
 }
 
 #[track_caller]

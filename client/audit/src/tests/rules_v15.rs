@@ -18,29 +18,17 @@ use crate::PositionPart::Registered;
 use crate::tests::fixture::*;
 use crate::{
     Activity, AllocationKind, Auditor, ComplianceStep as Step, EventKind as E, Figure, FileHeader,
-    FirmRow, Installation, InstallationActivity, InstallationClass as Class, Reader, Sector,
-    Wire as _,
+    FirmRow, Installation, InstallationActivity, InstallationClass as Class, Sector, Wire as _,
 };
 
 const LEADER: &str = "node/11";
-const PROVINCE: &str = "province/42";
 const DOCUMENT: &str = "鄂环发 15";
-const SELLER_CODE: &str = "913301007996550581";
 /// The finding about an event that differs from what its row demands.
 const WRONG_EFFECT: &str = "effect of line 2 of the file";
 
-/// Also asserts that the books survive being saved and read.
 #[track_caller]
 fn sound(entries: &[Entry]) -> Auditor {
-    let saved = |auditor: &Auditor| {
-        let mut bytes = Vec::new();
-        auditor.put(&mut bytes);
-        bytes
-    };
-    let bytes = saved(&judged(&story(15, entries)).expect("nothing is wrong"));
-    let auditor = Reader::new(&bytes).read().expect("books of this release");
-    assert!(saved(&auditor) == bytes);
-    auditor
+    sound_under(15, entries)
 }
 
 #[track_caller]
@@ -137,7 +125,7 @@ impl File {
 
 fn allocated(allocation: u64, allocated: AllocationKind, account: u64, tonnes: i64) -> Change {
     let what = E::Allocated { allocation, province: HUBEI, allocated, document: DOCUMENT.into() };
-    (what, vec![goods(POOR, Registered, -tonnes), goods(account, Registered, tonnes)])
+    (what, handed_over(POOR, account, tonnes))
 }
 
 fn pre_allocated(allocation: u64, tonnes: i64) -> Change {

@@ -12,14 +12,12 @@ mod offsets;
 mod outflows;
 mod refusals;
 
-use registry_core::formats::ClearingHasher;
-
 use crate::tests::fixture::*;
 use crate::{Auditor, EventKind, ParameterName, TradeLine, TradeStatus, TradeWay};
 
 #[track_caller]
 fn sound(entries: &[Entry]) -> Auditor {
-    judged(&story(9, entries)).expect("nothing is wrong")
+    sound_under(9, entries)
 }
 
 #[track_caller]

@@ -87,9 +87,7 @@ fn steps_out_of_order_are_caught() {
         ("closed again once delivered", instead("StatementsIssued", 0, closed()), STATE),
         ("disputed again once delivered", instead("StatementsIssued", 0, disputed([1; 32])), STATE),
     ];
-    for (case, steps, what) in &cases {
-        caught(case, steps, what);
-    }
+    all_caught(&cases);
 }
 
 #[test]
@@ -131,9 +129,7 @@ fn the_end_of_a_day_has_its_conditions() {
         ),
         ("statements of an empty dispute", instead("TradeAmended", 0, statements()), "state of"),
     ];
-    for (case, steps, what) in &cases {
-        caught(case, steps, what);
-    }
+    all_caught(&cases);
 }
 
 #[test]
@@ -182,9 +178,7 @@ fn days_follow_each_other() {
         ("a holiday", instead("DayOpened", 0, opened(20_211_001)), "is a holiday"),
         ("a day that was not opened", instead("DayOpened", 0, statements()), "settlement day"),
     ];
-    for (case, steps, what) in &cases {
-        caught(case, steps, what);
-    }
+    all_caught(&cases);
 }
 
 #[test]
@@ -195,7 +189,5 @@ fn a_suspended_day_only_resumes() {
         ("delivered while suspended", instead("DayResumed", 0, delivered()), "state of 2021-12-16"),
         ("final while suspended", instead("DayResumed", 0, final_day()), "state of 2021-12-16"),
     ];
-    for (case, steps, what) in &cases {
-        caught(case, steps, what);
-    }
+    all_caught(&cases);
 }

@@ -5,19 +5,10 @@ use ParameterName::*;
 use super::super::*;
 use crate::tests::fixture::*;
 
-const HOUR_MS: i64 = 3_600_000;
-
-fn up_to(kind: &str, version: u32) -> Vec<Step> {
-    let mut steps = life();
-    steps.truncate(place_of(&steps, kind, 0));
-    (2..=version).fold(steps, activated)
-}
-
 /// The day is open; the previous close is 43.06.
 fn opened(version: u32, rows: &[Change]) -> Vec<Step> {
     let open = (EventKind::DayOpened { date: date(DAY), topup_window_ms: 1 }, vec![]);
-    let deeds: Vec<_> = rows.iter().cloned().chain([open]).map(officer).collect();
-    after(up_to("DayOpened", version), &deeds)
+    after_changes(life_before("DayOpened", version), &[rows, &[open]].concat())
 }
 
 fn naming(steps: Vec<Step>, what: EventKind, trades: &[TradeLine]) -> Vec<Step> {
@@ -29,7 +20,7 @@ fn naming(steps: Vec<Step>, what: EventKind, trades: &[TradeLine]) -> Vec<Step> 
 fn streamed(steps: Vec<Step>, trades: &[TradeLine]) -> Vec<Step> {
     let trades: Vec<_> =
         (1..).zip(trades).map(|(number, of)| TradeLine { number, ..*of }).collect();
-    let (count, trades_sha256) = (trades.len() as u64, trades_sha256(&trades));
+    let (count, trades_sha256) = (trades.len() as u64, trades_sha256(DAY, &trades));
     let what =
         EventKind::TradesAccepted { date: date(DAY), chunk: 1, first: 1, count, trades_sha256 };
     naming(steps, what, &trades)
@@ -110,14 +101,14 @@ fn rows_bind_from_their_trade_date_on() {
 #[test]
 fn single_and_amended_trades_are_bound_too() {
     let settled = |trade: TradeLine| {
-        let trades_sha256 = trades_sha256(&[trade]);
+        let trades_sha256 = trades_sha256(DAY, &[trade]);
         let what = EventKind::TradesSettled { date: date(DAY), first: 1, count: 1, trades_sha256 };
         naming(opened(7, &[]), what, &[trade])
     };
     let amended = |to| {
         let (before, reason) = (trade(1, BUYER), "price".to_owned());
         let what = EventKind::TradeAmended { date: date(DAY), before, after: Some(to), reason };
-        naming(up_to("TradeAmended", 7), what, &[])
+        naming(life_before("TradeAmended", 7), what, &[])
     };
     for story in [&settled as &dyn Fn(TradeLine) -> Vec<Step>, &amended] {
         audit(&story(listed(100, 4_737))).expect("at the limit");

@@ -119,7 +119,7 @@ fn trades_that_are_not_those_accepted_are_caught() {
 #[test]
 fn a_trade_number_stands_for_one_trade() {
     let twice = [trade(1, BUYER)];
-    let sha256 = trades_sha256(&twice);
+    let sha256 = trades_sha256(DAY, &twice);
     let steps = changed("TradesSettled", 0, |step| {
         step.trades = twice.to_vec();
         with!(step, TradesSettled, trades_sha256, |hash: &mut [u8; 32]| *hash = sha256);
@@ -178,14 +178,17 @@ fn amendments_change_what_stands() {
     caught("voided twice", &instead("DayClosed", 1, again), "state of amended trade 2");
     let same = EventKind::ClearingDisputed {
         date: date(DAY),
-        clearing_sha256: clearing_sha256(&[
-            trade(1, BUYER),
-            trade(2, BUYER),
-            trade(3, POOR),
-            trade(4, POOR),
-            trade(5, BUYER),
-            trade(11, BUYER),
-        ]),
+        clearing_sha256: clearing_sha256(
+            DAY,
+            &[
+                trade(1, BUYER),
+                trade(2, BUYER),
+                trade(3, POOR),
+                trade(4, POOR),
+                trade(5, BUYER),
+                trade(11, BUYER),
+            ],
+        ),
     };
     caught(
         "disputed for nothing",
@@ -299,19 +302,14 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
             "state of trade 4",
         ),
     ];
-    for (case, steps, what) in &cases {
-        caught(case, steps, what);
-    }
+    all_caught(&cases);
 }
 
 #[test]
 fn a_seller_without_goods_does_not_deliver() {
     // Half of what is sold became tradable.
     let steps = changed("HoldingMoved", 0, |step| {
-        step.event.postings = vec![
-            goods(SELLER, PositionPart::Registered, -150),
-            goods(SELLER, PositionPart::Trading, 150),
-        ];
+        step.event.postings = moved(SELLER, PositionPart::Registered, PositionPart::Trading, 150);
     });
     caught(
         "short of goods",

@@ -7,8 +7,6 @@ use crate::TransferCause::{self, Court, Division, Merger, Succession};
 use crate::tests::compliance::approved;
 use crate::tests::fixture::*;
 
-const PROVINCE: &str = "province/42";
-
 fn published(number: u64, giver: u64, province: Option<u8>, liable: Option<u64>) -> Change {
     let (reorganisation, receiver) = (number, BUYER);
     (EventKind::Reorganised { reorganisation, giver, receiver, province, liable }, vec![])

@@ -11,7 +11,6 @@ use crate::tests::pledges;
 use crate::{Authority, CashPot, EventKind, PositionPart, TradeLine, TransferCause};
 
 const FORBIDDEN: &str = "no restriction that forbids this operation";
-const EXCHANGE: &str = "exchange/sh";
 
 /// The number of a restriction that a story begins with; its proposal comes before.
 fn first() -> u64 {
@@ -54,7 +53,7 @@ fn each_scope_forbids_its_deeds() {
 
 #[test]
 fn tonnes_come_in_and_go_by_a_court_alone() {
-    let moved = |from, to| alone(A, (EventKind::HoldingMoved {}, pledges::moved(from, to, 1)));
+    let moved = |from, to| alone(A, (EventKind::HoldingMoved {}, moved(SELLER, from, to, 1)));
     let (giver, receiver, liable) = (SELLER, BUYER, Some(SELLER));
     let published =
         EventKind::Reorganised { reorganisation: 1, giver, receiver, province: None, liable };
@@ -98,7 +97,7 @@ fn no_amendment_brings_a_forbidden_trade_in() {
     let amended = |after| {
         let mut closes: Vec<_> = sound(&[]).books.last_closes_fen().into_iter().collect();
         closes.iter_mut().filter(|(of, _)| *of == cea()).for_each(|(_, fen)| *fen = 4_306);
-        let trades_sha256 = sha256(&before);
+        let trades_sha256 = trades_sha256(OPEN_DAY, &[before]);
         let events = [
             EventKind::DayClosed {
                 date,
@@ -126,7 +125,7 @@ fn an_enforced_pledge_is_sold_but_not_to_the_restricted() {
         TradeLine { traded_at_ms: date(OPEN_DAY).midnight_ms() + HOUR_MS, ..pledges::sold(1) };
     let (parties, date) = (pledges::parties(), date(OPEN_DAY));
     let sold = EventKind::PledgedSold { parties, date, trade: 21, tonnes: 1, left: 99 };
-    let way = pledges::moved(PositionPart::Pledged, PositionPart::Trading, 1);
+    let way = moved(SELLER, PositionPart::Pledged, PositionPart::Trading, 1);
     let proceeds = vec![cash(SELLER, 102, -4_310), pot(102, CashPot::Proceeds, 4_310)];
     let mut sale = settled(trade)
         .and((EventKind::ProceedsPaid { parties, fen: 4_310, disposed: false }, proceeds));

@@ -83,7 +83,7 @@ impl Deed {
 
 pub(super) fn every_deed() -> Vec<Deed> {
     use PositionPart::{PendingOut, Pledged, Registered, Trading};
-    let set_aside = vec![goods(LOADED, Registered, -200), goods(LOADED, PendingOut, 200)];
+    let set_aside = moved(LOADED, Registered, PendingOut, 200);
     let given = (EventKind::HelpGiven { surrender: 1, account: SELLER }, set_aside);
     let (parties, other) = (pledges::parties(), pledges::other(120));
     let other = EventKind::SubstitutionOffered { parties, other };
@@ -95,7 +95,7 @@ pub(super) fn every_deed() -> Vec<Deed> {
         deed(vec![help_asked(LOADED)], alone("firm/4-a", given), LOADED, (200, 0)),
         deed(vec![], pledge_offered(), SELLER, (100, 0)),
         deed(pledged(), alone(A, (pledges::add(30), pledges::taken(30))), SELLER, (30, 0)),
-        deed(pledged(), alone(A, (other, pledges::moved(Trading, Pledged, 120))), SELLER, (120, 0)),
+        deed(pledged(), alone(A, (other, moved(SELLER, Trading, Pledged, 120))), SELLER, (120, 0)),
         deed(defaulted(), paid(500, 89_500), SELLER, (0, 500)),
         deed(vec![], repo_offered(BUYER), SELLER, (10, 1_000)),
         deed(vec![repo_offered(BUYER)], repo_opened(), BUYER, (0, 40_000)),

@@ -9,8 +9,6 @@ use crate::tests::compliance::{approved, corrected, declined};
 use crate::tests::rules_v9::carry_over::{days, fixed, limit};
 use crate::{CarryOverLimit, GoodsPot, Sector};
 
-const PROVINCE: &str = "province/42";
-
 pub(super) fn met() -> Vec<Entry> {
     vec![surrendered(1, 1_000), alone(PROVINCE, approved(1, cea(), 1_000))]
 }
@@ -62,8 +60,7 @@ fn a_purchase_is_surrendered_after_the_close_and_after_the_registered_allowances
         alone(A, (EventKind::HoldingMoved {}, lines))
     };
     let what = EventKind::SurrenderApplied { surrender: 1, province: HUBEI, year: 2020 };
-    let applied =
-        alone(A, (what, vec![goods(SELLER, PendingIn, -1), goods(SELLER, PendingOut, 1)]));
+    let applied = alone(A, (what, moved(SELLER, PendingIn, PendingOut, 1)));
     let trade = crate::TradeLine { tonnes: 1, buyer_bank: 103, ..traded(BUYER, SELLER) };
     let bought = |left| all![emptied(left), delivered(trade, None), applied];
     sound(&bought(0));

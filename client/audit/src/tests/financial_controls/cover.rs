@@ -7,9 +7,6 @@ use crate::TradeLine;
 use crate::TradeStatus::{FailedForCash, HeldForCash};
 use crate::tests::rules_v9::defaults::{LACKS_FEN, funded, late, lent, result, unpaid};
 
-/// Five days after the story's day.
-const REPAY_BY: u32 = 20_211_221;
-
 /// `POOR` cannot pay for 100 t, and the reserve has enough.
 fn held() -> Vec<Entry> {
     all![funded(1_000_000, 1), strict(), unpaid()]
@@ -18,7 +15,7 @@ fn held() -> Vec<Entry> {
 fn secured(tonnes: i64, repay_by: u32) -> Change {
     let (date, repay_by) = (date(OPEN_DAY), date(repay_by));
     let what = EventKind::CoverSecured { date, trade: 21, account: POOR, bank: 102, repay_by };
-    (what, vec![goods(POOR, PendingIn, -tonnes), goods(POOR, Pledged, tonnes)])
+    (what, moved(POOR, PendingIn, Pledged, tonnes))
 }
 
 fn cover(fen: i64) -> Entry {
@@ -69,7 +66,7 @@ fn the_last_repayment_releases_the_security() {
         alone(OFFICER, (EventKind::ReserveRepaid { claim_fen: LACKS_FEN - fen }, lines))
     };
     let released = |tonnes: i64| {
-        let lines = vec![goods(POOR, Pledged, -tonnes), goods(POOR, PendingIn, tonnes)];
+        let lines = moved(POOR, Pledged, PendingIn, tonnes);
         (EventKind::SecurityReleased { account: POOR, bank: 102 }, lines)
     };
     let able = all![covered(), received(POOR, LACKS_FEN, "R1")];

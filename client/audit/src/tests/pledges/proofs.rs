@@ -1,7 +1,6 @@
 //! Certificates that lie, and signatures that are forged, misplaced or missing.
 
 use prost::Message as _;
-use registry_proof::SecretKey;
 use registry_proof::request::{Operation, RequestSignature};
 use registry_proto::registry::ReleasePledgeRequest;
 
@@ -79,16 +78,12 @@ fn a_certificate_that_the_events_do_not_bear_out_is_found() {
     }
 }
 
-fn key(seed: u8) -> SecretKey {
-    SecretKey::from_pem(SecretKey::pem_of_seed(&[seed; 32]).as_bytes()).expect("a key")
-}
-
 /// The bank has key 1, another bank key 2, and banks must sign.
 fn demanded() -> Story {
     let (document, from) = (|| "d".to_owned(), Some(date(DAY)));
     let registered = |holder: &str, seed| EventKind::SigningKeyRegistered {
         holder: holder.to_owned(),
-        key: key(seed).public().0,
+        key: secret_key(seed).public().0,
         document: document(),
     };
     let demand =
@@ -103,7 +98,7 @@ fn signature(seed: u8, cluster_id: &str, quantity_tco2e: i64) -> EventKind {
     let (operation, request) = (Operation::ReleasePledge, asked.encode_to_vec());
     let request_sha256 = operation.digest(&request);
     let RequestSignature { key, signature } =
-        RequestSignature::new(&key(seed), cluster_id, &request_sha256);
+        RequestSignature::new(&secret_key(seed), cluster_id, &request_sha256);
     let (operation, key) = (operation as u32, key.0);
     EventKind::RequestSigned { operation, request, request_sha256, key, signature }
 }
@@ -115,7 +110,8 @@ fn a_release_needs_the_banks_own_signature_of_that_very_release() {
     };
     audit(&released(demanded(), signature(1, "test", 0))).expect("as it was signed");
     let (holder, document) = (BANK.to_owned(), "lost".to_owned());
-    let revocation = EventKind::SigningKeyRevoked { holder, key: key(1).public().0, document };
+    let revocation =
+        EventKind::SigningKeyRevoked { holder, key: secret_key(1).public().0, document };
     for (story, signature, found) in [
         (demanded(), signature(2, "test", 0), "holder of the key"),
         (demanded().controlled(revocation, vec![]), signature(1, "test", 0), "holder of the key"),

@@ -10,9 +10,7 @@ use crate::PositionPart::Frozen;
 const ALL_FEN: i64 = 69_400;
 
 fn order(freeze: u64, account: u64, target: FreezeTarget, postings: Vec<Posting>) -> Entry {
-    let (court, document) = ("court".to_owned(), document());
-    let what = EventKind::Frozen { freeze, target, account, court, document, stayed: vec![] };
-    officers((what, postings))
+    officers((court_order(freeze, account, target, vec![]), postings))
 }
 
 fn of_money(freeze: u64, fen: i64, taken_fen: i64) -> Entry {
@@ -167,7 +165,7 @@ fn the_terms_that_a_node_lists_are_compared() {
             target: Some(wire::freeze_target::Target::Money(money)),
         }),
         court: "court".to_owned(),
-        document: document(),
+        document: "order".to_owned(),
         imposed_at_ms: auditor.ledger_time_ms,
         frozen_yuan: "689.00".to_owned(),
         queued_yuan: "5.00".to_owned(),

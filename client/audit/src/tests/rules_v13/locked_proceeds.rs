@@ -7,8 +7,6 @@ use crate::tests::rules_v9::defaults::{covered, result, undelivered};
 
 /// The price of the 20 t that the reserve lends.
 const LOCKED_FEN: i64 = 86_120;
-/// Five days after the story's day.
-const REPAY_BY: u32 = 20_211_221;
 
 fn held() -> Vec<Entry> {
     all![undelivered(1_020, BUYER), row(2, Controls, "", "strict")]
@@ -26,17 +24,13 @@ fn locked(fen: i64, repay_by: u32) -> Change {
 }
 
 fn owing() -> Vec<Entry> {
-    let more = vec![goods(LOADED, Registered, 30), issued(-30)];
-    let issuance = officers((EventKind::Issued { document: "more".to_owned() }, more));
+    let issuance = officers(issue(LOADED, 30, "more"));
     all![held(), cover().and(locked(LOCKED_FEN, REPAY_BY)), issuance]
 }
 
 fn returned(tonnes: i64) -> Entry {
     let what = EventKind::TonnesReturned { account: LOADED, instrument: cea(), owed: 20 - tonnes };
-    alone(
-        OFFICER,
-        (what, vec![goods(LOADED, Registered, -tonnes), goods(BUYER, Registered, tonnes)]),
-    )
+    alone(OFFICER, (what, handed_over(LOADED, BUYER, tonnes)))
 }
 
 #[test]

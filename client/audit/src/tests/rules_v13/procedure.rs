@@ -57,7 +57,7 @@ fn an_enforced_sale_is_not_below_the_block_band() {
 fn an_officer_needs_an_order_or_a_freeze_to_decline_an_accepted_pledge() {
     let (offered, accepted) = (pledged()[..1].to_vec(), pledged()[..2].to_vec());
     let what = EventKind::PledgeDeclined { parties: pledges::parties() };
-    let refusal = officers((what, pledges::moved(Pledged, Registered, 100)));
+    let refusal = officers((what, moved(SELLER, Pledged, Registered, 100)));
     refused_under_strict(&accepted, &refusal.clone().by(OFFICER), "ApprovalOrFreeze");
     sound(&all![offered, strict(), refusal.clone().by(OFFICER)]);
     sound(&all![accepted, strict(), refusal.clone().by(BANK)]);
@@ -74,7 +74,7 @@ fn an_officer_needs_an_order_or_a_freeze_to_decline_an_accepted_pledge() {
         document: document(),
         stayed: vec![],
     };
-    let freeze = (what, pledges::moved(Registered, crate::PositionPart::Frozen, 1));
+    let freeze = (what, moved(SELLER, Registered, crate::PositionPart::Frozen, 1));
     sound(&all![accepted, strict(), refusal.and(freeze)]);
 }
 

@@ -14,7 +14,7 @@ use crate::tests::{help, pledges};
 const BLOCKED: &str = "has a pending recall";
 
 fn to_trading(tonnes: i64) -> Entry {
-    alone(A, (EventKind::HoldingMoved {}, pledges::moved(Registered, Trading, tonnes)))
+    alone(A, (EventKind::HoldingMoved {}, moved(SELLER, Registered, Trading, tonnes)))
 }
 
 fn claim_on(account: u64) -> Vec<Entry> {

@@ -7,7 +7,6 @@ use crate::cash::fees::Fees;
 use crate::tests::rules_v9::defaults::{late, result};
 
 const AMOUNT_FEN: i64 = 430_600;
-const MONDAY: u32 = 20_211_220;
 
 fn objection(account: u64) -> Vec<Entry> {
     let date = date(OPEN_DAY);
@@ -32,10 +31,6 @@ fn reversal_of(trade: u64, (buyer, from): (u64, crate::PositionPart), fen: i64) 
 
 fn reversal(from: crate::PositionPart) -> Entry {
     reversal_of(21, (BUYER, from), AMOUNT_FEN)
-}
-
-fn final_day() -> Vec<Entry> {
-    all![delivered(traded(SELLER, BUYER), None), finished()]
 }
 
 #[test]

@@ -1,17 +1,12 @@
 //! A declaration is signed by its firm, numbered without gaps, and flagged by the rules.
 
-use registry_proof::SecretKey;
 use registry_proof::request::{Operation, RequestSignature};
 
 use super::*;
 use crate::{Declaration, EmissionsFlag as Flag};
 
-fn key() -> SecretKey {
-    SecretKey::from_pem(SecretKey::pem_of_seed(&[1; 32]).as_bytes()).expect("a key")
-}
-
 fn key_of(holder: &str) -> Entry {
-    let (holder, key, document) = (holder.into(), key().public().0, DOCUMENT.into());
+    let (holder, key, document) = (holder.into(), secret_key(1).public().0, DOCUMENT.into());
     officers(plain(E::SigningKeyRegistered { holder, key, document }))
 }
 
@@ -29,7 +24,7 @@ pub(super) fn month(number: u32, month: u32, flags: &[Flag]) -> Declaration {
         file_sha256: [7; 32],
         corrects: 0,
         flags: flags.to_vec(),
-        declared_at_ms: story(15, &[]).last().expect("a story").event.ledger_time_ms,
+        declared_at_ms: last_event(&story(15, &[])).ledger_time_ms,
     }
 }
 
@@ -62,7 +57,7 @@ fn signature(declarations: &[Declaration]) -> Change {
     let request = request.encode_to_vec();
     let request_sha256 = Operation::DeclareEmissions.digest(&request);
     let RequestSignature { key, signature } =
-        RequestSignature::new(&key(), "test", &request_sha256);
+        RequestSignature::new(&secret_key(1), "test", &request_sha256);
     plain(E::RequestSigned { operation: 160, request, request_sha256, key: key.0, signature })
 }
 

@@ -100,7 +100,7 @@ fn the_proceeds_of_a_sale_go_to_the_insurer() {
     let (parties, date) = (parties(), date(OPEN_DAY));
     let sold = E::PledgedSold { parties, date, trade: trade.number, tonnes: 1, left: 99 };
     let mut sale = settled(trade);
-    sale.events.insert(0, (sold, pledges::moved(PositionPart::Pledged, PositionPart::Trading, 1)));
+    sale.events.insert(0, (sold, moved(SELLER, PositionPart::Pledged, PositionPart::Trading, 1)));
     let postings = vec![cash(SELLER, 102, -4_310), pot(102, CashPot::Proceeds, 4_310)];
     let sale = sale.and((E::ProceedsPaid { parties, fen: 4_310, disposed: false }, postings));
     let before = all![insured_default(), taken_over(), officers(plain(pledges::enforce()))];

@@ -41,7 +41,7 @@ fn fulfilled(undertaking: u64, change: fn(&mut PledgeTerms), ceiling_fen: i64) -
         change(terms);
     });
     if let E::PledgeProposed { expires_at_ms, .. } = &mut offer {
-        *expires_at_ms = story(15, &[]).last().expect("a story").event.ledger_time_ms + 30 * DAY_MS;
+        *expires_at_ms = last_event(&story(15, &[])).ledger_time_ms + 30 * DAY_MS;
     }
     let ceiling = E::PledgeCeilingSet { parties: parties(), ceiling_fen, document: String::new() };
     let what = E::UndertakingFulfilled { undertaking, account: SELLER, bank: 102, pledge: 1 };

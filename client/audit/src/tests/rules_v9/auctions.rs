@@ -116,12 +116,12 @@ fn a_notice_is_the_exchanges_for_a_day_that_takes_trades() {
 
 #[test]
 fn an_authority_sells_by_a_proposal_of_its_province_or_an_officer() {
-    let of_hubei = |side, moved: i64| {
+    let of_hubei = |side, tonnes: i64| {
         let what = EventKind::AuctionAnnounced {
             auction: 1,
             notice: AuctionNotice { applicant: POOR, side, ..notice() },
         };
-        let lines = vec![goods(POOR, Registered, -moved), goods(POOR, Trading, moved)];
+        let lines = moved(POOR, Registered, Trading, tonnes);
         alone(OFFICER, (what, lines)).by_two("province/42", OFFICER)
     };
     let sells = || of_hubei(AuctionSide::Sells, 50);

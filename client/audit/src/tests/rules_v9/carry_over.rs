@@ -92,7 +92,7 @@ pub(super) fn processed(number: u64, tonnes: i64) -> Change {
 }
 
 pub(super) fn declined(application: u64, tonnes: i64) -> Entry {
-    let lines = vec![goods(SELLER, PendingOut, -tonnes), goods(SELLER, Registered, tonnes)];
+    let lines = moved(SELLER, PendingOut, Registered, tonnes);
     alone(A, (EventKind::CarryOverDeclined { application, reason: document() }, lines))
 }
 

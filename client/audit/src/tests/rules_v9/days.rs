@@ -4,31 +4,24 @@ use super::*;
 use crate::ParameterName::*;
 use crate::{CashPot, EarlierTotals};
 
-const MONDAY: u32 = 20_211_220;
-
-fn final_day() -> Vec<Entry> {
-    all![delivered(traded(SELLER, BUYER), None), finished()]
-}
-
 /// The next settlement day, with one trade like one of the open day.
 fn on_monday(trade: TradeLine) -> Vec<Entry> {
-    use registry_core::formats::TradesHasher;
     let (date, trade) =
         (date(MONDAY), TradeLine { traded_at_ms: trade.traded_at_ms + 3 * DAY_MS, ..trade });
-    let mut single = TradesHasher::new(&date.to_string()).expect("a date");
-    single.add(&trade.to_wire()).expect("a trade");
-    let mut clearing = ClearingHasher::new(&date.to_string()).expect("a date");
-    clearing.add(&trade.to_wire()).expect("a trade");
     let mut settled = settled(trade);
-    settled.events[0].0 =
-        EventKind::TradesSettled { date, first: 1, count: 1, trades_sha256: single.finish() };
-    let trades_sha256 = TradesHasher::new(&date.to_string()).expect("a date").finish();
+    settled.events[0].0 = EventKind::TradesSettled {
+        date,
+        first: 1,
+        count: 1,
+        trades_sha256: trades_sha256(MONDAY, &[trade]),
+    };
+    let trades_sha256 = trades_sha256(MONDAY, &[]);
     let closes = vec![(code("CCER"), 4_306), (cea(), trade.price_fen), (code("CEA-2025"), 4_306)];
     vec![
         day_opened(MONDAY),
         settled,
         plain(EventKind::DayClosed { date, trades: 0, tonnes: 0, fen: 0, trades_sha256, closes }),
-        plain(EventKind::DayCleared { date, clearing_sha256: clearing.finish() }),
+        plain(EventKind::DayCleared { date, clearing_sha256: clearing_sha256(MONDAY, &[trade]) }),
         plain(EventKind::ClearingConfirmed { date }),
         plain(EventKind::TradesDelivered { date, first: 1, count: 1, held: vec![] }),
         plain(EventKind::StatementsIssued { date }),

@@ -31,10 +31,9 @@ pub(in crate::tests) fn unpaid() -> Vec<Entry> {
 pub(in crate::tests) fn funded(reserve_fen: i64, fees_fen: i64) -> Vec<Entry> {
     let reserve =
         vec![pot(102, CashPot::Deposited, -reserve_fen), pot(102, CashPot::Reserve, reserve_fen)];
-    let fees = vec![cash(BUYER, 102, -fees_fen), pot(102, CashPot::Fees, fees_fen)];
     vec![
         alone(OFFICER, (EventKind::ReserveFunded { document: document() }, reserve)),
-        alone(OFFICER, (EventKind::FeeCharged { document: document() }, fees)),
+        alone(OFFICER, fee(fees_fen)),
     ]
 }
 
@@ -202,7 +201,7 @@ fn who_owes_the_reserve_tonnes_withdraws_nothing_until_they_are_back() {
         officers(more)
     ];
     let returned = |to, tonnes: i64, owed| {
-        let lines = vec![goods(LOADED, Registered, -tonnes), goods(to, Registered, tonnes)];
+        let lines = handed_over(LOADED, to, tonnes);
         alone(
             "firm/4",
             (EventKind::TonnesReturned { account: LOADED, instrument: cea(), owed }, lines),

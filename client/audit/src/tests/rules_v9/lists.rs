@@ -7,14 +7,12 @@ use registry_proto::registry as wire;
 
 use super::*;
 use crate::InstructionKind::{Cancel, Release};
-use crate::PositionPart::{PendingOut, Registered};
 use crate::tests::account_lifecycle::stories::surrendered;
 use crate::tests::node::{Held, LINEARIZABLE, held_after, listed, script};
 use crate::tests::scripted::{Listed, Script, Scripted};
 use crate::tests::{compliance, entrusted, help};
 use crate::{AuditError, GoodsPot, LockParties, OffsetItem, OffsetRefusal, audit_node};
 
-const PROVINCE: &str = "province/42";
 const SHANGHAI: u8 = 31;
 
 fn done((actor, change, _): Deed) -> Entry {
@@ -26,9 +24,7 @@ fn consent(actor: &'static str, account: u64, bank: u64, until: Option<u32>) -> 
 }
 
 fn lock_offered(lock: u64) -> Entry {
-    let (parties, reference) = (LockParties { lock, holder: SELLER, house: BUYER }, document());
-    let what = EventKind::LockOffered { parties, instrument: cea(), tonnes: 100, reference };
-    alone(A, (what, vec![goods(SELLER, Registered, -100), goods(SELLER, PendingOut, 100)]))
+    super::locks::offer_of(LockParties { lock, holder: SELLER, house: BUYER })
 }
 
 fn offsets() -> Vec<Entry> {

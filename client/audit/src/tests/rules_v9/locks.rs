@@ -9,9 +9,13 @@ const HOUSE: &str = "clearing/2";
 const PARTIES: LockParties = LockParties { lock: 1, holder: SELLER, house: BUYER };
 
 pub(super) fn offered_to(house: u64) -> Entry {
-    let (parties, reference) = (LockParties { house, ..PARTIES }, document());
+    offer_of(LockParties { house, ..PARTIES })
+}
+
+pub(super) fn offer_of(parties: LockParties) -> Entry {
+    let reference = document();
     let what = EventKind::LockOffered { parties, instrument: cea(), tonnes: 100, reference };
-    alone(A, (what, vec![goods(SELLER, Registered, -100), goods(SELLER, PendingOut, 100)]))
+    alone(A, (what, moved(SELLER, Registered, PendingOut, 100)))
 }
 
 pub(in crate::tests) fn offered() -> Entry {
@@ -23,7 +27,7 @@ pub(in crate::tests) fn accepted() -> Entry {
 }
 
 pub(super) fn released(tonnes: i64, left: i64) -> Entry {
-    let lines = vec![goods(SELLER, PendingOut, -tonnes), goods(SELLER, Registered, tonnes)];
+    let lines = moved(SELLER, PendingOut, Registered, tonnes);
     alone(HOUSE, (EventKind::LockReleased { parties: PARTIES, left }, lines))
 }
 

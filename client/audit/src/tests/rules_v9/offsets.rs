@@ -11,8 +11,6 @@ use crate::tests::compliance;
 use crate::{HolderKind, OffsetItem};
 
 const BRIDGE: &str = "bridge/ccer";
-const PROVINCE: &str = "province/42";
-const SELLERS: &str = "913301007996550581";
 const NEWS: &str = "913301007996550586";
 
 fn on() -> Entry {
@@ -23,7 +21,7 @@ pub(super) fn item() -> OffsetItem {
     OffsetItem {
         reference: "F-1".to_owned(),
         account: SELLER,
-        uscc: SELLERS.to_owned(),
+        uscc: SELLER_CODE.to_owned(),
         project: "P-7".to_owned(),
         project_name: "Wind".to_owned(),
         project_type: "wind".to_owned(),
@@ -174,7 +172,8 @@ fn an_item_is_refused_when_it_can_never_be_used_and_only_then() {
     // No event says who a loaded account is.
     sound(&[on(), came(1, OffsetItem { account: LOADED, ..item() }, None)]);
 
-    let own = |refusal| came(1, OffsetItem { owner_uscc: SELLERS.to_owned(), ..item() }, refusal);
+    let own =
+        |refusal| came(1, OffsetItem { owner_uscc: SELLER_CODE.to_owned(), ..item() }, refusal);
     sound(&[on(), own(Some(EmittersProject)).and(back(Some(SELLER), 80))]);
     forged(&[on(), own(None)], "owner is an emitter");
     forged(&[on(), own(Some(EmittersProject))], "Refusal");

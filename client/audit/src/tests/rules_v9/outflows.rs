@@ -57,6 +57,6 @@ fn an_officer_declines_a_pledge_without_a_court_order() {
     let offer = pledge_offered();
     let EventKind::PledgeProposed { tonnes, .. } = offer.events[0].0 else { panic!("no offer") };
     let declined = EventKind::PledgeDeclined { parties: pledges::parties() };
-    let decline = alone(OFFICER, (declined, pledges::moved(Pledged, Registered, tonnes)));
+    let decline = alone(OFFICER, (declined, moved(SELLER, Pledged, Registered, tonnes)));
     newly_right(&[offer, decline], "required follow-up event");
 }

@@ -13,15 +13,10 @@ fn refused(entries: &[Entry], what: &str) {
     forged(entries, what);
 }
 
-fn usable_until(day: u32) -> Entry {
-    plain(EventKind::UsableUntilSet { instrument: cea(), usable_until: Some(date(day)) })
-}
-
 #[test]
 fn what_must_be_delivered_stays() {
-    let moved = |tonnes| {
-        alone(A, (EventKind::HoldingMoved {}, pledges::moved(Trading, Registered, tonnes)))
-    };
+    let moved =
+        |tonnes| alone(A, (EventKind::HoldingMoved {}, moved(SELLER, Trading, Registered, tonnes)));
     let sale = |tonnes| streamed(TradeLine { tonnes, ..traded(SELLER, BUYER) });
     sound(&[sale(100), moved(500)]);
     refused(&[sale(100), moved(501)], "has left for its undelivered trades");
@@ -41,11 +36,11 @@ fn what_must_be_delivered_stays() {
 #[test]
 fn no_pledge_or_repo_outlasts_its_vintage() {
     let accepted = || alone(BANK, (pledges::accept(), vec![]));
-    sound(&[pledge_offered(), usable_until(20_220_630), accepted()]);
-    refused(&[pledge_offered(), usable_until(20_220_629), accepted()], "last usable day");
-    sound(&[usable_until(OPEN_DAY), repo_offered(BUYER), repo_opened()]);
-    refused(&[usable_until(DAY), repo_offered(BUYER)], "last usable day");
-    refused(&[repo_offered(BUYER), usable_until(DAY), repo_opened()], "last usable day");
+    sound(&[pledge_offered(), plain(usable_until(20_220_630)), accepted()]);
+    refused(&[pledge_offered(), plain(usable_until(20_220_629)), accepted()], "last usable day");
+    sound(&[plain(usable_until(OPEN_DAY)), repo_offered(BUYER), repo_opened()]);
+    refused(&[plain(usable_until(DAY)), repo_offered(BUYER)], "last usable day");
+    refused(&[repo_offered(BUYER), plain(usable_until(DAY)), repo_opened()], "last usable day");
 }
 
 #[test]
