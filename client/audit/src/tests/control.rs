@@ -18,7 +18,7 @@ fn proposed_by(maker: &str, proposal: u64) -> Vec<Step> {
 /// The proposal of an officer, and then another event.
 fn then(actor: &str, what: EventKind) -> Vec<Step> {
     let mut steps = proposed_by(MAKER, FIRST);
-    go_on(&mut steps, actor, what, vec![], 0);
+    add_entry(&mut steps, actor, what, vec![], 0);
     steps
 }
 
@@ -93,7 +93,7 @@ fn operators_may_approve_what_stands_already() {
     let approved_by = |maker: &str, checker| {
         let mut steps = proposed_by(maker, FIRST);
         let approved = EventKind::Approved { proposal: FIRST, maker: maker.to_owned() };
-        go_on(&mut steps, checker, approved, vec![], 0);
+        add_entry(&mut steps, checker, approved, vec![], 0);
         steps
     };
     let auditor = audit(&approved_by(OPERATORS[0], OPERATORS[1])).expect("nothing changed");
@@ -129,11 +129,11 @@ fn reserve_used() -> Vec<Step> {
     steps.truncate(place_of(&steps, "HeldTradesTried", 0) + 1);
     let funded = vec![pot(102, CashPot::Reserve, 500_000), pot(102, CashPot::Deposited, -500_000)];
     let document = || "letter".to_owned();
-    go_on(&mut steps, OFFICER, EventKind::ReserveFunded { document: document() }, funded, 0);
+    add_entry(&mut steps, OFFICER, EventKind::ReserveFunded { document: document() }, funded, 0);
     let lent = vec![pot(102, CashPot::Reserve, -430_600), cash(POOR, 102, 430_600)];
     let (date, document) = (date(DAY), document());
     let used = EventKind::ReserveUsed { date, trade: 3, claim_fen: 430_600, document };
-    go_on(&mut steps, OFFICER, used, lent, 0);
+    add_entry(&mut steps, OFFICER, used, lent, 0);
     steps
 }
 

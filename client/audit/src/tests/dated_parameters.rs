@@ -1,5 +1,5 @@
-//! What the stories under version 7 of the rules are made of. They happen on 2021-12-16,
-//! when Hubei's firm `SELLER` owes 1,000 t for 2020.
+//! Helpers for the stories under version 7 of the rules. They happen on 2021-12-16, when Hubei's
+//! firm `SELLER` owes 1,000 t for 2020.
 
 use registry_proto::registry::Obligation;
 

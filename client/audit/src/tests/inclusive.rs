@@ -67,7 +67,7 @@ fn expired(vouchers: &[u64], later_ms: i64) -> Deed {
 fn then(deeds: &[Deed]) -> Vec<Step> {
     let mut steps = life();
     for (actor, what, later_ms) in deeds.iter().cloned() {
-        go_on(&mut steps, actor, what, vec![], later_ms);
+        add_entry(&mut steps, actor, what, vec![], later_ms);
     }
     steps
 }

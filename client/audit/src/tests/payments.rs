@@ -11,7 +11,7 @@ const BANK: u64 = 102;
 fn paid(version: u32, bookings: Vec<(Change, &str)>) -> Vec<Step> {
     let mut steps = life_under(version);
     for ((what, postings), reference) in bookings {
-        go_on(&mut steps, OFFICER, what, postings, 0);
+        add_entry(&mut steps, OFFICER, what, postings, 0);
         refer(&mut steps, OFFICER, BANK, reference);
     }
     steps
@@ -80,7 +80,7 @@ fn a_reference_stands_behind_its_booking_since_the_fifth_version() {
     let behind = |actor: &str, bank| {
         let mut steps = booked();
         let (what, postings) = deposit(BUYER, 5);
-        go_on(&mut steps, OFFICER, what, postings, 0);
+        add_entry(&mut steps, OFFICER, what, postings, 0);
         refer(&mut steps, actor, bank, "A2");
         steps
     };

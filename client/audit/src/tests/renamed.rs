@@ -29,8 +29,8 @@ fn renamed() -> Vec<Step> {
     let mut steps = life_under(6);
     for account in RENAMED {
         let first = format!("Firm {account}");
-        go_on(&mut steps, OFFICER, change(account, &first, "Firm A"), vec![], 500);
-        go_on(&mut steps, OFFICER, change(account, "Firm A", "Firm B"), vec![], 500);
+        add_entry(&mut steps, OFFICER, change(account, &first, "Firm A"), vec![], 500);
+        add_entry(&mut steps, OFFICER, change(account, "Firm A", "Firm B"), vec![], 500);
     }
     steps
 }
@@ -66,13 +66,13 @@ async fn a_former_name_that_was_never_had_is_caught() {
     // One that was opened, or has been renamed before, is known by its name.
     for account in RENAMED {
         let mut steps = renamed();
-        go_on(&mut steps, OFFICER, change(account, "Firm C", "Firm D"), vec![], 500);
+        add_entry(&mut steps, OFFICER, change(account, "Firm C", "Firm D"), vec![], 500);
         let finding = audit(&steps).expect_err("a name from nowhere").to_string();
         assert!(finding.contains("former credit code and name"), "{finding}");
     }
     // One that was loaded, by the hash of all that were loaded with it.
     let mut steps = life_under(6);
-    go_on(&mut steps, OFFICER, change(5, "Firm C", "Firm B"), vec![], 500);
+    add_entry(&mut steps, OFFICER, change(5, "Firm C", "Firm B"), vec![], 500);
     let mut node = held_after(&steps);
     node.accounts[4].name = "Firm B".to_owned();
     let error =
@@ -95,7 +95,7 @@ fn one_officer_alone_renames_nobody() {
 #[test]
 fn nobody_is_renamed_before_the_rules_say_so() {
     let mut steps = life_under(5);
-    go_on(&mut steps, OFFICER, change(SELLER, "Firm 1", "Firm A"), vec![], 500);
+    add_entry(&mut steps, OFFICER, change(SELLER, "Firm 1", "Firm A"), vec![], 500);
     let finding = audit(&steps).expect_err("too early").to_string();
     assert!(finding.contains("version 6"), "{finding}");
 }

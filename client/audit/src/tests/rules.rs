@@ -21,9 +21,9 @@ fn a_last_day_binds_surrenders_and_carry_overs_since_the_second_version() {
     // Before it is over, and decided before the new rules.
     let mut in_time = activated(year(), 2);
     let until = usable_until(20_301_231);
-    go_on(&mut in_time, OFFICER, until, vec![], 0);
+    add_entry(&mut in_time, OFFICER, until, vec![], 0);
     let (what, postings) = applied(1, 2020, cea(), 600);
-    go_on(&mut in_time, OFFICER, what, postings, NEXT_DAY_MS);
+    add_entry(&mut in_time, OFFICER, what, postings, NEXT_DAY_MS);
     audit(&in_time).expect("in time");
     let before = the_day_after(year(), applied(1, 2020, cea(), 600));
     audit(&activated(before, 2)).expect("what was decided stands");
@@ -52,22 +52,26 @@ fn events_have_a_salt_since_the_fifth_version() {
 }
 
 fn left(steps: Vec<Step>, city: &str) -> Vec<Step> {
-    by_maker_and_checker(steps, OPERATORS, of_cluster(ClusterChange::CityLeft, 0, city, "change 7"))
+    by_maker_and_checker(
+        steps,
+        OPERATORS,
+        cluster_changed(ClusterChange::CityLeft, 0, city, "change 7"),
+    )
 }
 
 fn returning(steps: Vec<Step>) -> Vec<Step> {
     by_maker_and_checker(
         steps,
         OPERATORS,
-        of_cluster(ClusterChange::CityReturning, 0, "shanghai", "change 8"),
+        cluster_changed(ClusterChange::CityReturning, 0, "shanghai", "change 8"),
     )
 }
 
 fn confirmed(mut steps: Vec<Step>, city: &str) -> Vec<Step> {
-    go_on(
+    add_entry(
         &mut steps,
         "node/21",
-        of_cluster(ClusterChange::VotersConfirmed, 0, city, ""),
+        cluster_changed(ClusterChange::VotersConfirmed, 0, city, ""),
         vec![],
         0,
     );
@@ -75,8 +79,8 @@ fn confirmed(mut steps: Vec<Step>, city: &str) -> Vec<Step> {
 }
 
 fn seated(mut steps: Vec<Step>, city: &str) -> Vec<Step> {
-    let seated = of_cluster(ClusterChange::NodeSeated, 14, city, "replaces node 12");
-    go_on(&mut steps, "operator/1", seated, vec![], 0);
+    let seated = cluster_changed(ClusterChange::NodeSeated, 14, city, "replaces node 12");
+    add_entry(&mut steps, "operator/1", seated, vec![], 0);
     steps
 }
 
@@ -134,11 +138,11 @@ fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
     };
     let after = |version, later_ms, (what, postings): Change| {
         let mut steps = life_before("HeldTradesTried", version);
-        go_on(&mut steps, OFFICER, EventKind::DaySuspended { date: date(DAY) }, vec![], 0);
-        go_on(&mut steps, OFFICER, EventKind::DayResumed { date: date(DAY) }, vec![], LATER_MS);
+        add_entry(&mut steps, OFFICER, EventKind::DaySuspended { date: date(DAY) }, vec![], 0);
+        add_entry(&mut steps, OFFICER, EventKind::DayResumed { date: date(DAY) }, vec![], LATER_MS);
         let (paid, money) = deposit(POOR, 500_000);
-        go_on(&mut steps, OFFICER, paid, money, 0);
-        go_on(&mut steps, OFFICER, what, postings, later_ms);
+        add_entry(&mut steps, OFFICER, paid, money, 0);
+        add_entry(&mut steps, OFFICER, what, postings, later_ms);
         steps
     };
     let delivered = || tried(3, TradeStatus::Delivered);
@@ -162,12 +166,12 @@ fn a_carry_over_counts_no_days_that_can_still_be_opened_since_the_fourth_version
         steps.truncate(place_of(&steps, "DayOpened", 1));
         let mut steps = after_changes(steps, &prepared());
         let dates = holidays.iter().map(|holiday| date(*holiday)).collect();
-        go_on(&mut steps, OFFICER, EventKind::HolidaysSet { dates }, vec![], 0);
+        add_entry(&mut steps, OFFICER, EventKind::HolidaysSet { dates }, vec![], 0);
         let mut steps = (2..=version).fold(steps, activated);
         let (mut what, postings) = carried(1, 1, 400);
         let EventKind::CarriedOver { sold_to, .. } = &mut what else { unreachable!() };
         *sold_to = date(sold_to_date);
-        go_on(&mut steps, OFFICER, what, postings, 0);
+        add_entry(&mut steps, OFFICER, what, postings, 0);
         steps
     };
     audit(&up_to(3, 20_211_217, &[])).expect("right before");

@@ -270,7 +270,7 @@ fn any_holder_turns_2019_into_2020_at_once_and_without_a_limit() {
         Command::RegisterInstrument { instrument, reference_price },
         issue_of(FUND, instrument, 50_000),
     ];
-    let mut it = Checked::new(under_rules_v9(with_provinces().after(old)));
+    let mut it = Checked::new(version_9(with_provinces().after(old)));
     assert_eq!(it.refused(apply_of(FUND, "CEA-2019", "CEA-2021", 1)).reason, Reason::AccountKind);
     it.play(apply_of(FUND, "CEA-2019", "CEA-2020", 50_000));
     let all = EntryFilter::default();
@@ -288,7 +288,7 @@ fn held_are_pledged_frozen_locked_and_repo_tonnes_at_the_cut_off_and_none_applie
             .0
     };
     // Firm 1 has pledged 2,000 t, and firm 2 has bought 100 t.
-    let (mut it, all) = (Checked::new(under_rules_v9(firms())), GOODS.0 - 100 + 10_000);
+    let (mut it, all) = (Checked::new(version_9(firms())), GOODS.0 - 100 + 10_000);
     let frozen = FreezeTarget::Tonnes { account: SELLER, instrument: cea(), quantity: Quantity(9) };
     let steps = [
         (impose(frozen), all),

@@ -86,7 +86,7 @@ fn example_3_7_auctions_of_any_size_are_outside_open_high_low_and_close() {
 fn example_5_2_a_pre_allocation_is_a_share_of_the_last_emissions_rounded_down() {
     // 70 % of 2,557 t are 1,789.9 t. Emissions of the vintage's own year do not count.
     let mut world =
-        under_rules_v9(owing()).after([record(BUYER, 2019, 2_557), record(BUYER, 2020, 9_000)]);
+        version_9(owing()).after([record(BUYER, 2019, 2_557), record(BUYER, 2020, 9_000)]);
     world.ok(pre_allocate("CEA-2020", 1_000));
     assert_eq!(world.refused(pre_allocate("CEA-2020", 790)).reason, Reason::PreAllocationLimit);
     world.ok(pre_allocate("CEA-2020", 789));
@@ -130,14 +130,14 @@ fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrear
         (2025, "2027-01-01", "2025 2026 2027"),
     ];
     let vintages = ["2019", "2023", "2024", "2025", "2026", "2027"];
-    let mut ready = under_market_rules(with_provinces());
+    let mut ready = version_7(with_provinces());
     for instrument in vintages.map(|vintage| code(&format!("CEA-{vintage}"))) {
         if instrument != code(VINTAGE) {
             ready.ok(Command::RegisterInstrument { instrument, reference_price: Price(1) });
         }
         ready.ok(issue_of(FIRM, instrument, 1));
     }
-    let ready = at_least(RULES_KNOWN, under_rules_v9(ready));
+    let ready = at_least(RULES_KNOWN, version_9(ready));
     for (of, day, expected) in rows {
         let mut world = ready.clone().after([record(FIRM, of, 100)]);
         world.now = calendar::beijing_midnight(date(day));
@@ -155,7 +155,7 @@ fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrear
 #[test]
 fn example_6_3_a_frozen_firm_gets_the_surplus_and_owes_the_gap() {
     for (withheld, surplus, gap) in [(1_200_000, 200_000, 0), (800_000, 0, 200_000)] {
-        let mut world = frozen(under_rules_v9(owing()), FIRM);
+        let mut world = frozen(version_9(owing()), FIRM);
         let done = of_compliance(world.ok(entrust(withheld)));
         let ComplianceReceipt::Entrusted { surrender, surplus: got, shortfall: owes } = done else {
             panic!("{done:?}");
@@ -227,7 +227,7 @@ fn example_7_4_what_a_firm_held_bounds_what_its_net_sales_allow() {
 #[test]
 fn example_8_4_reductions_are_a_share_of_the_obligation_rounded_down() {
     let mut world =
-        under_rules_v9(owing()).after([correct(1, 1_234_567), issue_of(FIRM, ccer(), 200_000)]);
+        version_9(owing()).after([correct(1, 1_234_567), issue_of(FIRM, ccer(), 200_000)]);
     for (share, limit) in [("5", 61_728), ("7.5", 92_592)] {
         let mut world = world.clone().after([set_for(Name::CcerShare, Scope::All, share, None)]);
         assert_eq!(world.refused(apply(FIRM, 2025, ccer(), limit + 1)).reason, Reason::CcerShare);

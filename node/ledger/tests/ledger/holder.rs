@@ -27,7 +27,7 @@ use crate::repo;
 /// by firm 2.
 pub(crate) fn firms_before() -> World {
     static BUILT: CachedWorld = CachedWorld::new(|| {
-        let mut world = under_market_rules(with_provinces());
+        let mut world = version_7(with_provinces());
         world.ok(open_account(EMPTY.0));
         world.ok(assign(EMPTY, hubei()));
         world.ok(open_day(today()));
@@ -48,7 +48,7 @@ pub(crate) fn firms_before() -> World {
 
 /// Returns [`firms_before`] under version 8 or later.
 pub(crate) fn firms() -> World {
-    under_new_rules(firms_before())
+    version_8(firms_before())
 }
 
 /// The second loan is overdue by [`monday`], to which the time moves.

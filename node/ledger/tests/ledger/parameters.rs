@@ -9,7 +9,7 @@ use crate::fixture::*;
 use crate::repo;
 
 fn market() -> World {
-    under_market_rules(World::market())
+    version_7(World::market())
 }
 
 /// With one row from today on, and the day open.
@@ -36,9 +36,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::WrongInstrument, "instrument", || {
         (market(), set_for(Name::BlockBand, Scope::Instrument(code("CEA-2030")), "5", None))
     }),
-    (Reason::ParameterInUse, "valid_from_date", || {
-        (under_market_rules(World::open()), band("2021-12-16"))
-    }),
+    (Reason::ParameterInUse, "valid_from_date", || (version_7(World::open()), band("2021-12-16"))),
     (Reason::ParameterInUse, "valid_from_date", || {
         (market(), set_for(Name::CcerShare, Scope::All, "3", Some("2021-12-15")))
     }),
@@ -226,7 +224,7 @@ fn the_row_of_the_scope_that_began_last_counts_then_that_for_all_then_the_defaul
 
 #[test]
 fn a_new_band_leaves_the_day_that_is_open_as_it_was() {
-    let mut world = under_market_rules(World::open());
+    let mut world = version_7(World::open());
     let Receipt::Parameter(row) = world.ok(set_for(Name::ListedBand, Scope::All, "1", None)) else {
         panic!("no row");
     };

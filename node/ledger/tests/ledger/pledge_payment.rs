@@ -12,7 +12,7 @@ use crate::pledge::{
 };
 
 fn with_money(world: World) -> World {
-    under_new_rules(world).after([deposit(SELLER, CLAIM + 5)])
+    version_8(world).after([deposit(SELLER, CLAIM + 5)])
 }
 
 /// Pledge 1 has version 4.
@@ -120,7 +120,7 @@ fn every_refusal_of_a_payment_names_reason_and_field() {
 
 #[test]
 fn money_at_another_bank_pays_nothing() {
-    let mut world = under_new_rules(crate::pledge::enforcing());
+    let mut world = version_8(crate::pledge::enforcing());
     world.ok(Command::Deposit { account: SELLER, bank: ABC, amount: Fen(CLAIM) });
     let refused = world.refused_as(PLEDGOR, pay(1, 5, 1));
     assert_eq!(why(&refused), (Reason::InsufficientCash, "amount_yuan"));

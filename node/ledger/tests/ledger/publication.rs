@@ -91,7 +91,7 @@ fn earlier_totals_of_allowances_count_once_and_2019_is_in_one_line_with_2020() {
     let (instrument, reference_price) = (code("CEA-2019"), Price(4_306));
     let old = with_provinces().after([Command::RegisterInstrument { instrument, reference_price }]);
     let trades = [trade(1), of("CEA-2019", trade(2))];
-    let upgraded = at_least(RULES_KNOWN, under_rules_v9(old));
+    let upgraded = at_least(RULES_KNOWN, version_9(old));
     let it = Checked::new(upgraded.day("2021-12-16", &trades, DayState::Closed));
     let it = it.after([earlier(&ccer().to_string(), "2021-12-15", volume(5, 5))]);
     assert_eq!(it.lean.daily_report(None).unwrap().counted_from, Some(today()));

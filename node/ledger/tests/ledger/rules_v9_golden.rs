@@ -95,10 +95,10 @@ fn a_price_line_is_golden_and_as_before_without_what_is_new() {
     let key = format!("0b {DAY_HEX} {CEA_HEX}");
     let (price, none) = ("00000000000010d2", "0000000000000000");
     let empty = format!("{price} 00 {none} {none} {none} {none}");
-    let mut old = under_new_rules(with_provinces()).after([open_day(today())]);
+    let mut old = version_8(with_provinces()).after([open_day(today())]);
     assert_record(&mut old, &key, &format!("{empty} 00"));
     let auction = [announce(notice()), settle(bid(1))];
-    let mut opened_before = under_rules_v9(old).after(auction.clone());
+    let mut opened_before = version_9(old).after(auction.clone());
     let sums = format!("c801 {}", signed(600_000));
     assert_record(&mut opened_before, &key, &format!("{empty} 02 {sums} 00"));
 

@@ -24,7 +24,7 @@ fn on(world: &mut World, day: &str) {
 /// A week before the deadline of 2025. The firm owes 1,000,000 t for it and has nothing; its
 /// province has 2,000,000 t, the helper 500.
 pub(crate) fn owing() -> World {
-    let mut world = under_market_rules(with_provinces());
+    let mut world = version_7(with_provinces());
     on(&mut world, "2026-12-24");
     world.ok(record(FIRM, 2025, 1_000_000));
     world.ok(issue_of(OWN, code(VINTAGE), 2_000_000));
@@ -197,7 +197,7 @@ fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor
     old.ok(issue_of(FIRM, code(VINTAGE), 1));
     old.ok(Command::SetUsableUntil { instrument: cea(), usable_until: Some(date("2025-12-31")) });
     on(&mut old, "2026-12-24");
-    let mut new = under_market_rules(old.clone());
+    let mut new = version_7(old.clone());
     for (instrument, before) in
         [(cea(), Reason::VintageExpiring), (code(VINTAGE), Reason::VintageNotAllowed)]
     {
@@ -226,7 +226,7 @@ fn rows_give_base_and_share_of_a_carry_over() {
         set_for(Name::CarryOverBase, into, "7", None),
         set_for(Name::CarryOverShare, into, "50.5", None),
     ];
-    let mut world = under_market_rules(sold()).after(rows);
+    let mut world = version_7(sold()).after(rows);
     assert_eq!(world.refused(carry(FIRM, "CEA-2020", VINTAGE, 58)).reason, Reason::CarryOverLimit);
     world.ok(carry(FIRM, "CEA-2020", VINTAGE, 57));
 }

@@ -121,7 +121,7 @@ fn a_provinces_own_account_is_never_closed() {
 #[test]
 fn a_trade_keeps_both_sides_open_while_it_is_accepted_or_held() {
     for trade in [Trade { buyer: POOR, ..trade(1) }, Trade { seller: POOR, ..trade(1) }] {
-        let mut world = under_new_rules(World::with_trades(&[trade], DayState::Open));
+        let mut world = version_8(World::with_trades(&[trade], DayState::Open));
         for state in [DayState::Open, DayState::Confirmed, DayState::Delivered] {
             world.advance(state);
             assert_in_use(&mut world, POOR, "not delivered");
@@ -140,7 +140,7 @@ fn a_trade_keeps_both_sides_open_while_it_is_accepted_or_held() {
 #[test]
 fn an_amendment_frees_an_account_and_does_not_bring_it_back() {
     let sale = Trade { buyer: POOR, ..trade(1) };
-    let mut world = under_new_rules(World::with_trades(&[sale], DayState::Disputed));
+    let mut world = version_8(World::with_trades(&[sale], DayState::Disputed));
     world.ok(amend(1, Some(trade(1))));
     assert_closes(&mut world, POOR);
     let refused = world.refused(amend(1, Some(sale)));
@@ -151,7 +151,7 @@ fn an_amendment_frees_an_account_and_does_not_bring_it_back() {
 fn a_debt_to_the_reserve_keeps_an_account_open() {
     const PRICE: i64 = 430_600;
     let sale = Trade { buyer: POOR, ..trade(1) };
-    let mut world = under_new_rules(World::with_trades(&[sale], DayState::Delivered));
+    let mut world = version_8(World::with_trades(&[sale], DayState::Delivered));
     world.ok(cash::fund(ICBC, Fen(PRICE)));
     world.ok(cash::cover(1));
     assert_in_use(&mut world, POOR, "holds CEA-2020");

@@ -23,7 +23,7 @@ fn assert_event(world: &mut World, command: Command, golden: &str, subjects: &[S
 
 /// The next event is number 32.
 fn market() -> World {
-    under_new_rules(World::market())
+    version_8(World::market())
 }
 
 #[test]

@@ -74,7 +74,7 @@ fn refusals_of_earlier_versions_keep_their_words() {
     let (pledge, document) = (PledgeId(1), "order 6".to_owned());
     let by_court = Command::Pledge(PledgeCommand::ReleaseByCourt { pledge, version: 5, document });
     let for_sale_only = "pledge 1 is ENFORCING, this needs ACTIVE or MARGIN_CALL or DEFAULTED";
-    for mut world in [enforcing(), under_market_rules(enforcing())] {
+    for mut world in [enforcing(), version_7(enforcing())] {
         assert_eq!(world.refused_as(PLEDGEE, release(5, None)).to_string(), for_sale_only);
         assert_eq!(world.refused(by_court.clone()).to_string(), for_sale_only);
     }

@@ -11,7 +11,7 @@ const BALANCES: u8 = 7;
 const ANSWERS: u8 = 14;
 
 fn ninth() -> World {
-    under_rules_v9(World::market()).after([Command::Deposit {
+    version_9(World::market()).after([Command::Deposit {
         account: POOR,
         bank: ICBC,
         amount: MONEY,

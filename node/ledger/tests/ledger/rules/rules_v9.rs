@@ -74,7 +74,7 @@ fn every_command_and_parameter_of_the_ninth_version_is_refused_before_it() {
         set_for(*name, scope, &value, None)
     });
     let commands: Vec<_> = commands.into_iter().chain(rows).collect();
-    for mut world in [first.clone(), under_new_rules(first)] {
+    for mut world in [first.clone(), version_8(first)] {
         for command in &commands {
             assert_eq!(world.refused(command.clone()).reason, Reason::RulesVersion, "{command:?}");
         }
@@ -257,7 +257,7 @@ fn a_call_that_a_disputed_close_ended_stays_ended_and_a_new_one_gives_its_time_a
 #[test]
 fn a_log_over_the_ninth_activation_gives_one_state_wherever_a_node_begins() {
     let _rules = pin_rules(1);
-    let mut world = under_new_rules(with_provinces()).after([open_day(today())]);
+    let mut world = version_8(with_provinces()).after([open_day(today())]);
     let proposal = proposal_of(&mut world, &activation(RULES_V9));
     let commands = [
         submit(1, &[listed(1, 5, 4_301)]),
