@@ -192,6 +192,19 @@ pub fn open_day(date: &str) -> OpenDayRequest {
     OpenDayRequest { date: date.to_owned(), ..Default::default() }
 }
 
+/// Returns a deposit into an account at its own bank. With an empty `request_id`, the client
+/// chooses a new id.
+#[must_use]
+pub fn deposit(request_id: &str, account_id: u64, amount_yuan: &str) -> DepositRequest {
+    DepositRequest {
+        request_id: request_id.to_owned(),
+        account_id,
+        bank_id: bank_of(account_id),
+        amount_yuan: amount_yuan.to_owned(),
+        ..Default::default()
+    }
+}
+
 /// Admits the banks and registers the instrument.
 async fn admit_banks(officers: &TwoOfficers) -> anyhow::Result<()> {
     for bank_id in BANKS {
@@ -275,12 +288,7 @@ async fn endow(
         registry.move_holding(request).await.context("moving to the trading position")?;
     }
     if cash_fen > 0 {
-        let request = DepositRequest {
-            account_id,
-            bank_id: bank_of(account_id),
-            amount_yuan: format_fen(cash_fen),
-            ..Default::default()
-        };
+        let request = deposit("", account_id, &format_fen(cash_fen));
         officers.deposit(request).await.context("depositing")?;
     }
     Ok(())

@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::ops::RangeInclusive;
 
 use registry_client::BankClient;
+use registry_client::proto::RulesActivation;
+use registry_client::proto::controlled_command::Command;
 use registry_client::sample::SETTLEMENT_BANKS;
 use registry_client::{
     Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, TwoOfficers,
@@ -60,6 +63,19 @@ impl Cluster {
             banks.insert(bank.bank_id, BankClient::new(connector));
         }
         Ok(TwoOfficers::new(self.registry()?, checker).with_banks(banks))
+    }
+
+    /// Has two officers activate these versions of the rules, in order.
+    ///
+    /// # Errors
+    /// When the cluster refuses or does not respond.
+    pub async fn activate_rules(&self, versions: RangeInclusive<u32>) -> anyhow::Result<()> {
+        let officers = self.officers()?;
+        for rules_version in versions {
+            let activation = RulesActivation { rules_version, document: "decision 1".to_owned() };
+            officers.carry_out("", Command::RulesActivation(activation)).await?;
+        }
+        Ok(())
     }
 
     /// Makes the bootstrap switch strict controls on. The banks then book the officers' deposits.

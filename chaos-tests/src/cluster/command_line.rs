@@ -3,6 +3,7 @@
 use std::ffi::{OsStr, OsString};
 
 use anyhow::{Context as _, ensure};
+use serde_json::Value;
 
 use super::process::find_binary;
 use super::running::Cluster;
@@ -36,6 +37,41 @@ impl Cluster {
         self.registryctl_alone(user, arguments.into_iter().chain(given)).await
     }
 
+    /// Runs a command with `--output json`, and parses its output.
+    ///
+    /// # Errors
+    /// As [`Cluster::registryctl`], or when the output is not JSON.
+    pub async fn registryctl_json(&self, user: &str, arguments: &[&str]) -> anyhow::Result<Value> {
+        let output = self.registryctl(user, [arguments, &["--output", "json"]].concat()).await?;
+        Ok(serde_json::from_str(&output)?)
+    }
+
+    /// Returns the path of a file in the cluster's folder, for use as an argument.
+    #[must_use]
+    pub fn path_argument(&self, name: &str) -> String {
+        self.plan().work_dir().join(name).display().to_string()
+    }
+
+    /// Returns the path of the peer CA's certificate, for use as an argument.
+    #[must_use]
+    pub fn peer_ca(&self) -> String {
+        self.plan().pki_dir().join("peer-ca.pem").display().to_string()
+    }
+
+    /// Has two operators issue an override to a city, and writes it to `file`, not yet sealed.
+    ///
+    /// # Errors
+    /// As [`Cluster::registryctl`].
+    pub async fn issue_override(
+        &self,
+        city: &str,
+        document: &str,
+        file: &str,
+    ) -> anyhow::Result<()> {
+        let issue = ["failover", "override", "--city", city, "--document", document, "--out", file];
+        self.by_two_operators(&issue).await
+    }
+
     /// One operator proposes, the other approves.
     ///
     /// # Errors
@@ -50,9 +86,7 @@ impl Cluster {
     /// As [`Cluster::registryctl`].
     pub async fn by_two(&self, users: [&str; 2], arguments: &[&str]) -> anyhow::Result<()> {
         let [maker, checker] = users;
-        let json = [arguments, &["--output", "json"]].concat();
-        let proposed = self.registryctl(maker, json).await?;
-        let proposed: serde_json::Value = serde_json::from_str(&proposed)?;
+        let proposed = self.registryctl_json(maker, arguments).await?;
         let id = proposed["proposal_id"].to_string();
         let sha256 = proposed["content_sha256"].as_str().unwrap_or_default().to_owned();
         let approve = ["control", "approve", "--proposal", &id, "--sha256", &sha256];
@@ -86,7 +120,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// The same with the endpoints among the arguments.
+    /// Runs a command whose arguments already name the endpoints.
     ///
     /// # Errors
     /// As [`Cluster::registryctl`].

@@ -4,6 +4,7 @@ mod clients;
 mod command_line;
 mod config;
 mod drill_target;
+mod groups;
 mod links;
 mod monitoring;
 mod plan;

@@ -367,6 +367,20 @@ impl Cluster {
         self.answering(id, timeout).await
     }
 
+    /// Stops a node, starts it with more arguments, and waits until it responds.
+    ///
+    /// # Errors
+    /// When the node does not run, does not end, or does not respond in time.
+    pub async fn relaunch_with(
+        &mut self,
+        id: u64,
+        more: &[&str],
+    ) -> anyhow::Result<GetStatusReply> {
+        self.stop(id).await?;
+        self.launch_with(id, more)?;
+        self.answering(id, START_TIMEOUT).await
+    }
+
     /// Removes the data of a node that is down.
     ///
     /// # Errors

@@ -15,6 +15,9 @@ use crate::wait::eventually;
 /// Time for a leader to be found, after a bootstrap or a fault.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// Time for a node to reach the state that a test waits for.
+const STATE_TIMEOUT: Duration = Duration::from_secs(60);
+
 /// A node that says nothing for so long is left out.
 const LOOK_TIMEOUT: Duration = Duration::from_secs(2);
 /// Who looks at the nodes.
@@ -76,6 +79,83 @@ impl Cluster {
             Ok(Some(leader))
         });
         self.with_logs(found.await)
+    }
+
+    /// Returns one node's status.
+    ///
+    /// # Errors
+    /// When the node does not respond.
+    pub async fn status(&self, id: u64) -> anyhow::Result<GetStatusReply> {
+        Ok(self.operator()?.status(&self.endpoint(id)?, 0).await?)
+    }
+
+    /// Waits until a node's status satisfies `is_wanted`, and returns that status.
+    ///
+    /// # Errors
+    /// After a timeout. The message names `what` was awaited.
+    pub async fn status_when(
+        &self,
+        id: u64,
+        what: &str,
+        is_wanted: impl Fn(&GetStatusReply) -> bool,
+    ) -> anyhow::Result<GetStatusReply> {
+        let (operator, endpoint) = (self.operator()?, self.endpoint(id)?);
+        let found = eventually(what, STATE_TIMEOUT, || async {
+            Ok(Some(operator.status(&endpoint, 0).await?).filter(&is_wanted))
+        });
+        self.with_logs(found.await)
+    }
+
+    /// Waits until the leader's status satisfies `is_wanted`, and returns that status.
+    ///
+    /// # Errors
+    /// As [`Cluster::status_when`].
+    pub async fn leader_when(
+        &self,
+        what: &str,
+        is_wanted: impl Fn(&GetStatusReply) -> bool,
+    ) -> anyhow::Result<GetStatusReply> {
+        let found = eventually(what, STATE_TIMEOUT, || async {
+            Ok(Some(self.leader().await?).filter(&is_wanted))
+        });
+        self.with_logs(found.await)
+    }
+
+    /// Waits until the statuses of all running nodes satisfy `is_wanted` at the same time, and
+    /// returns them.
+    ///
+    /// # Errors
+    /// As [`Cluster::status_when`].
+    pub async fn all_statuses_when(
+        &self,
+        what: &str,
+        is_wanted: impl Fn(&GetStatusReply) -> bool,
+    ) -> anyhow::Result<Vec<GetStatusReply>> {
+        let found = eventually(what, STATE_TIMEOUT, || async {
+            let statuses = self.all_statuses().await?;
+            Ok(statuses.iter().all(&is_wanted).then_some(statuses))
+        });
+        self.with_logs(found.await)
+    }
+
+    /// Waits until a node has raised the alarm with this code.
+    ///
+    /// # Errors
+    /// After a timeout.
+    pub async fn await_alarm(&self, id: u64, code: &str) -> anyhow::Result<()> {
+        let is_raised =
+            |status: &GetStatusReply| status.alarm_list.iter().any(|alarm| alarm.code == code);
+        self.status_when(id, &format!("{code} on node {id}"), is_raised).await.map(drop)
+    }
+
+    /// Waits until one of a node's alarms contains this text.
+    ///
+    /// # Errors
+    /// After a timeout.
+    pub async fn await_alarm_text(&self, id: u64, text: &str) -> anyhow::Result<()> {
+        let is_raised =
+            |status: &GetStatusReply| status.alarms.iter().any(|alarm| alarm.contains(text));
+        self.status_when(id, &format!("{text:?} on node {id}"), is_raised).await.map(drop)
     }
 
     /// Asks every node that runs; those that do not answer are left out.
