@@ -7,13 +7,10 @@ use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::market::{Market, credit_code};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{
-    AccountKind, Consistency, ListBanksRequest, OpenAccountRequest, RulesActivation,
-};
+use registry_client::proto::{AccountKind, Consistency, ListBanksRequest, OpenAccountRequest};
 use registry_client::{ClientError, OperatorClient};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+use super::DEADLINE;
 
 fn account(number: u64) -> OpenAccountRequest {
     OpenAccountRequest {
@@ -76,29 +73,17 @@ async fn a_registry_begins_with_the_newest_rules_that_every_member_knows() -> an
     let mut cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
     let known = cluster.all_statuses().await?[0].rules_known;
     let earlier = cluster.nodes_in("wuhan")[2];
-    cluster.stop(earlier).await?;
-    cluster.launch_with(earlier, &["--rules-up-to", "3"])?;
-    cluster.answering(earlier, DEADLINE).await?;
+    cluster.relaunch_with(earlier, &["--rules-up-to", "3"]).await?;
     let refused = cluster.operator()?.bootstrap_with_rules("", 4).await.expect_err("not known");
     assert!(refused.to_string().contains("supports only versions up to 3"), "{refused}");
     assert_eq!(cluster.bootstrap().await?.rules_version, 3);
 
     cluster.stop(earlier).await?;
     cluster.restart(earlier).await?;
-    let told =
+    let alarm =
         format!("every node supports version {known} of the rules, but version 3 is in force");
-    let operator = cluster.operator()?;
-    eventually("the leader to tell that later rules wait", DEADLINE, || async {
-        let leader = cluster.leader().await?.node_id;
-        let status = operator.status(&cluster.endpoint(leader)?, 0).await?;
-        Ok(status.alarms.iter().any(|alarm| alarm.contains(&told)).then_some(()))
-    })
-    .await?;
-    let officers = cluster.officers()?;
-    for rules_version in 4..=known {
-        let activation = RulesActivation { rules_version, document: "decision 1".to_owned() };
-        officers.carry_out("", Command::RulesActivation(activation)).await?;
-    }
+    cluster.leader_when(&alarm, |it| it.alarms.iter().any(|text| text.contains(&alarm))).await?;
+    cluster.activate_rules(4..=known).await?;
     super::all_are_well(&cluster).await?;
     cluster.agreed_state(DEADLINE).await?;
     cluster.registryctl("auditor-1", ["audit"]).await?;

@@ -5,24 +5,15 @@ use std::time::{Duration, Instant};
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::machine::Machine;
+use registry_chaos_tests::market::deposit;
 use registry_chaos_tests::wait::eventually;
 use registry_client::ClientError;
-use registry_client::proto::{Consistency, DepositRequest, GetAccountRequest};
+use registry_client::proto::{Consistency, GetAccountRequest};
 
 use super::{DEADLINE, start};
 
 fn account(consistency: Consistency) -> GetAccountRequest {
     GetAccountRequest { account_id: 1, consistency: consistency.into() }
-}
-
-fn deposit(request_id: &str) -> DepositRequest {
-    DepositRequest {
-        request_id: request_id.to_owned(),
-        account_id: 1,
-        bank_id: registry_chaos_tests::market::bank_of(1),
-        amount_yuan: "1.00".to_owned(),
-        ..Default::default()
-    }
 }
 
 /// Waits until every node has heard a quorum after a moment; answers that.
@@ -43,7 +34,7 @@ async fn without_the_other_city_everybody_says_so_and_stale_reads_say_how_stale(
 -> anyhow::Result<()> {
     let cluster = start("cut-cities", Layout::DualCity, &[]).await?;
     let registry = cluster.registry()?;
-    registry.deposit(deposit("before")).await?;
+    registry.deposit(deposit("before", 1, "1.00")).await?;
     let (current_at, machine) = (all_are_current(&cluster).await?, Machine::watch(&cluster)?);
     cluster.links()?.cut("shanghai", "wuhan");
     // Longer than a leader that hears nobody goes on taking entries.
@@ -54,7 +45,7 @@ async fn without_the_other_city_everybody_says_so_and_stale_reads_say_how_stale(
     };
     let answered = eventually("a write to be refused at once", DEADLINE, || async {
         let began = Instant::now();
-        let refused = registry.with_timeout(patience).deposit(deposit("during")).await;
+        let refused = registry.with_timeout(patience).deposit(deposit("during", 1, "1.00")).await;
         let Err(refused) = refused else { anyhow::bail!("a write was acknowledged") };
         assert!(!hung(began), "it hung {refused}");
         Ok(matches!(refused, ClientError::Unavailable { .. }).then_some(()))
@@ -75,12 +66,12 @@ async fn without_the_other_city_everybody_says_so_and_stale_reads_say_how_stale(
     }
     cluster.links()?.heal();
     eventually("writes after the link is whole", DEADLINE, || async {
-        Ok(Some(registry.with_timeout(patience).deposit(deposit("after")).await?))
+        Ok(Some(registry.with_timeout(patience).deposit(deposit("after", 1, "1.00")).await?))
     })
     .await?;
     let after = registry.reads().get_account(account(Consistency::Linearizable)).await?;
     let held = after.account.unwrap_or_default().cash[0].available_yuan.clone();
-    registry.deposit(deposit("during")).await?;
+    registry.deposit(deposit("during", 1, "1.00")).await?;
     assert!(["2.00", "3.00"].contains(&held.as_str()), "{held}");
     cluster.agreed_state(DEADLINE).await?;
     Ok(())
@@ -99,8 +90,10 @@ async fn a_leader_that_is_heard_and_hears_nobody_is_replaced() -> anyhow::Result
             let (registry, cluster) = (&registry, &cluster);
             async move {
                 // A city alone has no quorum either way: nobody may acknowledge a write.
-                let written =
-                    registry.with_timeout(Duration::from_secs(2)).deposit(deposit("x")).await;
+                let written = registry
+                    .with_timeout(Duration::from_secs(2))
+                    .deposit(deposit("x", 1, "1.00"))
+                    .await;
                 anyhow::ensure!(written.is_err(), "a write was acknowledged by one city");
                 let statuses = cluster.statuses(0).await?;
                 let old = statuses.iter().find(|status| status.node_id == leader.node_id);
@@ -112,7 +105,7 @@ async fn a_leader_that_is_heard_and_hears_nobody_is_replaced() -> anyhow::Result
     cluster.links()?.heal();
     eventually("writes after the link is whole", DEADLINE, || async {
         let patient = registry.with_timeout(Duration::from_secs(3));
-        Ok(Some(patient.deposit(deposit("after")).await?))
+        Ok(Some(patient.deposit(deposit("after", 1, "1.00")).await?))
     })
     .await?;
     cluster.agreed_state(DEADLINE).await?;

@@ -1,7 +1,8 @@
 //! A node whose clock is wrong does not lead.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
+use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::machine::Machine;
 use registry_chaos_tests::wait::eventually;
@@ -12,8 +13,7 @@ use super::{DEADLINE, interrupted_for_less_than, nobody_noticed, probes, some_mo
 const LIMIT_MS: i64 = 10_000;
 
 async fn no_ledger_is_ahead(cluster: &Cluster) -> anyhow::Result<()> {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
-    let latest = i64::try_from(now.as_millis())? + LIMIT_MS;
+    let latest = beijing::now().0 + LIMIT_MS;
     for status in cluster.all_statuses().await? {
         assert!(status.ledger_time_ms <= latest, "{} is ahead", status.node_name);
     }
@@ -39,26 +39,16 @@ async fn a_leader_whose_clock_runs_ahead_transfers_leadership_and_moves_no_ledge
     let leader = cluster.leader().await?;
     let followers = cluster.node_ids().into_iter().filter(|id| *id != leader.node_id);
     let wrong = followers.max().expect("six nodes");
-    cluster.stop(wrong).await?;
-    cluster.launch_with(wrong, &["--clock-offset-ms", "60000"])?;
-    cluster.answering(wrong, DEADLINE).await?;
-    let operator = cluster.operator()?;
-    let endpoint = cluster.endpoint(wrong)?;
-    eventually("the node to notice its clock", DEADLINE, || async {
-        let alarms = operator.status(&endpoint, 0).await?.alarms;
-        Ok(alarms.iter().any(|alarm| alarm.contains("ms ahead of a majority")).then_some(()))
-    })
-    .await?;
+    cluster.relaunch_with(wrong, &["--clock-offset-ms", "60000"]).await?;
+    cluster.await_alarm_text(wrong, "ms ahead of a majority").await?;
     let (working, machine) = (probes(&cluster)?, Machine::watch(&cluster)?);
     some_more(&working).await?;
 
     let before = cluster.leader().await?.term;
     made_to_lead(&cluster, wrong).await?;
-    eventually("another leader", DEADLINE, || async {
-        let next = cluster.leader().await?;
-        Ok((next.node_id != wrong && next.term > before).then_some(()))
-    })
-    .await?;
+    cluster
+        .leader_when("another leader", |next| next.node_id != wrong && next.term > before)
+        .await?;
     let logs = stop(working).await?;
     interrupted_for_less_than(Duration::from_secs(5), &logs, &machine.stalls(&cluster));
     nobody_noticed(&cluster, &logs).await?;
@@ -71,17 +61,10 @@ async fn a_city_whose_clocks_run_ahead_leads_no_more() -> anyhow::Result<()> {
     let mut cluster = start("city-ahead", Layout::DualCity, &[]).await?;
     let wrong = cluster.nodes_in("shanghai");
     for node_id in wrong.iter().copied() {
-        cluster.stop(node_id).await?;
-        cluster.launch_with(node_id, &["--clock-offset-ms", "60000"])?;
-        cluster.answering(node_id, DEADLINE).await?;
+        cluster.relaunch_with(node_id, &["--clock-offset-ms", "60000"]).await?;
     }
     // The other city is behind, but only half of the voters say so.
-    let (operator, behind) = (cluster.operator()?, cluster.endpoint(cluster.nodes_in("wuhan")[0])?);
-    eventually("the other city to report the difference", DEADLINE, || async {
-        let alarms = operator.status(&behind, 0).await?.alarm_list;
-        Ok(alarms.iter().any(|alarm| alarm.code == "CITY_CLOCKS_DIFFER").then_some(()))
-    })
-    .await?;
+    cluster.await_alarm(cluster.nodes_in("wuhan")[0], "CITY_CLOCKS_DIFFER").await?;
     let working = probes(&cluster)?;
     for node_id in wrong.iter().copied() {
         some_more(&working).await?;
@@ -89,10 +72,7 @@ async fn a_city_whose_clocks_run_ahead_leads_no_more() -> anyhow::Result<()> {
             // It has neighbours that would lead, too.
             made_to_lead(&cluster, node_id).await?;
         }
-        eventually("a leader in the other city", DEADLINE, || async {
-            Ok((!wrong.contains(&cluster.leader().await?.node_id)).then_some(()))
-        })
-        .await?;
+        cluster.leader_when("a leader in wuhan", |leader| !wrong.contains(&leader.node_id)).await?;
     }
     let logs = stop(working).await?;
     nobody_noticed(&cluster, &logs).await?;
@@ -107,25 +87,16 @@ async fn a_leader_whose_clock_runs_behind_transfers_leadership() -> anyhow::Resu
     let leader = cluster.leader().await?;
     let followers = cluster.node_ids().into_iter().filter(|id| *id != leader.node_id);
     let wrong = followers.max().expect("six nodes");
-    cluster.stop(wrong).await?;
-    cluster.launch_with(wrong, &["--clock-offset-ms", "-600000"])?;
-    cluster.answering(wrong, DEADLINE).await?;
-    let (operator, endpoint) = (cluster.operator()?, cluster.endpoint(wrong)?);
-    eventually("the node to notice its clock", DEADLINE, || async {
-        let alarms = operator.status(&endpoint, 0).await?.alarm_list;
-        Ok(alarms.iter().any(|alarm| alarm.code == "CLOCK_BEHIND").then_some(()))
-    })
-    .await?;
+    cluster.relaunch_with(wrong, &["--clock-offset-ms", "-600000"]).await?;
+    cluster.await_alarm(wrong, "CLOCK_BEHIND").await?;
     let working = probes(&cluster)?;
     some_more(&working).await?;
 
     let before = cluster.leader().await?.term;
     made_to_lead(&cluster, wrong).await?;
-    let next = eventually("another leader", DEADLINE, || async {
-        let next = cluster.leader().await?;
-        Ok((next.node_id != wrong && next.term > before + 1).then_some(next))
-    });
-    cluster.with_logs(next.await)?;
+    cluster
+        .leader_when("another leader", |next| next.node_id != wrong && next.term > before + 1)
+        .await?;
     let logs = stop(working).await?;
     nobody_noticed(&cluster, &logs).await?;
     no_ledger_is_ahead(&cluster).await

@@ -151,13 +151,13 @@ async fn a_stall_of_the_whole_machine_causes_no_election() -> anyhow::Result<()>
     let working = probes(&cluster)?;
     some_more(&working).await?;
     let leader = cluster.leader().await?;
-    cluster.node_ids().into_iter().try_for_each(|id| cluster.pause(id))?;
+    cluster.pause_each(&cluster.node_ids())?;
     // The fault lasts longer than a lease plus an election timeout.
     tokio::time::sleep(Duration::from_millis(4_500)).await;
     // The leader resumes last, so every follower's timer fires before a heartbeat can arrive.
     let mut ids = cluster.node_ids();
     ids.sort_by_key(|id| *id == leader.node_id);
-    ids.into_iter().try_for_each(|id| cluster.resume(id))?;
+    cluster.resume_each(&ids)?;
     some_more(&working).await?;
     nobody_noticed(&cluster, &stop(working).await?).await?;
     assert_eq!(cluster.leader().await?.term, leader.term);

@@ -1,8 +1,6 @@
 //! The leader dies in the middle of the day's work: the day completes, nothing
 //! is lost and nothing happens twice.
 
-use std::time::Duration;
-
 use registry_chaos_tests::books::Books;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
 use registry_chaos_tests::day::ExchangeDay;
@@ -12,13 +10,13 @@ use registry_chaos_tests::scratch;
 use registry_client::RegistryClient;
 use registry_client::proto::{Consistency, DayState, GetDayRequest, TradeStatus};
 
+use super::{DEADLINE, RTT};
+
 const DATE: &str = "2021-12-16";
 const FIRMS: u64 = 60;
 /// Several log entries' worth, so that delivery has a middle.
 const TRADES: u64 = 40_000;
 const CHUNK_TRADES: usize = 2_000;
-const RTT: Duration = Duration::from_millis(12);
-const CATCH_UP: Duration = Duration::from_secs(60);
 
 struct Started {
     cluster: Cluster,
@@ -56,10 +54,10 @@ async fn check(started: &mut Started, killed: u64) -> anyhow::Result<()> {
     assert_eq!(after.state(), DayState::Delivered);
     assert_eq!((after.trade_count, after.delivered_count, after.held_count), (TRADES, TRADES, 0));
 
-    let survivors = cluster.agreed_state(CATCH_UP).await?;
+    let survivors = cluster.agreed_state(DEADLINE).await?;
     cluster.restart(killed).await?;
-    cluster.applied(killed, survivors.log_index, CATCH_UP).await?;
-    let all = cluster.held_states(CATCH_UP).await?;
+    cluster.applied(killed, survivors.log_index, DEADLINE).await?;
+    let all = cluster.held_states(DEADLINE).await?;
     assert_eq!(all.len(), 6);
     for state in all {
         assert_eq!(state.digest, survivors.digest, "node {}", state.node_name);

@@ -6,36 +6,26 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::{Market, bank_of};
+use registry_chaos_tests::market::{Market, deposit};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::RegistryClient;
 use registry_client::proto::DepositRequest;
 use tokio::task::JoinSet;
 
+use super::DEADLINE;
+
 const ROUNDS: u64 = 6;
 const WRITERS: u64 = 64;
 /// Answers of one round before the leader dies.
 const ANSWERS: usize = 200;
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// What was asked and the log index of its answer.
 type Answered = Arc<Mutex<Vec<(DepositRequest, u64)>>>;
 
-fn deposit(request_id: String, account_id: u64) -> DepositRequest {
-    let bank_id = bank_of(account_id);
-    DepositRequest {
-        request_id,
-        account_id,
-        bank_id,
-        amount_yuan: "1.00".to_owned(),
-        ..Default::default()
-    }
-}
-
 async fn write_for_ever(registry: RegistryClient, answered: Answered, round: u64, writer: u64) {
     for number in 0.. {
-        let request = deposit(format!("r{round}-w{writer}-{number}"), writer + 1);
+        let request = deposit(&format!("r{round}-w{writer}-{number}"), writer + 1, "1.00");
         if let Ok(reply) = registry.deposit(request.clone()).await {
             let log_index = reply.stamp.expect("a stamp").log_index;
             answered.lock().expect("no writer panics").push((request, log_index));
@@ -57,7 +47,7 @@ async fn a_leader_that_is_back_at_once_loses_nothing_and_splits_nothing() -> any
         for writer in 0..WRITERS {
             writers.spawn(write_for_ever(registry.clone(), answered.clone(), round, writer));
         }
-        eventually("answers under load", PATIENCE, || async {
+        eventually("answers under load", DEADLINE, || async {
             let now = answered.lock().expect("no writer panics").len();
             Ok((now >= before + ANSWERS).then_some(()))
         })
@@ -68,9 +58,11 @@ async fn a_leader_that_is_back_at_once_loses_nothing_and_splits_nothing() -> any
         cluster.restart(leader).await?;
         while writers.join_next().await.is_some() {}
         for number in 0..12 {
-            registry.deposit(deposit(format!("after-{round}-{number}"), number + 1)).await?;
+            registry
+                .deposit(deposit(&format!("after-{round}-{number}"), number + 1, "1.00"))
+                .await?;
         }
-        cluster.agreed_state(PATIENCE).await?;
+        cluster.agreed_state(DEADLINE).await?;
     }
     let answered = std::mem::take(&mut *answered.lock().expect("no writer panics"));
     for group in answered.chunks(ANSWERS) {

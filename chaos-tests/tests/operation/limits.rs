@@ -42,7 +42,7 @@ async fn list_banks(channel: &Channel) -> Result<(), Status> {
 }
 
 async fn assert_alarm_names(cluster: &Cluster, caller: &str) -> anyhow::Result<()> {
-    let status = cluster.operator()?.status(&cluster.endpoint(NODE)?, 0).await?;
+    let status = cluster.status(NODE).await?;
     let alarm = status.alarm_list.iter().find(|alarm| alarm.code == "LIMIT_REACHED");
     assert!(alarm.is_some_and(|alarm| alarm.text.contains(caller)), "{:?}", status.alarms);
     Ok(())

@@ -1,12 +1,9 @@
 //! A whole city leaves the quorum for maintenance and comes back, also when some of its
 //! nodes do not.
 
-use std::ops::RangeInclusive;
-
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_client::proto::controlled_command::Command;
 use registry_client::proto::event::What;
-use registry_client::proto::{Consistency, GetAccountRequest, RulesActivation};
+use registry_client::proto::{Consistency, GetAccountRequest};
 
 use super::{
     DEADLINE, all_are_well, nobody_noticed, probes, record, start, start_with, stop, voters,
@@ -39,12 +36,8 @@ async fn a_city_is_taken_out_stopped_and_brought_back_under_load() -> anyhow::Re
     assert!(refused.contains("CITY_OUT") && refused.contains("shanghai is"), "{refused}");
 
     let nodes = cluster.nodes_in("shanghai");
-    for id in &nodes {
-        cluster.stop(*id).await?;
-    }
-    for id in &nodes {
-        cluster.restart(*id).await?;
-    }
+    cluster.stop_each(&nodes).await?;
+    cluster.restart_each(&nodes).await?;
     let back = ["failover", "return", "--city", "shanghai", "--document", "change 7 is done"];
     cluster.by_two_operators(&back).await?;
     let whole = record(&cluster, "both cities", |topology| topology.one_city.is_none()).await?;
@@ -57,16 +50,6 @@ async fn a_city_is_taken_out_stopped_and_brought_back_under_load() -> anyhow::Re
     cluster.registryctl("auditor-1", ["audit"]).await?;
     let expected = ["CITY_LEFT", "VOTERS_CONFIRMED", "CITY_RETURNING", "VOTERS_CONFIRMED"];
     assert_eq!(changes(&cluster).await?, expected);
-    Ok(())
-}
-
-/// One version of the rules after the other.
-async fn activate(cluster: &Cluster, versions: RangeInclusive<u32>) -> anyhow::Result<()> {
-    let officers = cluster.officers()?;
-    for rules_version in versions {
-        let activation = RulesActivation { rules_version, document: "decision 9".to_owned() };
-        officers.carry_out("", Command::RulesActivation(activation)).await?;
-    }
     Ok(())
 }
 
@@ -93,9 +76,7 @@ async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_
     let back = ["failover", "return", "--city", "shanghai", "--document", "change 7 is done"];
     cluster.by_two_operators(&leave).await?;
     record(&cluster, "shanghai to be out", |topology| voters(topology) == [[21, 22, 23]]).await?;
-    for dead in [12, 13] {
-        cluster.kill(dead)?;
-    }
+    cluster.kill_each(&[12, 13])?;
 
     // One of three nodes is no majority of the city: the return waits for the others.
     cluster.by_two_operators(&back).await?;
@@ -106,7 +87,7 @@ async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_
     assert!(waits.one_city.expect("as before").returning);
 
     // By the third rules it is taken back, and the city is out as before.
-    activate(&cluster, 2..=3).await?;
+    cluster.activate_rules(2..=3).await?;
     cluster.by_two_operators(&leave).await?;
     let out = record(&cluster, "shanghai to be out again", |topology| {
         topology.in_force == topology.commanded
@@ -138,7 +119,7 @@ async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_
     cluster.agreed_state(DEADLINE).await?;
     // Later rules wait to be activated until then, which is an alarm.
     let known = cluster.leader().await?.rules_known;
-    activate(&cluster, 4..=known).await?;
+    cluster.activate_rules(4..=known).await?;
     all_are_well(&cluster).await?;
     cluster.registryctl("auditor-1", ["audit"]).await?;
     let [left, returning, confirmed] = ["CITY_LEFT", "CITY_RETURNING", "VOTERS_CONFIRMED"];

@@ -3,13 +3,14 @@
 use std::time::{Duration, Instant};
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::Market;
+use registry_chaos_tests::market::{self, Market};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::{Account, Consistency, DepositRequest, GetAccountRequest};
+use registry_client::proto::{Account, Consistency, GetAccountRequest};
 use registry_client::{ClientError, RegistryClient};
 
-const DEADLINE: Duration = Duration::from_secs(60);
+use super::DEADLINE;
+
 /// For calls that must not succeed.
 const PATIENCE: Duration = Duration::from_secs(4);
 
@@ -22,13 +23,7 @@ async fn start(name: &str) -> anyhow::Result<(Cluster, RegistryClient)> {
 }
 
 async fn deposit(registry: &RegistryClient, request_id: &str) -> Result<String, ClientError> {
-    let request = DepositRequest {
-        request_id: request_id.to_owned(),
-        account_id: 1,
-        bank_id: 103,
-        amount_yuan: "1.00".to_owned(),
-        ..Default::default()
-    };
+    let request = market::deposit(request_id, 1, "1.00");
     let balance = registry.deposit(request).await?.balance;
     Ok(balance.map(|balance| balance.available_yuan).unwrap_or_default())
 }
@@ -48,9 +43,7 @@ async fn without_majority_in(city: &str) -> anyhow::Result<()> {
     // Whoever answers the stale read below has heard that it is final.
     cluster.agreed_state(DEADLINE).await?;
     let down: Vec<u64> = cluster.nodes_in(city)[..2].to_vec();
-    for id in &down {
-        cluster.kill(*id)?;
-    }
+    cluster.kill_each(&down)?;
     let impatient = registry.with_timeout(PATIENCE);
     let refused = deposit(&impatient, "during").await.expect_err("no majority in one city");
     assert!(
@@ -63,9 +56,7 @@ async fn without_majority_in(city: &str) -> anyhow::Result<()> {
     let stale = account(&impatient, Consistency::StaleOk).await?;
     assert_eq!(stale.cash[0].available_yuan, "1.00", "an uncommitted deposit was applied");
 
-    for id in &down {
-        cluster.restart(*id).await?;
-    }
+    cluster.restart_each(&down).await?;
     // The same request id gives the first deposit's answer, whether that one
     // was lost or committed late: one more yuan, not two.
     assert_eq!(deposit(&registry, "during").await?, "2.00");
@@ -92,9 +83,7 @@ async fn one_node_lost_in_each_city_stops_nothing() -> anyhow::Result<()> {
     let leader = cluster.leader().await?;
     let other_city = if leader.city == "shanghai" { "wuhan" } else { "shanghai" };
     let lost = [leader.node_id, cluster.nodes_in(other_city)[1]];
-    for id in lost {
-        cluster.kill(id)?;
-    }
+    cluster.kill_each(&lost)?;
     assert_eq!(deposit(&registry, "during").await?, "1.00");
     assert_eq!(account(&registry, Consistency::Linearizable).await?.cash[0].available_yuan, "1.00");
     let statuses = cluster.all_statuses().await?;
@@ -104,9 +93,7 @@ async fn one_node_lost_in_each_city_stops_nothing() -> anyhow::Result<()> {
         let sets: Vec<Vec<u64>> = status.voter_sets.into_iter().map(|set| set.node_ids).collect();
         assert_eq!(sets, [[11, 12, 13], [21, 22, 23]]);
     }
-    for id in lost {
-        cluster.restart(id).await?;
-    }
+    cluster.restart_each(&lost).await?;
     assert_eq!(cluster.held_states(DEADLINE).await?.len(), 6);
     cluster.agreed_state(DEADLINE).await?;
     Ok(())

@@ -119,11 +119,11 @@ async fn a_failed_voter_is_replaced_before_a_healthy_voter_of_its_city() -> anyh
     cluster.restart(14).await?;
     cluster.admit(14, "shanghai").await?;
     cluster.kill(12)?;
-    eventually("the leader to miss node 12", DEADLINE, || async {
-        let alarms = cluster.leader().await?.alarms;
-        Ok(format!("{alarms:?}").contains("sh-2").then_some(()))
-    })
-    .await?;
+    cluster
+        .leader_when("the leader to miss node 12", |leader| {
+            format!("{:?}", leader.alarms).contains("sh-2")
+        })
+        .await?;
     let refused = seat(&cluster, "14", "13").await.expect_err("12 is dead").to_string();
     assert!(refused.contains("Start or replace node 12 first"), "{refused}");
     let unchanged = record(&cluster, "the topology", |_| true).await?;
@@ -151,12 +151,8 @@ async fn a_node_that_was_away_when_it_was_replaced_learns_it_and_can_be_wiped() 
     .await?;
     // Its own ledger still says that it votes; the others refuse it, and say why.
     cluster.restart(12).await?;
-    let (operator, endpoint) = (cluster.operator()?, cluster.endpoint(12)?);
-    eventually("the old node to learn it", DEADLINE, || async {
-        let status = operator.status(&endpoint, 0).await?;
-        Ok(status.alarms.iter().any(|alarm| alarm.contains("was retired")).then_some(()))
-    })
-    .await?;
+    cluster.await_alarm_text(12, "was retired").await?;
+    let endpoint = cluster.endpoint(12)?;
     let wipe = ["failover", "wipe", "--node", "sh-2", "--endpoints", &endpoint];
     cluster.registryctl_alone("operator-1", wipe).await?;
     cluster.ended(12, DEADLINE).await?;

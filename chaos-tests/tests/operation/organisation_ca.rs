@@ -140,13 +140,10 @@ impl Site {
         assert!(other_ca.is_err_and(|error| error.to_string().contains("does not verify")));
 
         let sealed = self.folder.join("sealed.json").display().to_string();
-        let issue = ["failover", "override", "--city", "shanghai", "--document", "vault", "--out"];
-        cluster.by_two_operators(&[&issue[..], &[&sealed]].concat()).await?;
+        cluster.issue_override("shanghai", "vault", &sealed).await?;
         self.operate(cluster, "failover seal sealed.json").await?;
         self.registryctl(&format!("failover verify-override sealed.json {CA}")).await?;
-        for id in cluster.nodes_in("wuhan") {
-            cluster.kill(id)?;
-        }
+        cluster.kill_each(&cluster.nodes_in("wuhan"))?;
         let recover = "failover recover --lost wuhan --override sealed.json --report report.json \
                        --checker-identity pki/operator-2";
         self.operate(cluster, recover).await?;

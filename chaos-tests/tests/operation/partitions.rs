@@ -10,10 +10,7 @@ use registry_chaos_tests::market::Market;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 
-use super::{interrupted_for_less_than, probes, some_more, stop};
-
-const RTT: Duration = Duration::from_millis(12);
-const TIMEOUT: Duration = Duration::from_secs(60);
+use super::{DEADLINE, RTT, interrupted_for_less_than, probes, some_more, stop};
 
 async fn start(name: &str) -> anyhow::Result<Cluster> {
     let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
@@ -24,7 +21,7 @@ async fn start(name: &str) -> anyhow::Result<Cluster> {
 
 /// Waits until these nodes name one of themselves as leader.
 async fn leader_among(cluster: &Cluster, nodes: &[u64]) -> anyhow::Result<u64> {
-    let named = eventually("a leader that these nodes name", TIMEOUT, || async {
+    let named = eventually("a leader that these nodes name", DEADLINE, || async {
         let statuses = cluster.statuses(0).await?;
         let seen = statuses.iter().filter(|status| nodes.contains(&status.node_id));
         let mut leaders: Vec<u64> = seen.map(|status| status.leader_id).collect();
@@ -54,7 +51,7 @@ async fn an_isolated_leader_is_replaced_and_follows_when_healed() -> anyhow::Res
     }
     leader_among(&cluster, &all).await?;
     Market::set_up(&cluster.officers()?, 4, 1_000, 1_000).await?;
-    cluster.agreed_state(TIMEOUT).await?;
+    cluster.agreed_state(DEADLINE).await?;
     Ok(())
 }
 
@@ -74,10 +71,7 @@ async fn the_only_node_that_can_lead_is_left_in_peace() -> anyhow::Result<()> {
     some_more(&working).await?;
     let before = cluster.leader().await?.term;
     // It tries once to transfer the leadership, and is elected again.
-    eventually("another term", TIMEOUT, || async {
-        Ok((cluster.leader().await?.term > before).then_some(()))
-    })
-    .await?;
+    cluster.leader_when("another term", |leader| leader.term > before).await?;
     leader_among(&cluster, &near[..1]).await?;
     let logs = stop(working).await?;
     interrupted_for_less_than(Duration::from_secs(5), &logs, &machine.stalls(&cluster));
@@ -100,13 +94,13 @@ async fn a_leader_that_one_half_does_not_hear_commits_over_the_bridge() -> anyho
     let before = links.report();
     links.apply_all(&faults);
     Market::set_up(&cluster.officers()?, 4, 1_000, 1_000).await?;
-    eventually("the partition to bite both ways", TIMEOUT, || async {
+    eventually("the partition to bite both ways", DEADLINE, || async {
         let after = links.report();
         Ok(faults.iter().all(|fault| fault.bites(&before, &after) > 0).then_some(()))
     })
     .await?;
     links.heal();
-    assert_eq!(cluster.held_states(TIMEOUT).await?.len(), 6);
-    cluster.agreed_state(TIMEOUT).await?;
+    assert_eq!(cluster.held_states(DEADLINE).await?.len(), 6);
+    cluster.agreed_state(DEADLINE).await?;
     Ok(())
 }

@@ -94,17 +94,13 @@ async fn what_cannot_be_is_refused_by_reason_and_leaves_the_record_alone() -> an
     record(&cluster, "wuhan alone", |topology| voters(topology).len() == 1).await?;
     is(prefer(&cluster, "shanghai").await, "CITY_OUT", "city");
     let nodes = cluster.nodes_in("shanghai");
-    for id in &nodes {
-        cluster.stop(*id).await?;
-    }
+    cluster.stop_each(&nodes).await?;
     let back = ["failover", "return", "--city", "shanghai", "--document", "change 1"];
     cluster.by_two_operators(&back).await?;
     let leave = CityLeave { city: "wuhan".into(), document: document() };
     let outcome = decided(&one, &two, Command::CityLeave(leave)).await?;
     is(outcome, "VOTERS_CHANGING", "");
-    for id in &nodes {
-        cluster.restart(*id).await?;
-    }
+    cluster.restart_each(&nodes).await?;
     record(&cluster, "both cities", |topology| topology.one_city.is_none()).await?;
     cluster.agreed_state(DEADLINE).await?;
     Ok(())

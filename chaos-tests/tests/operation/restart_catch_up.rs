@@ -6,11 +6,11 @@ use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, open_day};
 use registry_chaos_tests::scratch;
-use registry_chaos_tests::wait::eventually;
 use registry_client::SubmitOptions;
 
+use super::DEADLINE;
+
 const DATE: &str = "2021-12-16";
-const CATCH_UP: Duration = Duration::from_secs(60);
 const CHUNK_TRADES: usize = 1_000;
 /// A follower in either city; whichever does not lead is taken.
 const CANDIDATES: [u64; 2] = [13, 23];
@@ -44,14 +44,14 @@ async fn a_node_that_was_away_catches_up_by_log() -> anyhow::Result<()> {
     let stood_at = cluster.leader().await?.last_log_index;
     let day = ExchangeDay::new(DATE, market.trades(DATE, 1, 10_000)?)?;
     day.submit(&cluster.exchange()?, CHUNK_TRADES, |_| {}).await?;
-    let others = cluster.agreed_state(CATCH_UP).await?;
+    let others = cluster.agreed_state(DEADLINE).await?;
     assert!(stood_at < others.log_index, "it missed nothing");
 
     // By the time of its first answer it may have caught up.
     cluster.restart(away).await?;
-    let caught_up = cluster.applied(away, others.log_index, CATCH_UP).await?;
+    let caught_up = cluster.applied(away, others.log_index, DEADLINE).await?;
     assert_eq!(caught_up.counters.expect("counters").snapshots_installed, 0);
-    assert_eq!(cluster.agreed_state(CATCH_UP).await?.digest, others.digest);
+    assert_eq!(cluster.agreed_state(DEADLINE).await?.digest, others.digest);
     Ok(())
 }
 
@@ -66,23 +66,23 @@ async fn a_node_that_was_away_too_long_catches_up_by_snapshot() -> anyhow::Resul
     let one_by_one = SubmitOptions { in_flight: 1, ..SubmitOptions::default() };
     let chunks = day.chunks(CHUNK_TRADES);
     cluster.exchange()?.submit_trades(DATE, chunks, &one_by_one, |_| {}).await?;
-    eventually("the log that the node misses to be purged everywhere", CATCH_UP, || async {
-        let statuses = cluster.all_statuses().await?;
-        Ok(statuses.iter().all(|status| status.purged_log_index > stood_at).then_some(()))
-    })
-    .await?;
-    let others = cluster.agreed_state(CATCH_UP).await?;
+    cluster
+        .all_statuses_when("the missed log to be purged", |status| {
+            status.purged_log_index > stood_at
+        })
+        .await?;
+    let others = cluster.agreed_state(DEADLINE).await?;
 
     cluster.restart(away).await?;
-    let caught_up = cluster.applied(away, others.log_index, CATCH_UP).await?;
+    let caught_up = cluster.applied(away, others.log_index, DEADLINE).await?;
     assert!(caught_up.counters.expect("counters").snapshots_installed > 0);
-    assert_eq!(cluster.agreed_state(CATCH_UP).await?.digest, others.digest);
+    assert_eq!(cluster.agreed_state(DEADLINE).await?.digest, others.digest);
 
     // The installed state is as durable as the node's own.
     cluster.kill(away)?;
     cluster.restart(away).await?;
-    cluster.applied(away, others.log_index, CATCH_UP).await?;
-    assert_eq!(cluster.agreed_state(CATCH_UP).await?.digest, others.digest);
+    cluster.applied(away, others.log_index, DEADLINE).await?;
+    assert_eq!(cluster.agreed_state(DEADLINE).await?.digest, others.digest);
     Ok(())
 }
 
@@ -92,23 +92,19 @@ async fn a_cluster_killed_whole_comes_back_with_everything_it_answered() -> anyh
     let exchange = cluster.exchange()?;
     let day = ExchangeDay::new(DATE, market.trades(DATE, 1, 20_000)?)?;
     day.submit(&exchange, CHUNK_TRADES, |_| {}).await?;
-    let before = cluster.agreed_state(CATCH_UP).await?;
-    for id in cluster.node_ids() {
-        cluster.kill(id)?;
-    }
-    for id in cluster.node_ids() {
-        cluster.restart(id).await?;
-    }
+    let before = cluster.agreed_state(DEADLINE).await?;
+    cluster.kill_each(&cluster.node_ids())?;
+    cluster.restart_each(&cluster.node_ids()).await?;
     // Without a leader each stands where its disk was.
     for id in cluster.node_ids() {
-        cluster.applied(id, before.log_index, CATCH_UP).await?;
+        cluster.applied(id, before.log_index, DEADLINE).await?;
     }
-    assert_eq!(cluster.agreed_state(CATCH_UP).await?.digest, before.digest);
+    assert_eq!(cluster.agreed_state(DEADLINE).await?.digest, before.digest);
 
     day.confirm(&cluster.registry()?, &exchange).await?;
     let report = exchange.deliver_day(DATE, 0, |_| {}).await?;
     assert_eq!((report.delivered, report.held.len()), (20_000, 0));
-    cluster.agreed_state(CATCH_UP).await?;
+    cluster.agreed_state(DEADLINE).await?;
     Ok(())
 }
 
@@ -126,7 +122,7 @@ async fn a_node_that_lost_its_disk_is_refused_under_its_old_id_and_the_others_go
     std::fs::remove_dir_all(cluster.data_dir(wiped)?.join("log"))?;
     for _ in 0..2 {
         cluster.launch_with(wiped, &[])?;
-        assert_ne!(cluster.exit_code(wiped, CATCH_UP).await?, 0);
+        assert_ne!(cluster.exit_code(wiped, DEADLINE).await?, 0);
         assert!(cluster.log(wiped)?.contains("the log that belongs to it is missing"));
     }
     cluster.wipe(wiped)?;
@@ -145,12 +141,7 @@ async fn a_node_that_lost_its_disk_is_refused_under_its_old_id_and_the_others_go
     let statuses = cluster.all_statuses().await?;
     let still_empty = statuses.iter().find(|status| status.node_id == wiped).expect("it answers");
     assert_eq!(still_empty.applied_log_index, 0, "it was let in again");
-    let operator = cluster.operator()?;
-    eventually("the leader's alarm", CATCH_UP, || async {
-        let alarms = operator.status(&cluster.endpoint(after.node_id)?, 0).await?.alarms;
-        let told = format!("(node {wiped}) restarted with another data folder");
-        Ok(alarms.iter().any(|alarm| alarm.contains(&told)).then_some(()))
-    })
-    .await?;
+    let alarm = format!("(node {wiped}) restarted with another data folder");
+    cluster.await_alarm_text(after.node_id, &alarm).await?;
     Ok(())
 }

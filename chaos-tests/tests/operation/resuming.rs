@@ -6,11 +6,10 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use prost::Message as _;
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::bank_of;
+use registry_chaos_tests::market::{self, bank_of};
 use registry_chaos_tests::persons::{self, PLATFORM};
 use registry_client::proto::{
-    Consistency, DepositRequest, GetJournalRequest, ListEventsRequest, ListProposalsRequest,
-    WatchEventsReply,
+    Consistency, GetJournalRequest, ListEventsRequest, ListProposalsRequest, WatchEventsReply,
 };
 use registry_client::{INCLUSIVE_LINES_PER_REQUEST, PlatformClient, ReadClient, hex};
 use tokio::time::timeout;
@@ -18,8 +17,7 @@ use tokio::time::timeout;
 use super::{DEADLINE, start_steady};
 
 async fn deposit(cluster: &Cluster) -> anyhow::Result<()> {
-    let (bank_id, amount_yuan) = (bank_of(1), "1.00".to_owned());
-    let request = DepositRequest { account_id: 1, bank_id, amount_yuan, ..Default::default() };
+    let request = market::deposit("", 1, "1.00");
     cluster.registry()?.deposit(request).await?;
     Ok(())
 }
@@ -53,7 +51,7 @@ async fn feeds_refuse_a_position_beyond_the_end_but_not_one_beyond_a_lagging_fol
     }
     let seen = last_event(&cluster).await?;
     let others: Vec<u64> = cluster.running().collect();
-    others.iter().try_for_each(|id| cluster.pause(*id))?;
+    cluster.pause_each(&others)?;
     cluster.restart(follower).await?;
     let consistency = Consistency::StaleOk.into();
     let request = ListEventsRequest { after_event: seen, consistency, ..Default::default() };
@@ -62,7 +60,7 @@ async fn feeds_refuse_a_position_beyond_the_end_but_not_one_beyond_a_lagging_fol
     let heartbeat = reads.watch_events(seen, None, |_| ControlFlow::Break(())).await?;
     assert_eq!((heartbeat.events, heartbeat.through_event), (0, seen));
 
-    others.iter().try_for_each(|id| cluster.resume(*id))?;
+    cluster.resume_each(&others)?;
     let until_an_event = |reply: &WatchEventsReply| match reply.events.first() {
         Some(first) => {
             assert_eq!(first.event, seen + 1);
@@ -81,8 +79,7 @@ async fn feeds_refuse_a_position_beyond_the_end_but_not_one_beyond_a_lagging_fol
 async fn a_backlog_of_events_comes_in_small_messages() -> anyhow::Result<()> {
     let cluster = start_steady("resume-backlog", Layout::SingleNode).await?;
     let registry = cluster.registry()?;
-    let (bank_id, amount_yuan) = (bank_of(1), "1.00".to_owned());
-    let request = DepositRequest { account_id: 1, bank_id, amount_yuan, ..Default::default() };
+    let request = market::deposit("", 1, "1.00");
     futures::future::try_join_all((0..400).map(|_| registry.deposit(request.clone()))).await?;
     let last = last_event(&cluster).await?;
     cluster.agreed_state(DEADLINE).await?;

@@ -43,14 +43,6 @@ async fn becomes_refused(cluster: &Cluster, id: u64, identity: &Identity) -> any
     cluster.with_logs(refused.await)
 }
 
-async fn raises(cluster: &Cluster, id: u64, code: &str) -> anyhow::Result<()> {
-    let raised = eventually(code, DEADLINE, || async {
-        let alarms = cluster.operator()?.status(&cluster.endpoint(id)?, 0).await?.alarm_list;
-        Ok(alarms.iter().any(|alarm| alarm.code == code).then_some(()))
-    });
-    cluster.with_logs(raised.await)
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_the_file_fetches_the_list_and_keeps_it() -> anyhow::Result<()> {
     let mut cluster = start_steady("revocation-fetched", Layout::SingleCity).await?;
@@ -64,13 +56,13 @@ async fn a_node_without_the_file_fetches_the_list_and_keeps_it() -> anyhow::Resu
     all_are_well(&cluster).await?;
 
     fs::remove_file(&list)?;
-    raises(&cluster, other, "REVOCATION_LIST_AT_RISK").await?;
+    cluster.await_alarm(other, "REVOCATION_LIST_AT_RISK").await?;
 
     // Alone, the node has no source for the list except its data folder.
     cluster.stop_all().await?;
     cluster.restart(id).await?;
     assert!(is_refused(&cluster, id, &before_renewal).await?);
-    raises(&cluster, id, "REVOCATION_LIST_UNCONFIRMED").await
+    cluster.await_alarm(id, "REVOCATION_LIST_UNCONFIRMED").await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -82,7 +74,7 @@ async fn a_node_that_cannot_verify_a_list_raises_an_alarm_until_it_can() -> anyh
     // The new CA signs the list, and the node does not trust that CA yet.
     let ca_file = pki::replace_authority(&dir, AuthorityOf::Client)?;
     pki::revoke_user(&dir, "auditor", "1")?;
-    raises(&cluster, id, "REVOCATION_LIST_BEHIND").await?;
+    cluster.await_alarm(id, "REVOCATION_LIST_BEHIND").await?;
 
     fs::copy(ca_file, own_ca_file)?;
     becomes_refused(&cluster, id, &auditor).await?;

@@ -7,12 +7,10 @@ use registry_client::proto::GetStatusReply;
 
 use super::{DEADLINE, RTT, start};
 
-/// What `cluster status` finds, or complains of.
+/// Returns the verdict of `cluster status`.
 async fn verdict(cluster: &Cluster) -> anyhow::Result<String> {
-    let status = ["cluster", "status", "--output", "json"];
-    let told = cluster.registryctl("operator-1", status).await?;
-    let told: serde_json::Value = serde_json::from_str(&told)?;
-    Ok(told["verdict"].as_str().unwrap_or_default().to_owned())
+    let status = cluster.registryctl_json("operator-1", &["cluster", "status"]).await?;
+    Ok(status["verdict"].as_str().unwrap_or_default().to_owned())
 }
 
 fn commands_applied(statuses: &[GetStatusReply]) -> Vec<u64> {
@@ -26,13 +24,9 @@ async fn an_idle_cluster_proves_that_it_commits_and_changes_nothing() -> anyhow:
     let before = cluster.agreed_state(DEADLINE).await?;
     let commands = commands_applied(&cluster.all_statuses().await?);
     assert_eq!(verdict(&cluster).await?, "serving");
-    // Entries that nobody asked for.
-    let after = eventually("two empty entries everywhere", DEADLINE, || async {
-        let statuses = cluster.all_statuses().await?;
-        let has_two = |of: &GetStatusReply| of.applied_log_index >= before.log_index + 2;
-        Ok(statuses.iter().all(has_two).then_some(statuses))
-    });
-    let after = cluster.with_logs(after.await)?;
+    // An idle leader proposes empty entries.
+    let has_two = |status: &GetStatusReply| status.applied_log_index >= before.log_index + 2;
+    let after = cluster.all_statuses_when("two empty entries everywhere", has_two).await?;
     assert_eq!(commands_applied(&after), commands);
     for status in &after {
         assert_eq!(status.state_digest.to_vec(), before.digest, "{}", status.node_name);
@@ -76,14 +70,10 @@ async fn commits_that_stall_are_told_and_end_the_service() -> anyhow::Result<()>
         anyhow::Ok(())
     };
     become_so("service", 1.0).await?;
-    for node in &still {
-        cluster.pause(*node)?;
-    }
+    cluster.pause_each(&still)?;
     become_so("an alarm", 0.0).await?;
     let told = format!("{:#}", verdict(&cluster).await.expect_err("exit code 1"));
     assert!(told.contains(&format!("NO QUORUM IN {other_city}")), "{told}");
-    for node in &still {
-        cluster.resume(*node)?;
-    }
+    cluster.resume_each(&still)?;
     become_so("service again", 1.0).await
 }

@@ -10,7 +10,7 @@ use registry_chaos_tests::market::{Market, open_day};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::SubmitOptions;
-use registry_client::proto::{Counters, GetStatusReply};
+use registry_client::proto::Counters;
 
 use super::{DEADLINE, RTT};
 
@@ -33,12 +33,8 @@ async fn start() -> anyhow::Result<(Cluster, Market)> {
     Ok((cluster, market))
 }
 
-async fn status(cluster: &Cluster, node: u64) -> anyhow::Result<GetStatusReply> {
-    Ok(cluster.operator()?.status(&cluster.endpoint(node)?, 0).await?)
-}
-
 async fn counters(cluster: &Cluster, node: u64) -> anyhow::Result<Counters> {
-    status(cluster, node).await?.counters.context("a node without counters")
+    cluster.status(node).await?.counters.context("a node without counters")
 }
 
 /// How much a node writes in a second while much is written.
@@ -76,14 +72,14 @@ async fn a_node_behind_a_narrow_line_gets_a_snapshot_and_the_log_stays_within_it
         cluster.links()?.apply_all(&Command::bandwidth(leader, slow, narrow));
         eventually("the log that the node lacks to be purged", DEADLINE, || async {
             // In this order: by the second answer the node may have more, not less.
-            let purged = status(&cluster, leader).await?.purged_log_index;
-            Ok((status(&cluster, slow).await?.last_log_index < purged).then_some(()))
+            let purged = cluster.status(leader).await?.purged_log_index;
+            Ok((cluster.status(slow).await?.last_log_index < purged).then_some(()))
         })
         .await?;
         // What was sent before is still on the line, and would bring it all once that is wide.
-        let sent = status(&cluster, leader).await?.last_log_index;
+        let sent = cluster.status(leader).await?.last_log_index;
         eventually("more to be purged than the line holds", DEADLINE, || async {
-            Ok((status(&cluster, leader).await?.purged_log_index > sent).then_some(()))
+            Ok((cluster.status(leader).await?.purged_log_index > sent).then_some(()))
         })
         .await
     };
@@ -92,7 +88,7 @@ async fn a_node_behind_a_narrow_line_gets_a_snapshot_and_the_log_stays_within_it
         left_behind = left_behind => left_behind?,
     }
     eventually("the leader's log to be within its bound", DEADLINE, || async {
-        let status = status(&cluster, leader).await?;
+        let status = cluster.status(leader).await?;
         let now = status.counters.context("a leader without counters")?;
         let entries = now.log_appended_entries - before.log_appended_entries;
         let entry_bytes = (now.log_appended_bytes - before.log_appended_bytes) / entries.max(1);
@@ -103,7 +99,7 @@ async fn a_node_behind_a_narrow_line_gets_a_snapshot_and_the_log_stays_within_it
     .await?;
 
     cluster.links()?.apply(&Command::heal_all());
-    let last = status(&cluster, leader).await?.last_log_index;
+    let last = cluster.status(leader).await?.last_log_index;
     let caught_up = cluster.applied(slow, last, DEADLINE).await?;
     assert!(caught_up.counters.context("counters")?.snapshots_installed > 0);
     cluster.agreed_state(DEADLINE).await?;

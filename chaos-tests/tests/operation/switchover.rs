@@ -47,17 +47,11 @@ async fn the_leader_moves_to_the_other_city_and_back_and_no_request_fails() -> a
 async fn the_leader_comes_back_to_the_preferred_city() -> anyhow::Result<()> {
     let mut cluster = start("preferred-city", Layout::DualCity, &[]).await?;
     cluster.registryctl("operator-1", ["failover", "prefer", "--city", "wuhan"]).await?;
-    let leads_in = async |cluster: &registry_chaos_tests::cluster::Cluster, city: &'static str| {
-        eventually(city, DEADLINE, || async {
-            let leader = cluster.leader().await?;
-            Ok((leader.city == city).then_some(leader.node_id))
-        })
-        .await
-    };
-    let first = leads_in(&cluster, "wuhan").await?;
-    // Whoever leads next, in the end it is one of the preferred city again.
+    let first =
+        cluster.leader_when("a leader in wuhan", |leader| leader.city == "wuhan").await?.node_id;
+    // The next leader may be in Shanghai at first, but the leadership returns to Wuhan.
     cluster.kill(first)?;
-    leads_in(&cluster, "wuhan").await?;
+    cluster.leader_when("another leader in wuhan", |leader| leader.city == "wuhan").await?;
     cluster.restart(first).await?;
     cluster.registryctl("operator-1", ["failover", "prefer", "--anywhere"]).await?;
     record(&cluster, "no preference", |topology| topology.preferred_city.is_empty()).await?;
@@ -79,18 +73,14 @@ async fn a_switchover_is_not_begun_when_the_preflight_finds_something() -> anyho
     );
     let to = if before.city == "shanghai" { "wuhan" } else { "shanghai" };
     let down = cluster.nodes_in(to)[..2].to_vec();
-    for id in &down {
-        cluster.kill(*id)?;
-    }
+    cluster.kill_each(&down)?;
     let told = switchover(&cluster, to).await.expect_err("no quorum there").to_string();
     assert!(
         told.contains("quorum after the step: 3 of 3 voters respond; 1 of 3 voters respond")
             || told.contains("quorum after the step: 1 of 3 voters respond; 3 of 3 voters respond"),
         "{told}"
     );
-    for id in &down {
-        cluster.restart(*id).await?;
-    }
+    cluster.restart_each(&down).await?;
     let looked = ["failover", "switchover", "--dry-run", "--to", to];
     eventually("the cluster to be well again", DEADLINE, || async {
         Ok(Some(cluster.registryctl("operator-1", looked).await?))

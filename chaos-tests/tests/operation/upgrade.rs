@@ -5,17 +5,17 @@
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::{INSTRUMENT, Market, bank_of};
+use registry_chaos_tests::market::{self, INSTRUMENT, Market};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::ClientError;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    ApplySurrenderRequest, AssignProvinceRequest, DepositRequest, Issuance, RulesActivation,
-    SetUsableUntilRequest,
+    ApplySurrenderRequest, AssignProvinceRequest, Issuance, RulesActivation, SetUsableUntilRequest,
 };
 
-const DEADLINE: Duration = Duration::from_secs(60);
+use super::DEADLINE;
+
 const RTT: Duration = Duration::from_millis(4);
 /// A build that knows the first rules only.
 const EARLIER: &[&str] = &["--rules-up-to", "1"];
@@ -44,16 +44,10 @@ async fn one_of_each_city(cluster: &Cluster) -> anyhow::Result<[u64; 2]> {
     Ok(found)
 }
 
-/// All at once.
+/// Makes `count` concurrent deposits.
 async fn deposits(cluster: &Cluster, name: &str, count: usize) -> anyhow::Result<()> {
     let registry = cluster.registry()?;
-    let deposit = |number| DepositRequest {
-        request_id: format!("{name}-{number}"),
-        account_id: 1,
-        bank_id: bank_of(1),
-        amount_yuan: "0.01".to_owned(),
-        ..Default::default()
-    };
+    let deposit = |number| market::deposit(&format!("{name}-{number}"), 1, "0.01");
     let all = (0..count).map(|number| registry.deposit(deposit(number)));
     futures::future::try_join_all(all).await?;
     Ok(())
@@ -130,9 +124,7 @@ async fn a_node_that_does_not_know_the_new_rules_stops_and_goes_on_once_upgraded
     let mut cluster = start("rules-activated", Layout::DualCity).await?;
     with_an_old_vintage(&cluster).await?;
     let [behind, away] = one_of_each_city(&cluster).await?;
-    cluster.stop(behind).await?;
-    cluster.launch_with(behind, EARLIER)?;
-    assert_eq!(cluster.answering(behind, DEADLINE).await?.rules_known, 1);
+    assert_eq!(cluster.relaunch_with(behind, EARLIER).await?.rules_known, 1);
     let stood_at = cluster.leader().await?.last_log_index;
     cluster.applied(behind, stood_at, DEADLINE).await?;
 
@@ -194,9 +186,7 @@ async fn a_node_that_does_not_know_the_new_rules_stops_and_goes_on_once_upgraded
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_does_not_know_the_new_rules_does_not_propose_them() -> anyhow::Result<()> {
     let mut cluster = start("rules-not-known", Layout::DualCity).await?;
-    for id in cluster.node_ids() {
-        cluster.stop(id).await?;
-    }
+    cluster.stop_each(&cluster.node_ids()).await?;
     for id in cluster.node_ids() {
         cluster.launch_with(id, EARLIER)?;
     }
@@ -254,9 +244,8 @@ async fn the_preflight_lets_a_wholly_upgraded_cluster_activate() -> anyhow::Resu
 #[tokio::test(flavor = "multi_thread")]
 async fn maker_and_checker_read_what_each_version_changes_for_callers() -> anyhow::Result<()> {
     let cluster = start("rules-changes", Layout::SingleNode).await?;
-    let json = async |user: &str, line: &str| -> anyhow::Result<serde_json::Value> {
-        let arguments = line.split(' ').chain(["--output", "json"]);
-        Ok(serde_json::from_str(&cluster.registryctl(user, arguments).await?)?)
+    let json = async |user: &str, line: &str| {
+        cluster.registryctl_json(user, &line.split(' ').collect::<Vec<_>>()).await
     };
     let (maker, checker) = ("registry-officer-1", "registry-officer-2");
     let mut changes = vec![String::new(); 2];

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::machine::Machine;
-use registry_chaos_tests::wait::eventually;
 
 use super::{
     DEADLINE, interrupted_for_less_than, nobody_noticed, probes, record, some_more, start, stop,
@@ -24,21 +23,17 @@ async fn the_loss_of_the_leading_city_is_survived_within_five_seconds() -> anyho
     let (working, machine) = (probes(&cluster)?, Machine::watch(&cluster)?);
     some_more(&working).await?;
     let lost = cluster.nodes_in(&leader.city);
-    for id in &lost {
-        cluster.kill(*id)?;
-    }
-    let next = eventually("a leader in the other city", DEADLINE, || async {
-        let next = cluster.leader().await?;
-        Ok((next.city != leader.city && next.city != "beijing").then_some(next))
-    })
-    .await?;
+    cluster.kill_each(&lost)?;
+    let next = cluster
+        .leader_when("a leader in the other city", |next| {
+            next.city != leader.city && next.city != "beijing"
+        })
+        .await?;
     let logs = stop(working).await?;
     interrupted_for_less_than(RTO, &logs, &machine.stalls(&cluster));
     nobody_noticed(&cluster, &logs).await?;
     assert_ne!(next.city, leader.city);
-    for id in &lost {
-        cluster.restart(*id).await?;
-    }
+    cluster.restart_each(&lost).await?;
     assert_eq!(cluster.held_states(DEADLINE).await?.len(), 5);
     cluster.agreed_state(DEADLINE).await?;
     Ok(())
@@ -49,38 +44,23 @@ async fn the_third_place_leads_only_to_transfer_leadership_when_it_alone_has_the
 -> anyhow::Result<()> {
     let mut cluster = start("witness-has-the-newest", Layout::Witnessed, &[]).await?;
     cluster.registryctl("operator-1", ["failover", "prefer", "--city", "shanghai"]).await?;
-    let leader = eventually("a leader in shanghai", DEADLINE, || async {
-        let leader = cluster.leader().await?;
-        Ok((leader.city == "shanghai").then_some(leader))
-    })
-    .await?;
+    let leader = cluster.leader_when("a leader in shanghai", |it| it.city == "shanghai").await?;
     // Wuhan stands still: what is committed now only Shanghai and Beijing have.
-    for id in [21, 22] {
-        cluster.pause(id)?;
-    }
+    cluster.pause_each(&[21, 22])?;
     let (working, machine) = (probes(&cluster)?, Machine::watch(&cluster)?);
     let before = leader.last_log_index;
-    eventually("entries that Wuhan lacks", DEADLINE, || async {
-        let now = cluster.operator()?.status(&cluster.endpoint(leader.node_id)?, 0).await?;
-        Ok((now.last_log_index > before + 5).then_some(()))
-    })
-    .await?;
-    for id in [11, 12] {
-        cluster.kill(id)?;
-    }
-    for id in [21, 22] {
-        cluster.resume(id)?;
-    }
-    eventually("a leader in wuhan", DEADLINE, || async {
-        Ok((cluster.leader().await?.city == "wuhan").then_some(()))
-    })
-    .await?;
+    cluster
+        .status_when(leader.node_id, "entries that Wuhan lacks", |it| {
+            it.last_log_index > before + 5
+        })
+        .await?;
+    cluster.kill_each(&[11, 12])?;
+    cluster.resume_each(&[21, 22])?;
+    cluster.leader_when("a leader in wuhan", |leader| leader.city == "wuhan").await?;
     let logs = stop(working).await?;
     interrupted_for_less_than(RTO, &logs, &machine.stalls(&cluster));
     nobody_noticed(&cluster, &logs).await?;
-    for id in [11, 12] {
-        cluster.restart(id).await?;
-    }
+    cluster.restart_each(&[11, 12]).await?;
     cluster.agreed_state(DEADLINE).await?;
     Ok(())
 }

@@ -60,9 +60,7 @@ async fn a_bundle_has_logs_status_and_metrics_but_no_keys_and_no_ledger_data() -
     let ledger_data = [&credit_code(1), INSTRUMENT, "7654321", "9182736.45"].map(str::to_owned);
     assert!(ledger_data.iter().all(|text| account.contains(text)), "{account}");
     let sealed = folder.join("override.json").display().to_string();
-    let issue =
-        ["failover", "override", "--city", "wuhan", "--document", DOCUMENT, "--out", &sealed];
-    cluster.by_two_operators(&issue).await?;
+    cluster.issue_override("wuhan", DOCUMENT, &sealed).await?;
     let leave = ["failover", "leave", "--city", "wuhan", "--document", DOCUMENT];
     cluster.by_two_operators(&leave).await?;
     cluster.agreed_state(DEADLINE).await?;

@@ -81,9 +81,7 @@ async fn restart_with(
 
 /// Issues an override to Wuhan, which is not the recovery city. The file is not sealed yet.
 async fn issue_override(cluster: &Cluster, file: &str) -> Result<()> {
-    let command = ["failover", "override", "--city", "wuhan", "--document", file, "--out"];
-    let path = cluster.plan().work_dir().join(file).display().to_string();
-    cluster.by_two_operators(&[&command[..], &[&path]].concat()).await
+    cluster.issue_override("wuhan", file, &cluster.path_argument(file)).await
 }
 
 async fn succeeds(cluster: &Cluster, arguments: &[&str]) -> Result<()> {
