@@ -12,16 +12,15 @@ use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, open_day};
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_chaos_tests::scratch;
-use registry_chaos_tests::wait::eventually;
 use registry_client::journal::audit_node;
 use registry_client::pki::{self, Role};
 use registry_client::proto::{Consistency, GetJournalRequest, OpenBankRequest};
 use registry_client::{BankClient, ClientError, FirmClient, OperatorClient, RegistryClient};
 
+use super::DEADLINE;
 use super::altered_copy::altered_records_are_named;
 
 const RTT: Duration = Duration::from_millis(2);
-const DEADLINE: Duration = Duration::from_secs(60);
 const FIRMS: u64 = 20;
 pub(super) const TONNES: i64 = 10_000_000;
 const TRADES: u64 = 10_000;
@@ -53,12 +52,6 @@ async fn start() -> anyhow::Result<Cluster> {
     day.confirm(registry, &exchange).await?;
     exchange.deliver_day(&days[1], 0, |_| {}).await?;
     Ok(cluster)
-}
-
-fn data_of(cluster: &Cluster, node: u64) -> PathBuf {
-    let mut configs = cluster.plan().configs();
-    let config = configs.find(|config| config.node.id == node).expect("a node");
-    cluster.plan().work_dir().join(&config.node.data_dir)
 }
 
 /// Every file with its content.
@@ -104,22 +97,17 @@ async fn a_copy_of_a_node_is_audited_alone_and_agrees_with_its_cluster() -> anyh
     let (stopped, killed) =
         (followers.next().context("a follower")?, followers.next().context("another")?);
     cluster.agreed_state(DEADLINE).await?;
-    eventually("a snapshot", DEADLINE, || async {
-        let statuses = cluster.statuses(0).await?;
-        let of_stopped = statuses.iter().find(|status| status.node_id == stopped);
-        Ok(of_stopped.is_some_and(|status| status.snapshot_log_index > 0).then_some(()))
-    })
-    .await?;
+    cluster.status_when(stopped, "a snapshot", |status| status.snapshot_log_index > 0).await?;
     let live =
         audit_node(cluster.registry()?.reads(), Consistency::Linearizable, None, |_, _| {}).await?;
     cluster.stop(stopped).await?;
 
     // A node that runs keeps its folder to itself.
-    let said = ServedCopy::refusal(&cluster, stopped, &data_of(&cluster, leader)).await?;
+    let said = ServedCopy::refusal(&cluster, stopped, &cluster.data_dir(leader)?).await?;
     assert!(said.contains("is in use by a running node"), "{said}");
 
     let folder = cluster.plan().work_dir().join("copy");
-    scratch::copy(&data_of(&cluster, stopped), &folder)?;
+    scratch::copy(&cluster.data_dir(stopped)?, &folder)?;
     let before = bytes_of(&folder)?;
     let served = ServedCopy::start(&cluster, stopped, &folder).await?;
     let status = served.status().await?;
@@ -150,7 +138,7 @@ async fn a_copy_of_a_node_is_audited_alone_and_agrees_with_its_cluster() -> anyh
     let bank = OpenBankRequest { bank_id: 999, name: "Bank".to_owned(), ..Default::default() };
     cluster.registry()?.open_bank(bank).await?;
     cluster.kill(killed)?;
-    let served = ServedCopy::start(&cluster, killed, &data_of(&cluster, killed)).await?;
+    let served = ServedCopy::start(&cluster, killed, &cluster.data_dir(killed)?).await?;
     let status = served.status().await?;
     let of_killed = served.audit().await?;
     served.stop().await?;

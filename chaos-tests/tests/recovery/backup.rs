@@ -23,9 +23,10 @@ use registry_client::{ExchangeClient, SubmitOptions};
 use serde_json::Value;
 use tokio::sync::{oneshot, watch};
 
+use super::DEADLINE;
+
 const DATE: &str = "2021-12-16";
 const RTT: Duration = Duration::from_millis(2);
-const DEADLINE: Duration = Duration::from_secs(60);
 /// Small chunks: many log entries.
 const CHUNK_TRADES: usize = 400;
 const KEPT_ENTRIES: u64 = 64;
@@ -73,15 +74,9 @@ impl Bench {
         self.cluster.plan().work_dir().join("backups").join(name)
     }
 
-    fn peer_ca(&self) -> PathBuf {
-        self.cluster.plan().pki_dir().join("peer-ca.pem")
-    }
-
-    /// A command of the operator and what it answers.
+    /// Runs a `backup` command as the operator, and returns its output.
     async fn backup(&self, arguments: &[&str]) -> anyhow::Result<Value> {
-        let arguments = ["backup"].iter().chain(arguments).chain(&["--output", "json"]);
-        let answer = self.cluster.registryctl(OPERATOR, arguments).await?;
-        Ok(serde_json::from_str(&answer)?)
+        self.cluster.registryctl_json(OPERATOR, &[&["backup"], arguments].concat()).await
     }
 
     async fn create(&self, out: &Path, more: &[&str]) -> anyhow::Result<Value> {
@@ -90,8 +85,7 @@ impl Bench {
     }
 
     async fn verify(&self, folder: &Path, more: &[&str]) -> anyhow::Result<Value> {
-        let (folder, ca) = (folder.to_string_lossy(), self.peer_ca());
-        let ca = ca.to_string_lossy();
+        let (folder, ca) = (folder.to_string_lossy(), self.cluster.peer_ca());
         self.backup(&[&["verify", &*folder, "--peer-ca", &*ca], more].concat()).await
     }
 
@@ -116,14 +110,10 @@ impl Bench {
         all.await.context("the archive does not grow")?.context("it ended")?;
         Ok(())
     }
-
-    async fn name_of(&self, node: u64) -> anyhow::Result<String> {
-        let status = self.cluster.operator()?.status(&self.cluster.endpoint(node)?, 0).await?;
-        Ok(status.node_name)
-    }
 }
 
-fn change(path: &Path, by: impl FnOnce(&mut Vec<u8>)) -> anyhow::Result<Vec<u8>> {
+/// Edits a file, and returns its former content.
+pub(crate) fn change(path: &Path, by: impl FnOnce(&mut Vec<u8>)) -> anyhow::Result<Vec<u8>> {
     let before = fs::read(path)?;
     let mut bytes = before.clone();
     by(&mut bytes);
@@ -276,13 +266,12 @@ async fn an_archive_follows_the_log_over_a_leader_s_death_and_purges() -> anyhow
     }
     bench.deliver().await?;
     bench.cluster.restart(killed).await?;
-    eventually("what follows the backup to be purged everywhere", DEADLINE, || async {
-        let statuses = bench.cluster.statuses(0).await?;
-        let gone =
-            |of: &registry_client::proto::GetStatusReply| of.purged_log_index > manifest.log_index;
-        Ok((statuses.len() == 6 && statuses.iter().all(gone)).then_some(()))
-    })
-    .await?;
+    bench
+        .cluster
+        .all_statuses_when("the log after the backup to be purged", |status| {
+            status.purged_log_index > manifest.log_index
+        })
+        .await?;
     stop.send(()).expect("it still follows");
     let report = following.await??;
     // The chunks alone that were acknowledged before the leader died are so many.
@@ -303,8 +292,7 @@ async fn an_archive_follows_the_log_over_a_leader_s_death_and_purges() -> anyhow
     assert!(joined["archive_segments"].as_u64() > Some(1), "{joined}");
     assert_eq!(joined["chain_sha256"], caught_up["chain_sha256"]);
 
-    let ca = bench.peer_ca();
-    let (ca, work) = (ca.to_string_lossy(), bench.path("").display().to_string());
+    let (ca, work) = (bench.cluster.peer_ca(), bench.path("").display().to_string());
     let folders = ["--from", &out_text, "--archive", &archive_text, "--work-dir", &work];
     let tested =
         bench.backup(&[&["test-restore", "--peer-ca", &ca], &folders[..]].concat()).await?;
@@ -403,7 +391,8 @@ async fn a_download_goes_on_after_its_node_and_its_tool_were_killed() -> anyhow:
     bench.submit().await?;
     bench.deliver().await?;
     let node = bench.follower().await?;
-    let (name, endpoint) = (bench.name_of(node).await?, bench.cluster.endpoint(node)?);
+    let (name, endpoint) =
+        (bench.cluster.status(node).await?.node_name, bench.cluster.endpoint(node)?);
     let out = bench.path("b1");
     let client = BackupClient::new(bench.cluster.connect_to(OPERATOR, &[node])?);
     let options = CreateOptions { out: out.clone(), limit_bytes_per_s: 600_000, authority: None };
@@ -468,9 +457,7 @@ async fn an_archive_that_ends_is_missed_by_every_node() -> anyhow::Result<()> {
     following.await??;
 
     // By its clock ten minutes have passed.
-    cluster.stop(other).await?;
-    cluster.launch_with(other, &["--clock-offset-ms", "600000"])?;
-    let alarms = cluster.answering(other, DEADLINE).await?.alarm_list;
+    let alarms = cluster.relaunch_with(other, &["--clock-offset-ms", "600000"]).await?.alarm_list;
     let alarm = alarms.iter().find(|alarm| alarm.code == "ARCHIVE_BEHIND");
     let alarm = alarm.with_context(|| format!("{alarms:?}"))?;
     assert!(alarm.text.contains("for 10 min"), "{}", alarm.text);

@@ -27,19 +27,6 @@ fn was_refilled(cluster: &Cluster, id: u64) -> Result<bool> {
     Ok(cluster.data_dir(id)?.join("damaged/log").exists())
 }
 
-async fn status_when(
-    cluster: &Cluster,
-    id: u64,
-    what: &str,
-    is_wanted: impl Fn(&GetStatusReply) -> bool,
-) -> Result<GetStatusReply> {
-    let (operator, endpoint) = (cluster.operator()?, cluster.endpoint(id)?);
-    let found = eventually(what, DEADLINE, || async {
-        Ok(Some(operator.status(&endpoint, 0).await?).filter(&is_wanted))
-    });
-    cluster.with_logs(found.await)
-}
-
 fn has_alarm(status: &GetStatusReply, code: &str, text: &str) -> bool {
     status.alarm_list.iter().any(|alarm| alarm.code == code && alarm.text.contains(text))
 }
@@ -59,7 +46,7 @@ async fn three_nodes(name: &str) -> Result<(Cluster, [u64; 2])> {
     Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
     let mut followers = cluster.node_ids();
     for id in &followers {
-        status_when(&cluster, *id, "a purged log", |status| status.purged_log_index > 0).await?;
+        cluster.status_when(*id, "a purged log", |status| status.purged_log_index > 0).await?;
     }
     let leader = cluster.leader().await?.node_id;
     followers.retain(|id| *id != leader);
@@ -74,7 +61,7 @@ async fn two_damaged_logs_in_one_city_lose_no_write_when_all_nodes_restart() -> 
     let written = writer.stop().await.context("the probe")?;
     cluster.agreed_state(DEADLINE).await?;
     let all = cluster.node_ids();
-    all.iter().try_for_each(|id| cluster.kill(*id))?;
+    cluster.kill_each(&all)?;
     flip(&cluster, 21, "log", ".log")?;
     flip(&cluster, 22, "log", ".log")?;
     // Node 22 also loses the second copy of its vote.
@@ -83,7 +70,7 @@ async fn two_damaged_logs_in_one_city_lose_no_write_when_all_nodes_restart() -> 
     // Wuhan cannot know what it had acknowledged, and a crash during the wait changes nothing.
     cluster.start_all(&[21, 22, 23]).await?;
     let waits = |status: &GetStatusReply| has_alarm(status, "DATA_DAMAGED", "too few nodes");
-    let status = status_when(&cluster, 21, "the repair to wait", waits).await?;
+    let status = cluster.status_when(21, "the repair to wait", waits).await?;
     assert!(has_alarm(&status, "NODE_REPAIRING", "") && status.raft_state == "repairing");
     cluster.kill(21)?;
 
@@ -116,15 +103,16 @@ async fn a_running_node_repairs_itself_from_memory_or_when_it_can_be_spared() ->
     flip(&cluster, damaged, "ledger", "CURRENT")?;
     doctor(&cluster).await;
     let waits = |status: &GetStatusReply| has_alarm(status, "DATA_DAMAGED", "is waiting");
-    assert_eq!(status_when(&cluster, damaged, "the alarm", waits).await?.raft_state, "follower");
+    assert_eq!(cluster.status_when(damaged, "the alarm", waits).await?.raft_state, "follower");
 
     cluster.restart(other).await?;
     let is_well =
         |status: &GetStatusReply| status.bootstrapped && !has_alarm(status, "DATA_DAMAGED", "");
-    status_when(&cluster, damaged, "the refill", |status| {
-        is_well(status) && was_refilled(&cluster, damaged).unwrap_or(false)
-    })
-    .await?;
+    cluster
+        .status_when(damaged, "the refill", |status| {
+            is_well(status) && was_refilled(&cluster, damaged).unwrap_or(false)
+        })
+        .await?;
     // The leader still remembers how far the node's old log reached.
     cluster.stop(other).await?;
     let writer = probe(&cluster, &cluster.config(damaged)?.node.city)?;

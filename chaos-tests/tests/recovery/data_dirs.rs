@@ -8,9 +8,8 @@ use std::path::{Path, PathBuf};
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, find_binary};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::scratch;
-use registry_chaos_tests::wait::eventually;
 
-use super::{DEADLINE, RTT, lose, recover, start};
+use super::{DEADLINE, RTT, await_superseded, lose, recover, recovery_report, start};
 
 /// Starts a node with one form of `data_dir`, chosen by the node's name. In each city, node 1
 /// has a bare name, node 2 has a symbolic link with a trailing slash, and node 3 has a mount
@@ -57,25 +56,20 @@ async fn every_form_of_data_dir_survives_recovery_backup_wipe_and_restore() -> a
     cluster.registryctl("operator-1", ["cluster", "bootstrap", "--recovery-city", "wuhan"]).await?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, 5, 100, 0).await?;
-    eventually("a snapshot on every node", DEADLINE, || async {
-        let statuses = cluster.all_statuses().await?;
-        Ok(statuses.iter().all(|status| status.snapshot_log_index > 0).then_some(()))
-    })
-    .await?;
+    cluster.all_statuses_when("a snapshot on every node", |it| it.snapshot_log_index > 0).await?;
     for status in cluster.all_statuses().await? {
         let mut codes = status.alarm_list.iter().map(|alarm| alarm.code.as_str());
         assert!(!codes.any(|code| code == "DATA_FOLDER_NOT_COPYABLE"), "{:?}", status.alarms);
     }
 
     let lost = lose(&mut cluster, "shanghai")?;
-    let recovered = recover(&cluster, "shanghai", &[]).await;
-    let recovered: serde_json::Value = serde_json::from_str(&cluster.with_logs(recovered)?)?;
+    let recovered = recovery_report(&cluster, "shanghai", &[]).await?;
     assert_eq!((&recovered["rpo_entries"], &recovered["states_agree"]), (&0.into(), &true.into()));
     for copy in ["wh-1.before-epoch-1", "disks/wh-2.before-epoch-1", "disks/wh-3/before-epoch-1"] {
         assert!(home.join(copy).join("storage.id").exists(), "{copy}");
     }
 
-    let peer_ca = cluster.plan().pki_dir().join("peer-ca.pem").display().to_string();
+    let peer_ca = cluster.peer_ca();
     for (survivor, lost) in cluster.nodes_in("wuhan").into_iter().zip(lost) {
         let backup = home.join(format!("backup-{survivor}")).display().to_string();
         let source = cluster.endpoint(survivor)?;
@@ -103,12 +97,8 @@ async fn every_form_of_data_dir_survives_recovery_backup_wipe_and_restore() -> a
 
 async fn wipe_superseded(cluster: &mut Cluster, id: u64, name: &str) -> anyhow::Result<()> {
     cluster.restart(id).await?;
-    let (operator, endpoint) = (cluster.operator()?, cluster.endpoint(id)?);
-    eventually("the lost node to learn of the recovery", DEADLINE, || async {
-        Ok((operator.status(&endpoint, 0).await?.superseded_by_epoch == 1).then_some(()))
-    })
-    .await?;
-    operator.wipe_node(&endpoint, name).await?;
+    await_superseded(cluster, id).await?;
+    cluster.operator()?.wipe_node(&cluster.endpoint(id)?, name).await?;
     cluster.ended(id, DEADLINE).await
 }
 

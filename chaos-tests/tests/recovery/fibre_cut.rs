@@ -3,33 +3,24 @@
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::Cluster;
-use registry_chaos_tests::market::bank_of;
+use registry_chaos_tests::market::deposit;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::{Consistency, DepositRequest, GetAccountRequest};
+use registry_client::proto::{Consistency, GetAccountRequest};
 use registry_client::{ClientError, RegistryClient};
 use serde_json::Value;
 
-use super::{DEADLINE, even_a_stale_read_is_refused, recover, start};
+use super::{
+    DEADLINE, await_superseded, even_a_stale_read_is_refused, recover, recovery_report, start,
+};
 
 fn officer_in(cluster: &Cluster, city: &str) -> anyhow::Result<RegistryClient> {
     Ok(RegistryClient::new(cluster.connect_to("registry-officer-1", &cluster.nodes_in(city))?))
 }
 
-fn deposit(request_id: &str) -> DepositRequest {
-    DepositRequest {
-        request_id: request_id.to_owned(),
-        account_id: 1,
-        bank_id: bank_of(1),
-        amount_yuan: "1.00".to_owned(),
-        ..Default::default()
-    }
-}
-
 /// Waits until `cluster status` succeeds and lists exactly these precautions, and returns its output.
 async fn await_missing_precautions(cluster: &Cluster, codes: &[&str]) -> anyhow::Result<Value> {
     let found = eventually("the missing precautions", DEADLINE, || async {
-        let output = cluster.registryctl("operator-1", ["cluster", "status", "--output", "json"]);
-        let status: Value = serde_json::from_str(&output.await?)?;
+        let status = cluster.registryctl_json("operator-1", &["cluster", "status"]).await?;
         let lines = status["missing_precautions"].as_array().into_iter().flatten();
         let listed: Vec<&Value> = lines.map(|line| &line["code"]).collect();
         anyhow::ensure!(listed == codes, "{listed:?}");
@@ -42,10 +33,9 @@ async fn await_missing_precautions(cluster: &Cluster, codes: &[&str]) -> anyhow:
 async fn take_precautions(cluster: &Cluster) -> anyhow::Result<String> {
     let status = await_missing_precautions(cluster, &["NO_OVERRIDE", "NO_ARCHIVE"]).await?;
     assert!(!status["node_alarms"].to_string().contains("NO_"), "they are not faults: {status}");
-    let path = |name: &str| cluster.plan().work_dir().join(name).display().to_string();
-    let (sealed, archive) = (path("sealed.json"), path("archive"));
-    let issue = ["failover", "override", "--city", "shanghai", "--document", "vault", "--out"];
-    cluster.by_two_operators(&[&issue[..], &[&sealed]].concat()).await?;
+    let (sealed, archive) =
+        (cluster.path_argument("sealed.json"), cluster.path_argument("archive"));
+    cluster.issue_override("shanghai", "vault", &sealed).await?;
     cluster.agreed_state(DEADLINE).await?;
     cluster.registryctl("operator-1", ["failover", "seal", &sealed]).await?;
     await_missing_precautions(cluster, &["NO_ARCHIVE"]).await?;
@@ -59,10 +49,10 @@ async fn one_city_continues_during_a_long_cut_and_the_other_never_serves_again()
 -> anyhow::Result<()> {
     let mut cluster = start("fibre-cut", &[]).await?;
     let sealed = take_precautions(&cluster).await?;
-    cluster.registry()?.deposit(deposit("before")).await?;
+    cluster.registry()?.deposit(deposit("before", 1, "1.00")).await?;
     cluster.links()?.cut("shanghai", "wuhan");
     let impatient = officer_in(&cluster, "wuhan")?.with_timeout(Duration::from_secs(2));
-    let during = impatient.deposit(deposit("during")).await;
+    let during = impatient.deposit(deposit("during", 1, "1.00")).await;
     let has_failed =
         matches!(during, Err(ClientError::Unavailable { .. } | ClientError::Unknown { .. }));
     assert!(has_failed, "{during:?}");
@@ -72,11 +62,8 @@ async fn one_city_continues_during_a_long_cut_and_the_other_never_serves_again()
     let refused = recover(&cluster, "wuhan", &with_override).await.expect_err("wuhan is running");
     assert!(refused.to_string().contains("wuhan is not lost"), "{refused}");
     let stopped = cluster.nodes_in("wuhan");
-    for id in &stopped {
-        cluster.stop(*id).await?;
-    }
-    let report = recover(&cluster, "wuhan", &with_override).await;
-    let report: Value = serde_json::from_str(&cluster.with_logs(report)?)?;
+    cluster.stop_each(&stopped).await?;
+    let report = recovery_report(&cluster, "wuhan", &with_override).await?;
     assert_eq!(report["rpo_entries"], 0, "{report}");
 
     // Each repeated request is booked once, whether or not it had been acknowledged.
@@ -86,9 +73,9 @@ async fn one_city_continues_during_a_long_cut_and_the_other_never_serves_again()
         let reply = officer.reads().get_account(GetAccountRequest { account_id: 1, consistency });
         anyhow::Ok(reply.await?.account.unwrap_or_default().cash[0].available_yuan.clone())
     };
-    officer.deposit(deposit("during")).await?;
+    officer.deposit(deposit("during", 1, "1.00")).await?;
     assert_eq!(balance().await?, "2.00");
-    officer.deposit(deposit("before")).await?;
+    officer.deposit(deposit("before", 1, "1.00")).await?;
     assert_eq!(balance().await?, "2.00");
 
     // The failover has used up the override, and Wuhan is now the city that needs one.
@@ -99,10 +86,6 @@ async fn one_city_continues_during_a_long_cut_and_the_other_never_serves_again()
     cluster.links()?.heal();
     let old = stopped[0];
     cluster.restart(old).await?;
-    let (operator, endpoint) = (cluster.operator()?, cluster.endpoint(old)?);
-    eventually("the old node to learn of the failover", DEADLINE, || async {
-        Ok((operator.status(&endpoint, 0).await?.superseded_by_epoch == 1).then_some(()))
-    })
-    .await?;
+    await_superseded(&cluster, old).await?;
     even_a_stale_read_is_refused(&cluster, old).await
 }

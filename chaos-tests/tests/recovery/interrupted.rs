@@ -5,7 +5,7 @@ use registry_chaos_tests::wait::eventually;
 use registry_client::OperatorClient;
 use registry_client::proto::RecoveryPlan;
 
-use super::{DEADLINE, lose, recover, start};
+use super::{DEADLINE, await_superseded, lose, recover, recovery_report, start};
 
 /// Both operators approve everywhere.
 async fn approved(cluster: &Cluster) -> anyhow::Result<RecoveryPlan> {
@@ -23,14 +23,12 @@ async fn approved(cluster: &Cluster) -> anyhow::Result<RecoveryPlan> {
     Ok(plan)
 }
 
-/// The first survivor alone is told to begin.
+/// Begins the recovery only on the survivor that the plan has chosen.
 async fn begin_at_the_chosen_one(cluster: &Cluster, plan: &RecoveryPlan) -> anyhow::Result<()> {
     let (operator, chosen) = (cluster.operator()?, cluster.endpoint(plan.chosen_node_id)?);
     operator.recover(&chosen, plan, None).await?;
-    eventually("the chosen one in the new epoch", DEADLINE, || async {
-        Ok((operator.status(&chosen, 0).await?.recovery_epoch == 1).then_some(()))
-    })
-    .await
+    cluster.status_when(plan.chosen_node_id, "the new epoch", |it| it.recovery_epoch == 1).await?;
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -42,16 +40,13 @@ async fn a_recovery_is_finished_with_those_who_are_there_and_takes_the_others_in
     begin_at_the_chosen_one(&cluster, &plan).await?;
     let mut waiting = plan.survivors.iter().filter(|of| of.node_id != plan.chosen_node_id);
     let (stays, dies) = (waiting.next().expect("three"), waiting.next().expect("three"));
-    let operator = cluster.operator()?;
 
     // Those of the plan learn that they are to follow, and are not to be wiped.
     for survivor in [stays, dies] {
         let endpoint = cluster.endpoint(survivor.node_id)?;
-        let status = eventually("word of the recovery", DEADLINE, || async {
-            let status = operator.status(&endpoint, 0).await?;
-            Ok((status.unfinished_epoch == 1).then_some(status))
-        })
-        .await?;
+        let status = cluster
+            .status_when(survivor.node_id, "the unfinished recovery", |it| it.unfinished_epoch == 1)
+            .await?;
         assert_eq!((status.recovery_epoch, status.superseded_by_epoch), (0, 0));
         let alarm = status.alarms.iter().find(|alarm| alarm.contains("has not finished here"));
         assert!(alarm.is_some(), "{:?}", status.alarms);
@@ -61,11 +56,7 @@ async fn a_recovery_is_finished_with_those_who_are_there_and_takes_the_others_in
     }
     // A node of the lost city that turns up meanwhile is told, and stops nobody.
     cluster.restart(lost[0]).await?;
-    let old = cluster.endpoint(lost[0])?;
-    eventually("the lost node to notice", DEADLINE, || async {
-        Ok((operator.status(&old, 0).await?.superseded_by_epoch == 1).then_some(()))
-    })
-    .await?;
+    await_superseded(&cluster, lost[0]).await?;
 
     // A survivor dies: two of three are enough, and one is not.
     cluster.kill(dies.node_id)?;
@@ -73,26 +64,23 @@ async fn a_recovery_is_finished_with_those_who_are_there_and_takes_the_others_in
     let alone = recover(&cluster, "shanghai", &[]).await.expect_err("one of three").to_string();
     assert!(alone.contains("2 of the survivors must respond"), "{alone}");
     cluster.restart(stays.node_id).await?;
-    let report = cluster.plan().work_dir().join("recovery.json").display().to_string();
+    let report = cluster.path_argument("recovery.json");
     let told = recover(&cluster, "shanghai", &["--report", &report]).await;
     let told = cluster.with_logs(told)?;
     assert!(told.contains(&format!("; {} did not respond", dies.node_name)), "{told}");
     let told: serde_json::Value = serde_json::from_str(&told)?;
     assert_eq!((&told["rpo_entries"], &told["recovery_epoch"]), (&0.into(), &1.into()), "{told}");
-    let ca = cluster.plan().pki_dir().join("peer-ca.pem").display().to_string();
+    let ca = cluster.peer_ca();
     let verify = ["failover", "verify-report", &report, "--peer-ca", &ca];
     let verified = cluster.registryctl("operator-1", verify).await?;
     assert!(verified.contains(&format!("every survivor except {}", dies.node_name)), "{verified}");
 
     // The dead one comes back, waits, and the same command takes it in.
     cluster.restart(dies.node_id).await?;
-    let endpoint = cluster.endpoint(dies.node_id)?;
-    eventually("the late one to wait", DEADLINE, || async {
-        Ok((operator.status(&endpoint, 0).await?.unfinished_epoch == 1).then_some(()))
-    })
-    .await?;
-    let told = recover(&cluster, "shanghai", &[]).await;
-    let told: serde_json::Value = serde_json::from_str(&cluster.with_logs(told)?)?;
+    cluster
+        .status_when(dies.node_id, "the late node to wait", |it| it.unfinished_epoch == 1)
+        .await?;
+    let told = recovery_report(&cluster, "shanghai", &[]).await?;
     assert_eq!(told["states_agree"], true, "{told}");
     eventually("three voters again", DEADLINE, || async {
         let statuses = cluster.statuses(0).await?;
@@ -120,9 +108,7 @@ async fn a_recovery_that_one_node_began_stops_nobody_who_went_on() -> anyhow::Re
     cluster.kill(chosen)?;
 
     // The lost city was not lost.
-    for id in &others {
-        cluster.restart(*id).await?;
-    }
+    cluster.restart_each(&others).await?;
     let prefer = |city| ["failover", "prefer", "--city", city];
     cluster.registryctl("operator-1", prefer("shanghai")).await?;
     let newest = cluster.leader().await?.last_log_index;

@@ -30,7 +30,8 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::RegistryClient;
 use registry_client::probe::Probe;
-use registry_client::proto::{Consistency, GetAccountRequest};
+use registry_client::proto::{Consistency, GetAccountRequest, GetStatusReply};
+use serde_json::Value;
 
 const DEADLINE: Duration = Duration::from_secs(60);
 const RTT: Duration = Duration::from_millis(12);
@@ -64,7 +65,7 @@ fn probe(cluster: &Cluster, city: &str) -> anyhow::Result<Probe> {
     cluster.probe(&format!("probe-{city}"), &settings)
 }
 
-/// As an operator types it; the second one's identity goes with it.
+/// Runs `failover recover` as the first operator, with the second operator as the checker.
 async fn recover(cluster: &Cluster, lost: &str, more: &[&str]) -> anyhow::Result<String> {
     let checker = cluster.plan().pki_dir().join("operator-2").display().to_string();
     let arguments =
@@ -72,11 +73,22 @@ async fn recover(cluster: &Cluster, lost: &str, more: &[&str]) -> anyhow::Result
     cluster.registryctl("operator-1", [&arguments[..], more].concat()).await
 }
 
+/// Runs [`recover`], which must succeed, and returns its report.
+async fn recovery_report(cluster: &Cluster, lost: &str, more: &[&str]) -> anyhow::Result<Value> {
+    let output = recover(cluster, lost, more).await;
+    Ok(serde_json::from_str(&cluster.with_logs(output)?)?)
+}
+
+/// Waits until a node has learned that recovery epoch 1 began without it.
+async fn await_superseded(cluster: &Cluster, id: u64) -> anyhow::Result<GetStatusReply> {
+    let what = format!("node {id} to learn of the recovery");
+    cluster.status_when(id, &what, |status| status.superseded_by_epoch == 1).await
+}
+
+/// Kills all nodes of a city, and returns their ids.
 fn lose(cluster: &mut Cluster, city: &str) -> anyhow::Result<Vec<u64>> {
     let nodes = cluster.nodes_in(city);
-    for id in &nodes {
-        cluster.kill(*id)?;
-    }
+    cluster.kill_each(&nodes)?;
     Ok(nodes)
 }
 
@@ -114,13 +126,13 @@ async fn the_report_is_what_the_survivors_signed(
     cluster: &Cluster,
     report: &str,
 ) -> anyhow::Result<()> {
-    let ca = cluster.plan().pki_dir().join("peer-ca.pem").display().to_string();
+    let ca = cluster.peer_ca();
     let verify = ["failover", "verify-report", report, "--peer-ca", &ca, "--output", "json"];
     let told = cluster.registryctl("operator-1", verify).await?;
-    let told: serde_json::Value = serde_json::from_str(&told)?;
+    let told: Value = serde_json::from_str(&told)?;
     assert_eq!(told["signed_by_nodes"], "21, 22, 23", "{told}");
     assert_eq!(told["approved_by"], "operator/1, operator/2", "{told}");
-    let content: serde_json::Value = serde_json::from_str(&std::fs::read_to_string(report)?)?;
+    let content: Value = serde_json::from_str(&std::fs::read_to_string(report)?)?;
     let one = content["signed"][0].as_str().unwrap_or_default().to_owned();
     let flipped = match one.ends_with('0') {
         true => format!("{}1", &one[..one.len() - 1]),
@@ -139,38 +151,29 @@ async fn a_lost_city_is_given_up_and_new_nodes_bring_it_back() -> anyhow::Result
     let spares = [(14, "sh-4", "shanghai"), (15, "sh-5", "shanghai"), (16, "sh-6", "shanghai")];
     let mut cluster = start("city-lost", &spares).await?;
     let working = probe(&cluster, "wuhan")?;
-    eventually("some writes", DEADLINE, || async {
-        let leader = cluster.leader().await?;
-        Ok((leader.last_log_index > 60).then_some(()))
-    })
-    .await?;
+    cluster.leader_when("some writes", |leader| leader.last_log_index > 60).await?;
     let lost = lose(&mut cluster, "shanghai")?;
 
     let planned = recover(&cluster, "shanghai", &["--dry-run"]).await?;
     assert!(planned.contains("nothing was changed"), "{planned}");
     let began = Instant::now();
-    let report = cluster.plan().work_dir().join("recovery.json").display().to_string();
-    let told = recover(&cluster, "shanghai", &["--report", &report]).await;
-    let told: serde_json::Value = serde_json::from_str(&cluster.with_logs(told)?)?;
+    let report = cluster.path_argument("recovery.json");
+    let told = recovery_report(&cluster, "shanghai", &["--report", &report]).await?;
     let took = began.elapsed();
     assert!(took < RTO, "{took:?}");
     assert_eq!(told["rpo_entries"], 0, "{told}");
     assert_eq!(told["states_agree"], true, "{told}");
-    eventually("writes in the new epoch", DEADLINE, || async {
-        let leader = cluster.leader().await?;
-        Ok((leader.recovery_epoch == 1 && leader.city == "wuhan").then_some(()))
-    })
-    .await?;
+    cluster.leader_when("the new epoch", |it| it.recovery_epoch == 1 && it.city == "wuhan").await?;
     let log = working.stop().await.expect("the probe's task ends");
     assert!(log.failures().is_empty(), "{:?}", log.failures());
     cluster.has_everything_of(&log).await?;
-    let written: serde_json::Value = serde_json::from_str(&std::fs::read_to_string(&report)?)?;
+    let written: Value = serde_json::from_str(&std::fs::read_to_string(&report)?)?;
     assert_eq!(written["recovery_epoch"], 1);
     assert_eq!(written["survivors"].as_array().map(Vec::len), Some(3));
 
     the_report_is_what_the_survivors_signed(&cluster, &report).await?;
     // As after a command that died before it had written one.
-    let again = cluster.plan().work_dir().join("again.json").display().to_string();
+    let again = cluster.path_argument("again.json");
     cluster.registryctl("operator-1", ["failover", "report", "--out", &again]).await?;
     the_report_is_what_the_survivors_signed(&cluster, &again).await?;
 
@@ -179,17 +182,10 @@ async fn a_lost_city_is_given_up_and_new_nodes_bring_it_back() -> anyhow::Result
     assert!(again.contains("shanghai is already out of the quorum"), "{again}");
 
     // The lost nodes turn up again: they notice, serve nobody and are wiped on demand.
-    for id in &lost {
-        cluster.restart(*id).await?;
-    }
+    cluster.restart_each(&lost).await?;
     let old = lost[0];
-    let operator = cluster.operator()?;
     let endpoint = cluster.endpoint(old)?;
-    let status = eventually("the old node to notice", DEADLINE, || async {
-        let status = operator.status(&endpoint, 0).await?;
-        Ok((status.superseded_by_epoch == 1).then_some(status))
-    })
-    .await?;
+    let status = await_superseded(&cluster, old).await?;
     assert!(
         status.alarms.iter().any(|alarm| alarm.contains("wipe this node")),
         "{:?}",
@@ -232,16 +228,16 @@ async fn a_lost_city_is_given_up_and_new_nodes_bring_it_back() -> anyhow::Result
 
 /// Anybody can check it without a node; a file that says something else is refused.
 async fn an_override_is_sealed_in_both_cities(cluster: &Cluster, file: &str) -> anyhow::Result<()> {
-    let ca = cluster.plan().pki_dir().join("peer-ca.pem").display().to_string();
+    let ca = cluster.peer_ca();
     let verify = ["failover", "verify-override", file, "--peer-ca", &ca, "--output", "json"];
     let refused = cluster.registryctl("operator-1", verify).await.expect_err("not sealed yet");
     assert!(refused.to_string().contains("OVERRIDE_BROKEN"), "{refused}");
     cluster.registryctl("operator-1", ["failover", "seal", file]).await?;
     let told = cluster.registryctl("operator-1", verify).await?;
-    let told: serde_json::Value = serde_json::from_str(&told)?;
+    let told: Value = serde_json::from_str(&told)?;
     assert_eq!(told["signed_in"], "shanghai, wuhan", "{told}");
     assert_eq!(told["signed_by_nodes"], "11, 12, 13, 21, 22, 23", "{told}");
-    let content: serde_json::Value = serde_json::from_str(&std::fs::read_to_string(file)?)?;
+    let content: Value = serde_json::from_str(&std::fs::read_to_string(file)?)?;
     let secret = content["secret"].as_str().unwrap_or_default().to_owned();
     let zeros = "0".repeat(64);
     let changes = [
@@ -265,17 +261,13 @@ async fn a_city_that_lives_or_a_city_without_the_right_is_refused() -> anyhow::R
     );
 
     // Wuhan is lost, and had the right: Shanghai needs the override made beforehand.
-    let sealed = cluster.plan().work_dir().join("sealed.json").display().to_string();
-    let issue =
-        ["failover", "override", "--city", "shanghai", "--document", "vault 3", "--out", &sealed];
-    cluster.by_two_operators(&issue).await?;
-    let unsealed = cluster.plan().work_dir().join("unsealed.json").display().to_string();
+    let sealed = cluster.path_argument("sealed.json");
+    cluster.issue_override("shanghai", "vault 3", &sealed).await?;
+    let unsealed = cluster.path_argument("unsealed.json");
     std::fs::copy(&sealed, &unsealed)?;
     an_override_is_sealed_in_both_cities(&cluster, &sealed).await?;
     let killed = cluster.nodes_in("wuhan");
-    for id in &killed[..2] {
-        cluster.kill(*id)?;
-    }
+    cluster.kill_each(&killed[..2])?;
     // One of the city still answers, if only to the survivors.
     let refused = recover(&cluster, "wuhan", &[]).await.expect_err("wh-3 lives").to_string();
     assert!(
@@ -294,7 +286,7 @@ async fn a_city_that_lives_or_a_city_without_the_right_is_refused() -> anyhow::R
     let alone = [&alone[..], &["--checker-identity", &checker]].concat();
     let refused = cluster.registryctl("operator-1", alone).await.expect_err("one person");
     assert!(refused.to_string().contains("two different people"), "{refused}");
-    let forged = cluster.plan().work_dir().join("forged.json").display().to_string();
+    let forged = cluster.path_argument("forged.json");
     let secret = "0".repeat(64);
     std::fs::write(&forged, format!("{{\"secret\": \"{secret}\"}}"))?;
     for (file, why) in [(&forged, "was not issued to shanghai"), (&unsealed, "is not sealed")] {
@@ -319,23 +311,17 @@ async fn a_city_that_lives_or_a_city_without_the_right_is_refused() -> anyhow::R
 async fn one_survivor_goes_on_only_when_the_possible_loss_is_accepted() -> anyhow::Result<()> {
     let mut cluster = start("one-survivor", &[]).await?;
     lose(&mut cluster, "shanghai")?;
-    for id in [22, 23] {
-        cluster.kill(id)?;
-    }
+    cluster.kill_each(&[22, 23])?;
     let refused = recover(&cluster, "shanghai", &[]).await.expect_err("one of three").to_string();
     assert!(refused.contains("1 of 3 voters survived, but 2 are needed"), "{refused}");
     let told = recover(&cluster, "shanghai", &["--accept-loss"]).await?;
     assert!(told.contains("wh-2, wh-3 together can continue to acknowledge"), "{told}");
     assert!(told.contains("may exist only on wh-2, wh-3"), "{told}");
-    let told: serde_json::Value = serde_json::from_str(&told)?;
+    let told: Value = serde_json::from_str(&told)?;
     assert_eq!(told["rpo_entries"], "unknown", "{told}");
     // Those that took no part are of the epoch before, and are not listened to.
     cluster.restart(22).await?;
-    let (operator, endpoint) = (cluster.operator()?, cluster.endpoint(22)?);
-    eventually("the late node to notice", DEADLINE, || async {
-        Ok((operator.status(&endpoint, 0).await?.superseded_by_epoch == 1).then_some(()))
-    })
-    .await?;
+    await_superseded(&cluster, 22).await?;
     // Nobody else is to be heard by the only voter, however long it was alone.
     let prefer = ["failover", "prefer", "--city", "wuhan"];
     cluster.registryctl("operator-1", prefer).await?;

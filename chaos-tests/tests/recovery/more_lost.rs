@@ -6,7 +6,7 @@ use registry_client::ClientError;
 use registry_client::proto::PreferCityRequest;
 
 use super::uncertain::led_by;
-use super::{lose, recover, start};
+use super::{lose, recover, recovery_report, start};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_decision_that_lets_nobody_go_on_alone_stops_no_recovery() -> anyhow::Result<()> {
@@ -17,8 +17,7 @@ async fn a_decision_that_lets_nobody_go_on_alone_stops_no_recovery() -> anyhow::
     let prefer = PreferCityRequest { city: "wuhan".to_owned(), ..Default::default() };
     let unknown = operator.prefer_city(prefer).await.expect_err("nobody else is there");
     assert!(matches!(unknown, ClientError::Unknown { .. }), "{unknown}");
-    let told = recover(&cluster, "shanghai", &[]).await;
-    let told: serde_json::Value = serde_json::from_str(&cluster.with_logs(told)?)?;
+    let told = recovery_report(&cluster, "shanghai", &[]).await?;
     assert_eq!(told["rpo_entries"], 0, "{told}");
     Ok(())
 }

@@ -7,10 +7,9 @@ use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::{DepositRequest, GetStatusReply};
-use serde_json::Value;
 
 use super::uncertain::led_by;
-use super::{DEADLINE, lose, recover, start};
+use super::{DEADLINE, lose, recover, recovery_report, start};
 
 async fn deposits(cluster: &Cluster, count: usize) -> anyhow::Result<()> {
     let registry = cluster.registry()?;
@@ -27,24 +26,16 @@ async fn deposits(cluster: &Cluster, count: usize) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn status(cluster: &Cluster, id: u64) -> anyhow::Result<GetStatusReply> {
-    Ok(cluster.operator()?.status(&cluster.endpoint(id)?, 0).await?)
-}
-
-/// The nodes' folders as they are at one moment are put by.
+/// Copies the data folders of these nodes while all of them are stopped.
 async fn copy(cluster: &mut Cluster, ids: &[u64]) -> anyhow::Result<()> {
-    for id in ids {
-        cluster.stop(*id).await?;
-    }
+    cluster.stop_each(ids).await?;
     for id in ids {
         let data = cluster.data_dir(*id)?;
         let older = data.with_extension("older");
         let _ = fs::remove_dir_all(&older);
         scratch::copy(&data, &older)?;
     }
-    for id in ids {
-        cluster.restart(*id).await?;
-    }
+    cluster.restart_each(ids).await?;
     let newest = cluster.leader().await?.applied_log_index;
     for id in ids {
         cluster.applied(*id, newest, DEADLINE).await?;
@@ -72,11 +63,7 @@ async fn is_known(cluster: &Cluster, by: u64, of: &[u64]) -> anyhow::Result<()> 
 }
 
 async fn is_fenced(cluster: &Cluster, id: u64) -> anyhow::Result<GetStatusReply> {
-    let found = eventually("the node to be fenced", DEADLINE, || async {
-        let status = status(cluster, id).await?;
-        Ok((status.lacks_log_index > 0).then_some(status))
-    });
-    let fenced = cluster.with_logs(found.await)?;
+    let fenced = cluster.status_when(id, "the fence", |it| it.lacks_log_index > 0).await?;
     assert!(fenced.last_log_index < fenced.lacks_log_index, "{fenced:?}");
     assert_eq!((fenced.raft_state.as_str(), fenced.leader_id), ("fenced", 0));
     let told = fenced.alarms.iter().find(|alarm| alarm.contains("restored from an older copy"));
@@ -103,13 +90,8 @@ async fn a_node_whose_disk_was_put_back_is_fenced_and_another_takes_its_place() 
 
     // The others go on and say who is missing; it takes nothing from them.
     deposits(&cluster, 3).await?;
-    let named = eventually("the leader to name it", DEADLINE, || async {
-        let alarms = cluster.leader().await?.alarms;
-        Ok(alarms
-            .into_iter()
-            .find(|alarm| alarm.contains("wh-3 (node 23) restarted without log entries")))
-    });
-    cluster.with_logs(named.await)?;
+    let alarm = "wh-3 (node 23) restarted without log entries";
+    cluster.leader_when(alarm, |it| it.alarms.iter().any(|text| text.contains(alarm))).await?;
     let told = cluster.registryctl("operator-1", ["cluster", "status"]).await?;
     assert!(told.contains("serving; wh-3 has lost acknowledged log entries"), "{told}");
     assert!(told.contains("fenced"), "{told}");
@@ -154,7 +136,7 @@ async fn survivors_whose_disks_were_put_back_do_not_pass_for_everything() -> any
     }
     // One of three is whole: nothing is written, and everybody is told what to do.
     let stopped = eventually("the alarm", DEADLINE, || async {
-        let alarms = status(&cluster, 21).await?.alarms;
+        let alarms = cluster.status(21).await?.alarms;
         Ok(alarms.into_iter().find(|alarm| alarm.contains("writes have stopped")))
     });
     assert!(cluster.with_logs(stopped.await)?.contains("runbook city-lost"));
@@ -162,18 +144,17 @@ async fn survivors_whose_disks_were_put_back_do_not_pass_for_everything() -> any
     let told = told.expect_err("nobody can write").to_string();
     assert!(told.contains("NO QUORUM IN wuhan"), "{told}");
 
-    let written = status(&cluster, 21).await?.last_log_index;
+    let written = cluster.status(21).await?.last_log_index;
     lose(&mut cluster, "shanghai")?;
     cluster.kill(21)?;
     let refused = recover(&cluster, "shanghai", &[]).await.expect_err("33 deposits are missing");
     let refused = refused.to_string();
     assert!(refused.contains("wh-2, wh-3") && refused.contains("--accept-loss"), "{refused}");
     assert!(refused.contains("At least log entries "), "{refused}");
-    let told = recover(&cluster, "shanghai", &["--accept-loss"]).await;
-    let told: Value = serde_json::from_str(&cluster.with_logs(told)?)?;
+    let told = recovery_report(&cluster, "shanghai", &["--accept-loss"]).await?;
     assert_eq!(told["rpo_entries"], "unknown", "{told}");
     assert_eq!(told["with_possible_loss"], true, "{told}");
-    let kept = status(&cluster, 22).await?.recovery_epoch;
+    let kept = cluster.status(22).await?.recovery_epoch;
     assert_eq!(kept, 1, "two people went on with what there is");
     let lost = told["may_be_lost"].as_str().unwrap_or_default().to_owned();
     let last: u64 =
@@ -199,14 +180,11 @@ async fn a_city_that_was_put_back_as_a_whole_proves_nothing() -> anyhow::Result<
         cluster.kill(*id)?;
         put_back(&mut cluster, *id)?;
     }
-    for id in &wuhan {
-        cluster.restart(*id).await?;
-    }
+    cluster.restart_each(&wuhan).await?;
     let with_archive = ["--archive", &*archive];
     let refused = recover(&cluster, "shanghai", &with_archive).await.expect_err("it has more");
     assert!(refused.to_string().contains("the archive ends at log entry"), "{refused}");
-    let told = recover(&cluster, "shanghai", &[]).await;
-    let told: Value = serde_json::from_str(&cluster.with_logs(told)?)?;
+    let told = recovery_report(&cluster, "shanghai", &[]).await?;
     assert_eq!(told["rpo_entries"], "unknown", "{told}");
     let risks = told["risks"].to_string();
     assert!(risks.contains("the disks of wh-1, wh-2, wh-3 may have been rolled back"), "{risks}");

@@ -44,7 +44,7 @@ async fn a_city_returns_on_its_machines_and_can_fail_over_with_the_new_override(
     let machines = lose(&mut cluster, "shanghai")?;
     recover(&cluster, "shanghai", &[]).await?;
     let nodes = machines.iter().map(|id| cluster.endpoint(*id)).collect::<Result<Vec<_>>>()?;
-    let file = cluster.plan().work_dir().join("override.json").display().to_string();
+    let file = cluster.path_argument("override.json");
     let rebuild = async |cluster: &Cluster, nodes: &[String], seconds: &str| {
         let nodes = nodes.join(",");
         let more = ["--document", "d", "--out", &file, "--nodes", &nodes, "--timeout", seconds];

@@ -12,10 +12,9 @@ use registry_chaos_tests::scratch;
 use registry_client::backup::{verify_folder, verify_join};
 use registry_client::journal::{Checkpoint, audit_node};
 use registry_client::proof::{Certificate, ProofClient};
-use registry_client::proto::controlled_command::Command as Controlled;
 use registry_client::proto::{
     CertifyPledgeRequest, Consistency, GetCheckpointRequest, GetProofRequest, GetTileRequest,
-    RulesActivation, VerifyPledgeRequest,
+    VerifyPledgeRequest,
 };
 use registry_client::signed::PeerAuthority;
 use serde::Deserialize;
@@ -74,13 +73,8 @@ async fn the_data_of_a_release_opens_and_adds_up() -> anyhow::Result<()> {
 
 /// Its events are in the tree that is signed today, and are not published, for they have no salt.
 async fn is_proven(cluster: &Cluster, expected: &Expected) -> anyhow::Result<()> {
-    let officers = cluster.officers()?;
-    for rules_version in cluster.leader().await?.topology.context("a record")?.rules_version + 1
-        ..=registry_ledger::PROOFS
-    {
-        let activation = RulesActivation { rules_version, document: "decision 7".to_owned() };
-        officers.carry_out("", Controlled::RulesActivation(activation)).await?;
-    }
+    let in_force = cluster.leader().await?.topology.context("a record")?.rules_version;
+    cluster.activate_rules(in_force + 1..=registry_ledger::PROOFS).await?;
     let policy = set_policy(cluster, "ets.example/released").await?;
     let proofs = |user| cluster.connect_as(user).map(ProofClient::new);
     let (officer, bank) = (proofs("registry-officer-1")?, proofs("bank-102")?);

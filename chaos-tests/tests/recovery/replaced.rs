@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, RaftSection};
-use registry_chaos_tests::wait::eventually;
-use registry_client::proto::{OpenBankRequest, SeatNodeRequest};
+use registry_client::proto::{GetStatusReply, OpenBankRequest, SeatNodeRequest};
 
-use super::{DEADLINE, lose, recover, start_with};
+use super::{DEADLINE, lose, recovery_report, start_with};
 
 const SPARE: (u64, &str, &str) = (24, "wh-4", "wuhan");
 
@@ -28,12 +27,10 @@ async fn promote_in_place_of_23(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 async fn knows_of_the_change(cluster: &Cluster, id: u64) -> anyhow::Result<()> {
-    let (operator, endpoint) = (cluster.operator()?, cluster.endpoint(id)?);
-    eventually("a node to know of the change", DEADLINE, || async {
-        let topology = operator.status(&endpoint, 0).await?.topology;
-        Ok(topology.is_some_and(|of| of.commanded != of.in_force).then_some(()))
-    })
-    .await
+    let is_changing = |status: &GetStatusReply| {
+        status.topology.as_ref().is_some_and(|it| it.commanded != it.in_force)
+    };
+    cluster.status_when(id, "a node to know of the change", is_changing).await.map(drop)
 }
 
 async fn write(cluster: &Cluster) -> anyhow::Result<()> {
@@ -42,12 +39,10 @@ async fn write(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 async fn voters_of_wuhan(cluster: &Cluster, wanted: &[u64]) -> anyhow::Result<()> {
-    let found = eventually("the voters of Wuhan", DEADLINE, || async {
-        let topology = cluster.leader().await?.topology.unwrap_or_default();
-        let sets = topology.in_force.iter();
-        Ok(sets.into_iter().any(|set| set.node_ids == wanted).then_some(()))
-    });
-    cluster.with_logs(found.await)
+    let has_voters = |leader: &GetStatusReply| {
+        leader.topology.iter().flat_map(|it| &it.in_force).any(|set| set.node_ids == wanted)
+    };
+    cluster.leader_when("the voters of Wuhan", has_voters).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -68,7 +63,6 @@ async fn a_promotion_beside_a_dead_node_stops_nothing() -> anyhow::Result<()> {
 async fn a_node_in_force_is_not_wiped_and_may_be_the_one_that_goes_on() -> anyhow::Result<()> {
     let mut cluster = with_newcomer("replaced-goes-on").await?;
     promote_in_place_of_23(&cluster).await?;
-    let operator = cluster.operator()?;
     // Known everywhere, and not carried out: a new voter must have answered for two seconds,
     // and this one stands still long before.
     knows_of_the_change(&cluster, 24).await?;
@@ -77,11 +71,9 @@ async fn a_node_in_force_is_not_wiped_and_may_be_the_one_that_goes_on() -> anyho
         knows_of_the_change(&cluster, id).await?;
     }
     let endpoint = cluster.endpoint(23)?;
-    let last = operator.status(&endpoint, 0).await?.last_log_index;
+    let last = cluster.status(23).await?.last_log_index;
     let registry = cluster.registry()?.with_timeout(Duration::from_secs(1));
-    for id in [21, 22, 24] {
-        cluster.kill(id)?;
-    }
+    cluster.kill_each(&[21, 22, 24])?;
     // What only the leader and wh-3 get.
     let bank = OpenBankRequest {
         request_id: registry_client::new_request_id()?,
@@ -89,19 +81,13 @@ async fn a_node_in_force_is_not_wiped_and_may_be_the_one_that_goes_on() -> anyho
         name: "never acknowledged".to_owned(),
     };
     registry.open_bank(bank).await.expect_err("Wuhan has no majority");
-    eventually("wh-3 to have more than the others", DEADLINE, || async {
-        Ok((operator.status(&endpoint, 0).await?.last_log_index > last).then_some(()))
-    })
-    .await?;
+    cluster.status_when(23, "wh-3 to get more entries", |it| it.last_log_index > last).await?;
     let wipe = ["failover", "wipe", "--node", "wh-3", "--endpoints", &endpoint];
     let refused = cluster.registryctl_alone("operator-1", wipe).await.expect_err("it votes");
     assert!(refused.to_string().contains("NOT_WIPED"), "{refused}");
     lose(&mut cluster, "shanghai")?;
-    for id in [21, 22, 24] {
-        cluster.restart(id).await?;
-    }
-    let told = recover(&cluster, "shanghai", &[]).await;
-    let told: serde_json::Value = serde_json::from_str(&cluster.with_logs(told)?)?;
+    cluster.restart_each(&[21, 22, 24]).await?;
+    let told = recovery_report(&cluster, "shanghai", &[]).await?;
     assert_eq!(told["chosen_node_id"], 23, "{told}");
     voters_of_wuhan(&cluster, &[21, 22, 24]).await?;
     cluster.with_logs(write(&cluster).await)?;

@@ -11,22 +11,22 @@ use prost::Message as _;
 use registry_chaos_tests::books::Books;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, HeldState, Layout};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{Market, bank_of, open_day};
+use registry_chaos_tests::market::{Market, deposit, open_day};
 use registry_chaos_tests::proving::set_policy;
 use registry_chaos_tests::scratch;
 use registry_client::backup::{BackupClient, FollowOptions, follow};
 use registry_client::proof::ProofClient;
 use registry_client::proto::{
-    BackupManifest, Consistency, DepositReply, DepositRequest, GetCheckpointRequest, SignedDocument,
+    BackupManifest, Consistency, DepositReply, GetCheckpointRequest, SignedDocument,
 };
 use registry_client::{ClientError, Identity, ReadClient, RegistryClient, hex, pki};
 use serde_json::Value;
 
-use crate::backup::flip;
+use super::DEADLINE;
+use super::backup::{change, flip};
 
 const DATE: &str = "2021-12-16";
 const RTT: Duration = Duration::from_millis(2);
-const DEADLINE: Duration = Duration::from_secs(60);
 const CHUNK_TRADES: usize = 400;
 const OPERATOR: &str = "operator-1";
 const ORIGIN: &str = "ets.example/source";
@@ -45,24 +45,9 @@ struct Source {
     last_archived: u64,
 }
 
-fn deposit(request_id: &str) -> DepositRequest {
-    DepositRequest {
-        request_id: request_id.to_owned(),
-        account_id: 1,
-        bank_id: bank_of(1),
-        amount_yuan: "12.34".to_owned(),
-        ..Default::default()
-    }
-}
-
 async fn books(cluster: &Cluster) -> anyhow::Result<Books> {
     let reads = ReadClient::new(cluster.connect_as("auditor-1")?);
     Books::read(&reads.all_accounts(Consistency::Linearizable).await?)
-}
-
-async fn json(cluster: &Cluster, user: &str, arguments: &[&str]) -> anyhow::Result<Value> {
-    let answer = cluster.registryctl(user, [arguments, &["--output", "json"]].concat()).await?;
-    Ok(serde_json::from_str(&answer)?)
 }
 
 impl Source {
@@ -79,8 +64,10 @@ impl Source {
         set_policy(&cluster, ORIGIN).await?;
         cluster.registry()?.open_day(open_day(DATE)).await?;
 
-        let (out, ca) = (kept.join("b1").display().to_string(), peer_ca(&cluster));
-        json(&cluster, OPERATOR, &["backup", "create", "--out", &out, "--peer-ca", &ca]).await?;
+        let (out, ca) = (kept.join("b1").display().to_string(), cluster.peer_ca());
+        cluster
+            .registryctl_json(OPERATOR, &["backup", "create", "--out", &out, "--peer-ca", &ca])
+            .await?;
         let day = ExchangeDay::new(DATE, market.trades(DATE, 1, 20_000)?)?;
         let exchange = cluster.exchange()?;
         day.submit(&exchange, CHUNK_TRADES, |_| {}).await?;
@@ -89,10 +76,10 @@ impl Source {
         archived(&cluster, &kept).await?;
         exchange.deliver_day(DATE, 0, |_| {}).await?;
         archived(&cluster, &kept).await?;
-        let answer = cluster.registry()?.deposit(deposit("before")).await?;
+        let answer = cluster.registry()?.deposit(deposit("before", 1, "12.34")).await?;
         let state = cluster.agreed_state(DEADLINE).await?;
         let books = books(&cluster).await?;
-        cluster.registry()?.deposit(deposit("behind")).await?;
+        cluster.registry()?.deposit(deposit("behind", 1, "12.34")).await?;
         let last_archived = archived(&cluster, &kept).await?;
         Ok(Self { cluster, state, books, answer, last_archived })
     }
@@ -114,10 +101,6 @@ async fn archived(cluster: &Cluster, kept: &Path) -> anyhow::Result<u64> {
     };
     let archived = follow(&client, &options, std::future::pending(), |_, _| {}).await?;
     Ok(archived.next_index - 1)
-}
-
-fn peer_ca(cluster: &Cluster) -> String {
-    cluster.plan().pki_dir().join("peer-ca.pem").display().to_string()
 }
 
 /// `registryctl backup restore` as an operator types it on a node's machine.
@@ -144,7 +127,7 @@ impl Restoring<'_> {
     }
 
     async fn restore(&self, node: u64, backup: &Path, more: &[&str]) -> anyhow::Result<Value> {
-        let (config, ca) = (self.config(node)?, peer_ca(&self.source.cluster));
+        let (config, ca) = (self.config(node)?, self.source.cluster.peer_ca());
         let given = [
             OsStr::new("--from"),
             backup.as_os_str(),
@@ -180,12 +163,9 @@ impl Restoring<'_> {
         &self,
         file: &Path,
         reason: &str,
-        change: impl FnOnce(&mut Vec<u8>),
+        edit: impl FnOnce(&mut Vec<u8>),
     ) -> anyhow::Result<()> {
-        let before = fs::read(file)?;
-        let mut bytes = before.clone();
-        change(&mut bytes);
-        fs::write(file, bytes)?;
+        let before = change(file, edit)?;
         let outcome = self.restore_to(FIRST, self.source.state.log_index).await;
         self.refused(outcome, reason);
         fs::write(file, before)?;
@@ -284,7 +264,7 @@ async fn a_registry_is_restored_to_a_position_as_another_cluster() -> anyhow::Re
     eprintln!("two folders restored in {restored_after:?}, six nodes formed in {founded_after:?}");
 
     assert!(books(&cluster).await? == source.books, "the books at the position");
-    let again = cluster.registry()?.deposit(deposit("before")).await?;
+    let again = cluster.registry()?.deposit(deposit("before", 1, "12.34")).await?;
     let stamp = |reply: &DepositReply| {
         reply.stamp.as_ref().map(|stamp| (stamp.term, stamp.log_index, stamp.ledger_time_ms))
     };
@@ -300,9 +280,9 @@ async fn a_registry_is_restored_to_a_position_as_another_cluster() -> anyhow::Re
     policy.check(&proofs.get_checkpoint(GetCheckpointRequest {}).await?.checkpoint.parse()?)?;
 
     // It is a registry: it goes on, also without the node that it was restored to.
-    cluster.registry()?.deposit(deposit("behind")).await?;
+    cluster.registry()?.deposit(deposit("behind", 1, "12.34")).await?;
     cluster.kill(FIRST)?;
-    cluster.registry()?.deposit(deposit("after")).await?;
+    cluster.registry()?.deposit(deposit("after", 1, "12.34")).await?;
     cluster.restart(FIRST).await?;
     cluster.agreed_state(DEADLINE).await?;
     Ok(())
@@ -320,11 +300,11 @@ async fn it_says_what_it_is(
     assert_eq!(told.log_index, source.state.log_index);
     assert_eq!(told.state_digest, source.state.digest);
     assert!(source.cluster.leader().await?.restoration.is_none());
-    let record = json(cluster, OPERATOR, &["cluster", "record"]).await?;
+    let record = cluster.registryctl_json(OPERATOR, &["cluster", "record"]).await?;
     assert!(record.to_string().contains("carbon-registry-demo"), "{record}");
 
     let events = restored["events"].as_u64().context("events")?;
-    let audit = json(cluster, "auditor-1", &["audit"]).await?;
+    let audit = cluster.registryctl_json("auditor-1", &["audit"]).await?;
     assert!(audit["events"].as_u64() > Some(events + 1), "{audit}");
     let after = events.to_string();
     let listed = ["events", "list", "--after", &after, "--limit", "2", "--output", "json"];
@@ -342,7 +322,7 @@ async fn nobody_takes_one_for_the_other(
     let mut meant = registry_client::Cluster::new(cluster.plan().endpoints(), identity);
     meant.cluster_id = Some("carbon-registry-demo".to_owned());
     let client = RegistryClient::new(meant.connector()?);
-    match client.deposit(deposit("meant for the other")).await {
+    match client.deposit(deposit("meant for the other", 1, "12.34")).await {
         Err(ClientError::Rejected(refused)) => assert_eq!(refused.reason, "OTHER_CLUSTER"),
         other => panic!("{other:?}"),
     }

@@ -3,7 +3,7 @@
 use registry_chaos_tests::wait::eventually;
 use serde_json::Value;
 
-use super::{DEADLINE, lose, recover, start};
+use super::{DEADLINE, lose, recovery_report, start};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failover_succeeds_and_names_the_survivor_that_did_not_resume() -> anyhow::Result<()> {
@@ -19,8 +19,7 @@ async fn a_failover_succeeds_and_names_the_survivor_that_did_not_resume() -> any
     // The node notices nothing until the recovery makes it open its log again.
     std::fs::write(cluster.data_dir(21)?.join("log/CURRENT"), "damaged")?;
 
-    let planned: Value =
-        serde_json::from_str(&recover(&cluster, "shanghai", &["--dry-run"]).await?)?;
+    let planned = recovery_report(&cluster, "shanghai", &["--dry-run"]).await?;
     let hash = planned["plan_sha256"].as_str().unwrap_or_default();
     let approve = ["failover", "approve", "--lost", "shanghai", "--plan", hash, "--output", "json"];
     let first: Value = serde_json::from_str(&cluster.registryctl("operator-2", approve).await?)?;
@@ -28,12 +27,11 @@ async fn a_failover_succeeds_and_names_the_survivor_that_did_not_resume() -> any
     let again = cluster.registryctl("operator-2", approve).await.expect_err("the same person");
     assert!(again.to_string().contains("has already approved"), "{again}");
 
-    let report = cluster.plan().work_dir().join("recovery.json").display().to_string();
-    let told = recover(&cluster, "shanghai", &["--report", &report]).await;
-    let told: Value = serde_json::from_str(&cluster.with_logs(told)?)?;
+    let report = cluster.path_argument("recovery.json");
+    let told = recovery_report(&cluster, "shanghai", &["--report", &report]).await?;
     assert!(told["verdict"].as_str().is_some_and(|it| it.contains("wh-1")), "{told}");
     assert_eq!((&told["rpo_entries"], &told["states_agree"]), (&0.into(), &true.into()), "{told}");
-    let ca = cluster.plan().pki_dir().join("peer-ca.pem").display().to_string();
+    let ca = cluster.peer_ca();
     cluster
         .registryctl("operator-1", ["failover", "verify-report", &report, "--peer-ca", &ca])
         .await?;

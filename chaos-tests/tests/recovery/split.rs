@@ -3,10 +3,9 @@
 
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::link::Command;
-use registry_chaos_tests::wait::eventually;
 use serde_json::Value;
 
-use super::{DEADLINE, lose, recover, start};
+use super::{lose, recover, start};
 
 /// Runs a command against the nodes of one city.
 async fn in_city(
@@ -26,15 +25,8 @@ async fn open_bank(cluster: &Cluster, city: &str, bank: &str) -> anyhow::Result<
 }
 
 async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Result<()> {
-    let operator = cluster.operator()?;
     for id in cluster.nodes_in(city) {
-        let endpoint = cluster.endpoint(id)?;
-        let raised = eventually(&format!("{code} on node {id}"), DEADLINE, || async {
-            let alarms = operator.status(&endpoint, 0).await?.alarm_list;
-            Ok(alarms.iter().any(|alarm| alarm.code == code).then_some(()))
-        })
-        .await;
-        cluster.with_logs(raised)?;
+        cluster.await_alarm(id, code).await?;
     }
     Ok(())
 }
@@ -42,9 +34,8 @@ async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Resul
 /// Fails over in each city while the other city is down, and opens a different bank in each ledger.
 /// Leaves the link between the cities cut, and returns Wuhan's nodes, which are down.
 async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<Vec<u64>> {
-    let sealed = cluster.plan().work_dir().join("sealed.json").display().to_string();
-    let issue = ["failover", "override", "--city", "shanghai", "--document", "vault", "--out"];
-    cluster.by_two_operators(&[&issue[..], &[&sealed]].concat()).await?;
+    let sealed = cluster.path_argument("sealed.json");
+    cluster.issue_override("shanghai", "vault", &sealed).await?;
     cluster.registryctl("operator-1", ["failover", "seal", &sealed]).await?;
     let shanghai = lose(cluster, "shanghai")?;
     recover(cluster, "shanghai", &[]).await?;
@@ -59,8 +50,7 @@ async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<Vec<u64>> {
 
 /// Returns the name of each bank that only one ledger has opened, with that ledger's node.
 async fn differing_banks(cluster: &Cluster) -> anyhow::Result<Vec<(String, String)>> {
-    let compare = ["failover", "compare", "--output", "json"];
-    let listed: Value = serde_json::from_str(&cluster.registryctl("auditor-1", compare).await?)?;
+    let listed = cluster.registryctl_json("auditor-1", &["failover", "compare"]).await?;
     let events = listed["events"].as_array().into_iter().flatten();
     let bank = |event: &Value| {
         let city = event["node_name"].as_str()?.split('-').next()?;

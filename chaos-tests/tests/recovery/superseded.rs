@@ -2,20 +2,16 @@
 //! supersedes nobody.
 
 use registry_chaos_tests::link::Command;
-use registry_chaos_tests::wait::eventually;
 
 use super::{DEADLINE, even_a_stale_read_is_refused, lose, recover, start};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_superseded_leader_falls_silent_and_its_followers_learn_why() -> anyhow::Result<()> {
     let mut cluster = start("superseded-leader", &[]).await?;
-    let operator = cluster.operator()?;
     let leader = cluster.led_from("shanghai").await?;
     // The city is not lost but asleep; only its leader will reach the other one.
     let asleep = cluster.nodes_in("shanghai");
-    for id in &asleep {
-        cluster.pause(*id)?;
-    }
+    cluster.pause_each(&asleep)?;
     recover(&cluster, "shanghai", &[]).await?;
     let followers: Vec<u64> = asleep.iter().copied().filter(|id| *id != leader.node_id).collect();
     for follower in &followers {
@@ -23,17 +19,13 @@ async fn a_superseded_leader_falls_silent_and_its_followers_learn_why() -> anyho
             cluster.links()?.apply(&Command::cut(*follower, far));
         }
     }
-    for id in &asleep {
-        cluster.resume(*id)?;
-    }
+    cluster.resume_each(&asleep)?;
     for id in [&[leader.node_id][..], &followers].concat() {
-        let endpoint = cluster.endpoint(id)?;
-        let noticed = eventually("everyone to notice", DEADLINE, || async {
-            let status = operator.status(&endpoint, 0).await?;
-            let is_superseded = status.superseded_by_epoch == 1 && status.raft_state != "leader";
-            Ok(is_superseded.then_some(()))
-        });
-        cluster.with_logs(noticed.await)?;
+        cluster
+            .status_when(id, "the node to be superseded", |status| {
+                status.superseded_by_epoch == 1 && status.raft_state != "leader"
+            })
+            .await?;
         even_a_stale_read_is_refused(&cluster, id).await?;
     }
     // Also after a restart, before anybody has told it again.

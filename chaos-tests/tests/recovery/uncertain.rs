@@ -41,16 +41,12 @@ pub(super) async fn led_by(city: &str, name: &str) -> anyhow::Result<Cluster> {
 
 /// Shanghai lives and cannot be reached: Wuhan must not go on by what it knew before.
 async fn wuhan_is_refused(cluster: &Cluster, why: &str) -> anyhow::Result<()> {
-    for id in cluster.nodes_in("shanghai") {
-        cluster.pause(id)?;
-    }
+    cluster.pause_each(&cluster.nodes_in("shanghai"))?;
     for more in [&[][..], &["--accept-loss"]] {
         let refused = recover(cluster, "shanghai", more).await.expect_err("it may be final");
         assert!(refused.to_string().contains(why), "{refused}");
     }
-    for id in cluster.nodes_in("shanghai") {
-        cluster.resume(id)?;
-    }
+    cluster.resume_each(&cluster.nodes_in("shanghai"))?;
     for status in cluster.all_statuses().await? {
         assert_eq!(status.recovery_epoch, 0, "a refusal changed something");
     }
@@ -65,9 +61,7 @@ async fn a_right_that_has_just_moved_is_not_used_by_the_city_that_had_it() -> an
     decide_and_cut_off(&cluster, moved).await?;
     wuhan_is_refused(&cluster, UNKNOWN).await?;
     // The city that has it now knows so, and may.
-    for id in cluster.nodes_in("wuhan") {
-        cluster.kill(id)?;
-    }
+    cluster.kill_each(&cluster.nodes_in("wuhan"))?;
     recover(&cluster, "wuhan", &[]).await?;
     Ok(())
 }
@@ -135,10 +129,8 @@ async fn a_city_that_knows_that_it_leaves_does_not_recover_the_one_that_goes_on(
 #[tokio::test(flavor = "multi_thread")]
 async fn a_city_that_is_out_goes_on_alone_only_when_all_is_accepted() -> anyhow::Result<()> {
     let mut cluster = start("out-and-alone", &[]).await?;
-    let sealed = cluster.plan().work_dir().join("sealed.json").display().to_string();
-    let issue =
-        ["failover", "override", "--city", "wuhan", "--document", "vault 4", "--out", &sealed];
-    cluster.by_two_operators(&issue).await?;
+    let sealed = cluster.path_argument("sealed.json");
+    cluster.issue_override("wuhan", "vault 4", &sealed).await?;
     cluster.registryctl("operator-1", ["failover", "seal", &sealed]).await?;
     let leave = ["failover", "leave", "--city", "wuhan", "--document", "maintenance"];
     cluster.by_two_operators(&leave).await?;

@@ -12,10 +12,9 @@ use std::process::Stdio;
 use anyhow::{Context as _, Result};
 use registry_chaos_tests::cluster::{Cluster, Layout, signal};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{Market, bank_of, open_day};
+use registry_chaos_tests::market::{self, Market, open_day};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::DepositRequest;
 use registry_client::{SubmitOptions, hex};
 use tokio::time::timeout;
 
@@ -36,12 +35,7 @@ async fn start_as(name: &str, layout: Layout) -> Result<Cluster> {
 
 /// Makes a deposit, and returns its log index once every node has applied it.
 async fn deposit(cluster: &Cluster) -> Result<u64> {
-    let request = DepositRequest {
-        account_id: 1,
-        bank_id: bank_of(1),
-        amount_yuan: "12.34".to_owned(),
-        ..Default::default()
-    };
+    let request = market::deposit("", 1, "12.34");
     let reply = cluster.registry()?.deposit(request).await?;
     cluster.agreed_state(DEADLINE).await?;
     Ok(reply.stamp.context("a stamp")?.log_index)
