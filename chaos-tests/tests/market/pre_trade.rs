@@ -4,10 +4,10 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::{INSTRUMENT, Market, bank_of, open_day};
+use registry_chaos_tests::market::{INSTRUMENT, Market, deposit, open_day};
 use registry_chaos_tests::scratch;
 use registry_client::pki::{self, Role};
-use registry_client::proto::{DepositRequest, GetJournalRequest, ReserveRequest};
+use registry_client::proto::{GetJournalRequest, ReserveRequest};
 use registry_client::{PreTradeBook, ReadClient};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -105,9 +105,7 @@ async fn the_feed_continues_after_a_leader_change_without_a_gap_or_a_duplicate()
         if account_id == DEPOSITS / 2 {
             cluster.kill(leader)?;
         }
-        let (bank_id, amount_yuan) = (bank_of(account_id), "1.00".to_owned());
-        let deposit = DepositRequest { account_id, bank_id, amount_yuan, ..Default::default() };
-        registry.deposit(deposit).await?;
+        registry.deposit(deposit("", account_id, "1.00")).await?;
     }
     catch_up().await?;
     watching.abort();

@@ -6,14 +6,14 @@ use std::cell::Cell;
 use anyhow::{Context as _, Result};
 use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{INSTRUMENT, Market, bank_of, credit_code, open_day};
+use registry_chaos_tests::market::{self, INSTRUMENT, Market, credit_code, open_day};
 use registry_chaos_tests::scratch;
 use registry_client::proto::moment::At;
 use registry_client::proto::statement_entry::About;
 use registry_client::proto::{
-    DepositRequest, FindAccountsRequest, GetBalancesAtRequest, GetOverviewRequest,
-    GetPeriodStatementRequest, ListCandlesRequest, ListDaysRequest, Moment, RaiseObjectionRequest,
-    SettleTradeRequest, StatementEntry,
+    FindAccountsRequest, GetBalancesAtRequest, GetOverviewRequest, GetPeriodStatementRequest,
+    ListCandlesRequest, ListDaysRequest, Moment, RaiseObjectionRequest, SettleTradeRequest,
+    StatementEntry,
 };
 use registry_client::{ClientError, ReadClient, RegistryClient};
 
@@ -156,12 +156,7 @@ async fn pages_that_are_read_while_trades_settle_miss_and_repeat_nothing() -> Re
                 ..Default::default()
             };
             exchange.settle_trade(request).await?;
-            let deposit = DepositRequest {
-                account_id: 1,
-                bank_id: bank_of(1),
-                amount_yuan: "0.01".to_owned(),
-                ..Default::default()
-            };
+            let deposit = market::deposit("", 1, "0.01");
             registry.deposit(deposit).await?;
         }
         has_settled.set(true);

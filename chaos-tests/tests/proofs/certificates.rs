@@ -109,15 +109,11 @@ async fn new_keys_are_proven_under_the_old_and_certificates_are_renewed() -> any
         Ok((topology.in_force.len() == 1).then_some(()))
     };
     eventually("Wuhan alone", DEADLINE, has_left).await?;
-    for id in [11, 12, 13] {
-        scene.cluster.stop(id).await?;
-    }
+    scene.cluster.stop_each(&[11, 12, 13]).await?;
     scene.fails("firm-1", "pledge certificate --pledge 1 --out half.txt", (4, "shanghai")).await?;
     scene.fails(ANYBODY, "verify half.txt --policy policy.txt", (7, "shanghai")).await?;
     stalls(&scene, true).await?;
-    for id in [11, 12, 13] {
-        scene.cluster.restart(id).await?;
-    }
+    scene.cluster.restart_each(&[11, 12, 13]).await?;
     scene.cluster.by_two_operators(&city("return")).await?;
     stalls(&scene, false).await?;
     scene.ok("firm-1", "certificate renew half.txt --out whole.txt").await?;

@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::Cluster;
-use registry_chaos_tests::market::{bank_of, open_day};
+use registry_chaos_tests::market::{self, open_day};
 use registry_client::proto::cluster_service_client::ClusterServiceClient;
 use registry_client::proto::{
-    Consistency, DepositRequest, GetStatusRequest, ListAccountsRequest, OpenBankRequest,
-    SettleTradeRequest,
+    Consistency, GetStatusRequest, ListAccountsRequest, OpenBankRequest, SettleTradeRequest,
 };
 use registry_client::{ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, pki};
 use tonic::Status;
@@ -25,12 +24,7 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
 }
 
 async fn wrong_roles(bench: &mut Bench) -> anyhow::Result<()> {
-    let deposit = DepositRequest {
-        account_id: 1,
-        bank_id: bank_of(1),
-        amount_yuan: "1.00".to_owned(),
-        ..Default::default()
-    };
+    let deposit = market::deposit("", 1, "1.00");
     let bank =
         OpenBankRequest { bank_id: 310, name: "Another bank".to_owned(), ..Default::default() };
     for user in ["exchange-sh", "operator-1", "auditor-1", "bank-102"] {

@@ -8,7 +8,7 @@ use tonic::Code::{FailedPrecondition, InvalidArgument, NotFound};
 
 use super::{Bench, DATE, immediate, trade};
 
-fn day(date: &str) -> DayRequest {
+pub(super) fn day(date: &str) -> DayRequest {
     DayRequest { date: date.to_owned(), ..Default::default() }
 }
 

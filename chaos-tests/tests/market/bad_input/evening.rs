@@ -1,22 +1,24 @@
 //! The evening of a day on which a trade is held: what is asked too early, too
 //! late, of the wrong trade, or of money that is not there.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
+use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{Market, bank_of, opening_ms};
+use registry_chaos_tests::market::{self, Market, bank_of, opening_ms};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    DayRequest, DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest,
-    OpenDayRequest, RaiseObjectionRequest, RepayReserveRequest, ReportBalanceRequest,
-    RequestWithdrawalRequest, ReserveUse, ResolveObjectionRequest, ReturnSuspenseRequest, Trade,
+    DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest, OpenDayRequest,
+    RaiseObjectionRequest, RepayReserveRequest, ReportBalanceRequest, RequestWithdrawalRequest,
+    ReserveUse, ResolveObjectionRequest, ReturnSuspenseRequest, Trade,
 };
 use tonic::Code::{FailedPrecondition, NotFound};
 
+use super::days::day;
 use super::{Bench, DATE, Refused, trade};
 use crate::refusal::Refusals;
 
@@ -35,10 +37,6 @@ const OPEN_WITHDRAWALS: usize = 20;
 
 const fn precondition(reason: &'static str, field: &'static str) -> Refused {
     (FailedPrecondition, reason, field)
-}
-
-fn day(date: &str) -> DayRequest {
-    DayRequest { date: date.to_owned(), ..Default::default() }
 }
 
 fn held(date: &str, number: u64) -> HeldTradesRequest {
@@ -69,12 +67,7 @@ fn resolution(date: &str) -> ResolveObjectionRequest {
 }
 
 fn deposit(amount_yuan: &str) -> DepositRequest {
-    DepositRequest {
-        account_id: POOR,
-        bank_id: bank_of(POOR),
-        amount_yuan: amount_yuan.to_owned(),
-        ..Default::default()
-    }
+    market::deposit("", POOR, amount_yuan)
 }
 
 fn withdrawal() -> RequestWithdrawalRequest {
@@ -201,8 +194,7 @@ async fn after_the_deadline(bench: &mut Bench, covers: bool) -> anyhow::Result<(
     let request = GetDayRequest { date: NEXT.to_owned(), ..Default::default() };
     let found = registry.reads().get_day(request).await?.day.context("the day")?;
     eventually("the end of the time for top-ups", PATIENCE, || async {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis();
-        Ok((i128::try_from(now)? > found.topup_deadline_ms.into()).then_some(()))
+        Ok((beijing::now().0 > found.topup_deadline_ms).then_some(()))
     })
     .await?;
     let outcome = registry.retry_held(held(NEXT, 2)).await;

@@ -1,6 +1,6 @@
 //! Accounts, banks, instruments and money.
 
-use registry_chaos_tests::market::{INSTRUMENT, bank_of, credit_code};
+use registry_chaos_tests::market::{self, INSTRUMENT, bank_of, credit_code};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     AccountKind, DepositRequest, Issuance, MoveHoldingRequest, OpenAccountRequest, OpenBankRequest,
@@ -19,12 +19,7 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
 }
 
 fn deposit(amount_yuan: &str) -> DepositRequest {
-    DepositRequest {
-        account_id: 1,
-        bank_id: bank_of(1),
-        amount_yuan: amount_yuan.to_owned(),
-        ..Default::default()
-    }
+    market::deposit("", 1, amount_yuan)
 }
 
 async fn amounts(bench: &mut Bench) {

@@ -126,14 +126,8 @@ impl Run {
         let next_trade = 1;
         let run = Self { bed, leaders_city, away, missed_from, next_trade, market, untouched };
         let _ = fs::remove_dir_all(&run.untouched);
-        scratch::copy(&run.data_folder(away), &run.untouched)?;
+        scratch::copy(&run.bed.cluster.data_dir(away)?, &run.untouched)?;
         Ok(run)
-    }
-
-    fn data_folder(&self, node: u64) -> PathBuf {
-        let plan = self.bed.cluster.plan();
-        let config = plan.configs().find(|config| config.node.id == node);
-        plan.work_dir().join(config.map_or("", |config| &config.node.data_dir))
     }
 
     /// What the node that was away said so far.
@@ -146,7 +140,7 @@ impl Run {
 
     async fn snapshot_bytes(&self) -> anyhow::Result<u64> {
         let leader = self.bed.cluster.leader().await?.node_id;
-        size_of(&self.data_folder(leader).join("snapshots"))
+        size_of(&self.bed.cluster.data_dir(leader)?.join("snapshots"))
     }
 
     /// Settles one day after the other until the state is as large, and opens the next.
@@ -193,7 +187,7 @@ impl Run {
             Ok(Some(operator.hand_over(&self.leaders_city, 0).await?))
         })
         .await?;
-        let data = self.data_folder(self.away);
+        let data = self.bed.cluster.data_dir(self.away)?;
         fs::remove_dir_all(&data)?;
         scratch::copy(&self.untouched, &data)?;
         self.bed.rest().await;
