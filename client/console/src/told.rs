@@ -91,8 +91,8 @@ mod tests {
 
     #[test]
     fn pages_get_plain_english_and_programs_get_the_released_sentence() {
-        let answer = json!({ "does": "end freeze 3 (D-1)", "name": "end freeze 3 (D-1)" });
-        let shown = json!({ "does": "lift freeze 3 (D-1)", "name": "end freeze 3 (D-1)" });
+        let answer = json!({ "what": "the use of its tonnes", "name": "the use of its tonnes" });
+        let shown = json!({ "what": "the use of its allowances", "name": "the use of its tonnes" });
         assert_eq!(for_people(answer.clone()), shown);
         assert_eq!(for_programs(answer.clone()), answer);
     }

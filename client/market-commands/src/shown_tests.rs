@@ -9,7 +9,7 @@ use registry_client::proto::{
     AccountChange, ControlledCommand, Event, FirmOrder, OfficerOrder, Proposal,
 };
 use registry_command_context::proposals::display;
-use registry_presentation::language::Language;
+use registry_presentation::language::{Language, reading};
 use registry_presentation::views::{cluster, event};
 
 use crate::controls::{proposal_view, proposal_words};
@@ -118,19 +118,13 @@ fn commands_about_accounts() -> Vec<Command> {
 fn what_is_proposed_about_an_account_is_told_in_chinese_too() {
     let renaming =
         Command::AccountChange(AccountChange { name: "N".to_owned(), ..Default::default() });
-    let mut sentences = vec![proposal_words::does_to(&renaming, Some("M"))];
-    sentences.extend(commands_about_accounts().iter().map(proposal_words::does));
-    for does in sentences {
-        // Texts of a filled message are of two words, which no amount or instrument is.
-        let does = does.replace("a instrument", "CCER").replace("()", "(D)").replace(" a ", " a-");
-        let does = does
-            .replace(" a-loan", " a loan")
-            .replace(" a-day", " a day")
-            .replace(" a-top-up", " a top-up")
-            .replace(" a-fee", " a fee");
-        let told = Language::Zh
-            .say(&format!("once a second person approves this order, it would {does}"))
-            .into_owned();
+    let describe = || {
+        let mut sentences = vec![proposal_words::does_to(&renaming, Some("M"))];
+        sentences.extend(commands_about_accounts().iter().map(proposal_words::does));
+        sentences
+    };
+    for does in reading(Language::Zh, describe) {
+        let told = Language::Zh.say(&does);
         let is_english = |word: &&str| told.contains(&format!("{word} "));
         assert!(!["account", "the", "of"].iter().any(is_english), "{does}\n{told}");
     }

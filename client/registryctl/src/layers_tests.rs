@@ -28,7 +28,7 @@ fn a_library_uses_only_lower_layers() {
         for library in *layer {
             let manifest = manifest(library);
             for other in LAYERS[height..].iter().copied().flatten() {
-                let dependency = format!("\nregistry-{other}");
+                let dependency = format!("\nregistry-{other}.");
                 assert!(!manifest.contains(&dependency), "{library} must not use {other}");
             }
         }

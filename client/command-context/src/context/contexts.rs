@@ -16,6 +16,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
 use registry_presentation::say;
@@ -26,6 +27,8 @@ use toml_edit::{DocumentMut, de};
 
 use super::settings::Settings;
 
+/// How long a change waits for other commands that are changing the file.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(3);
 /// The environment variable that overrides the file's path.
 const VARIABLE: &str = "REGISTRYCTL_CONFIG";
 
@@ -174,9 +177,12 @@ impl Contexts {
         let folder = path.parent().with_context(written)?;
         fs::create_dir_all(folder).with_context(written)?;
         // Lock the folder, so that concurrent commands do not overwrite each other's changes.
-        // Concurrent commands are rare, so continue even if the lock fails.
+        // A sandbox locks its folder for as long as it runs, so continue after a short wait.
         let folder_lock = registry_client::folder::open_lock(folder).with_context(written)?;
-        let _ = folder_lock.lock();
+        let began = Instant::now();
+        while folder_lock.try_lock().is_err() && began.elapsed() < LOCK_TIMEOUT {
+            std::thread::sleep(LOCK_TIMEOUT / 100);
+        }
         let text = text(&path)?;
         let before = Self::parse(&text, &path)?;
         let mut document: DocumentMut = text.parse().with_context(written)?;

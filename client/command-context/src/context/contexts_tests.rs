@@ -90,3 +90,16 @@ fn commands_at_once_forget_nothing_of_each_other() {
     let written = fs::read_to_string(&path).expect("there");
     assert_eq!(written.lines().count(), 8, "{written}");
 }
+
+/// A running sandbox locks the folder that has its contexts file.
+#[test]
+fn a_change_does_not_wait_for_ever_for_a_locked_folder() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let lock = registry_client::folder::open_lock(folder.path()).expect("a lock");
+    lock.lock().expect("locked");
+    let after = Contexts::change_at(&folder.path().join("contexts.toml"), |_, document| {
+        document["current"] = value("a");
+        Ok(())
+    });
+    assert!(after.expect("changed").is_current("a"));
+}

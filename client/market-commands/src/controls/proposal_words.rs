@@ -302,7 +302,7 @@ fn freeze(order: &FreezeOrder) -> String {
 #[cfg(test)]
 mod tests {
     use registry_client::proto::{Issuance, OpeningBooks, ParameterName};
-    use registry_presentation::language::Language;
+    use registry_presentation::language::{Language, reading};
 
     use super::*;
 
@@ -333,8 +333,9 @@ mod tests {
             ),
         ];
         for (change, en, zh) in rows {
-            assert_eq!(does(&Command::ParameterChange(change)), en);
-            assert_eq!(Language::Zh.say(en), zh);
+            let change = Command::ParameterChange(change);
+            assert_eq!(does(&change), en);
+            assert_eq!(reading(Language::Zh, || does(&change)), zh);
         }
     }
 

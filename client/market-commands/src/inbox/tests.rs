@@ -6,6 +6,7 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{FreezeLifting, Stamp};
 use registry_command_context::exit;
 use registry_presentation::language::{Language, reading};
+use registry_presentation::output::Page;
 use serde_json::{Value, json};
 
 use super::Source;
@@ -24,6 +25,10 @@ fn findings(items: Vec<Item>) -> Findings {
     Findings { items, stamp: Some(Stamp::default()), ..Findings::default() }
 }
 
+fn chinese_page(report: Report) -> Page {
+    reading(Language::Zh, || report.into_page(&Names::default()))
+}
+
 fn is_chinese(what: &Value) -> bool {
     let said = Language::Zh.say(what.as_str().expect("a sentence"));
     !["the ", "inbox", " of "].iter().any(|word| said.contains(word))
@@ -36,7 +41,7 @@ fn a_failed_source_is_named_and_sets_the_exit_code() {
         (Source::Pledges, Err(unavailable())),
         (Source::Withdrawals, Ok(findings(vec![item]))),
     ];
-    let page = Report::new(results).expect("one source was read").into_page(&Names::default());
+    let page = chinese_page(Report::new(results).expect("one source was read"));
     assert_eq!(page.alarm().expect("an alarm").exit_code, exit::UNAVAILABLE);
     let answer = page.json();
     assert_eq!(answer["for_me"][0]["what"], "pay");
@@ -59,7 +64,7 @@ fn the_most_urgent_items_of_a_kind_are_kept_and_the_rest_are_counted() {
     items.push(item(List::Deadlines, "a", 101));
     let mut report = Report::new(vec![(Source::Day, Ok(findings(items)))]).expect("read");
     report.select(100, 2);
-    let answer = report.into_page(&Names::default()).json();
+    let answer = chinese_page(report).json();
     let dues = |list: &str| -> Value {
         answer[list].as_array().expect("a list").iter().map(|it| it["due_at_ms"].clone()).collect()
     };
@@ -75,7 +80,7 @@ async fn a_list_that_is_too_long_to_read_is_reported() {
     let endless = endless.await.expect("pages");
     assert_eq!(endless.entries, Vec::from_iter(0..100));
     let results = vec![(Source::Locks, Ok(endless.findings(|_| None)))];
-    let answer = Report::new(results).expect("read").into_page(&Names::default()).json();
+    let answer = chinese_page(Report::new(results).expect("read")).json();
     assert!(is_chinese(&answer["more"][0]["what"]), "{answer:#}");
 }
 

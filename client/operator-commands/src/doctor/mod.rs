@@ -21,7 +21,7 @@ use registry_command_context::duration::Period;
 use registry_command_context::exit;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
-use registry_presentation::say;
+use registry_presentation::{language, say};
 use registry_support::errors::Alarm;
 
 pub(crate) use self::bundle::SupportBundle;
@@ -63,7 +63,8 @@ impl Doctor {
         let survey = Survey::take(&global.operator()?, false).await?;
         let mut findings = Findings::default();
         if let Some(file) = &self.store {
-            Box::pin(store::check(file, global, &survey, &mut findings)).await;
+            let check = store::check(file, global, &survey, &mut findings);
+            language::awaited_by(language::reader_of_results(), check).await;
         }
         Ok(self.page_with(&survey, findings))
     }
@@ -78,7 +79,9 @@ impl Doctor {
         let nodes = nodes::check(survey, max_fsync_ms, &mut findings);
         let links = links::check(survey, &mut findings);
         differences::check(survey, &mut findings);
-        let cities = city_loss::check(survey, self.override_file.as_deref(), &mut findings);
+        let cities = language::read_by(language::reader_of_results(), || {
+            city_loss::check(survey, self.override_file.as_deref(), &mut findings)
+        });
         let precautions = precautions::check(survey, self.reports.as_deref(), &mut findings);
         let [errors, warnings, unchecked] = Severity::ALL.map(|severity| findings.count(severity));
         let (result, fails) = match findings.worst() {

@@ -73,7 +73,7 @@ thread_local! {
 }
 
 fn reader() -> Reader {
-    READ_HERE.get().or(CHOSEN.get().copied()).unwrap_or(Reader::Person(Language::En))
+    READ_HERE.get().or(CHOSEN.get().copied()).unwrap_or(Reader::Program)
 }
 
 /// Returns the reader's language.
@@ -192,6 +192,11 @@ pub fn of_results() -> Option<Language> {
         Reader::Person(language) => Some(language),
         Reader::Spreadsheet(_) | Reader::Program => None,
     }
+}
+
+/// Returns the reader for whom an error is worded when it becomes part of a result.
+pub fn reader_of_results() -> Reader {
+    of_results().map_or(Reader::Program, Reader::Person)
 }
 
 /// Returns the translated name of an enum value, for use inside a `sentence!`. Returns `None` if

@@ -55,7 +55,7 @@ fn beside(page: &Page, format: Format) -> Vec<String> {
     if format != Format::Csv {
         return Vec::new();
     }
-    let headline = page.headline.as_deref().map(words::lines);
+    let headline = page.headline.as_deref().map(|headline| words::lines(&say(headline)));
     let is_stale = page.is_stale();
     let is_warning = |stamp: &&Record| is_stale || stamp.get("one_city").is_some();
     let stamp = page.stamped().filter(is_warning);

@@ -73,7 +73,7 @@ pub fn posting_line(of: &Posting, amount: impl Fn(&str) -> String) -> String {
         (None, amount) => {
             let (bank, part) = (get("bank_id"), get("part"));
             let amount = amount.unwrap_or_default();
-            sentence!("{} {} {amount} yuan", bank.unwrap_or_default(), part.unwrap_or_default())
+            [bank.unwrap_or_default(), part.unwrap_or_default(), amount, "yuan".into()].join(" ")
         }
     }
 }

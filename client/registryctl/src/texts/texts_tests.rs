@@ -11,6 +11,7 @@ use polib::message::Message;
 use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
+use registry_client::ClientError;
 use registry_presentation::language::catalogue::{
     self, COMMANDS, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER,
 };
@@ -218,6 +219,27 @@ fn a_command_formats_its_sentences_with_the_translating_macros() {
     }
     found.retain(|text, _| Template::parse(text).is_some_and(|it| !it.arguments().is_empty()));
     assert_eq!(found, Found::new(), "use say! or sentence!");
+}
+
+/// An argument with one of these names is a sentence from a library or a node.
+#[test]
+fn a_commands_template_translates_the_cause_that_it_quotes() {
+    let commands = SENTENCES.into_iter().filter(|(name, _)| *name == COMMANDS);
+    let mut entries = Vec::from_iter(commands.flat_map(|(_, file)| catalogue::entries(file)));
+    entries.retain(|(_, zh)| {
+        let is_copied =
+            |name| zh.contains(&format!("{{{name}")) && !zh.contains(&format!("{{{name}!"));
+        ["why", "cause", "error}", "error:"].into_iter().any(is_copied)
+    });
+    assert_eq!(entries, [], "mark the argument with `!`");
+}
+
+#[test]
+fn a_write_that_no_node_accepted_is_explained_in_chinese() {
+    let cause = "sh-1:7100: SHUTTING_DOWN: this node is stopping; try another node".to_owned();
+    let error = ClientError::Unavailable { call: "open_day", write: true, cause }.to_string();
+    let chinese = Language::Zh.say(&error);
+    assert!(!chinese.contains("node") && !chinese.contains("attempt"), "{chinese}");
 }
 
 /// A node's test keeps `proto/messages.txt` in step with the declarations.
