@@ -115,8 +115,14 @@ def set_up_operator(cluster: Cluster) -> None:
         cluster.office.run(export.filled({"carbon-registry": cluster.cluster_id}))
 
 
+def for_sample_day(form: Command) -> Command:
+    """Changes the page's strict bootstrap to basic controls, which a sample day needs."""
+    return form.filled({"strict": "basic"})
+
+
 def bootstrap(cluster: Cluster, rules: int | None = None) -> None:
     form, status = _first_start_commands()[3:]
+    form = for_sample_day(form)
     if rules is not None:
         form = form.filled({"bootstrap": f"bootstrap --rules {rules}"})
     require_equal(cluster.office.query(form)["cluster_id"], cluster.cluster_id, "cluster_id")

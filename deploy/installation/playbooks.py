@@ -5,7 +5,7 @@ import re
 from checks import eventually, require, require_equal
 from cluster import Cluster, Node, download, in_parallel
 from hosts import DOMAIN
-from install import metrics_page
+from install import for_sample_day, metrics_page
 from packages import PROGRAMS, Release
 from pages import Command, Section
 
@@ -127,7 +127,7 @@ def missing_precautions(cluster: Cluster) -> set[str]:
 
 def install(cluster: Cluster) -> None:
     run_until_started(cluster)
-    cluster.office.run(five_commands()[4])
+    cluster.office.run(for_sample_day(five_commands()[4]))
     cluster.await_healthy(select_context(cluster))
     in_parallel(lambda node: eventually(lambda: metrics_page(node, "/serving")), cluster.nodes())
 

@@ -494,6 +494,17 @@ groups:
           summary: "The exchange disputes the clearing of a settlement day"
           runbook: docs/runbooks/day-late.md
 
+      - alert: RegistryBankShort
+        expr: >-
+          max by (job) (registry_alarm{code="BANK_SHORT"}
+            unless on (job, instance) registry:outdated_node) == 1
+        for: 10m
+        labels:
+          severity: page
+        annotations:
+          summary: "A settlement bank has reported less money than the registry's books require"
+          runbook: docs/runbooks/bank-short.md
+
       - alert: RegistryBridgeWaits
         expr: >-
           max by (job) (registry_alarm{code="BRIDGE_WAITS"}

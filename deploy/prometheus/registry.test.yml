@@ -355,6 +355,23 @@ tests:
               runbook: docs/runbooks/bridge-waits.md
       - { eval_time: 30m, alertname: RegistryBridgeWaits }
 
+  - name: a short bank pages unless it corrects its report within ten minutes
+    interval: 1m
+    input_series:
+      - series: registry_alarm{job="registry", instance="sh-1", code="BANK_SHORT"}
+        values: 0x4 1x20
+      - series: registry_alarm{job="corrected", instance="sh-1", code="BANK_SHORT"}
+        values: 0x4 1x7 0x12
+    alert_rule_test:
+      - { eval_time: 14m, alertname: RegistryBankShort }
+      - eval_time: 16m
+        alertname: RegistryBankShort
+        exp_alerts:
+          - exp_labels: { job: registry, severity: page }
+            exp_annotations:
+              summary: "A settlement bank has reported less money than the registry's books require"
+              runbook: docs/runbooks/bank-short.md
+
   - name: an inconsistent ledger pages at once
     interval: 1m
     input_series:

@@ -78,7 +78,7 @@ impl Model {
         reference: &str,
     ) -> Result<Lock, Refused> {
         let tonnes = self.check_registered(account, instrument, quantity)?;
-        self.refuse_frozen(account, "account_id")?;
+        self.check_may_give_collateral(account, "account_id")?;
         self.check_open(house, HOUSE)?;
         if self.kind_of(house) != Some(AccountKind::Institution) || house == account {
             return refuse(Reason::AccountKind, HOUSE);

@@ -319,6 +319,7 @@ impl Model {
             Command::OpenBank { bank, name } => self.open_bank(*bank, name),
             Command::Deposit { account, bank, amount } => self.deposit(*account, *bank, *amount),
             Command::Payment { reference, booking } => self.pay(actor, reference, booking),
+            Command::Dated { at_bank, booking } => self.pay_on_bank_date(actor, at_bank, booking),
             Command::RegisterInstrument { instrument, reference_price } => {
                 self.register_instrument(*instrument, *reference_price)
             }

@@ -44,6 +44,9 @@ impl Model {
         if !traded {
             return refuse(Reason::UnknownAccount, "account_id");
         }
+        if self.has_sixteenth_rules() {
+            self.check_open(account, "account_id")?;
+        }
         if day.objections.contains(&account) {
             return refuse(Reason::ObjectionOpen, "account_id");
         }

@@ -23,6 +23,16 @@ impl Model {
         Ok(())
     }
 
+    /// Refuses a frozen account or a province as the giver of collateral.
+    pub(super) fn check_may_give_collateral(
+        &self,
+        giver: AccountId,
+        field: &str,
+    ) -> Result<(), Refused> {
+        self.refuse_frozen(giver, field)?;
+        if self.has_sixteenth_rules() { self.check_not_provincial(giver, field) } else { Ok(()) }
+    }
+
     /// The allowances that a repo's leg can take from an account.
     pub(super) fn tonnes_for_leg(&self, giver: AccountId, terms: &RepoTerms) -> i128 {
         match self.has_twelfth_rules() {

@@ -63,7 +63,7 @@ impl Model {
         let contract = self.seen_in(id, version, &RUNNING)?;
         check_positive(quantity.0, "quantity_tco2e")?;
         let (pledgor, instrument) = (contract.pledgor, contract.instrument);
-        self.refuse_frozen(pledgor, "pledge_id")?;
+        self.check_may_give_collateral(pledgor, "pledge_id")?;
         self.check_free(pledgor, instrument, from, quantity, "quantity_tco2e")?;
         let tonnes = i128::from(quantity.0);
         self.shift(pledgor, instrument, tonnes, (free(from), Position::Pledged));
@@ -148,7 +148,7 @@ impl Model {
             return refuse(Reason::SubstitutionOpen, "pledge_id");
         }
         self.refuse_stay(contract)?;
-        self.refuse_frozen(contract.pledgor, "pledge_id")?;
+        self.check_may_give_collateral(contract.pledgor, "pledge_id")?;
         self.check_other(contract, offer)
             .map_err(|(reason, field)| (reason, format!("offer.{field}")))?;
         let pledgor = contract.pledgor;

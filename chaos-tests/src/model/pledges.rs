@@ -334,7 +334,7 @@ impl Model {
         let PledgeOffer { pledgor, pledgee, instrument, quantity, from, .. } = *offer;
         self.check_open(pledgor, "pledgor_account")?;
         self.only_pledgor(actor, pledgor)?;
-        self.refuse_frozen(pledgor, "pledgor_account")?;
+        self.check_may_give_collateral(pledgor, "pledgor_account")?;
         if !self.banks.contains_key(&pledgee) {
             return refuse(Reason::UnknownBank, "pledgee_bank");
         }

@@ -70,7 +70,8 @@ pub(super) fn trades_sha256(date: Date, trades: &[&Trade]) -> [u8; 32] {
 impl Model {
     pub(super) fn submit_trades(&mut self, chunk: &Chunk) -> Outcome {
         let day = self.live_day(chunk.date, "chunk.date")?;
-        if day.state != DayState::Open {
+        let is_repaired = day.state == DayState::Disputed && self.has_sixteenth_rules();
+        if day.state != DayState::Open && !is_repaired {
             return refuse(Reason::DayClosed, "chunk.date");
         }
         if chunk.number == 0 {
@@ -83,7 +84,8 @@ impl Model {
         if chunk.number < next {
             let place = chunk.number as usize - 1;
             let (trades, first_count) = &day.chunks[place];
-            if *trades != chunk.trades {
+            let amended = trades.iter().map(|trade| day.before.known[&trade.number]);
+            if !amended.eq(chunk.trades.iter().copied()) {
                 return refuse(Reason::ChunkConflict, "chunk.chunk_number");
             }
             let recounted = self.plants(Planted::ResentChunkRecounted);

@@ -15,8 +15,13 @@ topic! { bank_import:
     a_balance_is_compared_with_the_current_books_under_rules_9
     a_bank_reports_its_balance_and_a_gap_is_refused
     a_batch_is_not_booked_again_after_its_total
+    a_payment_that_may_be_booked_waits_for_review
+    a_reference_that_restarts_is_booked_each_day
+    a_settlement_payment_is_counted_once
+    a_statement_of_another_account_is_refused
     only_the_bank_imports_under_strict_controls
     payments_are_booked_exactly_once
+    payments_have_no_date_under_rules_15
 }
 
 topic! { carry_over:
@@ -25,6 +30,8 @@ topic! { carry_over:
 }
 
 topic! { cash:
+    a_conflict_is_told_from_a_repetition
+    a_payment_counts_from_the_banks_date
     a_payment_is_booked_once
     an_officer_corrects_a_reported_balance
     control_accounts_record_money_outside_trades
@@ -131,6 +138,7 @@ topic! { offsets:
 }
 
 topic! { parameters:
+    a_cut_off_precedes_its_deadline
     rules_7_bring_parameters
     two_officers_widen_a_price_band
 }
@@ -138,6 +146,7 @@ topic! { parameters:
 topic! { pledges:
     a_pledge_is_found_by_its_filing_reference
     a_pledge_is_recognised_from_offer_to_release
+    a_province_gives_no_collateral
     a_wrong_offer_changes_nothing
     a_wrong_order_of_the_officers_changes_nothing
     a_wrong_sale_of_collateral_changes_nothing
@@ -177,6 +186,10 @@ topic! { repos:
 }
 
 topic! { settlement:
+    a_closed_account_cannot_object
+    a_disputed_day_receives_an_omitted_trade
+    a_disputed_day_takes_no_trade_under_rules_15
+    a_mistyped_hash_disputes_nothing
     a_wrong_file_disputes_a_day_only_on_request
     a_wrong_file_does_not_close_a_day
     auctions_and_defaults_are_settled_charged_and_carried_over
@@ -188,6 +201,7 @@ topic! { strict:
     a_fee_needs_another_person
     a_missing_calendar_raises_an_alarm_in_december
     a_public_screen_does_not_see_a_surrender
+    basic_controls_are_a_warning
     cover_is_limited_and_secured
     one_document_issues_only_once
     only_the_bank_books_money

@@ -83,6 +83,12 @@ pub(crate) const FURTHER_CONTROLS: u32 = 13;
 /// First rules version with compliance files, deductions, declarations of emissions, certificates
 /// of intensity, undertakings to pledge, and insurers of pledges.
 pub(crate) const COMPLIANCE_FILES: u32 = 15;
+/// The rules version from which a disputed day accepts further chunks of trades.
+pub(crate) const DISPUTED_DAYS_ACCEPT_TRADES: u32 = 16;
+/// The rules version from which a closed account cannot object to a statement.
+pub(crate) const CLOSED_ACCOUNTS_CANNOT_OBJECT: u32 = 16;
+/// The rules version from which a provincial account can neither pledge nor lock allowances.
+pub(crate) const AUTHORITIES_GIVE_NO_COLLATERAL: u32 = 16;
 
 /// First rules version in which a city that is rejoining the quorum can leave it again.
 const REJOINING_CITY_CAN_LEAVE: u32 = 3;

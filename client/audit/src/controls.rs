@@ -124,6 +124,7 @@ impl Auditor {
         self.controls.reversals.note(event);
         self.controls.trade_reversals.note(event);
         self.controls.documents.note(event, self.cluster.rules_version());
+        self.controls.balances.note_payment(event);
         self.controls.balances.note_reporter(event, self.cluster.rules_version());
     }
 }

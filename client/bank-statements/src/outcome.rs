@@ -1,5 +1,7 @@
 //! The outcome of importing an entry, as codes for programs and as sentences for people.
 
+use time::Date;
+
 /// The import's decision about one statement entry. Only `Deposit` and `Suspense` cause a write to
 /// the registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,6 +16,8 @@ pub enum Outcome {
     Debit,
     /// A debit that matches a payout in the registry.
     PaidOut,
+    /// The bank's net payment for a settlement day, which the registry counted at the delivery.
+    Settlement,
     /// The entry is still pending at the bank, or has failed there.
     NotFinal,
     /// `--skip` names the entry.
@@ -43,6 +47,10 @@ pub enum ReviewReason {
     UnexplainedDebit,
     BookedDifferently { event: u64 },
     BookedUnderOtherReference { reference: String },
+    BookedAndReversed { event: u64 },
+    PossiblySettlement { day: Date },
+    OutsidePeriod,
+    PeriodReconciled { reported: Date },
 }
 
 impl Outcome {
@@ -59,6 +67,7 @@ impl Outcome {
             Self::Duplicate => ("DUPLICATE", "listed twice"),
             Self::Debit => ("DEBIT", "debit, not booked"),
             Self::PaidOut => ("PAID_OUT", "known payout"),
+            Self::Settlement => ("SETTLEMENT", "settlement payment"),
             Self::NotFinal => ("NOT_FINAL", "not final at the bank"),
             Self::Skipped => ("SKIPPED", "skipped on request"),
             Self::Review(_) => ("REVIEW", "needs review"),
@@ -90,51 +99,42 @@ impl SuspenseReason {
     }
 }
 
+// The explanations that have no arguments.
+const REVERSAL: &str = "The bank reversed or returned a payment. Check whether the original payment is \
+    booked in the registry and must be corrected.";
+const POSSIBLY_REVERSED: &str = "A reversal in this import may cancel this payment. If the bank confirms the \
+    payment, book it with `cash deposit` and its --bank-reference.";
+const NO_REFERENCE: &str = "The payment has no bank reference of its own, so it may already be booked. Check \
+    `events list`, and ask the bank for the reference.";
+const OTHER_CURRENCY: &str = "The entry is not in CNY. Ask the bank why it is on this account.";
+const ZERO_AMOUNT: &str =
+    "The entry has an amount of zero. Check that the amount columns were recognised.";
+const UNSPLIT_BATCH: &str = "This is the total of a batch, whose payments may already be booked. Import it \
+    together with the file that lists all of them. Do not book the total.";
+const OUTSIDE_PERIOD: &str = "The entry's date is outside the statement's period, or has not begun. Import the \
+    statement of that date when the bank issues it.";
+const UNEXPLAINED_DEBIT: &str = "No withdrawal or payout in the registry matches this debit. Compare it with `cash \
+    instructions`, or ask the bank.";
+
 impl ReviewReason {
     /// Returns the reason code and its explanation. No explanation may suggest a booking without
     /// the bank's reference, because only the reference prevents a second booking.
     fn explain(&self) -> (&'static str, String) {
-        let fixed = |code, text: &str| (code, text.to_owned());
         match self {
-            Self::Reversal => fixed(
-                "REVERSAL",
-                "The bank reversed or returned a payment. Check whether the original payment is \
-                 booked in the registry and must be corrected.",
-            ),
-            Self::PossiblyReversed => fixed(
-                "POSSIBLY_REVERSED",
-                "A reversal in this import may cancel this payment. If the bank confirms the \
-                 payment, book it with `cash deposit` and its --bank-reference.",
-            ),
-            Self::NoReference => fixed(
-                "NO_REFERENCE",
-                "The payment has no bank reference of its own, so it may already be booked. Check \
-                 `events list`, and ask the bank for the reference.",
-            ),
-            Self::OtherCurrency => fixed(
-                "OTHER_CURRENCY",
-                "The entry is not in CNY. Ask the bank why it is on this account.",
-            ),
-            Self::ZeroAmount => fixed(
-                "ZERO_AMOUNT",
-                "The entry has an amount of zero. Check that the amount columns were recognised.",
-            ),
-            Self::UnsplitBatch => fixed(
-                "UNSPLIT_BATCH",
-                "This is the total of a batch, whose payments may already be booked. Import it \
-                 together with the file that lists all of them. Do not book the total.",
-            ),
+            Self::Reversal => ("REVERSAL", REVERSAL.to_owned()),
+            Self::PossiblyReversed => ("POSSIBLY_REVERSED", POSSIBLY_REVERSED.to_owned()),
+            Self::NoReference => ("NO_REFERENCE", NO_REFERENCE.to_owned()),
+            Self::OtherCurrency => ("OTHER_CURRENCY", OTHER_CURRENCY.to_owned()),
+            Self::ZeroAmount => ("ZERO_AMOUNT", ZERO_AMOUNT.to_owned()),
+            Self::UnsplitBatch => ("UNSPLIT_BATCH", UNSPLIT_BATCH.to_owned()),
+            Self::OutsidePeriod => ("OUTSIDE_PERIOD", OUTSIDE_PERIOD.to_owned()),
+            Self::UnexplainedDebit => ("UNEXPLAINED_DEBIT", UNEXPLAINED_DEBIT.to_owned()),
             Self::UnconfirmedWithdrawal { withdrawal } => (
                 "UNCONFIRMED_WITHDRAWAL",
                 format!(
                     "The open withdrawal {withdrawal} has the same amount. If this debit paid it, \
                      the bank must run `cash confirm-withdrawal` and must not pay it again."
                 ),
-            ),
-            Self::UnexplainedDebit => fixed(
-                "UNEXPLAINED_DEBIT",
-                "No withdrawal or payout in the registry matches this debit. Compare it with `cash \
-                 instructions`, or ask the bank.",
             ),
             Self::BookedDifferently { event } => (
                 "BOOKED_DIFFERENTLY",
@@ -149,6 +149,30 @@ impl ReviewReason {
                 format!(
                     "This money is already booked under the related reference {reference}. Do not \
                      book it again."
+                ),
+            ),
+            Self::BookedAndReversed { event } => (
+                "BOOKED_AND_REVERSED",
+                format!(
+                    "Event {event} booked this payment, and officers have reversed it. If the \
+                     money belongs to an account, book it with `cash deposit` and its \
+                     --bank-reference."
+                ),
+            ),
+            Self::PossiblySettlement { day } => (
+                "POSSIBLY_SETTLEMENT",
+                format!(
+                    "This may be a payment for settlement day {day}, which is already counted. \
+                     Compare it with `cash instructions`. Only if it is new money, book it with \
+                     `cash deposit` and its --bank-reference."
+                ),
+            ),
+            Self::PeriodReconciled { reported } => (
+                "PERIOD_RECONCILED",
+                format!(
+                    "The bank's balance for {reported} agrees with the registry without this \
+                     payment, so its money is probably booked under another reference. Check \
+                     `events list` before you book it."
                 ),
             ),
         }

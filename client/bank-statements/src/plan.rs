@@ -21,8 +21,11 @@ pub struct Item<'s> {
     /// `None` until the code is looked up in the registry.
     pub account: Option<u64>,
     pub outcome: Outcome,
+    /// The reference under which the payment is booked, if it differs from the bank's reference
+    /// because the bank has used that reference on an earlier day.
+    pub dated_reference: Option<String>,
     /// The index of the entry's statement.
-    statement: usize,
+    pub statement: usize,
 }
 
 /// Returns one item for each entry. `skip` has the values of `--skip`.
@@ -36,7 +39,15 @@ pub fn decide<'s>(
         for entry in &of_statement.entries {
             let mut payee = Payee::default();
             payee.add(entry);
-            items.push(Item { entry, payee, account: None, outcome: classify(entry), statement });
+            let outcome = classify(entry, of_statement);
+            items.push(Item {
+                entry,
+                payee,
+                account: None,
+                outcome,
+                dated_reference: None,
+                statement,
+            });
         }
     }
     apply_skips(&mut items, skip)?;
@@ -59,13 +70,15 @@ fn is_reversal(entry: &Entry) -> bool {
     entry.is_reversal || entry.texts.iter().any(|text| mentions_reversal(text))
 }
 
-fn classify(entry: &Entry) -> Outcome {
+fn classify(entry: &Entry, statement: &Statement) -> Outcome {
+    let is_in_period = statement.balances.is_none_or(|of| (of.from..=of.to).contains(&entry.date));
     Outcome::Review(match entry {
         _ if !entry.is_final => return Outcome::NotFinal,
         _ if entry.currency != CNY => ReviewReason::OtherCurrency,
         _ if is_reversal(entry) => ReviewReason::Reversal,
         _ if entry.fen == 0 => ReviewReason::ZeroAmount,
         _ if entry.fen < 0 => return Outcome::Debit,
+        _ if !is_in_period => ReviewReason::OutsidePeriod,
         _ if entry.is_unsplit_batch => ReviewReason::UnsplitBatch,
         _ if entry.reference.is_none() => ReviewReason::NoReference,
         _ => return Outcome::Deposit,
@@ -113,8 +126,8 @@ fn merge_duplicates(items: &mut [Item<'_>], reporter: Reporter) -> Result<()> {
             let other = (reporter.translate)(&other);
             return Err(entry.position.refuse(
                 format!("the bank reference {reference} is also used by another credit ({other})"),
-                "each payment needs its own reference. Ask the bank, and use --skip to import the \
-                 other entries meanwhile",
+                "if the bank's references restart every day, import one day at a time. Otherwise \
+                 ask the bank, and use --skip to import the other entries meanwhile",
             ));
         }
     }

@@ -17,7 +17,7 @@ pub(super) const ENTRY_LIMIT: usize = 20_000;
 /// overflow.
 const AMOUNT_LIMIT_FEN: i64 = 100_000_000_000_000;
 /// The ledger's limit for a normalised bank reference.
-const REFERENCE_LIMIT_BYTES: usize = 64;
+pub const REFERENCE_LIMIT_BYTES: usize = 64;
 /// Placeholders that banks write when an entry has no reference. Booking under such a placeholder
 /// would make every later payment look like a duplicate.
 const REFERENCE_PLACEHOLDERS: [&str; 7] =
@@ -53,7 +53,7 @@ impl Position {
 pub struct Statement {
     pub position: Position,
     /// The number of the account at the bank, if the file states it.
-    pub(super) bank_account: Option<String>,
+    pub bank_account: Option<String>,
     /// The three-digit code of the issuing bank, if the file states it.
     pub(super) issuer: Option<u32>,
     /// The sequence number that the bank gave this statement.

@@ -91,7 +91,7 @@ export function live() {
     await isAt('closed');
     await officer(`day clear --date ${DAY}`);
     await shows('.clearing tfoot td:last-child', /^0\.00$/);
-    await assert.rejects(exchange(`day confirm --date ${DAY} --sha256 ${'0'.repeat(64)}`), { code: 3 });
+    await assert.rejects(exchange(`day confirm --date ${DAY} --sha256 ${'0'.repeat(64)} --dispute`), { code: 3 });
     await shows('.day .fault', 'clearing hash differs');
     await exchange(`day manifest ${file}`);
     await officer(`day clear --date ${DAY}`);

@@ -39,7 +39,7 @@ impl DaySelector {
 
     /// Returns the given date, or else the latest settlement day that has been cleared.
     pub async fn cleared(&self, global: &Global) -> Result<String> {
-        let has_none = [DayState::Open, DayState::Closed, DayState::Disputed];
+        let has_none = [DayState::Open, DayState::Closed];
         self.latest_that(global, |state| !has_none.contains(&state)).await
     }
 

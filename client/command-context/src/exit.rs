@@ -55,6 +55,14 @@ const BROKEN_OVERRIDE_HINT: &str = "check that --peer-ca is the CA of the nodes'
 const BROKEN_HINT: &str = "stop all settlement; preserve the disks of all nodes and a `journal export`, and audit \
      another node with --endpoints";
 
+/// The keys that only the metadata of `PAYMENT_BOOKED` has, which need translated titles.
+const _: [&str; 4] = [
+    language::titled("payment_differs"),
+    language::titled("earlier_event"),
+    language::titled("earlier_amount_yuan"),
+    language::titled("earlier_bank_date"),
+];
+
 /// Prints an error to standard error and returns its exit code.
 pub fn report(error: &anyhow::Error, format: Format, asked: &AdviceContext) -> ExitCode {
     output::tell(&match format {

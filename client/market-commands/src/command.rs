@@ -441,6 +441,7 @@ impl MarketCommand {
             Self::SettleDay(_) => Task::SettleDay,
             Self::Day(day) => match day {
                 DayCommand::Clearing(_)
+                | DayCommand::Compare(_)
                 | DayCommand::Held(_)
                 | DayCommand::Trades(_)
                 | DayCommand::Statement(_)

@@ -103,6 +103,7 @@ async fn perform(client: &mut Option<BankClient>, request: Request) -> Result<Va
                 bank_id,
                 amount_yuan,
                 bank_reference: String::new(),
+                bank_entry: None,
             };
             let balance = bank.deposit(request).await?.balance;
             Ok(json!({"outcome": "ok", "available_yuan": balance.map(|cash| cash.available_yuan)}))

@@ -76,7 +76,7 @@ mod validation;
 
 pub use crate::settlement::account_trades::{decode_trades, encode_trades};
 pub use cash::{
-    BANK_REFERENCE_LIMIT, BankReference, BookedAs, ControlAccounts, LockedProceeds,
+    BANK_REFERENCE_LIMIT, BankEntry, BankReference, BookedAs, ControlAccounts, LockedProceeds,
     OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine,
     ReportedBalance, Security, WithdrawalFilter,
 };

@@ -255,6 +255,25 @@ pub const TIME_CAN_BE_SET_BACK: u32 = 16;
 /// the English sentence, which could therefore never be corrected.
 pub(crate) const MESSAGES_HAVE_IDS: u32 = 16;
 
+/// Since version 16, a disputed day accepts further chunks. Before, a trade that the exchange had
+/// omitted could never settle.
+pub(crate) const DISPUTED_DAYS_ACCEPT_TRADES: u32 = 16;
+
+/// Since version 16, a payment can state the date on which its bank booked it, and then counts in
+/// the bank's balance from that date.
+pub(crate) const PAYMENTS_HAVE_BANK_DATES: u32 = 16;
+
+/// Since version 16, a closed account cannot object to a statement. Before, its objection kept the
+/// next day from opening.
+pub(crate) const CLOSED_ACCOUNTS_CANNOT_OBJECT: u32 = 16;
+
+/// Since version 16, a provincial account can neither pledge nor lock allowances. Before, a lender
+/// or a clearing house could take them without an auction.
+pub(crate) const AUTHORITIES_GIVE_NO_COLLATERAL: u32 = 16;
+
+/// Since version 16, a carry-over's cut-off date cannot be set to a day after its deadline.
+pub(crate) const CUT_OFF_PRECEDES_DEADLINE: u32 = 16;
+
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.
     ///

@@ -1,13 +1,13 @@
 //! Decodes commands for settlement banks and cash.
 
 use registry_ledger::{
-    BankId, BankReference, Command, Fen, Reason, Rejection, TradeNumber, amount,
+    BankEntry, BankId, BankReference, Command, Fen, Reason, Rejection, TradeNumber, amount,
 };
 use registry_proto::registry::{
-    AllocateSuspenseRequest, ChargeFeeRequest, ChargeTradingFeesRequest, ConfirmWithdrawalRequest,
-    DepositRequest, DepositToSuspenseRequest, FundReserveRequest, OpenBankRequest, Payout,
-    RejectWithdrawalRequest, RepayReserveRequest, ReportBalanceRequest, RequestWithdrawalRequest,
-    ReserveUse, ReturnSuspenseRequest, ReturnTonnesRequest,
+    self, AllocateSuspenseRequest, ChargeFeeRequest, ChargeTradingFeesRequest,
+    ConfirmWithdrawalRequest, DepositRequest, DepositToSuspenseRequest, FundReserveRequest,
+    OpenBankRequest, Payout, RejectWithdrawalRequest, RepayReserveRequest, ReportBalanceRequest,
+    RequestWithdrawalRequest, ReserveUse, ReturnSuspenseRequest, ReturnTonnesRequest,
 };
 
 use super::{fields, messages};
@@ -37,7 +37,8 @@ pub(crate) fn deposit(message: &DepositRequest) -> Result<Command, Rejection> {
     };
     let account = fields::account(message.account_id, "account_id")?;
     let bank = fields::bank(message.bank_id, "bank_id")?;
-    of_payment(&message.bank_reference, Command::Deposit { account, bank, amount })
+    let deposit = of_payment(&message.bank_reference, Command::Deposit { account, bank, amount })?;
+    dated(message.bank_entry.as_ref(), bank, deposit)
 }
 
 pub(crate) fn withdraw(message: &RequestWithdrawalRequest) -> Result<Command, Rejection> {
@@ -50,10 +51,9 @@ pub(crate) fn withdraw(message: &RequestWithdrawalRequest) -> Result<Command, Re
 }
 
 pub(crate) fn confirm(message: &ConfirmWithdrawalRequest) -> Result<Command, Rejection> {
-    Ok(Command::ConfirmWithdrawal {
-        bank: fields::bank(message.bank_id, "bank_id")?,
-        withdrawal: fields::number(message.withdrawal_id, "withdrawal_id")?,
-    })
+    let bank = fields::bank(message.bank_id, "bank_id")?;
+    let withdrawal = fields::number(message.withdrawal_id, "withdrawal_id")?;
+    dated(message.bank_entry.as_ref(), bank, Command::ConfirmWithdrawal { bank, withdrawal })
 }
 
 pub(crate) fn reject(message: &RejectWithdrawalRequest) -> Result<Command, Rejection> {
@@ -78,7 +78,8 @@ pub(crate) fn suspend(message: &DepositToSuspenseRequest) -> Result<Command, Rej
     let amount = positive(&message.amount_yuan)?;
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let reference = fields::line(&message.reference, "reference")?;
-    of_payment(&message.bank_reference, Command::DepositToSuspense { bank, amount, reference })
+    let deposit = Command::DepositToSuspense { bank, amount, reference };
+    dated(message.bank_entry.as_ref(), bank, of_payment(&message.bank_reference, deposit)?)
 }
 
 pub(crate) fn allocate(message: &AllocateSuspenseRequest) -> Result<Command, Rejection> {
@@ -101,7 +102,8 @@ pub(crate) fn fund_reserve(message: &FundReserveRequest) -> Result<Command, Reje
     let amount = positive(&message.amount_yuan)?;
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let document = fields::line(&message.document, "document")?;
-    of_payment(&message.bank_reference, Command::FundReserve { bank, amount, document })
+    let funding = Command::FundReserve { bank, amount, document };
+    dated(message.bank_entry.as_ref(), bank, of_payment(&message.bank_reference, funding)?)
 }
 
 pub(crate) fn use_reserve(message: &ReserveUse) -> Result<Command, Rejection> {
@@ -140,6 +142,21 @@ fn of_payment(reference: &str, booking: Command) -> Result<Command, Rejection> {
     }
     let reference = BankReference::parse(reference)?;
     Ok(Command::Payment { reference, booking: Box::new(booking) })
+}
+
+/// Attaches the bank's own date and account to the `booking` command, if the request has them.
+fn dated(
+    entry: Option<&registry::BankEntry>,
+    bank: BankId,
+    booking: Command,
+) -> Result<Command, Rejection> {
+    let Some(entry) = entry else { return Ok(booking) };
+    let date = fields::date(&entry.date, "bank_entry.date")?;
+    let account = match entry.account.as_str() {
+        "" => String::new(),
+        account => fields::line(account, "bank_entry.account")?,
+    };
+    Ok(Command::Dated { at_bank: BankEntry { bank, date, account }, booking: Box::new(booking) })
 }
 
 /// Parses `amount_yuan`, which must be greater than zero.

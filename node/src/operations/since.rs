@@ -66,6 +66,11 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.OfficerOrder", numbers: &[12], since: 13 },
     Later { of: "registry.v1.SecurityTaking", numbers: &[4], since: 13 },
     Later { of: "registry.v1.FirmOrder", numbers: &[13, 14, 15], since: 15 },
+    // The bank's own date and account.
+    Later { of: "registry.v1.DepositRequest", numbers: &[6], since: 16 },
+    Later { of: "registry.v1.DepositToSuspenseRequest", numbers: &[6], since: 16 },
+    Later { of: "registry.v1.FundReserveRequest", numbers: &[6], since: 16 },
+    Later { of: "registry.v1.ConfirmWithdrawalRequest", numbers: &[4], since: 16 },
 ];
 
 /// Returns the table of operations for a message whose fields are commands, and an empty table for

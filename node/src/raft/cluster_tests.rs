@@ -509,6 +509,7 @@ async fn what_a_member_could_not_read_does_not_reach_the_log() {
         bank_id: 102,
         amount_yuan: "1.00".to_owned(),
         bank_reference: "payment-7".to_owned(),
+        bank_entry: None,
     };
     let later = (Reason::RulesVersion, "bank_reference".to_owned());
     assert_eq!(refused(Command::Deposit(deposit)), later);

@@ -1,9 +1,9 @@
 //! What each bank had to hold at the end of an earlier day.
 
-use registry_ledger::{BankId, Date};
+use registry_ledger::{BankEntry, BankId, Command, Date, Reason};
 
 use crate::model::calendar::{beijing_day, day_number};
-use crate::model::{Model, Planted};
+use crate::model::{Model, Outcome, Planted, refuse};
 
 impl Model {
     /// Records the current balances as those at the end of a day.
@@ -12,6 +12,39 @@ impl Model {
             let balances = self.banks.keys().map(|bank| (*bank, self.must_hold(*bank))).collect();
             self.controls.balances.push((day, balances));
         }
+    }
+
+    /// Makes a booking, and counts it in the balances from the bank's own date on.
+    pub(in crate::model) fn pay_on_bank_date(
+        &mut self,
+        actor: &str,
+        at_bank: &BankEntry,
+        booking: &Command,
+    ) -> Outcome {
+        if !self.has_sixteenth_rules() {
+            return refuse(Reason::RulesVersion, "");
+        }
+        let (bank, day, today) = (at_bank.bank, day_number(at_bank.date), beijing_day(self.now));
+        if day > today {
+            return refuse(Reason::FutureDay, "bank_entry.date");
+        }
+        if day < today - 366 {
+            return refuse(Reason::OutOfRange, "bank_entry.date");
+        }
+        let held = |model: &Self| model.banks.get(&bank).map_or(0, |_| model.must_hold(bank));
+        let before = held(self);
+        let receipt = self.decide(actor, booking)?;
+        self.note_closing_event(None);
+        let amount = held(self) - before;
+        let balances = &mut self.controls.balances;
+        let later = balances.partition_point(|(ended, _)| *ended <= day);
+        if day < today {
+            balances.insert(later, (day, balances[later - 1].1.clone()));
+            for (_, of_banks) in &mut balances[later..] {
+                *of_banks.entry(bank).or_default() += amount;
+            }
+        }
+        Ok(receipt)
     }
 
     pub(in crate::model) fn had_to_hold(&self, bank: BankId, date: Date) -> i128 {

@@ -17,7 +17,10 @@ impl Model {
         let then = |name| self.parameter(name, setting.scope(), begins);
         match setting.name() {
             Name::CarryOverSalesFrom => value > then(Name::CarryOverCutOff),
-            Name::CarryOverCutOff => value < then(Name::CarryOverSalesFrom),
+            Name::CarryOverCutOff => {
+                value < then(Name::CarryOverSalesFrom)
+                    || (self.has_sixteenth_rules() && value > then(Name::CarryOverDeadline))
+            }
             Name::CarryOverDeadline => value < then(Name::CarryOverCutOff),
             Name::SurrenderDeadline => {
                 let is_past = day_number(Date::parse(&value).expect("a date")) < begins;

@@ -11,7 +11,7 @@ use crate::model::deeds::{Deed, DeedKind};
 use crate::model::{Model, Outcome, Planted, Refused, refuse};
 
 fn without_reference(command: &Command) -> &Command {
-    if let Command::Payment { booking, .. } = command {
+    if let Command::Payment { booking, .. } | Command::Dated { booking, .. } = command {
         without_reference(booking)
     } else {
         command
@@ -77,7 +77,8 @@ impl Model {
         if is_other && !self.plants(Planted::OfficerBooksReceipt) {
             return refuse(Reason::BankMustConfirm, "bank_id");
         }
-        if receiving.is_some() && !matches!(command, Command::Payment { .. }) {
+        let undated = if let Command::Dated { booking, .. } = command { booking } else { command };
+        if receiving.is_some() && !matches!(undated, Command::Payment { .. }) {
             return refuse(Reason::FieldMissing, "bank_reference");
         }
         Ok(())

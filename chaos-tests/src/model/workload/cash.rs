@@ -1,7 +1,8 @@
 //! Money outside trades, right and with one fault.
 
 use registry_ledger::{
-    AccountId, BankId, BankReference, Command, Date, Fen, HeldReason, OpenWithdrawal, TradeStatus,
+    AccountId, BankEntry, BankId, BankReference, Command, Date, Fen, HeldReason, OpenWithdrawal,
+    TradeStatus,
 };
 
 use super::calls::last_day;
@@ -74,7 +75,14 @@ impl Workload {
                 BankReference::parse(&fresh).expect("a reference")
             }
         };
-        Command::Payment { reference, booking: Box::new(booking) }
+        let payment = Command::Payment { reference, booking: Box::new(booking) };
+        if !(comes && model.has_sixteenth_rules() && self.rng.chance(50)) {
+            return payment;
+        }
+        let age_days = *self.rng.pick(&[-1, 0, 1, 1, 1, 2, 5, 366, 367]).expect("an age");
+        let date = date_of(beijing_day(model.now) - age_days).expect("a date");
+        let at_bank = BankEntry { bank, date, account: String::new() };
+        Command::Dated { at_bank, booking: Box::new(payment) }
     }
 
     /// Some of an account's available money.

@@ -115,6 +115,14 @@ impl Workload {
         let date = day.date;
         let accepted = self.some_trade(day, |status| status == TradeStatus::Accepted);
         let manifest = Command::SubmitManifest { date, manifest: model.manifest(date) };
+        if model.has_sixteenth_rules() && self.rng.chance(30) {
+            let trades = self.chunk_trades(model, day);
+            return Command::SubmitTrades(Chunk {
+                date,
+                number: day.chunks.len() as u32 + 1,
+                trades,
+            });
+        }
         let Some(trade) = accepted.filter(|_| self.rng.chance(70)) else {
             return manifest;
         };

@@ -295,7 +295,10 @@ impl Workload {
         let roll = self.rng.below(10);
         let repeatable = matches!(
             first.command,
-            Command::Deposit { .. } | Command::Payment { .. } | Command::Issue { .. }
+            Command::Deposit { .. }
+                | Command::Payment { .. }
+                | Command::Dated { .. }
+                | Command::Issue { .. }
         );
         if roll < 7 {
             let request = match first.request {

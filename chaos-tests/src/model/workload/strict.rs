@@ -30,7 +30,7 @@ impl Workload {
         }
         let Some(bank) = bank_of_receipt(&command) else { return (actor, command) };
         let command = match command {
-            Command::Payment { .. } => command,
+            Command::Payment { .. } | Command::Dated { .. } => command,
             booking => {
                 let reference = BankReference::parse(&format!("receipt {}", self.requests));
                 let reference = reference.expect("a reference");

@@ -30,6 +30,9 @@ impl Auditor {
                 same("whether the rules in force support payment references", true, known)?;
                 self.payments.refer(event, *bank, reference)?;
             }
+            EventKind::PaymentDated { bank, date, amount_fen, .. } => {
+                self.controls.balances.backdate(event, *bank, *date, *amount_fen)?;
+            }
             EventKind::TradingFeesCharged { account, through, .. } => {
                 by_role(event, "registry")?;
                 self.books.account(*account)?;

@@ -4,11 +4,13 @@ use registry_core::formats::TradeTotals;
 
 use super::{Auditor, Step, without_check};
 use crate::cluster::DATED_PARAMETERS;
+use crate::cluster::{CLOSED_ACCOUNTS_CANNOT_OBJECT, DISPUTED_DAYS_ACCEPT_TRADES};
 use crate::finding::{CheckResult, Violation, same};
 use crate::journal::code::Date;
 use crate::journal::event::{Event, EventKind};
 use crate::journal::trade::TradeLine;
 use crate::settlement::day::Day;
+use crate::settlement::day::State;
 use crate::settlement::trade_limits;
 
 /// First rules version in which the top-up window restarts when a suspended day is resumed.
@@ -19,6 +21,9 @@ impl Auditor {
         let trades = step.trades;
         match &event.what {
             EventKind::TradesAccepted { date, chunk, first, trades_sha256, .. } => {
+                if self.cluster.rules_version() < DISPUTED_DAYS_ACCEPT_TRADES {
+                    self.day(*date)?.must_be(&[State::Open])?;
+                }
                 self.day(*date)?.accept(*chunk, *first, trades_sha256, trades)?;
                 self.holders.check_trades(trades, false)?;
                 self.check_sellers(*date, trades)?;
@@ -100,6 +105,9 @@ impl Auditor {
             }
             EventKind::StatementsIssued { date } => self.day(*date)?.issue_statements()?,
             EventKind::ObjectionRaised { date, account, .. } => {
+                if self.cluster.rules_version() >= CLOSED_ACCOUNTS_CANNOT_OBJECT {
+                    self.holders.check_open(*account)?;
+                }
                 self.objection(*date, *account, true)?
             }
             EventKind::ObjectionResolved { date, account, .. } => {

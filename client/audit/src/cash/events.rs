@@ -29,6 +29,10 @@ topic_events! {
     70 BalanceReported (Cash, since 1, None, Alone) { bank: u64, as_of: Date, balance_fen: i64, }
     /// The bank's reference for the payment in the previous event.
     71 PaymentReferenced (Cash, since 1, None, Alone) { bank: u64, reference: String, }
+    /// The bank's own date and account for the payment that this log entry has just booked.
+    228 PaymentDated (Cash, since 16, None, Alone) {
+        bank: u64, date: Date, account: String, amount_fen: i64,
+    }
     /// The registry's own money was paid out of the market.
     76 PaidOut (General, since 9, Fixed, Checker) { document: String, }
     /// An account paid the fees for its trades up to and including the day `through`.

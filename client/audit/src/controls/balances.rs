@@ -10,8 +10,9 @@ use crate::auditor::Auditor;
 use crate::books::Books;
 use crate::cluster::FINANCIAL_CONTROLS;
 use crate::finding::{CheckResult, same};
-use crate::journal::code::beijing_days;
+use crate::journal::code::{CashPot, Date, beijing_days};
 use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
 use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
@@ -22,9 +23,15 @@ pub(crate) struct DatedBalances {
     ends_of_days: BTreeMap<i64, BTreeMap<u64, i64>>,
     /// The actor that sent each bank's last report.
     reporters: BTreeMap<u64, String>,
+    /// The log index, the bank and the amount of the money that has just entered or left a bank.
+    last_payment: Option<(u64, u64, i64)>,
 }
 
-kept!(DatedBalances: ends_of_days, reporters);
+// `last_payment` need not be saved, because a date follows its payment in the same log entry.
+kept!(DatedBalances: ends_of_days, reporters; without last_payment);
+
+/// The maximum age of the date that a bank gives a payment, in days.
+const BANK_DATE_AGE_LIMIT_DAYS: i64 = 366;
 
 impl DatedBalances {
     /// Records the end-of-day balances when the day changes. Called before each event from version
@@ -44,6 +51,42 @@ impl DatedBalances {
         self.ends_of_days.retain(|day, _| *day < today);
     }
 
+    /// Remembers the event's payment, in case a later event gives the bank's date for it.
+    pub(super) fn note_payment(&mut self, event: &Event) {
+        if !matches!(event.what, EventKind::PaymentReferenced { .. }) {
+            self.last_payment = event.postings.iter().find_map(|posting| match *posting {
+                Posting::CashPot { bank, pot: CashPot::Deposited | CashPot::Withdrawn, fen } => {
+                    Some((event.log_index, bank, fen.saturating_neg()))
+                }
+                _ => None,
+            });
+        }
+    }
+
+    /// Audits a payment's date, and counts the payment in the bank's balances from that date on.
+    pub(crate) fn backdate(
+        &mut self,
+        event: &Event,
+        bank: u64,
+        date: Date,
+        amount_fen: i64,
+    ) -> CheckResult {
+        let is_booked = self.last_payment == Some((event.log_index, bank, amount_fen));
+        same("whether the dated payment was just booked", true, is_booked)?;
+        let (day, today) = (date.days(), beijing_days(event.ledger_time_ms));
+        let is_in_range = (0..=BANK_DATE_AGE_LIMIT_DAYS).contains(&(today - day));
+        same("whether the bank's date is within the last year", true, is_in_range)?;
+        if day < today {
+            let then = self.ends_of_days.range(..=day).next_back().map(|(_, all)| all.clone());
+            self.ends_of_days.insert(day, then.unwrap_or_default());
+        }
+        for (_, balances) in self.ends_of_days.range_mut(day..) {
+            let balance = balances.entry(bank).or_default();
+            *balance = balance.saturating_add(amount_fen);
+        }
+        Ok(())
+    }
+
     pub(super) fn note_reporter(&mut self, event: &Event, rules_version: u32) {
         if let EventKind::BalanceReported { bank, .. } = event.what
             && rules_version >= FINANCIAL_CONTROLS
@@ -60,7 +103,7 @@ impl Auditor {
     pub(crate) fn compare_dated_report(&self, bank: u64, found: &Reconciliation) -> CheckResult {
         let is_dated = self.cluster.rules_version() >= FINANCIAL_CONTROLS;
         let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };
-        let DatedBalances { ends_of_days, reporters } = &self.controls.balances;
+        let DatedBalances { ends_of_days, reporters, .. } = &self.controls.balances;
         let reporter = reporters.get(&bank).map_or("", String::as_str);
         same(
             format!("sender of the last balance report of bank {bank}"),

@@ -6,13 +6,14 @@
 
 use crate::auditor::Auditor;
 use crate::books::Books;
-use crate::cluster::OUTFLOWS_GATED;
+use crate::cluster::{AUTHORITIES_GIVE_NO_COLLATERAL, OUTFLOWS_GATED};
 use crate::finding::{CheckResult, Violation};
 use crate::journal::code::{
     CashPart, Date, HolderKind, PositionPart, RestrictionScope as Scope, Shortage,
 };
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
+use crate::journal::terms::LockParties;
 use crate::journal::trade::TradeLine;
 use crate::pledge::Waiver;
 use crate::settlement::day::Day;
@@ -29,6 +30,12 @@ impl Auditor {
             EventKind::UndertakingMade { account, .. } => unrestricted(*account, Scope::Units),
             EventKind::ClaimTakenOver { insurer, .. } => unrestricted(*insurer, Scope::Cash),
             EventKind::LockAccepted { parties } => unrestricted(parties.holder, Scope::Units),
+            EventKind::PledgeProposed { pledgor: holder, .. }
+            | EventKind::LockOffered { parties: LockParties { holder, .. }, .. }
+                if self.cluster.rules_version() >= AUTHORITIES_GIVE_NO_COLLATERAL =>
+            {
+                self.check_not_provincial(*holder)
+            }
             EventKind::RepoProposed { terms, .. } => self.check_not_provincial(terms.seller),
             EventKind::RepoOpened { repo, seller, .. } => {
                 let terms = self.repos.terms(*repo);

@@ -49,6 +49,7 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::Approved { .. }
             | E::ProposalExpired { .. }
             | E::PaymentReferenced { .. }
+            | E::PaymentDated { .. }
             | E::CoverSecured { .. }
             | E::SecurityReleased { .. }
             | E::PledgeCeilingSet { .. }

@@ -54,6 +54,7 @@ impl Command {
         let continues = match &event.what {
             E::Approved { .. }
             | E::PaymentReferenced { .. }
+            | E::PaymentDated { .. }
             | E::Reorganised { .. }
             | E::CoverSecured { .. }
             | E::SecurityReleased { .. }

@@ -118,7 +118,7 @@ impl Holders {
         self.closed.contains_key(&account)
     }
 
-    pub(super) fn check_open(&self, account: u64) -> CheckResult {
+    pub(crate) fn check_open(&self, account: u64) -> CheckResult {
         match self.is_closed(account) {
             false => Ok(()),
             true => Err(Violation::new("account", "an account that is not closed", account)),

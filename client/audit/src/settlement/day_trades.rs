@@ -20,7 +20,7 @@ impl Day {
         sha256: &[u8; 32],
         trades: &[TradeLine],
     ) -> CheckResult {
-        self.must_be(&[State::Open])?;
+        self.must_be(&[State::Open, State::Disputed])?;
         same("number of the chunk", self.chunks + 1, chunk)?;
         let hasher = hashed(self.stream.clone(), trades.iter())?;
         same_hash("trades_sha256 of the chunks accepted so far", &hasher.clone().finish(), sha256)?;
@@ -60,13 +60,17 @@ impl Day {
         TradesHasher::new(&self.date.to_string()).map_err(unencodable)
     }
 
+    /// Hashes the streamed trades that are not voided.
+    fn hash_of_stream(&self) -> CheckResult<TradesHasher> {
+        let counted = |slot: &&Slot| !slot.immediate && slot.mark != TradeStatus::Voided;
+        hashed(self.new_hasher()?, self.slots.iter().filter(counted).map(|slot| &slot.trade))
+    }
+
     /// Checks the exchange's manifest against the hash and totals of the streamed trades that are
     /// not voided.
     pub(crate) fn close(&mut self, totals: TradeTotals, sha256: &[u8; 32]) -> CheckResult {
         self.step(&[State::Open, State::Disputed], State::Closed)?;
-        let counted = |slot: &&Slot| !slot.immediate && slot.mark != TradeStatus::Voided;
-        let stream = self.slots.iter().filter(counted).map(|slot| &slot.trade);
-        let hasher = hashed(self.new_hasher()?, stream)?;
+        let hasher = self.hash_of_stream()?;
         let summed = hasher.totals();
         same("number of trades in the manifest", summed.trade_count, totals.trade_count)?;
         same(
@@ -129,6 +133,8 @@ impl Day {
                 slot.trade = *after;
             }
         }
+        // The hash of a later chunk continues from the trades as they are now.
+        self.stream = self.hash_of_stream()?;
         Ok(())
     }
 

@@ -23,8 +23,8 @@ pub struct Situation {
 
 /// Paging alerts that drills ignore, because they depend on the machines or the market rather than
 /// on the injected fault.
-pub(super) const UNRELATED_PAGES: [&str; 3] =
-    ["RegistryDiskLow", "RegistryCertificateEndsSoon", "RegistryDayDisputed"];
+pub(super) const UNRELATED_PAGES: [&str; 4] =
+    ["RegistryDiskLow", "RegistryCertificateEndsSoon", "RegistryDayDisputed", "RegistryBankShort"];
 
 impl Situation {
     const SERVING: Self = Self {

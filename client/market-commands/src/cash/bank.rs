@@ -13,10 +13,11 @@ use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
 
+use super::bank_date::BankDate;
 use super::bank_import::Import;
 use super::flows::{
-    Fee, PayOut, Reconciliation, Reject, Report, ReserveCommand, ReturnTonnes, SuspenseCommand,
-    Withdraw, WithdrawalRef, Withdrawals, note_missing,
+    Confirm, Fee, PayOut, Reconciliation, Reject, Report, ReserveCommand, ReturnTonnes,
+    SuspenseCommand, Withdraw, Withdrawals, note_missing,
 };
 use super::instructions::Instructions;
 use super::trading_fees::TradingFees;
@@ -79,7 +80,7 @@ pub enum CashCommand {
     /// confirm-withdrawal`, or refuses with `cash reject-withdrawal`.
     Withdraw(Withdraw),
     /// Confirm that your bank has paid a withdrawal out (bank).
-    ConfirmWithdrawal(WithdrawalRef),
+    ConfirmWithdrawal(Confirm),
     /// Reject a withdrawal and return the money to the account (bank).
     RejectWithdrawal(Reject),
     /// List withdrawals that are not paid yet (registry, auditor, bank, firm).
@@ -154,6 +155,8 @@ pub struct Deposit {
     /// once, even from different users.
     #[arg(long, visible_alias = "reference")]
     bank_reference: Option<String>,
+    #[command(flatten)]
+    date: BankDate,
 }
 
 impl BankCommand {
@@ -223,6 +226,7 @@ impl Deposit {
             bank_id: self.bank,
             amount_yuan: self.amount.clone(),
             bank_reference: self.bank_reference.clone().unwrap_or_default(),
+            bank_entry: self.date.entry(),
         };
         let reply = global
             .registry()?

@@ -21,6 +21,7 @@ use registry_presentation::views::stamp;
 use registry_support::date::Day;
 
 use super::bank::in_yuan;
+use super::bank_date::BankDate;
 use super::view;
 use crate::compliance::Tonnes;
 use crate::controls::officer_order::propose_if_needed;
@@ -59,13 +60,21 @@ pub(crate) struct BankMoney {
 
 /// The withdrawal that a bank confirms or rejects.
 #[derive(Debug, Args)]
-pub struct WithdrawalRef {
+struct WithdrawalRef {
     /// Code of your own bank, as `whoami` shows it.
     #[arg(long)]
     bank: u32,
     /// Number of the withdrawal, as `cash withdrawals` shows it.
     #[arg(long)]
     withdrawal: u64,
+}
+
+#[derive(Debug, Args)]
+pub struct Confirm {
+    #[command(flatten)]
+    answer: WithdrawalRef,
+    #[command(flatten)]
+    date: BankDate,
 }
 
 #[derive(Debug, Args)]
@@ -202,13 +211,15 @@ pub struct Fund {
     payment: NewPayment,
 }
 
-/// The bank reference of an incoming payment.
+/// The bank reference and the date of an incoming payment.
 #[derive(Debug, Args)]
 struct NewPayment {
     /// Reference of the payment in the bank's statement. The registry accepts each reference only
     /// once, even from different users.
     #[arg(long)]
     bank_reference: Option<String>,
+    #[command(flatten)]
+    date: BankDate,
 }
 
 /// The bank reference of a payment that is already in suspense.
@@ -338,12 +349,13 @@ impl BankMoney {
     }
 }
 
-impl WithdrawalRef {
+impl Confirm {
     pub(crate) async fn confirm(&self, global: &Global) -> Result<Page> {
         let request = ConfirmWithdrawalRequest {
             request_id: global.write_id(),
-            bank_id: self.bank,
-            withdrawal_id: self.withdrawal,
+            bank_id: self.answer.bank,
+            withdrawal_id: self.answer.withdrawal,
+            bank_entry: self.date.entry(),
         };
         Ok(withdrawal_page(&global.bank()?.confirm_withdrawal(request).await?, "PAID"))
     }
@@ -518,6 +530,7 @@ impl SuspenseDeposit {
             amount_yuan: self.money.amount.clone(),
             reference: self.reference.clone(),
             bank_reference: self.payment.bank_reference.clone().unwrap_or_default(),
+            bank_entry: self.payment.date.entry(),
         };
         let reply = global.registry()?.deposit_to_suspense(request).await;
         let page = pots_page(&reply.map_err(|error| self.money.told(error))?);
@@ -553,6 +566,7 @@ impl Fund {
             amount_yuan: self.money.amount.clone(),
             document: self.document.clone(),
             bank_reference: self.payment.bank_reference.clone().unwrap_or_default(),
+            bank_entry: self.payment.date.entry(),
         };
         let reply = global.registry()?.fund_reserve(request).await;
         let page = pots_page(&reply.map_err(|error| self.money.told(error))?);

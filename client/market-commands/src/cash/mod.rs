@@ -1,6 +1,7 @@
 //! Commands for settlement banks and money.
 
 pub(crate) mod bank;
+mod bank_date;
 pub(crate) mod bank_import;
 pub(crate) mod flows;
 pub(crate) mod instructions;

@@ -177,8 +177,16 @@ impl Bootstrap {
             .with("rules_version", reply.rules_version)
             .with("controls", controls_name(reply.strict_controls));
         let page = Page::default().one(record);
-        if reply.strict_controls || !strict_controls {
+        if reply.strict_controls {
             return Ok(page);
+        }
+        if !strict_controls {
+            return Ok(page.note(
+                "the controls are `basic`, so one officer alone can book a deposit and thereby \
+                 create money. Before the registry holds real money, have two officers run \
+                 `parameter set controls strict`"
+                    .to_owned(),
+            ));
         }
         Ok(page.with_alarm(Alarm {
             text: "the cluster is formed, but strict controls are not in force".to_owned(),

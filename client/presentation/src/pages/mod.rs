@@ -61,6 +61,7 @@ pub const RUNBOOKS: &[Page] = runbooks! {
     "day-late"
     "calendar-missing"
     "ledger-fault"
+    "bank-short"
     "bridge-waits"
     "backup-behind"
     "heartbeat-too-short"

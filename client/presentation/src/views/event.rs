@@ -7,7 +7,6 @@ use serde_json::{Map, Value, json};
 use super::{event_chinese, message};
 use crate::language::{self, Language};
 use crate::output::{Record, moment};
-use crate::sentence;
 
 /// Returns the record of one event. JSON has its full content and postings, and text output has a
 /// summary.

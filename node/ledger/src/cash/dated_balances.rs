@@ -35,6 +35,26 @@ impl Ledger {
         }
     }
 
+    /// Adds an amount that was booked today to a bank's balance at the end of `date` and of each
+    /// later day that is over.
+    pub(super) fn backdate_balance(&mut self, bank: BankId, date: Date, amount: Fen) {
+        let day = u32::try_from(day_number(date)).unwrap_or_default();
+        let later = self.cash.opening_balances.range(day..);
+        let later: Vec<_> = later.map(|(day, balances)| (*day, balances.clone())).collect();
+        // The first stored day also stands for the days before it, whose balances must not change.
+        if let Some((_, balances)) = later.first().filter(|(first, _)| *first > day) {
+            self.put(record::OpeningBalances(day), balances.clone());
+        }
+        for (later_day, mut balances) in later.into_iter().filter(|(later, _)| *later > day) {
+            match balances.iter_mut().find(|(id, _)| *id == bank) {
+                Some((_, balance)) => balance.0 = balance.0.saturating_add(amount.0),
+                None => balances.push((bank, amount)),
+            }
+            balances.sort_unstable();
+            self.put(record::OpeningBalances(later_day), balances);
+        }
+    }
+
     /// Returns the amount that a bank had to hold at the end of a date in Beijing.
     ///
     /// Daily balances are stored only since version 12 of the rules. For an earlier date, this

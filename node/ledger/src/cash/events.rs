@@ -139,6 +139,15 @@ topic_events! {
         owed: Quantity,
         document: String,
     }
+    /// Records the bank's own date and account for the payment that this log entry has just booked.
+    PaymentDated = 228 {
+        bank: BankId,
+        date: Date,
+        /// The number of the settlement account, or an empty text.
+        account: String,
+        /// The payment's effect on the bank's balance.
+        amount: Fen,
+    }
 }
 
 impl CashEvent {
@@ -153,6 +162,7 @@ impl CashEvent {
             | Self::SecurityTaken { account, .. } => vec![Subject::Account(account)],
             Self::BankOpened { bank, .. }
             | Self::BalanceReported { bank, .. }
+            | Self::PaymentDated { bank, .. }
             | Self::PaymentReferenced { bank, .. } => vec![Subject::Bank(bank)],
             Self::Deposited {}
             | Self::WithdrawalRequested { .. }

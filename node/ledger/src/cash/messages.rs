@@ -89,4 +89,9 @@ crate::messages! {
     held_for_freeze(trade: Integer, date: Day) =
         "trade {trade} of {date} is held because of a court freeze";
     trade_not_held(trade: Integer, date: Day) = "trade {trade} is not held on {date}";
+    bank_date_ahead(date: Day) =
+        "the bank's date {date} has not begun in Beijing; book the payment on that day or later";
+    bank_date_too_old(date: Day, limit: Integer) =
+        "the bank's date {date} is more than {limit} days ago; check the date, or book the payment \
+         without it";
 }

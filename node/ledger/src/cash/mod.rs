@@ -2,6 +2,7 @@
 //! settlement risk reserve, banks' reports and their payment instructions.
 
 pub(crate) mod bank;
+mod bank_date;
 mod dated_balances;
 mod events;
 pub(crate) mod fee;
@@ -27,6 +28,7 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::CashBalance;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, Fen, LedgerTime};
+pub use bank_date::BankEntry;
 pub use instructions::{PaymentDay, PaymentInstructions, PaymentLine};
 pub use locked_proceeds::LockedProceeds;
 pub use payment::{BANK_REFERENCE_LIMIT, BankReference, BookedAs, Payment};

@@ -43,6 +43,7 @@ impl Command {
             }
             Self::MoveHolding { account, instrument, from, quantity } => Facts::ONE_PERSON
                 .requests(Outflow::of_move(*account, *instrument, *from, *quantity)),
+            Self::Dated { booking, .. } => booking.facts(ledger, actor),
             Self::Payment { booking, .. } => match booking.facts(ledger, actor).procedure {
                 Procedure::Limited(_) | Procedure::Checker | Procedure::OnePerson => {
                     Facts::ONE_PERSON

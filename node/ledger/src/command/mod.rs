@@ -3,7 +3,7 @@
 mod facts;
 pub(crate) mod messages;
 
-use crate::cash::BankReference;
+use crate::cash::{BankEntry, BankReference};
 use crate::cluster::ClusterCommand;
 use crate::compliance::{
     CarryOverCommand, ComplianceCommand, FileCommand, OffsetCommand, ProvinceCode,
@@ -94,6 +94,16 @@ pub enum Command {
         /// The bank's reference. Each reference can be booked only once per bank.
         reference: BankReference,
         /// The command that books or moves the money.
+        booking: Box<Command>,
+    },
+    /// Books money that entered or left a bank, with the bank's own date.
+    ///
+    /// It wraps [`Command::ConfirmWithdrawal`], or a booking of incoming money with or without its
+    /// [`Command::Payment`].
+    Dated {
+        /// Where the bank's books have the payment.
+        at_bank: BankEntry,
+        /// The command that books the money.
         booking: Box<Command>,
     },
     /// Registers an instrument.
@@ -402,6 +412,9 @@ impl Ledger {
             Command::OpenBank { bank, name } => self.open_bank(*bank, name),
             Command::Deposit { account, bank, amount } => self.deposit(*account, *bank, *amount),
             Command::Payment { reference, booking } => self.book_payment(entry, reference, booking),
+            Command::Dated { at_bank, booking } => {
+                self.book_with_bank_date(entry, at_bank, booking)
+            }
             Command::RegisterInstrument { instrument, reference_price } => {
                 self.register_instrument(*instrument, *reference_price)
             }

@@ -24,6 +24,7 @@ impl Ledger {
         if crate::planted::disables_procedure(command) {
             return Ok(());
         }
+        let command = if let Command::Dated { booking, .. } = command { booking } else { command };
         let procedure = command.facts(self, actor).procedure;
         if procedure == Procedure::OnePerson || !self.is_strict() {
             return Ok(());

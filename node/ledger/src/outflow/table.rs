@@ -13,9 +13,9 @@ use self::Condition::{
 };
 use crate::holder::Restricted::{self, Cash, Trading, Units};
 use crate::rules::{
-    ACCOUNT_LIFECYCLE, AUTHORITIES_SELL_BY_AUCTION, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZE_BINDS_PROVINCES, ORDERS_CAN_RESERVE, RECALLS_CAN_BE_PENDING,
-    RESTRICTIONS_BIND_EVERY_STEP, RULES_V9, TRADES_BIND_EVERY_PAYMENT,
+    ACCOUNT_LIFECYCLE, AUTHORITIES_GIVE_NO_COLLATERAL, AUTHORITIES_SELL_BY_AUCTION,
+    FINANCIAL_CONTROLS, FIRST_RULES, FREEZE_BINDS_PROVINCES, ORDERS_CAN_RESERVE,
+    RECALLS_CAN_BE_PENDING, RESTRICTIONS_BIND_EVERY_STEP, RULES_V9, TRADES_BIND_EVERY_PAYMENT,
     TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED, YEAR_FROM_FILES,
 };
 
@@ -87,6 +87,7 @@ const DEBT_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..DEBT };
 const RECALL: Cell = on_request(PendingRecall, RECALLS_CAN_BE_PENDING);
 const RECALL_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..RECALL };
 const PROVINCE: Cell = on_request(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION);
+const PROVINCES_COLLATERAL: Cell = on_execution(ProvincialAccount, AUTHORITIES_GIVE_NO_COLLATERAL);
 
 /// Defines each `Purpose` together with the account conditions that block it, so that a purpose
 /// cannot be added without its row in the table.
@@ -174,7 +175,15 @@ purposes! {
     /// The return leg of a repo. Checked for both parties.
     RepoReturn: [FREEZE, TRADES_ON_EXECUTION, ORDERS_ON_EXECUTION];
     /// An offer of a pledge or of substitute collateral, or an addition to a pledge.
-    PledgeOffer: [TRADES, ORDERS, restriction(&[Units]), FREEZE, DEBT, RECALL];
+    PledgeOffer: [
+        TRADES,
+        ORDERS,
+        restriction(&[Units]),
+        FREEZE,
+        DEBT,
+        RECALL,
+        PROVINCES_COLLATERAL,
+    ];
     /// A step that makes a pledge offer binding: the bank's acceptance, or the registry's
     /// activation.
     PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
@@ -194,7 +203,7 @@ purposes! {
     ];
     /// The payment of a pledgee's claim by the pledgor or by the insurer.
     PledgeClaimPayment: [TRADES, ORDERS, restriction(&[Cash]), FREEZE, DEBT];
-    LockOffer: [restriction(&[Units]), FREEZE, DEBT, RECALL];
+    LockOffer: [restriction(&[Units]), FREEZE, DEBT, RECALL, PROVINCES_COLLATERAL];
     LockAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
     /// The clearing house takes locked allowances. They are its security, so a restriction that was
     /// imposed after the lock does not block this.

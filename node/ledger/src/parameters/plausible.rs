@@ -6,7 +6,7 @@ use crate::compliance::ComplianceYear;
 use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::PARAMETERS_ARE_PLAUSIBLE;
+use crate::rules::{CUT_OFF_PRECEDES_DEADLINE, PARAMETERS_ARE_PLAUSIBLE};
 use crate::types::{AccountId, Date};
 
 impl Ledger {
@@ -37,7 +37,10 @@ impl Ledger {
             return self.deadline_problem(year, date, from);
         }
         if name == Name::CarryOverCutOff {
-            return not_before(Name::CarryOverSalesFrom);
+            let (later, limit) = (Name::CarryOverDeadline, other(Name::CarryOverDeadline));
+            let is_late = date > limit && self.rules_version() >= CUT_OFF_PRECEDES_DEADLINE;
+            let too_late = is_late.then(|| messages::date_too_late(name, later, limit));
+            return not_before(Name::CarryOverSalesFrom).or(too_late);
         }
         if name == Name::CarryOverDeadline {
             return not_before(Name::CarryOverCutOff);

@@ -11,17 +11,17 @@ use smallvec::SmallVec;
 
 use super::{SettlementEvent, messages, record};
 use crate::entry::Chunk;
-use crate::formats::TradesHasher;
 use crate::holder::account::overflow;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::DISPUTED_DAYS_ACCEPT_TRADES;
 use crate::settlement::day::{Batch, ChunkMark, Day, Slot, Totals};
 use crate::settlement::limits::TRADES_PER_CHUNK_LIMIT;
 use crate::settlement::price::PriceLine;
 use crate::settlement::trade::{Place, TradeCheck, check_number};
 use crate::settlement::trades::Trades;
-use crate::types::{Date, InstrumentCode, Trade, TradeNumber, TradeStatus};
+use crate::types::{Date, DayState, InstrumentCode, Trade, TradeNumber, TradeStatus};
 
 /// A day's totals, prices and volumes as they will be once some new trades are accepted. Nothing is
 /// stored until all of those trades are validated.
@@ -69,7 +69,7 @@ impl Tally {
 
 impl Ledger {
     pub(crate) fn submit_trades(&mut self, chunk: &Chunk) -> Result<Receipt, Rejection> {
-        let day = self.day_for_trades(chunk.date).map_err(|refused| refused.inside("chunk"))?;
+        let day = self.day_for_chunks(chunk.date).map_err(|refused| refused.inside("chunk"))?;
         check_length(chunk)?;
         if let Some(receipt) = repeated(day, chunk)? {
             return Ok(receipt);
@@ -79,6 +79,16 @@ impl Ledger {
 
         self.accept(chunk, ChunkMark { trades_accepted }, tally);
         Ok(Receipt::Chunk { number: chunk.number, trades_accepted })
+    }
+
+    /// Returns the day if it accepts chunks. A disputed day does, so that the exchange can add a
+    /// trade that it omitted.
+    fn day_for_chunks(&self, date: Date) -> Result<&Day, Rejection> {
+        let day = self.known_day(date)?;
+        if day.state == DayState::Disputed && self.rules_version() >= DISPUTED_DAYS_ACCEPT_TRADES {
+            return Ok(day);
+        }
+        self.day_for_trades(date)
     }
 
     /// Validates every trade. The first invalid trade rejects the whole chunk.
@@ -108,14 +118,14 @@ impl Ledger {
         };
         let places = day.next_places(chunk.trades.len());
         let first = stored_index(places.start);
+        let mut hasher = day.current_hasher();
+        hasher.add_all(&chunk.trades);
+        let trades_sha256 = hasher.clone().finish();
         let Some(trades) = self.trades_mut(chunk.date, Some(first), places) else { return };
         trades.batches.push(Batch { first, chunk: Some(chunk.number) });
         trades.append(&chunk.trades, TradeStatus::Accepted, false);
         trades.chunks.push(mark);
-        if let Some(hasher) = &mut trades.hasher {
-            hasher.add_all(&chunk.trades);
-        }
-        let trades_sha256 = trades.hasher.clone().map(TradesHasher::finish).unwrap_or_default();
+        trades.hasher = Some(hasher);
         self.apply_tally(chunk.date, tally, 0);
         self.record(
             SettlementEvent::TradesAccepted {
@@ -266,8 +276,7 @@ fn accepted_after(day: &Day, chunk: &Chunk) -> Result<u64, Rejection> {
 impl Day {
     /// Returns whether a chunk has the same trades as the chunk that was accepted under its number.
     ///
-    /// The stored trades cannot have been amended, because amendments are possible only after the
-    /// day has stopped accepting chunks.
+    /// A trade that was replaced during a dispute is compared in its corrected form.
     fn matches_accepted_chunk(&self, mark: &ChunkMark, chunk: &Chunk) -> bool {
         let at = self.trades.batches.iter().position(|batch| batch.chunk == Some(chunk.number));
         let first = at.and_then(|at| self.trades.batches.get(at)).map(|batch| batch.first);

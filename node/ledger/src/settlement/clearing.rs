@@ -65,6 +65,15 @@ impl Ledger {
         self.day_receipt(date)
     }
 
+    /// Computes the clearing of a disputed day's trades as they are now. Until a trade is amended or
+    /// added, this is the clearing that the exchange disputed.
+    #[must_use]
+    pub fn disputed_clearing(&self, date: Date) -> Option<Clearing> {
+        let day = self.all_days().get(&date)?;
+        let is_disputed = day.underlying_state() == DayState::Disputed;
+        is_disputed.then(|| clear(day, self.account_count() as usize))
+    }
+
     /// Replaces the day's index of trades by account.
     fn index_trades(&mut self, date: Date, by_account: TradesByAccount) {
         if let Some(trades) = self.trades_mut(date, None, 0..0) {

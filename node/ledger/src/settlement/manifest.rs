@@ -67,7 +67,7 @@ impl Ledger {
 impl Day {
     /// Returns the running hash of the trades that arrived in chunks. It is recomputed from the
     /// trades if an amendment has invalidated it.
-    fn current_hasher(&self) -> TradesHasher {
+    pub(super) fn current_hasher(&self) -> TradesHasher {
         self.trades.hasher.clone().unwrap_or_else(|| {
             let mut hasher = TradesHasher::new(self.date);
             self.stream_trades().for_each(|trade| hasher.add(trade));

@@ -4,7 +4,7 @@ use super::{SettlementEvent, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
+use crate::rules::{CLOSED_ACCOUNTS_CANNOT_OBJECT, RULES_V9};
 use crate::settlement::day::Day;
 use crate::settlement::limits::OBJECTIONS_LIMIT;
 use crate::types::{AccountId, Date, DayState};
@@ -55,6 +55,9 @@ impl Ledger {
                 "account_id",
                 messages::no_trade_of_account(account.0, date),
             ));
+        }
+        if self.rules_version() >= CLOSED_ACCOUNTS_CANNOT_OBJECT {
+            self.require_open(account, "account_id")?;
         }
         if open_objection(day, account).is_some() {
             return Err(Rejection::new(

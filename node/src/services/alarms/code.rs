@@ -151,6 +151,8 @@ codes! {
     CalendarMissing "CALENDAR_MISSING" "calendar-missing";
     /// The exchange's clearing result for a settlement day differs from the registry's.
     DayDisputed "DAY_DISPUTED" "day-late";
+    /// A settlement bank has reported less money than the registry's books require.
+    BankShort "BANK_SHORT" "bank-short";
     /// The CCER registry has not responded to an instruction for over an hour.
     BridgeWaits "BRIDGE_WAITS" "bridge-waits";
     /// Every node supports a newer rules version than the one in force.

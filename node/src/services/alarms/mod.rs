@@ -3,6 +3,7 @@
 //! Each alarm has a [`Code`] and a text. Monitoring uses the codes, and `deploy/prometheus` has a
 //! rule for each.
 
+mod banks;
 mod calendar;
 mod clocks;
 mod code;
@@ -60,16 +61,17 @@ pub(super) async fn of(
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
     // Release the ledger's lock before checking disks, so that writes are not blocked.
-    let (last_day, instruction, calendar, fault) = {
+    let (last_day, instruction, market, fault) = {
         let ledger = &replica.ledger().read().await.ledger;
-        let calendar = calendar::of(ledger, today(ledger));
+        let mut market = banks::of(ledger);
+        market.extend(calendar::of(ledger, today(ledger)));
         let fault = ledger.inconsistency().map(|what| {
             Alarm::new(
                 Code::LedgerInconsistent,
                 format!("the ledger's records contradict each other: {what}"),
             )
         });
-        (ledger.last_day(), ledger.open_instructions(0).next().cloned(), calendar, fault)
+        (ledger.last_day(), ledger.open_instructions(0).next().cloned(), market, fault)
     };
     let directory = replica.directory();
     let mut alarms = members::of_epochs(replica);
@@ -96,7 +98,7 @@ pub(super) async fn of(
         alarms.extend(node::of_copies(consensus.copies()));
         alarms.extend(node::of_restore_tests(consensus.copies()));
         alarms.extend(last_day.iter().flat_map(days::of));
-        alarms.extend(calendar);
+        alarms.extend(market);
         alarms.extend(instruction.and_then(|oldest| offsets::of(&oldest, LedgerTime(now_ms()))));
     }
     alarms

@@ -33,6 +33,7 @@ events! {
     ReserveRepaid { claim_yuan: claim };
     BalanceReported { bank_id: bank, as_of_date: as_of, balance_yuan: balance };
     PaymentReferenced { bank_id: bank, bank_reference: reference };
+    PaymentDated { bank_id: bank, bank_date: date, bank_account: account, amount_yuan: amount };
     PaidOut { document: document };
     TradingFeesCharged { account_id: account, through_date: through, fee_yuan: fee };
 }

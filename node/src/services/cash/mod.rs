@@ -2,6 +2,7 @@
 
 mod events;
 pub(super) mod flows;
+mod repetition;
 
 use registry_ledger::Ledger;
 use registry_proto::registry as proto;
@@ -11,6 +12,7 @@ use registry_proto::storage::log_command::Command;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status};
 
+use self::repetition::IncomingPayment;
 use crate::security::{Caller, Role, Scope};
 use crate::services::encode;
 use crate::services::parameters::today;
@@ -18,6 +20,19 @@ use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
 
 pub(super) struct Cash(pub(super) Gateway);
+
+/// Describes the incoming payment of a request, whose three types have the same fields.
+macro_rules! incoming {
+    ($request:expr, $account_id:expr) => {
+        IncomingPayment {
+            bank_id: $request.bank_id,
+            bank_reference: $request.bank_reference.clone(),
+            amount_yuan: $request.amount_yuan.clone(),
+            account_id: $account_id,
+            bank_entry: $request.bank_entry.clone(),
+        }
+    };
+}
 
 impl Cash {
     /// Refuses a bank's request to book incoming money, unless `strict` controls are in force.
@@ -60,7 +75,8 @@ impl CashService for Cash {
         request: Request<proto::DepositRequest>,
     ) -> Result<Response<proto::DepositReply>, Status> {
         self.require_may_book(Caller::of_party(request.extensions())?).await?;
-        self.0.carry_out(request, Command::Deposit).await
+        let payment = incoming!(request.get_ref(), Some(request.get_ref().account_id));
+        payment.explain(&self.0, self.0.carry_out(request, Command::Deposit).await).await
     }
 
     async fn deposit_to_suspense(
@@ -68,7 +84,8 @@ impl CashService for Cash {
         request: Request<proto::DepositToSuspenseRequest>,
     ) -> Result<Response<proto::PotsReply>, Status> {
         self.require_may_book(Caller::of_party(request.extensions())?).await?;
-        self.0.carry_out(request, Command::DepositToSuspense).await
+        let payment = incoming!(request.get_ref(), None);
+        payment.explain(&self.0, self.0.carry_out(request, Command::DepositToSuspense).await).await
     }
 
     async fn fund_reserve(
@@ -76,7 +93,8 @@ impl CashService for Cash {
         request: Request<proto::FundReserveRequest>,
     ) -> Result<Response<proto::PotsReply>, Status> {
         self.require_may_book(Caller::of_party(request.extensions())?).await?;
-        self.0.carry_out(request, Command::FundReserve).await
+        let payment = incoming!(request.get_ref(), None);
+        payment.explain(&self.0, self.0.carry_out(request, Command::FundReserve).await).await
     }
 
     async fn list_banks(

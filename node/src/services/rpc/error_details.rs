@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use prost::Message;
 use prost_types::Any;
 use tonic::{Code, Status};
+use tonic_types::StatusExt as _;
 use tonic_types::pb::bad_request::FieldViolation;
 use tonic_types::pb::{self, BadRequest};
 
@@ -43,6 +44,21 @@ pub(in crate::services) fn status(
     }
     let whole = pb::Status { code: code.into(), message: message.to_owned(), details };
     Status::with_details(code, message, whole.encode_to_vec().into())
+}
+
+/// Returns whether a status has this reason code.
+pub(in crate::services) fn has_reason(status: &Status, reason: &str) -> bool {
+    status.get_details_error_info().is_some_and(|info| info.reason == reason)
+}
+
+/// Returns a copy of a status with further metadata. The status must not name an invalid field.
+pub(in crate::services) fn with_metadata(of: &Status, more: Vec<(&str, String)>) -> Status {
+    let Some(info) = of.get_details_error_info() else { return of.clone() };
+    let more = more.into_iter().map(|(key, value)| (key.to_owned(), value));
+    let metadata = info.metadata.into_iter().chain(more).collect();
+    let mut extended = status(of.code(), of.message(), &info.reason, metadata, None);
+    *extended.metadata_mut() = of.metadata().clone();
+    extended
 }
 
 fn any(type_url: &str, message: &impl Message) -> Any {

@@ -80,7 +80,8 @@ impl SettlementService for Settlement {
             .read(message.consistency, |ledger| {
                 let date = fields::date(&message.date, "date")?;
                 let day = ledger.day(date).ok_or_else(|| unknown_day(date))?;
-                ledger.clearing(date).ok_or_else(|| not_cleared(&day))
+                let clearing = ledger.clearing(date).or_else(|| ledger.disputed_clearing(date));
+                clearing.ok_or_else(|| not_cleared(&day))
             })
             .await?;
         Ok(Response::new(encode::clearing(stamp, &clearing)))

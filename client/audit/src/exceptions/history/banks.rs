@@ -52,6 +52,15 @@ impl Banks {
         if let E::BankOpened { bank, .. } = event.what {
             self.add(bank, day, 0);
         }
+        if let E::PaymentDated { bank, date, amount_fen, .. } = event.what
+            && date.days() < day
+        {
+            // Today's balance already includes the payment.
+            self.add(bank, date.days(), 0);
+            for (_, fen) in self.balances_fen.range_mut((bank, date.days())..(bank, day)) {
+                *fen = fen.saturating_add(amount_fen);
+            }
+        }
         for posting in &event.postings {
             // Only these control accounts represent money that enters or leaves a bank.
             if let Posting::CashPot { bank, pot, fen } = *posting

@@ -131,6 +131,10 @@ const CHANGES: [&[&str]; 15] = [
         "Two officers can set ledger time back after a wrong clock has advanced it. The event that \
        records this has an earlier time than the event before it.",
         "A rejection has the id and the arguments of its message in its metadata.",
+        "A disputed day accepts omitted trades. A payment can state the date on which its bank \
+         booked it, and is then followed by the new event payment_dated.",
+        "A closed account cannot object to a statement. A provincial account can neither pledge nor \
+         lock allowances. A carry-over's cut-off date cannot be after its deadline.",
     ],
 ];
 

@@ -9,6 +9,7 @@ use super::settlement::FINAL_DAY;
 use super::{Input, Operation, form};
 
 /// The forms require it, because it keeps two persons from booking the same payment.
+const BANK_DATE: Input = input("bank-date", "Date in the bank's books");
 const BANK_REFERENCE: Input = input("bank-reference", "Bank reference")
     .hint("The payment's reference in the bank's statement. Each reference is booked only once.")
     .required();
@@ -26,7 +27,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[PARTY, ACCOUNTS_BANK, AMOUNT, SECOND_PERSON])
         .effect("{amount} of {account} are set aside, and {bank} is asked to pay them out."),
     form("cash confirm-withdrawal", "ConfirmWithdrawal", "Confirm that a withdrawal was paid")
-        .inputs(&[ANY_BANK, WITHDRAWAL])
+        .inputs(&[ANY_BANK, WITHDRAWAL, BANK_DATE])
         .effect("Withdrawal {withdrawal} is recorded as paid, and the money leaves the registry's books. This cannot be undone."),
     form("cash reject-withdrawal", "RejectWithdrawal", "Reject a withdrawal")
         .inputs(&[ANY_BANK, WITHDRAWAL, REASON])
@@ -37,14 +38,15 @@ pub(super) const OPERATIONS: &[Operation] = &[
             input("files", "Statements").hint("One or more files: CSV, xlsx or camt XML."),
             input("skip", "Bank references to leave out").hint("Separate several with commas."),
             input("accept-gap", "Import even if the opening balance does not continue the last statement"),
+            input("new-account", "The bank has moved the settlement money to this account"),
         ])
         .under_strict(BankOnly).effect("The incoming payments in the statements are booked at {bank}. A payment that is already booked is not booked again.")
         .template("bank-statement"),
     form("cash deposit", "Deposit", "Book a deposit")
-        .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE])
+        .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE, BANK_DATE])
         .under_strict(BankOnly).effect("{amount} at {bank} are credited to {account}."),
     form("cash suspense deposit", "DepositToSuspense", "Book money whose owner is unknown")
-        .inputs(&[ANY_BANK, AMOUNT, input("reference", "Sender or remittance text"), BANK_REFERENCE])
+        .inputs(&[ANY_BANK, AMOUNT, input("reference", "Sender or remittance text"), BANK_REFERENCE, BANK_DATE])
         .under_strict(BankOnly).effect("{amount} at {bank} are held in suspense until their owner is known."),
     form("cash suspense allocate", "AllocateSuspense", "Allocate money in suspense")
         .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
@@ -68,7 +70,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[input("bank", "Bank code").hint("The first three digits of the bank's interbank code."), input("name", "Name of the bank")])
         .under_strict(SecondOfficer).effect("Accounts can then hold money at {name}, under the code {bank}."),
     form("cash reserve fund", "FundReserve", "Pay into the reserve")
-        .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
+        .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, BANK_DATE, DOCUMENT])
         .under_strict(BankOnly).effect("{amount} are credited to the settlement risk reserve at {bank}."),
     form("cash reserve repay", "RepayReserve", "Repay money to the reserve")
         .inputs(&[PARTY, ACCOUNTS_BANK, AMOUNT])

@@ -53,7 +53,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("The trade below is delivered against payment immediately, as a trade of {date}. If allowances or money are short, nothing moves and the trade is not held.")
         .template("trades"),
     form("day submit", "SubmitTrades", "Upload a day's trades")
-        .inputs(&[OPEN_DAY, TRADES])
+        .inputs(&[day_that_is(&["OPEN", "DISPUTED"]), TRADES, input("only-missing", "Send only the trades that the registry does not have")])
         .effect("The trades below are sent for {date}. An accepted trade cannot be withdrawn, and no trade is accepted twice.")
         .template("trades"),
     form("day manifest", "SubmitManifest", "Declare that all trades are sent")
@@ -68,6 +68,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[day_that_is(&["CLEARED"]), TRADES, input("dispute", "Dispute the clearing, because this file is right and the registry's trades are wrong")])
         .effect("The clearing of {date} is compared with your file. A confirmation allows the delivery. A dispute stops the day for all participants.")
         .showing(&[CLEARING]),
+    form("day compare", "ListTrades", "Compare a file with a day's trades")
+        .inputs(&[day_that_is(&["OPEN", "CLOSED", "CLEARED", "DISPUTED"]), TRADES]),
     form("day amend", "AmendTrade", "Replace or void a disputed trade")
         .inputs(&[day_that_is(&["DISPUTED"]), TRADE, input("replacement", "File with the corrected trade"), input("void", "Void the trade instead"), REASON])
         .effect("Trade {trade} of {date} is replaced or voided. This cannot be undone.")

@@ -2,12 +2,12 @@
 
 use anyhow::{Error, Result};
 use registry_bank_statements::continuity::DatedBalance;
-use registry_bank_statements::outcome::{Outcome, SuspenseReason};
+use registry_bank_statements::outcome::{Outcome, ReviewReason, SuspenseReason};
 use registry_bank_statements::plan::Item;
 use registry_bank_statements::statement::Entry;
 use registry_client::amount::format_fen;
 use registry_client::proto::{
-    DepositRequest, DepositToSuspenseRequest, FindAccountsRequest, ReportBalanceReply,
+    BankEntry, DepositRequest, DepositToSuspenseRequest, FindAccountsRequest, ReportBalanceReply,
     ReportBalanceRequest, Stamp,
 };
 use registry_client::{BankClient, ClientError, RegistryClient};
@@ -27,13 +27,18 @@ pub(super) struct Booker {
     registry: RegistryClient,
     bank_client: BankClient,
     bank: u32,
+    /// The number of the settlement account, if the statements state it.
+    bank_account: String,
+    /// Whether the rules in force accept a payment's bank date. Assumed until a node refuses one.
+    sends_dates: bool,
     /// The response metadata of the most recent write.
     pub(super) stamp: Option<Stamp>,
 }
 
 impl Booker {
-    pub(super) fn new(global: &Global, bank: u32) -> Result<Self> {
-        Ok(Self { registry: global.registry()?, bank_client: global.bank()?, bank, stamp: None })
+    pub(super) fn new(global: &Global, bank: u32, bank_account: String) -> Result<Self> {
+        let (registry, bank_client) = (global.registry()?, global.bank()?);
+        Ok(Self { registry, bank_client, bank, bank_account, sends_dates: true, stamp: None })
     }
 
     /// Books the planned payments and updates their outcomes. Stops at the first failure.
@@ -57,7 +62,22 @@ impl Booker {
     }
 
     async fn book_once(&mut self, item: &mut Item<'_>, history: &mut History) -> Result<()> {
-        match self.send(item).await {
+        let (date, account) = (item.entry.date.to_string(), self.bank_account.clone());
+        let entry = self.sends_dates.then_some(BankEntry { date, account });
+        let mut result = self.send(item, entry).await;
+        if let Err(ClientError::Rejected(rejected)) = &result {
+            let has_no_dates = rejected.reason == "RULES_VERSION";
+            if rejected.reason == "FUTURE_DAY" {
+                item.outcome = Outcome::Review(ReviewReason::OutsidePeriod);
+                return Ok(());
+            }
+            // A payment that is too old to be dated counts from today, as under earlier rules.
+            if has_no_dates || rejected.field == "bank_entry.date" {
+                self.sends_dates &= !has_no_dates;
+                result = self.send(item, None).await;
+            }
+        }
+        match result {
             // Somebody else has booked the payment since the history was read.
             Err(error) if error.is_rejected_with("PAYMENT_BOOKED") => {
                 history.catch_up().await?;
@@ -69,8 +89,13 @@ impl Booker {
 
     /// Books a payment as a deposit to the account that it names. Books it to suspense if no
     /// account is named, or if the account is unknown or closed.
-    async fn send(&mut self, item: &mut Item<'_>) -> Result<(), ClientError> {
-        let bank_reference = item.entry.reference.clone().expect("a planned booking has one");
+    async fn send(
+        &mut self,
+        item: &mut Item<'_>,
+        bank_entry: Option<BankEntry>,
+    ) -> Result<(), ClientError> {
+        let bank_reference = item.dated_reference.clone().or(item.entry.reference.clone());
+        let bank_reference = bank_reference.expect("a planned booking has one");
         let amount_yuan = format_fen(item.entry.fen);
         if item.outcome == Outcome::Deposit {
             self.resolve_credit_code(item).await?;
@@ -82,6 +107,7 @@ impl Booker {
                 bank_id: self.bank,
                 amount_yuan: amount_yuan.clone(),
                 bank_reference: bank_reference.clone(),
+                bank_entry: bank_entry.clone(),
             };
             let reason = match self.registry.deposit(request).await {
                 Ok(reply) => {
@@ -100,6 +126,7 @@ impl Booker {
             amount_yuan,
             reference: description(item.entry),
             bank_reference,
+            bank_entry,
         };
         self.stamp = self.registry.deposit_to_suspense(request).await?.stamp;
         Ok(())

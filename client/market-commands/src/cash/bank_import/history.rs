@@ -2,7 +2,7 @@
 //! bank.
 //!
 //! The ledger rejects a known bank reference without comparing amounts. If a bank reused a
-//! reference, the second payment would be lost silently. This module reads the earlier booking from
+//! reference, the second payment would be lost silently. This module reads the earlier bookings from
 //! the journal to detect that case.
 
 use std::collections::{HashMap, HashSet};
@@ -11,6 +11,7 @@ use anyhow::Result;
 use registry_bank_statements::continuity::DatedBalance;
 use registry_bank_statements::outcome::{Outcome, ReviewReason};
 use registry_bank_statements::plan::Item;
+use registry_bank_statements::statement::{Entry, REFERENCE_LIMIT_BYTES};
 use registry_client::amount::{parse_fen, parse_signed_fen};
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
@@ -34,6 +35,9 @@ struct Booking {
     fen: i64,
     /// The credited account. `None` if the money went to suspense or to the reserve.
     account: Option<u64>,
+    /// The date in the bank's own books, if the booking stated it.
+    bank_date: Option<Date>,
+    is_reversed: bool,
 }
 
 /// The part of a bank's history that concerns one import.
@@ -44,13 +48,20 @@ pub(super) struct History {
     /// The bank references that occur in the imported files. Only bookings with these references
     /// are stored in `bookings`.
     references: HashSet<String>,
-    bookings: HashMap<String, Booking>,
+    /// The bookings under each bank reference, oldest first.
+    bookings: HashMap<String, Vec<Booking>>,
     /// The days on which the registry recorded a payout, oldest first, keyed by amount in fen. Only
     /// amounts that occur as debits in the imported files are included.
     payouts: HashMap<i64, Vec<Date>>,
     /// The number and amount of each open withdrawal.
     open_withdrawals: Vec<(u64, i64)>,
     pub(super) reported: Option<DatedBalance>,
+    /// The date of the bank's last report, if that report agrees with the registry's books.
+    agreed: Option<Date>,
+    /// The last day that was over when the bank sent its last report.
+    last_day_before_report: Option<Date>,
+    /// The settlement account that the bank's latest dated payment named.
+    pub(super) bank_account: Option<String>,
     pub(super) stamp: Option<Stamp>,
 }
 
@@ -59,14 +70,15 @@ impl History {
         let request =
             GetReconciliationRequest { bank_id: bank, page_size: 1, ..Default::default() };
         let reply = reads.get_reconciliation(request).await?;
-        let reported = match reply.banks.iter().find(|of| of.bank_id == bank) {
-            Some(of) if !of.reported_yuan.is_empty() => {
-                let format = format_description!("[year]-[month]-[day]");
-                let date = Date::parse(&of.reported_as_of_date, format)?;
-                Some(DatedBalance { date, fen: parse_signed_fen(&of.reported_yuan)? })
-            }
-            _ => None,
-        };
+        let mut banks = reply.banks.iter();
+        let report = banks.find(|of| of.bank_id == bank && !of.reported_yuan.is_empty());
+        let (mut reported, mut agreed, mut last_day_before_report) = (None, None, None);
+        if let Some(report) = report {
+            let date = parse_date(&report.reported_as_of_date)?;
+            reported = Some(DatedBalance { date, fen: parse_signed_fen(&report.reported_yuan)? });
+            agreed = Some(date).filter(|_| parse_signed_fen(&report.difference_yuan) == Ok(0));
+            last_day_before_report = day(report.reported_at_ms)?.previous_day();
+        }
         let mut open_withdrawals = Vec::new();
         for open in reads.all_withdrawals(bank, 0, Consistency::Linearizable).await? {
             open_withdrawals.push((open.withdrawal_id, parse_fen(&open.amount_yuan)?));
@@ -82,6 +94,9 @@ impl History {
             payouts: entries().filter(|of| of.fen < 0).map(|of| (-of.fen, Vec::new())).collect(),
             open_withdrawals,
             reported,
+            agreed,
+            last_day_before_report,
+            bank_account: None,
             stamp: reply.stamp,
         };
         history.catch_up().await?;
@@ -93,24 +108,64 @@ impl History {
         let filter = EventFilter { about: Some(event_filter::About::BankId(self.bank)) };
         let mut events =
             self.reads.all_events(self.last_event, Some(filter), Consistency::Linearizable);
-        // A booking and its bank reference are two consecutive events, so remember the previous
-        // event's booking.
-        let mut previous = None;
+        // A booking, its bank reference and its date are consecutive events, so remember what the
+        // previous event added.
+        let (mut previous, mut referenced) = (None, None);
         while let Some(event) = events.next().await? {
             self.last_event = event.event;
-            if let (Some(What::PaymentReferenced(payment)), Some(booking)) = (&event.what, previous)
-                && self.references.contains(&payment.bank_reference)
-            {
-                self.bookings.insert(payment.bank_reference.clone(), booking);
-            }
+            referenced = self.record(&event, previous, referenced)?;
             previous = self.booking(&event)?;
             if let Some(days) =
                 self.payouts.get_mut(&posted(&event, CashPot::Withdrawn, self.bank)?)
             {
-                days.push(day(&event)?);
+                days.push(day(event.ledger_time_ms)?);
             }
         }
         Ok(())
+    }
+
+    /// Records an event's effect on the known bookings. `previous` is the booking of the previous
+    /// event, and `referenced` is the result of this function for that event.
+    ///
+    /// Returns the bank reference that the event gave to a booking.
+    fn record(
+        &mut self,
+        event: &Event,
+        previous: Option<Booking>,
+        referenced: Option<String>,
+    ) -> Result<Option<String>> {
+        match &event.what {
+            Some(What::PaymentReferenced(payment)) => {
+                let reference = self.own_reference(&payment.bank_reference);
+                let Some((reference, booking)) = reference.zip(previous) else { return Ok(None) };
+                self.bookings.entry(reference.clone()).or_default().push(booking);
+                return Ok(Some(reference));
+            }
+            Some(What::PaymentDated(payment)) => {
+                let bookings = referenced.and_then(|reference| self.bookings.get_mut(&reference));
+                if let Some(booking) = bookings.and_then(|all| all.last_mut()) {
+                    booking.bank_date = Some(parse_date(&payment.bank_date)?);
+                }
+                if !payment.bank_account.is_empty() {
+                    self.bank_account = Some(payment.bank_account.clone());
+                }
+            }
+            Some(What::Reversed(reversal)) => {
+                for booking in self.bookings.values_mut().flatten() {
+                    booking.is_reversed |= booking.event == reversal.reversed_event;
+                }
+            }
+            _ => {}
+        }
+        Ok(None)
+    }
+
+    /// Returns the reference of this import that a booked reference stands for, with or without the
+    /// date that [`dated_reference`] appends.
+    fn own_reference(&self, booked: &str) -> Option<String> {
+        let undated = booked.rsplit_once('@').filter(|(_, date)| parse_date(date).is_ok());
+        let undated = undated.and_then(|(reference, _)| self.references.get(reference));
+        self.references.get(booked).or(undated).cloned()
     }
 
     /// Returns the incoming payment that an event booked, or `None` if the event booked no payment.
@@ -120,7 +175,8 @@ impl History {
             Some(Line::Cash(cash)) => Some(cash.account_id),
             _ => None,
         });
-        let booking = Booking { event: event.event, date: day(event)?, fen, account };
+        let (date, event) = (day(event.ledger_time_ms)?, event.event);
+        let booking = Booking { event, date, fen, account, bank_date: None, is_reversed: false };
         Ok((fen > 0).then_some(booking))
     }
 
@@ -131,29 +187,55 @@ impl History {
             let is_held = item.outcome == Outcome::Review(ReviewReason::PossiblyReversed);
             if item.outcome == Outcome::Debit {
                 item.outcome = self.explain_debit(-item.entry.fen, item.entry.date);
-            } else if item.outcome.is_booking() || is_held {
-                self.mark_if_booked(item);
+            } else if (item.outcome.is_booking() || is_held) && !self.mark_if_booked(item) {
+                self.hold_if_reconciled(item);
             }
         }
     }
 
-    /// Returns whether the registry has already booked this credit, and updates the item's outcome
-    /// if it has.
-    pub(super) fn mark_if_booked(&self, item: &mut Item<'_>) -> bool {
-        let booked = |reference: &Option<String>| self.bookings.get(reference.as_ref()?);
-        if let Some(booking) = booked(&item.entry.reference) {
-            let is_other_account = item.account.zip(booking.account).is_some_and(|(a, b)| a != b);
-            if booking.fen != item.entry.fen || booking.date < item.entry.date || is_other_account {
-                let event = booking.event;
-                item.outcome = Outcome::Review(ReviewReason::BookedDifferently { event });
-            } else {
-                (item.outcome, item.account) = (Outcome::AlreadyBooked, booking.account);
-            }
-            return true;
+    /// Holds a new credit for review if the bank's balance has already agreed with the books on a
+    /// date that includes it. Its money must then have been booked in another way.
+    fn hold_if_reconciled(&self, item: &mut Item<'_>) {
+        let complete = self.agreed.min(self.last_day_before_report);
+        if let Some(reported) = self.agreed.filter(|_| Some(item.entry.date) <= complete) {
+            item.outcome = Outcome::Review(ReviewReason::PeriodReconciled { reported });
         }
-        let related = &item.entry.related_reference;
-        let Some(reference) = booked(related).and(related.clone()) else { return false };
-        item.outcome = Outcome::Review(ReviewReason::BookedUnderOtherReference { reference });
+    }
+
+    /// Returns whether the registry may already have booked this credit, and updates the item's
+    /// outcome if so. Gives a new payment a dated reference if its own reference is taken.
+    pub(super) fn mark_if_booked(&self, item: &mut Item<'_>) -> bool {
+        let entry = item.entry;
+        let booked = |reference: &Option<String>| self.bookings.get(reference.as_ref()?);
+        let Some(earlier) = booked(&entry.reference) else {
+            let related = &entry.related_reference;
+            let Some(reference) = booked(related).and(related.clone()) else { return false };
+            item.outcome = Outcome::Review(ReviewReason::BookedUnderOtherReference { reference });
+            return true;
+        };
+        // The books agreed with the bank after the earlier payments and before this one, which
+        // proves that this is another payment.
+        let is_before = |booking: &Booking| {
+            let dates = booking.bank_date.zip(self.agreed);
+            dates.is_some_and(|(booked, agreed)| booked <= agreed && agreed < entry.date)
+        };
+        if let Some(reference) = dated_reference(entry).filter(|_| earlier.iter().all(is_before)) {
+            item.dated_reference = Some(reference);
+            return false;
+        }
+        let of_same_date = earlier.iter().rfind(|booking| booking.bank_date == Some(entry.date));
+        let Some(booking) = of_same_date.or(earlier.last()) else { return false };
+        let is_other_date =
+            booking.bank_date.map_or(booking.date < entry.date, |date| date != entry.date);
+        let is_other_account = item.account.zip(booking.account).is_some_and(|(a, b)| a != b);
+        let event = booking.event;
+        if booking.is_reversed {
+            item.outcome = Outcome::Review(ReviewReason::BookedAndReversed { event });
+        } else if booking.fen != entry.fen || is_other_date || is_other_account {
+            item.outcome = Outcome::Review(ReviewReason::BookedDifferently { event });
+        } else {
+            (item.outcome, item.account) = (Outcome::AlreadyBooked, booking.account);
+        }
         true
     }
 
@@ -191,8 +273,19 @@ fn posted(event: &Event, account: CashPot, bank: u32) -> Result<i64> {
     Ok(fen)
 }
 
-/// The event's day in Beijing.
-fn day(event: &Event) -> Result<Date> {
-    let moment = OffsetDateTime::from_unix_timestamp(event.ledger_time_ms / 1_000);
+/// Returns the reference for a payment whose own reference the bank has used on an earlier day, such
+/// as `0001@2027-01-05`. Returns `None` if that would exceed the ledger's limit.
+fn dated_reference(entry: &Entry) -> Option<String> {
+    let reference = format!("{}@{}", entry.reference.as_ref()?, entry.date);
+    (reference.len() <= REFERENCE_LIMIT_BYTES).then_some(reference)
+}
+
+pub(super) fn parse_date(text: &str) -> Result<Date> {
+    Ok(Date::parse(text, format_description!("[year]-[month]-[day]"))?)
+}
+
+/// Returns the day in Beijing of a ledger time.
+fn day(time_ms: i64) -> Result<Date> {
+    let moment = OffsetDateTime::from_unix_timestamp(time_ms / 1_000);
     Ok(moment.map_err(|error| ClientError::Protocol(error.to_string()))?.to_offset(BEIJING).date())
 }

@@ -4,7 +4,8 @@
 //!
 //! 1. `file` reads each file into the types of `statement`, through `table` or `camt`.
 //! 2. `continuity` checks the balances, and `plan` decides what to do with each entry.
-//! 3. `history` compares the plan with the bank's events in the journal.
+//! 3. `history` compares the plan with the bank's events in the journal, and `settlement` compares it
+//!    with the bank's payment instructions.
 //! 4. `booking` sends the deposits and the closing balance.
 //!
 //! The ledger books a bank reference only once. That makes every write idempotent, so the command
@@ -15,18 +16,22 @@ mod history;
 #[cfg(test)]
 mod output_tests;
 mod report;
+mod settlement;
 
 use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
+use registry_bank_statements::statement::Statement;
 use registry_command_context::global::Global;
 use registry_command_context::notes::REPORTER;
 use registry_command_context::own;
 use registry_presentation::output::Page;
+use registry_presentation::say;
 
 use self::booking::Booker;
 use self::history::History;
+use self::settlement::Instructions;
 
 #[derive(Debug, Args)]
 pub struct Import {
@@ -36,13 +41,17 @@ pub struct Import {
     /// Three-digit code of the bank that issued the statements. Default for a bank: its own code.
     #[arg(long)]
     bank: Option<u32>,
-    /// Leave out the entry with this bank reference, such as an interbank settlement. Repeatable.
+    /// Leave out the entry with this bank reference. Repeatable.
     #[arg(long, value_name = "BANK_REFERENCE")]
     skip: Vec<String>,
     /// Import a statement even if its opening balance does not match the previous statement or the
     /// bank's last reported balance.
     #[arg(long)]
     accept_gap: bool,
+    /// Import statements of another account than the earlier imports, because the bank has moved the
+    /// settlement money to that account.
+    #[arg(long)]
+    new_account: bool,
     /// Only show how the file is parsed; nothing is sent.
     #[arg(long)]
     pub(crate) dry_run: bool,
@@ -65,9 +74,11 @@ impl Import {
         let gap =
             registry_bank_statements::continuity::gap_after_report(&statements, history.reported);
         self.tolerate(gap, &mut notes)?;
+        let bank_account = self.bank_account(&statements, history.bank_account.as_deref())?;
         history.apply(&mut items);
+        Instructions::read(&global.reads()?, bank, &items).await?.apply(&mut items);
 
-        let mut booker = Booker::new(global, bank)?;
+        let mut booker = Booker::new(global, bank, bank_account)?;
         booker.book(&mut items, &mut history).await?;
         let is_the_bank = global.holder()?.is_some_and(|holder| holder.role == "bank");
         let balance = match registry_bank_statements::continuity::closing_to_report(
@@ -79,6 +90,26 @@ impl Import {
         };
         let page = report::imported(bank, &statements, &items, balance.as_ref(), &notes);
         Ok(page.stamp(registry_presentation::views::stamp(booker.stamp.or(history.stamp))))
+    }
+
+    /// Returns the account that the statements are for, or an empty text if they do not state it.
+    /// Fails if the bank's earlier payments were for another account.
+    fn bank_account(&self, statements: &[Statement], known: Option<&str>) -> Result<String> {
+        let stated =
+            statements.iter().find_map(|of| Some((of.bank_account.as_ref()?, &of.position)));
+        let Some((account, position)) = stated else { return Ok(String::new()) };
+        // Banks group the digits of an account number in different ways.
+        let account = account.replace(|letter: char| !letter.is_alphanumeric(), "");
+        match known.filter(|known| *known != account && !self.new_account) {
+            None => Ok(account),
+            Some(known) => Err(position.refuse(
+                say!(
+                    "the statement is for account {account}, but the settlement account is {known}"
+                ),
+                "import the statement of the settlement account. If the bank has moved the \
+                 settlement money to this account, add --new-account",
+            )),
+        }
     }
 
     /// Returns an error for the first gap between statements. With `--accept-gap`, prints each gap

@@ -10,6 +10,8 @@ use super::dates::moment;
 
 /// Maximum number of differences that are listed individually.
 const MAX_LISTED_DIFFERENCES: usize = 20;
+/// Maximum number of differences that `day compare` lists, for each of the two sides.
+const MAX_LISTED_ON_REQUEST: usize = 100_000;
 
 /// The subset of a day's trades that a file must contain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,6 +20,14 @@ pub(super) enum Part {
     Cleared,
     /// The trades that the manifest covers: those submitted in chunks, in order of acceptance.
     Stream,
+    /// All trades that are not voided, in any order, with all their columns.
+    Whole,
+}
+
+impl Part {
+    fn max_listed(self) -> usize {
+        if self == Self::Whole { MAX_LISTED_ON_REQUEST } else { MAX_LISTED_DIFFERENCES }
+    }
 }
 
 /// One difference between the file and the registry's trades of the day.
@@ -50,6 +60,8 @@ pub(super) struct Differences {
     /// the registry has but the file does not.
     pub(super) first: Vec<Difference>,
     pub(super) count: usize,
+    /// The indexes of the file's rows whose trade number the registry does not have.
+    pub(super) missing: Vec<usize>,
     /// Whether the only difference is that the file omits trades that were settled immediately.
     pub(super) lacks_settled_at_once: bool,
     /// Whether the only difference is that the registry is missing the trades at the end of the
@@ -104,13 +116,14 @@ impl<'f> Comparison<'f> {
         }
     }
 
-    /// Compares the registry's next trade with the file. The day's delivery has not run yet, so a
-    /// trade with the status `Delivered` must have been settled immediately.
+    /// Compares the registry's next trade with the file. Before the day's delivery, a trade with
+    /// the status `Delivered` must have been settled immediately. `Part::Whole` is also compared
+    /// afterwards.
     pub(super) fn take(&mut self, record: &TradeRecord) {
         let Some(trade) = &record.trade else { return };
         let row = self.by_number.get(&trade.trade_number).copied();
-        let settled_at_once = record.status() == TradeStatus::Delivered;
-        let is_of_part = self.part == Part::Cleared || !settled_at_once;
+        let settled_at_once = record.status() == TradeStatus::Delivered && self.part != Part::Whole;
+        let is_of_part = self.part != Part::Stream || !settled_at_once;
         match (row, record.status()) {
             (Some(row), TradeStatus::Voided) => self.rows[row] = Row::Voided,
             (None, TradeStatus::Voided) => {}
@@ -127,7 +140,7 @@ impl<'f> Comparison<'f> {
         if let Some(changed) = changed(self.part, &self.file[row], trade) {
             self.rows[row] = Row::Changed;
             self.changed.insert(row, changed);
-            if self.changed.len() > MAX_LISTED_DIFFERENCES {
+            if self.changed.len() > self.part.max_listed() {
                 self.changed.pop_last();
             }
         }
@@ -136,7 +149,7 @@ impl<'f> Comparison<'f> {
     fn lacks(&mut self, trade_number: u64, settled_at_once: bool) {
         self.only_in_day_count += 1;
         self.settled_at_once_count += usize::from(settled_at_once);
-        if self.only_in_day.len() < MAX_LISTED_DIFFERENCES {
+        if self.only_in_day.len() < self.part.max_listed() {
             let kind = Kind::OnlyInDay { settled_at_once };
             self.only_in_day.push(Difference { row: None, trade_number, kind });
         }
@@ -146,9 +159,10 @@ impl<'f> Comparison<'f> {
     pub(super) fn finish(mut self) -> Differences {
         let others = self.rows.iter().enumerate().filter(|(_, found)| **found != Row::Same);
         let of_file = others.clone().filter_map(|(row, found)| self.difference(row, *found));
-        let first: Vec<Difference> = of_file.take(MAX_LISTED_DIFFERENCES).collect();
+        let first: Vec<Difference> = of_file.take(self.part.max_listed()).collect();
         let in_file = others.count();
-        let unmet = self.rows.iter().filter(|found| **found == Row::NotMet).count();
+        let missing =
+            Vec::from_iter((0..self.rows.len()).filter(|row| self.rows[*row] == Row::NotMet));
         let known = self.rows.len() - in_file;
         let count = in_file + self.only_in_day_count;
         let is_other_order = self.part == Part::Stream && !self.order.is_sorted();
@@ -157,16 +171,17 @@ impl<'f> Comparison<'f> {
             count,
             lacks_settled_at_once: count > 0 && self.settled_at_once_count == count,
             day_has_only_the_beginning: count > 0
-                && unmet == count
+                && missing.len() == count
                 && self.rows[..known].iter().all(|found| *found == Row::Same),
             other_order: is_other_order.then(|| std::mem::take(&mut self.order)),
+            missing,
         }
     }
 
     fn difference(&self, row: usize, found: Row) -> Option<Difference> {
         let kind = match found {
             Row::Same => return None,
-            // Only the first `MAX_LISTED_DIFFERENCES` changed rows are retained.
+            // Only the listed number of changed rows are retained.
             Row::Changed => self.changed.get(&row)?.clone(),
             Row::NotMet => Kind::OnlyInFile,
             Row::Voided => Kind::Voided,
@@ -197,7 +212,7 @@ fn changed(part: Part, file: &Trade, day: &Trade) -> Option<Kind> {
         ("kind", kind(file), kind(day)),
         ("traded_at", moment(file.traded_at_ms), moment(day.traded_at_ms)),
     ];
-    let others = others.into_iter().filter(|_| part == Part::Stream);
+    let others = others.into_iter().filter(|_| part != Part::Cleared);
     let mut columns = cleared.into_iter().chain(others);
     let (column, in_file, in_day) = columns.find(|(_, in_file, in_day)| in_file != in_day)?;
     Some(Kind::Changed { column, in_file, in_day })

@@ -39,13 +39,13 @@ pub struct Confirm {
     #[arg(long, conflicts_with = "sha256", required_unless_present = "sha256")]
     trades: Option<PathBuf>,
     /// Hash of the clearing that the exchange computed from its own books, 64 hexadecimal digits.
-    /// Use it instead of --trades. The hash is sent without a prior check. If it differs from the
-    /// registry's hash, the day becomes DISPUTED.
+    /// Use it instead of --trades. If it differs from the registry's hash, nothing is sent without
+    /// --dispute.
     #[arg(long)]
     sha256: Option<String>,
-    /// Dispute the clearing, because the file is right and the registry's trades are wrong. The day
-    /// becomes DISPUTED, so that its trades can be amended.
-    #[arg(long, requires = "trades", conflicts_with = "sha256")]
+    /// Dispute the clearing, because your books are right and the registry's trades are wrong. The
+    /// day becomes DISPUTED, so that its trades can be corrected.
+    #[arg(long)]
     dispute: bool,
 }
 
@@ -72,13 +72,11 @@ impl Confirm {
             (None, None) => bail!(Usage("give --trades or --sha256".to_owned())),
         };
         let cleared = self.cleared(&global.reads()?).await;
-        let mut same_trades = false;
-        if let Some(books) = &books {
-            match self.look(global, books, cleared.as_ref(), &clearing_sha256).await? {
-                PreSendDecision::Send { same_trades: same } => same_trades = same,
-                PreSendDecision::Refuse(page) => return Ok(*page),
-            }
-        }
+        let decision = self.look(global, books.as_ref(), cleared.as_ref(), &clearing_sha256);
+        let same_trades = match decision.await? {
+            PreSendDecision::Send { same_trades } => same_trades,
+            PreSendDecision::Refuse(page) => return Ok(*page),
+        };
         let request = ConfirmClearingRequest {
             request_id: global.write_id(),
             date: self.date.to_string(),
@@ -89,7 +87,7 @@ impl Confirm {
         if reply.day.as_ref().map(Day::state) != Some(DayState::Disputed) {
             return Ok(page);
         }
-        // A dispute discards the clearing, so use the hash that was read before sending.
+        // A disputed day's summary has no clearing hash, so use the hash that was read before sending.
         let registry_sha256 = match cleared {
             Ok(Some(day)) => hex(&day.clearing_sha256),
             _ => "(no longer stored)".to_owned(),
@@ -106,11 +104,11 @@ impl Confirm {
         Ok(day.filter(|day| day.state() == DayState::Cleared))
     }
 
-    /// Compares the file with the cleared day, and decides whether to send the confirmation.
+    /// Compares the file or the hash with the cleared day, and decides whether to send the confirmation.
     async fn look(
         &self,
         global: &Global,
-        books: &Books,
+        books: Option<&Books>,
         cleared: Result<&Option<Day>, &ClientError>,
         own_sha256: &[u8],
     ) -> Result<PreSendDecision> {
@@ -126,12 +124,18 @@ impl Confirm {
         match (day.clearing_sha256 == own_sha256, self.dispute) {
             (true, false) => return Ok(PreSendDecision::Send { same_trades: true }),
             (true, true) => bail!(Usage(
-                "nothing was sent: the file agrees with the registry's clearing, so there is \
+                "nothing was sent: your books agree with the registry's clearing, so there is \
                  nothing to dispute; confirm it without --dispute"
                     .to_owned()
             )),
             (false, _) => {}
         }
+        let Some(books) = books else {
+            return Ok(match self.dispute {
+                true => PreSendDecision::Send { same_trades: false },
+                false => refused(day, other_hash(day, own_sha256)),
+            });
+        };
         if let Some((row, moment)) = of_another_day(&books.0.rows, &self.date) {
             let place = place_of_trade(&books.0, row).unwrap_or_default();
             return Ok(refused(day, another_day(&self.date, &place, &moment)));
@@ -184,6 +188,18 @@ fn another_day(date: &str, place: &str, moment: &str) -> Alarm {
     }
 }
 
+fn other_hash(cleared: &Day, own_sha256: &[u8]) -> Alarm {
+    let (own, registry) = (hex(own_sha256), hex(&cleared.clearing_sha256));
+    Alarm {
+        text: say!("nothing was sent: your hash is {own}, but the registry's is {registry}"),
+        exit_code: exit::OTHER,
+        hint:
+            "check the hash for a typing error. If it is right, find the trades that differ with \
+               `day compare`, and then repeat this command with --dispute"
+                .to_owned(),
+    }
+}
+
 fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
     let name = &file.file;
     let first = found.first.first().map(|first| first.with_place(file)).unwrap_or_default();
@@ -196,7 +212,8 @@ fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
         false => {
             "if you gave the wrong file, repeat the command with the right file. If the file is \
              right and the registry's trades are wrong, repeat the command with --dispute: \
-             settlement of the day then stops, and you can correct the trades with `day amend`"
+             settlement of the day then stops, and you can correct the trades with `day amend` \
+             and `day submit --only-missing`"
         }
     };
     Alarm {
@@ -217,11 +234,12 @@ fn disputed(date: &str, own_sha256: &str, registry_sha256: &str, same_trades: bo
              the nodes. To resume the day, send the manifest again: `day manifest --date {date}`"
         ),
         false => say!(
-            "if any of the registry's trades are wrong, correct them with `day amend --date \
-             {date}`. Whether or not you amend a trade, send the manifest again: `day manifest \
-             --date {date}`. The day must then be cleared and confirmed again. The file for \
-             `day confirm` includes the trades that were settled immediately, unlike the file \
-             for `day manifest`"
+            "list the trades that differ with `day compare`. Replace or void wrong trades with \
+             `day amend`, and add omitted trades with `day submit --only-missing`. Then send the \
+             manifest again, even if nothing has changed: `day manifest --date {date} \
+             --any-order`. The day must then be cleared and confirmed again. The file for `day \
+             confirm` includes the trades that were settled immediately, unlike the file for `day \
+             manifest`"
         ),
     };
     Alarm {

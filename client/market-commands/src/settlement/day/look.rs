@@ -43,7 +43,7 @@ pub(super) async fn compare(
         let page = reads.list_trades(request).await?;
         for record in &page.trades {
             comparison.take(record);
-            if part == Part::Cleared || record.status() != TradeStatus::Delivered {
+            if part != Part::Stream || record.status() != TradeStatus::Delivered {
                 sums.add_record(record);
             }
         }

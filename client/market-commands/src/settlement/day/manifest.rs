@@ -190,6 +190,10 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<RejectionDetails> 
             "leave out the trades that were settled immediately: they belong in the file for \
              `day confirm`, but not in the file for `day manifest`"
         }
+        Kind::OnlyInFile => {
+            "if the file is wrong, correct it; if the trade was never sent, add it with `day \
+             submit --only-missing`"
+        }
         _ => {
             "if the file is wrong, correct it; if the registry's trade is wrong, replace it \
              with `day amend` while the day is DISPUTED"

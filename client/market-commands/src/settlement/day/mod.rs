@@ -4,6 +4,7 @@ mod compare;
 mod confirm;
 mod dates;
 mod deliver;
+mod differences;
 mod held;
 mod list;
 mod look;
@@ -53,13 +54,19 @@ pub enum DayCommand {
     /// Next: the exchange compares the clearing with its own books using `day confirm`.
     Clear(Date),
     /// Show each bank's receipts and payments for a day (registry, exchange, auditor).
+    ///
+    /// For a disputed day, the amounts are computed from the trades as they are now.
     Clearing(QueryDate),
+    /// List the trades in which a file and the registry differ (registry, exchange, auditor).
+    ///
+    /// Nothing is sent. The exit code is 1 if any trade differs.
+    Compare(differences::Compare),
     /// Confirm a day's clearing, or dispute it (exchange).
     ///
     /// If the file's trades differ from the registry's, nothing is sent, and the first row that
     /// differs is reported. If the file is right, add --dispute. The day then becomes DISPUTED
     /// (exit code 3) and stops for all participants, until the trades are corrected with `day
-    /// amend` and `day manifest` is sent again. After a confirmation, the next step is `day
+    /// amend` or `day submit --only-missing`, and `day manifest` is sent again. After a confirmation, the next step is `day
     /// deliver`.
     Confirm(confirm::Confirm),
     /// Replace or void one trade of a disputed day (exchange).
@@ -161,6 +168,7 @@ impl DayCommand {
             Self::Manifest(manifest) => manifest.run(global).await,
             Self::Clear(date) => steps::clear(global, date).await,
             Self::Clearing(date) => steps::clearing(global, date).await,
+            Self::Compare(compare) => compare.run(global).await,
             Self::Confirm(confirm) => confirm.run(global).await,
             Self::Amend(amend) => amend.run(global).await,
             Self::Deliver(deliver) => deliver.run(global).await,

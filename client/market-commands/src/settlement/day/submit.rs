@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Error, Result};
 use clap::Args;
-use registry_client::proto::Trade;
+use registry_client::proto::{Consistency, GetDayRequest, Trade};
 use registry_client::{ClientError, RejectedError, SubmitOptions};
 use registry_command_context::global::Global;
 use registry_command_context::{files, progress};
@@ -13,6 +13,7 @@ use registry_presentation::say;
 use registry_support::date;
 use registry_support::errors::{Advice, Place};
 use registry_support::table_file::Rows;
+use registry_tables::Lines;
 
 use super::compare::{Differences, Part};
 use super::dates::of_another_day;
@@ -42,6 +43,10 @@ pub struct Submit {
     /// some, give the `chunk count` from `day show` plus 1.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     first_chunk: u32,
+    /// Send only the trades whose numbers the registry does not have, after the day's last chunk.
+    /// Use it to add omitted trades to an open or disputed day.
+    #[arg(long, conflicts_with_all = ["first_chunk", "run"])]
+    only_missing: bool,
     /// Name of this run. After an interruption, repeat the command with the same name, file and
     /// --chunk-trades: no trade is accepted twice.
     ///
@@ -59,17 +64,18 @@ impl Submit {
         if self.dry_run {
             return dry_run::trades(&trades, &self.date);
         }
-        let options = SubmitOptions {
-            run: self.run.clone(),
-            in_flight: self.in_flight,
-            first_chunk: self.first_chunk,
-        };
-        let cut = Cut::new(&trades, self.chunk_trades, self.first_chunk);
         // Accepted chunks cannot be withdrawn, so check the date of every row before sending the
         // first chunk.
         if let Some((row, moment)) = of_another_day(&trades.rows, &self.date) {
             return Err(self.another_day(&trades, row, &moment));
         }
+        let (trades, first_chunk) = match self.only_missing {
+            true => self.missing(global, trades).await?,
+            false => (trades, self.first_chunk),
+        };
+        let options =
+            SubmitOptions { run: self.run.clone(), in_flight: self.in_flight, first_chunk };
+        let cut = Cut::new(&trades, self.chunk_trades, first_chunk);
         let bar = progress::bar("submit");
         bar.set_length(trades.rows.len() as u64);
         let chunks = trades.rows.chunks(self.chunk_trades as usize).map(<[Trade]>::to_vec);
@@ -89,7 +95,21 @@ impl Submit {
             .with("chunks", report.chunks)
             .with("trades_accepted", report.trades_accepted)
             .with("stream_resumptions", report.resumptions);
-        Ok(Page::default().one(record))
+        Ok(Page::default().one(match self.only_missing {
+            true => record.with("trades_added", trades.rows.len()),
+            false => record,
+        }))
+    }
+
+    /// Returns the file's trades that the registry does not have, and the number of the next chunk.
+    async fn missing(&self, global: &Global, file: Rows<Trade>) -> Result<(Rows<Trade>, u32)> {
+        let consistency = Consistency::Linearizable.into();
+        let request = GetDayRequest { date: self.date.to_string(), consistency };
+        let day = global.reads()?.get_day(request).await?.day.unwrap_or_default();
+        let (found, _) = look::compare(global, &self.date, &file.rows, Part::Whole).await?;
+        let rows = found.missing.into_iter().map(|row| file.rows[row].clone()).collect();
+        // The line numbers do not match the selected rows, so drop them.
+        Ok((Rows { rows, lines: Lines::default(), ..file }, day.chunk_count.saturating_add(1)))
     }
 
     /// Builds the rejection that a node would return for a trade from another day. No chunk has
@@ -146,8 +166,8 @@ impl Submit {
                 told: difference.told(),
                 place: difference.place(trades),
                 advice: "the registry has accepted a different file for this day: continue with \
-                     that file. Send any additional trades in a separate file, with \
-                     --first-chunk set to the `chunk_count` of `day show` plus 1"
+                     that file. To add the trades that the registry does not have, repeat the \
+                     command with --only-missing"
                     .to_owned(),
             },
             None => RejectionDetails {

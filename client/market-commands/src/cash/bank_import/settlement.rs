@@ -1,0 +1,139 @@
+//! Recognises the payments with which the banks settle a day's trades between each other.
+//!
+//! The registry moves that money between the banks when it delivers the trades. Booking it again as
+//! a deposit would create money.
+
+use std::collections::HashMap;
+
+use anyhow::Result;
+use registry_bank_statements::outcome::{Outcome, ReviewReason};
+use registry_bank_statements::plan::Item;
+use registry_client::ReadClient;
+use registry_client::amount::parse_signed_fen;
+use registry_client::proto::{DayState, GetPaymentInstructionsRequest, ListDaysRequest};
+use time::{Date, Duration};
+
+use super::history::parse_date;
+
+/// Maximum delay between a settlement day and the banks' payment. It covers the longest public
+/// holiday, and a delivery that ends some days late.
+const PAYMENT_DELAY: Duration = Duration::days(14);
+/// Words with which a bank marks a settlement payment. 结算 alone also names ordinary transfers.
+const SETTLEMENT_WORDS: [&str; 5] = ["SETTLEMENT", "清算", "交收", "结算款", "交易结算"];
+
+/// A bank's payment instructions for one delivered day.
+struct InstructedDay {
+    date: Date,
+    /// The net amount that the bank receives from the other banks. Negative if it pays.
+    interbank_fen: i64,
+    /// The net amount that each account receives, for the amounts that occur in the import.
+    received_fen: HashMap<u64, i64>,
+    /// Whether an entry of this import has been matched with the interbank amount.
+    is_matched: bool,
+}
+
+/// The instructions of the days whose payments can appear in an import.
+pub(super) struct Instructions(Vec<InstructedDay>);
+
+impl Instructions {
+    pub(super) async fn read(reads: &ReadClient, bank_id: u32, items: &[Item<'_>]) -> Result<Self> {
+        let dates = || items.iter().filter(|item| is_open(item)).map(|item| item.entry.date);
+        let Some((first, last)) = dates().min().zip(dates().max()) else {
+            return Ok(Self(Vec::new()));
+        };
+        let mut amounts = Vec::from_iter(items.iter().map(|item| item.entry.fen));
+        amounts.sort_unstable();
+        let mut days = Vec::new();
+        for date in delivered_days(reads, first.saturating_sub(PAYMENT_DELAY), last).await? {
+            let request = GetPaymentInstructionsRequest {
+                date: date.to_string(),
+                bank_id,
+                ..Default::default()
+            };
+            let instructions = match reads.payment_instructions(request).await {
+                // The day was suspended before its delivery.
+                Err(error) if error.is_rejected_with("DAY_STATE") => continue,
+                other => other?,
+            };
+            let mut received_fen = HashMap::new();
+            for line in instructions.lines {
+                let fen = parse_signed_fen(&line.net_yuan)?;
+                if amounts.binary_search(&fen).is_ok() {
+                    received_fen.insert(line.account_id, fen);
+                }
+            }
+            let interbank_fen = parse_signed_fen(&instructions.totals.interbank_yuan)?;
+            days.push(InstructedDay { date, interbank_fen, received_fen, is_matched: false });
+        }
+        Ok(Self(days))
+    }
+
+    /// Marks the entries that are settlement payments, and holds for review those that may be.
+    pub(super) fn apply(&mut self, items: &mut [Item<'_>]) {
+        for item in items.iter_mut().filter(|item| is_open(item)) {
+            let is_plain = item.entry.fen < 0 || item.payee.is_empty() || is_marked(item);
+            let is_its = |day: &&mut InstructedDay| {
+                day.can_be_paid_by(item) && !day.is_matched && day.interbank_fen == item.entry.fen
+            };
+            if let Some(day) = self.0.iter_mut().find(is_its).filter(|_| is_plain) {
+                day.is_matched = true;
+                (item.outcome, item.account) = (Outcome::Settlement, None);
+            }
+        }
+        for item in items.iter_mut().filter(|item| item.outcome.is_booking()) {
+            if let Some(day) = self.0.iter().find(|day| day.may_explain(item)) {
+                item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day: day.date });
+            }
+        }
+    }
+}
+
+impl InstructedDay {
+    fn can_be_paid_by(&self, item: &Item<'_>) -> bool {
+        (Duration::ZERO..=PAYMENT_DELAY).contains(&(item.entry.date - self.date))
+    }
+
+    /// Returns whether a credit resembles this day's payment, or one account's part of it.
+    fn may_explain(&self, item: &Item<'_>) -> bool {
+        let fen = item.entry.fen;
+        let is_a_part = match item.account {
+            Some(account) => self.received_fen.get(&account) == Some(&fen),
+            None => self.received_fen.values().any(|received| *received == fen),
+        };
+        let is_awaited = self.interbank_fen > 0 && !self.is_matched;
+        self.can_be_paid_by(item)
+            && (is_a_part || self.interbank_fen == fen || (is_awaited && is_marked(item)))
+    }
+}
+
+/// Returns whether the entry is a new credit, or a debit that nothing else explains.
+fn is_open(item: &Item<'_>) -> bool {
+    item.outcome.is_booking() || item.outcome == Outcome::Review(ReviewReason::UnexplainedDebit)
+}
+
+fn is_marked(item: &Item<'_>) -> bool {
+    let text = item.entry.texts.join(" ").to_uppercase();
+    SETTLEMENT_WORDS.iter().any(|word| text.contains(word))
+}
+
+/// Returns the days from `first` to `last` whose trades may have been delivered, oldest first.
+async fn delivered_days(reads: &ReadClient, first: Date, last: Date) -> Result<Vec<Date>> {
+    let mut dates = Vec::new();
+    let mut before_date = last.next_day().map(|date| date.to_string()).unwrap_or_default();
+    loop {
+        let page = reads.list_days(ListDaysRequest { before_date, ..Default::default() }).await?;
+        for day in page.days {
+            let date = parse_date(&day.date)?;
+            if date < first {
+                return Ok(dates);
+            }
+            if matches!(day.state(), DayState::Delivered | DayState::Final | DayState::Suspended) {
+                dates.insert(0, date);
+            }
+        }
+        if page.next_before_date.is_empty() {
+            return Ok(dates);
+        }
+        before_date = page.next_before_date;
+    }
+}

@@ -1,0 +1,64 @@
+//! The date and the account under which a bank has a payment in its own books.
+//!
+//! A bank often imports Monday's statement on Tuesday. Its payments must then count in Monday's
+//! balance, or the bank's correct report for Monday would show a difference.
+
+use super::{CashEvent, messages};
+use crate::calendar::day_number;
+use crate::command::Command;
+use crate::entry::Entry;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::PAYMENTS_HAVE_BANK_DATES;
+use crate::types::{BankId, Date, Fen};
+use crate::validation::text;
+
+/// The maximum age of a bank's date, in days. It bounds the number of daily balances that one
+/// payment changes.
+const BANK_DATE_AGE_LIMIT_DAYS: i64 = 366;
+
+/// Where a bank's own books have a payment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BankEntry {
+    /// The bank at which the payment is booked.
+    pub bank: BankId,
+    /// The date on which the bank booked the payment.
+    pub date: Date,
+    /// The number of the settlement account. Empty if it is unknown.
+    pub account: String,
+}
+
+impl Ledger {
+    /// Executes `booking`, and counts its effect on the bank's balance from the bank's own date.
+    pub(crate) fn book_with_bank_date(
+        &mut self,
+        entry: &Entry,
+        at_bank: &BankEntry,
+        booking: &Command,
+    ) -> Result<Receipt, Rejection> {
+        const DATE: &str = "bank_entry.date";
+        self.require_rules(PAYMENTS_HAVE_BANK_DATES)?;
+        let BankEntry { bank, date, account } = at_bank.clone();
+        let age_days = day_number(self.today()).saturating_sub(day_number(date));
+        if age_days < 0 {
+            return Err(Rejection::new(Reason::FutureDay, DATE, messages::bank_date_ahead(date)));
+        }
+        if age_days > BANK_DATE_AGE_LIMIT_DAYS {
+            let message = messages::bank_date_too_old(date, BANK_DATE_AGE_LIMIT_DAYS);
+            return Err(Rejection::new(Reason::OutOfRange, DATE, message));
+        }
+        if !account.is_empty() {
+            text::check_line(&account, "bank_entry.account")?;
+        }
+        let balance = |ledger: &Self| ledger.cash.banks.get(bank).map_or(Fen(0), |it| it.balance());
+        let before = balance(self);
+        let receipt = self.execute_command(entry, booking)?;
+
+        // Cannot overflow: the difference is the amount that was just booked.
+        let amount = balance(self).checked_sub(before).unwrap_or_default();
+        self.backdate_balance(bank, date, amount);
+        self.record(CashEvent::PaymentDated { bank, date, account, amount }, Vec::new());
+        Ok(receipt)
+    }
+}
