@@ -1,15 +1,20 @@
 //! Finds a table's header row and maps its cells to columns.
 
+use std::rc::Rc;
+
 use crate::cells::Record;
 use crate::characters::{is_blank, key};
 use crate::column::{Column, Holds};
+use crate::dialect::Dialect;
+use crate::export::TextRow;
 use crate::fault::{Fault, Problem, shortened};
+use crate::moments::DayCount;
+use crate::numbers::Commas;
+use crate::row::Head;
 use crate::{likeness, units};
 
 /// Maximum number of rows searched for the header. Titles, dates and similar rows may precede it.
-const ROWS_ABOVE: usize = 100;
-/// Maximum number of cells that are remembered of each row above the header.
-const CELLS_ABOVE: usize = 256;
+pub(crate) const ROWS_ABOVE: usize = 100;
 /// The cell index of a column that the file omits. No row has a cell at this index.
 pub(crate) const ABSENT: usize = usize::MAX;
 /// Normalized headings of a column that has the dates for a separate column of times.
@@ -30,13 +35,18 @@ pub(crate) struct Header {
     pub(crate) units: Vec<usize>,
     /// The index of the cell that has the date, if a timestamp's own cell has only a time.
     pub(crate) date: Option<usize>,
+    /// The rows above the header.
+    pub(crate) titles: Vec<TextRow>,
 }
 
 /// Searches for the header row by row.
 pub(crate) struct Search {
     /// Whether the last row had a heading for every required column, even if it was refused.
     pub(crate) has_all_columns: bool,
+    /// The separator at which the current row of a text file was split.
+    pub(crate) separator: u8,
     columns: &'static [Column],
+    dialect: Option<Rc<Dialect>>,
     /// Every accepted heading in normalized form, with the index of its column.
     names: Vec<(String, usize)>,
     /// The sheet being searched.
@@ -50,15 +60,25 @@ pub(crate) struct Search {
     /// The error for a scaled unit in the current row. It is discarded if this row is the header,
     /// because the header's unused columns may have any unit.
     unit_of_row: Option<Fault>,
-    /// The line and the cells of each row so far that was not the header.
-    above: Vec<(u64, Vec<String>)>,
+    /// Each row so far that was not the header, with its separator.
+    above: Vec<(u8, TextRow)>,
 }
 
 impl Search {
     pub(crate) fn new(columns: &'static [Column]) -> Self {
+        Self::in_dialect(columns, None)
+    }
+
+    pub(crate) fn in_dialect(columns: &'static [Column], dialect: Option<Rc<Dialect>>) -> Self {
         let names = columns.iter().enumerate().flat_map(|(place, column)| {
-            let names = std::iter::once(&column.name).chain(column.also);
-            names.flat_map(move |name| {
+            let names: Vec<String> = match &dialect {
+                Some(dialect) => {
+                    let own = dialect.headings.iter().filter(|(name, _)| *name == column.name);
+                    own.map(|(_, heading)| dialect.key(heading)).collect()
+                }
+                None => [&column.name].into_iter().chain(column.also).map(|n| key(n)).collect(),
+            };
+            names.into_iter().flat_map(move |name| {
                 let units = std::iter::once(&"").chain(column.holds.units());
                 units.map(move |unit| (key(&format!("{name}{unit}")), place))
             })
@@ -67,7 +87,9 @@ impl Search {
         let (unit, unit_of_row) = (None, None);
         Self {
             has_all_columns: false,
+            separator: 0,
             columns,
+            dialect,
             names,
             sheet: None,
             rows: 0,
@@ -76,6 +98,32 @@ impl Search {
             unit_of_row,
             above: Vec::new(),
         }
+    }
+
+    /// Returns a new search for the same header.
+    pub(crate) fn restarted(&self) -> Self {
+        Self::in_dialect(self.columns, self.dialect.clone())
+    }
+
+    /// Returns the context of the rows below the header that this search found.
+    pub(crate) fn head(&self, header: Header, commas: Commas, days: Option<DayCount>) -> Head {
+        let (dialect, sheet) = (self.dialect.clone(), self.sheet.clone());
+        Head { columns: self.columns, dialect, header, sheet, commas, days }
+    }
+
+    fn key(&self, heading: &str) -> String {
+        self.dialect.as_ref().map_or_else(|| key(heading), |dialect| dialect.key(heading))
+    }
+
+    /// Joins the names of the required columns for whose indexes `is_absent` holds.
+    fn required(&self, is_absent: impl Fn(usize) -> bool) -> String {
+        let absent = self.columns.iter().enumerate().filter(|(index, _)| is_absent(*index));
+        let absent = absent.map(|(_, column)| column);
+        let Some(dialect) = &self.dialect else { return names(absent) };
+        let absent: Vec<&str> = absent.map(|column| column.name).collect();
+        let groups = dialect.required.iter();
+        let lacking = groups.filter(|group| group.iter().all(|name| absent.contains(name)));
+        lacking.map(|group| group.join("/")).collect::<Vec<_>>().join(",")
     }
 
     /// Advances to the next row. Returns `false` once the search has passed `ROWS_ABOVE` rows.
@@ -111,7 +159,7 @@ impl Search {
 
     /// Returns the column that a heading names.
     pub(crate) fn column(&self, heading: &str) -> Option<&'static Column> {
-        let heading = key(heading);
+        let heading = self.key(heading);
         self.names.iter().find(|(name, _)| *name == heading).map(|(_, place)| &self.columns[*place])
     }
 
@@ -122,12 +170,12 @@ impl Search {
 
     /// Refuses a row of the table above its header, which would otherwise pass for a title.
     fn check_rows_above(&self, places: &[usize]) -> Result<(), Fault> {
-        let misplaced = self.above.iter().find(|(_, cells)| {
+        let misplaced = self.above.iter().find(|(_, TextRow { cells, .. })| {
             likeness::fits(self.columns, places, |place| {
                 cells.get(place).map_or("", String::as_str)
             })
         });
-        misplaced.map_or(Ok(()), |(line, cells)| {
+        misplaced.map_or(Ok(()), |(_, TextRow { line, cells })| {
             Err(self.fault(Problem::AboveHeader, *line).finding(cells.join(" ").trim()))
         })
     }
@@ -139,7 +187,7 @@ impl Search {
         let mut places: Vec<Option<usize>> = vec![None; self.columns.len()];
         let (mut left_out, mut twice) = (Vec::new(), None);
         for (place, heading) in headings.iter().enumerate() {
-            let heading_key = key(heading);
+            let heading_key = self.key(heading);
             let named = self.names.iter().find(|(name, _)| *name == heading_key);
             match named.map(|(_, column)| &mut places[*column]) {
                 None if heading_key.is_empty() => {}
@@ -150,8 +198,7 @@ impl Search {
         }
         let other_unit = self.find_other_units(&headings, &mut places);
         let found = places.iter().flatten().count();
-        let lacking = self.columns.iter().zip(&places).filter(|(_, place)| place.is_none());
-        let missing = names(lacking.map(|(column, _)| column));
+        let missing = self.required(|column| places[column].is_none());
         self.has_all_columns = missing.is_empty();
         // Report duplicate headings only if the row matches at least two columns. A title above the
         // header may contain a single column name.
@@ -177,15 +224,17 @@ impl Search {
             let of_units = of_units.filter(|(_, name)| !self.is_checked_unit(name));
             let units = of_units.map(|(place, _)| place).collect();
             let date = self.find_date(&headings);
-            return Ok(Some(Header { places, headings, left_out, units, date }));
+            let above = self.above.iter().filter(|(separator, _)| *separator == self.separator);
+            let titles = above.map(|(_, row)| row.clone()).collect();
+            return Ok(Some(Header { places, headings, left_out, units, date, titles }));
         }
         headings.iter().for_each(|heading| self.record_unit(heading, record.line));
         if found > 0 && self.nearest.as_ref().is_none_or(|(most, _)| found > *most) {
-            let problem = Problem::MissingColumns { missing, expected: names(self.columns) };
+            let problem = Problem::MissingColumns { missing, expected: self.required(|_| true) };
             let fault = self.fault(problem, record.line).finding(&headings.join(", "));
             self.nearest = Some((found, fault));
         }
-        self.above.push((record.line, headings.iter().take(CELLS_ABOVE).cloned().collect()));
+        self.above.push((self.separator, TextRow::of(record)));
         Ok(None)
     }
 
@@ -198,7 +247,7 @@ impl Search {
     ) -> Option<&'h str> {
         let mut first = None;
         for (place, heading) in headings.iter().enumerate() {
-            let heading_key = key(heading);
+            let heading_key = self.key(heading);
             for (name, column) in &self.names {
                 let is_missing = places[*column].is_none() && !places.contains(&Some(place));
                 // A figure can be in any unit, such as (kcal/kg).
@@ -229,7 +278,7 @@ impl Search {
 
     /// Returns the fault that explains why no header was found.
     pub(crate) fn failed(self) -> Fault {
-        let expected = names(self.columns);
+        let expected = self.required(|_| true);
         let fault = self.nearest.map(|(_, fault)| fault);
         fault.unwrap_or_else(|| Fault::of_file(Problem::NoHeader { expected }))
     }

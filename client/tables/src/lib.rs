@@ -6,6 +6,8 @@
 //! its location and a remedy. The caller validates the values, and rejects them with
 //! [`Row::refuse`].
 //!
+//! [`read_export`] reads a table that another program wrote, in the [`Dialect`] of that program.
+//!
 //! [`write_workbook`] writes tables that Excel and WPS display unchanged, and from which [`read`]
 //! returns the same values.
 
@@ -14,7 +16,9 @@
 mod cells;
 mod characters;
 mod column;
+mod dialect;
 mod encoding;
+mod export;
 mod fault;
 mod footer;
 mod header;
@@ -32,11 +36,14 @@ mod unpacked;
 mod words;
 mod workbook;
 mod write;
+mod xls;
 
 #[cfg(test)]
 mod tests;
 
 pub use column::{Column, Holds};
+pub use dialect::{DateOrder, Dialect};
+pub use export::{Margins, TextRow, first_rows, plain_amount, read_export};
 pub use fault::{Fault, Place, Problem};
 pub use lines::Lines;
 pub use note::Note;

@@ -114,6 +114,11 @@ pub(crate) fn is_timestamp(text: &str) -> bool {
     matches!(day(text), Ok(Some((day, rest))) if moment(day, rest).is_some())
 }
 
+/// Returns whether a cell begins with a valid date.
+pub(crate) fn begins_with_date(cell: &str, count: Option<DayCount>) -> bool {
+    counted(typed(cell), count).is_ok_and(|text| matches!(day(&text), Ok(Some(_))))
+}
+
 /// Returns whether a cell contains a time without a date, such as `9:30:00`.
 pub(crate) fn is_time(cell: &str) -> bool {
     moment(OffsetDateTime::UNIX_EPOCH.date(), &typed(cell)).is_some()

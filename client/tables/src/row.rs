@@ -1,10 +1,12 @@
 //! A data row, with every cell normalized to the form that the registry reads.
 
 use std::cell::Cell;
+use std::rc::Rc;
 
 use crate::cells::{Mark, Record};
 use crate::characters::{key, typed};
 use crate::column::{Column, Holds};
+use crate::dialect::Dialect;
 use crate::fault::{Fault, Problem};
 use crate::footer::has_values;
 use crate::header::{ABSENT, Header};
@@ -37,6 +39,7 @@ const LONGEST_TOTAL: usize = 30;
 #[derive(Debug)]
 pub(crate) struct Head {
     pub(crate) columns: &'static [Column],
+    pub(crate) dialect: Option<Rc<Dialect>>,
     pub(crate) header: Header,
     pub(crate) sheet: Option<String>,
     pub(crate) commas: Commas,
@@ -155,6 +158,8 @@ impl Head {
             let joined = self.join_date(record, &column.holds, of_row)?;
             cells.has_joined_date |= joined.is_some();
             let cell = joined.as_deref().unwrap_or_else(|| record.cell(of_row));
+            let rewritten = self.dialect.as_ref().and_then(|of| of.rewrite(column, cell));
+            let cell = rewritten.as_deref().unwrap_or(cell);
             let spelled = check_marks(record, of_row, &column.holds)
                 .and_then(|()| self.normalize_cell(&column.holds, cell, &mut cells.text));
             // If this is a row of totals, report that fact instead of an error about its empty or

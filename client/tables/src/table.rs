@@ -4,17 +4,22 @@ use std::io::{Cursor, Read};
 
 use crate::cells::Record;
 use crate::column::Column;
+use crate::dialect::SummaryFinder;
+use crate::export::{Margins, TextRow};
 use crate::fault::{Fault, Problem, shortened};
 use crate::footer::is_footer;
+use crate::header::{ABSENT, Search};
 use crate::lines::Lines;
 use crate::note::Note;
 use crate::row::{Head, NormalizedCells, Rounded, Row};
 use crate::{text_file, units, workbook};
 
 /// The magic bytes of a zip file, and therefore of an xlsx workbook.
-const ZIP: &[u8] = b"PK\x03\x04";
+pub(crate) const ZIP: &[u8] = b"PK\x03\x04";
 /// The magic bytes of an xls workbook or a password-protected xlsx workbook.
-const COMPOUND: &[u8] = b"\xd0\xcf\x11\xe0";
+pub(crate) const COMPOUND: &[u8] = b"\xd0\xcf\x11\xe0";
+/// Maximum number of rows of totals in an export.
+const SUMMARY_LIMIT: usize = 20_000;
 
 /// The parsed content of a file.
 #[derive(Debug)]
@@ -34,6 +39,7 @@ pub struct Table<T> {
 pub(crate) struct Origin {
     pub(crate) sheet: Option<String>,
     pub(crate) notes: Vec<Note>,
+    pub(crate) margins: Margins,
 }
 
 /// The callback that processes each row.
@@ -46,16 +52,24 @@ pub(crate) type Take<'t> = &'t mut dyn FnMut(&Row<'_>) -> Result<(), Fault>;
 pub fn read<T>(
     mut input: impl Read,
     columns: &'static [Column],
-    mut row: impl FnMut(&Row<'_>) -> Result<T, Fault>,
+    row: impl FnMut(&Row<'_>) -> Result<T, Fault>,
 ) -> Result<Table<T>, Fault> {
+    collect(row, |take| read_any(&mut input, columns, take)).map(|(table, _)| table)
+}
+
+/// Converts each row that `read` produces with `row`, and stores the results.
+pub(crate) fn collect<T>(
+    mut row: impl FnMut(&Row<'_>) -> Result<T, Fault>,
+    read: impl FnOnce(Take<'_>) -> Result<Origin, Fault>,
+) -> Result<(Table<T>, Margins), Fault> {
     let (mut rows, mut lines) = (Vec::new(), Lines::default());
     let mut take = |of: &Row<'_>| {
         rows.push(row(of)?);
         lines.push(of.line());
         Ok(())
     };
-    let Origin { sheet, notes } = read_any(&mut input, columns, &mut take)?;
-    Ok(Table { rows, lines, sheet, notes })
+    let Origin { sheet, notes, margins } = read(&mut take)?;
+    Ok((Table { rows, lines, sheet, notes }, margins))
 }
 
 fn read_any(
@@ -68,23 +82,29 @@ fn read_any(
     let kind = start.clone();
     let mut whole = Cursor::new(start).chain(input);
     match kind.as_slice() {
-        ZIP => workbook::read(&mut whole, columns, take),
+        ZIP => workbook::read(&mut whole, Search::new(columns), take),
         COMPOUND => Err(Fault::of_file(Problem::OldWorkbook)),
-        _ => text_file::read(&mut whole, columns, take),
+        _ => text_file::read(&mut whole, Search::new(columns), take),
     }
 }
 
-/// Passes each non-blank row below the header to `take`, except signatures, remarks and units.
+/// Passes each non-blank row below the header to `take`, except signatures, remarks, units and
+/// the summaries of an export.
 pub(crate) fn read_rows(
     head: &Head,
     mut next: impl FnMut(&mut Record) -> Result<bool, Fault>,
     take: Take<'_>,
-) -> Result<Vec<Note>, Fault> {
+) -> Result<Origin, Fault> {
     let (mut record, mut cells) = (Record::default(), NormalizedCells::default());
     let (mut notes, mut is_in_footer) = (Vec::new(), false);
-    let mut unnamed = None;
+    let (mut unnamed, mut finder, mut summaries) = (None, SummaryFinder::new(head), Vec::new());
     while next(&mut record)? {
         if record.is_blank() {
+            continue;
+        }
+        if finder.is_summary(head, &record) {
+            check_summary(head, &record, summaries.len())?;
+            summaries.push(TextRow::of(&record));
             continue;
         }
         is_in_footer = is_footer(head, &record, is_in_footer);
@@ -110,7 +130,22 @@ pub(crate) fn read_rows(
     if let Rounded::Perhaps(note) = cells.rounded {
         notes.push(note);
     }
-    Ok(notes)
+    let places = head.columns.iter().zip(&head.header.places).filter(|(_, at)| **at != ABSENT);
+    let places = places.map(|(column, place)| (column.name, *place)).collect();
+    let (titles, headings) = (head.header.titles.clone(), head.header.headings.clone());
+    let margins = Margins { titles, summaries, headings, places };
+    Ok(Origin { sheet: head.sheet.clone(), notes, margins })
+}
+
+/// Refuses a summary that mentions another unit, or that follows too many `earlier` summaries.
+fn check_summary(head: &Head, record: &Record, earlier: usize) -> Result<(), Fault> {
+    let text = record.text();
+    let too_many = (earlier == SUMMARY_LIMIT).then(|| Problem::Unusable {
+        why: format!("a table can have at most {SUMMARY_LIMIT} rows of totals"),
+        remedy: "export fewer rows".to_owned(),
+    });
+    let problem = too_many.or_else(|| units::refused_in_remark(&text, head.columns));
+    problem.map_or(Ok(()), |problem| Err(head.in_row(record, problem).finding(&text)))
 }
 
 /// Notes the first cell that has no heading. Refuses a unit in such a cell, as in `85,万吨`.

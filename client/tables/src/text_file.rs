@@ -3,11 +3,12 @@
 use std::io::Read;
 
 use crate::cells::{Cut, Record, RowParseError, cut, line_ends};
-use crate::column::Column;
+use crate::dialect::SummaryFinder;
 use crate::encoding::Text;
+use crate::export::TextRow;
 use crate::fault::{Fault, Problem};
 use crate::footer::is_footer;
-use crate::header::{Header, Search};
+use crate::header::{Header, ROWS_ABOVE, Search};
 use crate::numbers::Commas;
 use crate::row::Head;
 use crate::table::{Origin, Take, read_rows};
@@ -21,28 +22,53 @@ const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
 /// Reads the table of a text file.
 pub(crate) fn read(
     input: &mut dyn Read,
-    columns: &'static [Column],
+    mut search: Search,
     take: Take<'_>,
 ) -> Result<Origin, Fault> {
     let mut rows = Rows::new(input);
-    let header = rows.header(columns)?;
+    let Some(header) = rows.header(&mut search)? else { return Err(search.failed()) };
     let commas = match rows.separator {
         b';' => Commas::BeforeDecimals,
         _ => Commas::BetweenThousands,
     };
-    let head = Head { columns, header, sheet: None, commas, days: None };
+    let head = search.head(header, commas, None);
+    let mut finder = SummaryFinder::new(&head);
     let next = |record: &mut Record| match rows.cut(record) {
         Ok(None) => Ok(false),
         Ok(Some(cut)) => {
             rows.pass(cut);
-            // A signature or a remark may have any number of cells.
+            // A summary, a signature or a remark may have any number of cells.
+            if finder.is_summary(&head, record) {
+                return Ok(true);
+            }
             check_width(&head, rows.separator, cut, record)
                 .or_else(|fault| is_footer(&head, record, false).then_some(()).ok_or(fault))?;
             Ok(true)
         }
         Err(fault) => Err(fault.in_column(&head)),
     };
-    Ok(Origin { sheet: None, notes: read_rows(&head, next, take)? })
+    read_rows(&head, next, take)
+}
+
+/// Returns each of the first lines, split at each separator in turn.
+pub(crate) fn first_rows(input: &mut dyn Read) -> Vec<TextRow> {
+    let (mut rows, mut record, mut found) = (Rows::new(input), Record::default(), Vec::new());
+    for _ in 0..ROWS_ABOVE {
+        let mut row = None;
+        for separator in SEPARATORS {
+            rows.separator = separator;
+            match rows.cut(&mut record) {
+                Ok(None) | Err(NoRow::Other(_)) => return found,
+                Ok(Some(cut)) => {
+                    found.push(TextRow::of(&record));
+                    row.get_or_insert(cut);
+                }
+                Err(NoRow::Faulty(..)) => {}
+            }
+        }
+        rows.pass(row.unwrap_or_else(|| rows.first_line()));
+    }
+    found
 }
 
 /// A cursor over the rows of a text file.
@@ -92,18 +118,18 @@ impl<'r> Rows<'r> {
     }
 
     /// Finds the header and moves the cursor past it.
-    fn header(&mut self, columns: &'static [Column]) -> Result<Header, Fault> {
-        let (mut search, mut record) = (Search::new(columns), Record::default());
+    fn header(&mut self, search: &mut Search) -> Result<Option<Header>, Fault> {
+        let mut record = Record::default();
         while search.goes_on() {
             let mut row = None;
             for separator in SEPARATORS {
-                self.separator = separator;
+                (self.separator, search.separator) = (separator, separator);
                 match self.cut(&mut record) {
-                    Ok(None) => return Err(search.failed()),
+                    Ok(None) => return Ok(None),
                     Ok(Some(cut)) => {
                         if let Some(header) = search.look(&record)? {
                             self.pass(cut);
-                            return Ok(header);
+                            return Ok(Some(header));
                         }
                         row.get_or_insert(cut);
                     }
@@ -116,7 +142,7 @@ impl<'r> Rows<'r> {
             search.record_unit(self.text[self.at..self.at + row.bytes].trim(), self.line);
             self.pass(row);
         }
-        Err(search.failed())
+        Ok(None)
     }
 
     /// Parses the next row without advancing the cursor. Returns `None` after the last row.

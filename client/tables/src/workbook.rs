@@ -15,11 +15,12 @@ use calamine::{Reader as _, SheetType, SheetVisible, Style, Xlsx, XlsxError};
 pub(crate) use self::formats::Misleading;
 use self::layout::Parts;
 use self::rows::Rows;
+pub(crate) use self::rows::text as cell_text;
 use crate::cells::Record;
-use crate::column::Column;
+use crate::export::TextRow;
 use crate::fault::{Fault, Problem};
 use crate::footer::is_footer;
-use crate::header::Search;
+use crate::header::{ROWS_ABOVE, Search};
 use crate::moments::DayCount;
 use crate::note::Note;
 use crate::numbers::Commas;
@@ -29,19 +30,20 @@ use crate::unpacked::{self, MAX_FILE_BYTES, MAX_UNPACKED_BYTES};
 
 /// The built-in number formats that show the currency of the user's own computer.
 const LOCAL_CURRENCY_FORMATS: [u32; 6] = [5, 6, 7, 8, 42, 44];
+/// The number of sheets whose first rows are used to choose a dialect.
+const FIRST_SHEETS: usize = 10;
 
-/// An open workbook, and the columns of the table to find in it.
+/// An open workbook.
 struct Book<'f> {
     values: Xlsx<Cursor<&'f [u8]>>,
     parts: Parts<'f>,
-    columns: &'static [Column],
 }
 
 /// Reads the table from the only visible sheet that has rows below its header. Refuses the workbook
 /// if any other sheet may have rows of the table.
 pub(crate) fn read(
     input: &mut dyn Read,
-    columns: &'static [Column],
+    mut search: Search,
     take: Take<'_>,
 ) -> Result<Origin, Fault> {
     let mut bytes = Vec::new();
@@ -49,9 +51,7 @@ pub(crate) fn read(
     if bytes.len() as u64 > MAX_FILE_BYTES {
         return Err(Fault::of_file(Problem::LargeWorkbook));
     }
-    unpacked::check(&bytes, MAX_UNPACKED_BYTES)?;
-    let values = Xlsx::new(Cursor::new(bytes.as_slice())).map_err(broken)?;
-    let mut book = Book { values, parts: Parts::open(&bytes)?, columns };
+    let mut book = Book::open(&bytes)?;
     let all = book.values.sheets_metadata().iter().filter(|s| s.typ == SheetType::WorkSheet);
     let all: Vec<(String, bool)> =
         all.map(|sheet| (sheet.name.clone(), sheet.visible != SheetVisible::Visible)).collect();
@@ -59,37 +59,56 @@ pub(crate) fn read(
     for (sheet, is_hidden) in &all {
         if !is_hidden {
             visible.push(sheet.clone());
-        } else if book.has_table(sheet)? {
+        } else if book.has_table(sheet, &search)? {
             return Err(Fault::of_file(Problem::HiddenSheet).in_sheet(Some(sheet)));
         }
     }
-    let mut search = Search::new(columns);
-    for sheet in book.candidates(visible)? {
+    for sheet in book.candidates(visible, &search)? {
         let Some((head, mut rows)) = book.find_header(&sheet, &mut search)? else { continue };
-        let mut notes = read_rows(&head, |record| rows.next(record), take)?;
-        notes.extend(rows.notes(&head.header));
+        let mut origin = read_rows(&head, |record| rows.next(record), take)?;
+        origin.notes.extend(rows.notes(&head.header));
         drop(rows);
         for (other, is_hidden) in all.iter().filter(|(other, _)| *other != sheet) {
             other_sheet::check(&head, &mut book.rows(other)?, *is_hidden)
                 .map_err(|fault| fault.in_sheet(Some(other)))?;
         }
         if all.len() > 1 {
-            notes.insert(0, Note::OneSheet(sheet));
+            origin.notes.insert(0, Note::OneSheet(sheet));
         }
-        return Ok(Origin { sheet: head.sheet, notes });
+        return Ok(origin);
     }
     Err(search.failed())
 }
 
+/// Returns the first rows of the first sheets.
+pub(crate) fn first_rows(bytes: &[u8]) -> Result<Vec<TextRow>, Fault> {
+    let (mut book, mut record, mut found) = (Book::open(bytes)?, Record::default(), Vec::new());
+    let sheets = book.values.sheets_metadata().iter().filter(|s| s.typ == SheetType::WorkSheet);
+    let sheets: Vec<String> = sheets.take(FIRST_SHEETS).map(|sheet| sheet.name.clone()).collect();
+    for sheet in sheets {
+        let (mut rows, end) = (book.rows(&sheet)?, found.len() + ROWS_ABOVE);
+        while found.len() < end && rows.next(&mut record)? {
+            found.push(TextRow::of(&record));
+        }
+    }
+    Ok(found)
+}
+
 impl<'f> Book<'f> {
+    fn open(bytes: &'f [u8]) -> Result<Self, Fault> {
+        unpacked::check(bytes, MAX_UNPACKED_BYTES)?;
+        let values = Xlsx::new(Cursor::new(bytes)).map_err(broken)?;
+        Ok(Self { values, parts: Parts::open(bytes)? })
+    }
+
     /// Returns the sheet that has rows of the table, or all sheets if no sheet has such rows.
-    fn candidates(&mut self, sheets: Vec<String>) -> Result<Vec<String>, Fault> {
+    fn candidates(&mut self, sheets: Vec<String>, search: &Search) -> Result<Vec<String>, Fault> {
         if sheets.len() < 2 {
             return Ok(sheets);
         }
         let mut filled = Vec::new();
         for sheet in &sheets {
-            if self.has_table(sheet)? {
+            if self.has_table(sheet, search)? {
                 filled.push(sheet.clone());
             }
         }
@@ -100,8 +119,8 @@ impl<'f> Book<'f> {
         }
     }
 
-    fn has_table(&mut self, sheet: &str) -> Result<bool, Fault> {
-        let mut search = Search::new(self.columns);
+    fn has_table(&mut self, sheet: &str, search: &Search) -> Result<bool, Fault> {
+        let mut search = search.restarted();
         let (head, mut rows) = match self.find_header(sheet, &mut search) {
             Ok(Some(found)) => found,
             Ok(None) => return Ok(false),
@@ -143,15 +162,13 @@ impl<'f> Book<'f> {
         search: &mut Search,
     ) -> Result<Option<(Head, Rows<'_, 'f>)>, Fault> {
         let days = Some(DayCount { is_from_1904: self.values.has_1904_epoch() });
-        let columns = self.columns;
         let mut rows = self.rows(sheet)?;
         let mut record = Record::default();
         search.begin(sheet);
         while search.goes_on() && rows.next(&mut record)? {
             let Some(header) = search.look(&record)? else { continue };
-            let (sheet, commas) = (Some(sheet.to_owned()), Commas::BetweenThousands);
             rows.begin_values();
-            return Ok(Some((Head { columns, header, sheet, commas, days }, rows)));
+            return Ok(Some((search.head(header, Commas::BetweenThousands, days), rows)));
         }
         Ok(None)
     }

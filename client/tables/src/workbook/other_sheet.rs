@@ -18,7 +18,8 @@ const IDENTIFIER_LENGTH: usize = 18;
 
 /// Refuses a sheet that has a row which may belong to the table, or that declares another unit.
 pub(super) fn check(head: &Head, rows: &mut Rows<'_, '_>, is_hidden: bool) -> Result<(), Fault> {
-    let (search, mut record) = (Search::new(head.columns), Record::default());
+    let (search, mut record) =
+        (Search::in_dialect(head.columns, head.dialect.clone()), Record::default());
     // The cells below an incomplete header that identify a row or have an amount.
     let mut telling: Vec<usize> = Vec::new();
     while rows.next(&mut record)? {

@@ -196,7 +196,7 @@ fn shown(formula: &XlsxFormulaMetadata) -> String {
 }
 
 /// Formats a cell's value as it would appear in a text file.
-fn text(value: &DataRef<'_>) -> String {
+pub(crate) fn text(value: &DataRef<'_>) -> String {
     match value {
         DataRef::Empty => String::new(),
         DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => {

@@ -1,0 +1,82 @@
+//! Reads a table that another program exported, together with its titles and totals.
+
+use std::rc::Rc;
+
+use crate::cells::Record;
+use crate::column::Column;
+use crate::dialect::Dialect;
+use crate::fault::Fault;
+use crate::header::Search;
+use crate::numbers::{self, Commas};
+use crate::row::Row;
+use crate::table::{COMPOUND, Table, ZIP, collect};
+use crate::{text_file, workbook, xls};
+
+/// Maximum number of cells that are kept of a row outside the table.
+const CELL_LIMIT: usize = 256;
+
+/// A row whose cells are not interpreted.
+#[derive(Clone, Debug)]
+pub struct TextRow {
+    /// The line, starting at 1.
+    pub line: u64,
+    /// The cells as the file has them.
+    pub cells: Vec<String>,
+}
+
+impl TextRow {
+    pub(crate) fn of(record: &Record) -> Self {
+        let cells = record.cells().take(CELL_LIMIT).map(str::to_owned).collect();
+        Self { line: record.line, cells }
+    }
+}
+
+/// The rows of an export that are not rows of its table.
+#[derive(Debug, Default)]
+pub struct Margins {
+    /// The rows above the header.
+    pub titles: Vec<TextRow>,
+    /// The rows below the header that have one of the dialect's summary labels, or their figures.
+    pub summaries: Vec<TextRow>,
+    /// The header's cells.
+    pub headings: Vec<String>,
+    /// The name of each column that the file has, with the index of its cell.
+    pub places: Vec<(&'static str, usize)>,
+}
+
+/// Reads a table like [`read`](crate::read), but in a dialect. It also accepts an xls workbook.
+///
+/// # Errors
+/// Returns the first error, which comes either from reading the file or from the callback `row`.
+pub fn read_export<T>(
+    mut bytes: &[u8],
+    columns: &'static [Column],
+    dialect: &Dialect,
+    row: impl FnMut(&Row<'_>) -> Result<T, Fault>,
+) -> Result<(Table<T>, Margins), Fault> {
+    let search = Search::in_dialect(columns, Some(Rc::new(dialect.clone())));
+    collect(row, |take| match bytes.get(..ZIP.len()) {
+        Some(ZIP) => workbook::read(&mut bytes, search, take),
+        Some(COMPOUND) => xls::read(bytes, search, take),
+        _ => text_file::read(&mut bytes, search, take),
+    })
+}
+
+/// Returns the rows that may be a file's header, so that the caller can choose a dialect. A line of
+/// a text file is returned once for each separator. A damaged file gives fewer rows, or no rows.
+#[must_use]
+pub fn first_rows(mut bytes: &[u8]) -> Vec<TextRow> {
+    match bytes.get(..ZIP.len()) {
+        Some(ZIP) => workbook::first_rows(bytes).unwrap_or_default(),
+        Some(COMPOUND) => xls::first_rows(bytes).unwrap_or_default(),
+        _ => text_file::first_rows(&mut bytes),
+    }
+}
+
+/// Normalizes an amount in a [`TextRow`], so that `1,200.50` becomes `1200.50`. Returns `None` if
+/// the amount is ambiguous. Text that is not a number is returned unchanged.
+#[must_use]
+pub fn plain_amount(cell: &str) -> Option<String> {
+    let mut amount = String::new();
+    numbers::yuan(cell, Commas::BetweenThousands, &mut amount).ok().map(|()| amount)
+}
