@@ -1,6 +1,8 @@
-//! Reads ISO 20022 statements (camt.053) and notifications (camt.054), versions 02 and 08.
+//! Reads ISO 20022 statements (camt.053) and notifications (camt.054), from version 02 on.
 //!
-//! The versions differ in only a few paths, so one reader accepts the paths of both.
+//! The versions differ in only a few paths, so one reader accepts the paths of all of them.
+
+mod charges;
 
 use std::collections::HashMap;
 
@@ -28,11 +30,12 @@ pub(crate) fn read(root: &Element) -> Result<Vec<Statement>> {
     }
     let mut statements = Vec::new();
     for document in documents {
-        let (message, path) = match document.qualifier.strip_prefix(NAMESPACE_PREFIX) {
-            Some("camt.053.001.02" | "camt.053.001.08") => ("BkToCstmrStmt", "Stmt"),
-            Some("camt.054.001.02" | "camt.054.001.08") => ("BkToCstmrDbtCdtNtfctn", "Ntfctn"),
-            other => {
-                let kind = excerpt(other.unwrap_or(&document.name));
+        let kind = document.qualifier.strip_prefix(NAMESPACE_PREFIX);
+        let (message, path) = match kind.and_then(message_of) {
+            Some("camt.053") => ("BkToCstmrStmt", "Stmt"),
+            Some("camt.054") => ("BkToCstmrDbtCdtNtfctn", "Ntfctn"),
+            _ => {
+                let kind = excerpt(kind.unwrap_or(&document.name));
                 let cause = format!("{kind:?} is not a supported kind of statement");
                 return Err(document.position().refuse(cause, ASK_FOR_SUPPORTED_FORMAT));
             }
@@ -47,6 +50,14 @@ pub(crate) fn read(root: &Element) -> Result<Vec<Statement>> {
         }
     }
     Ok(statements)
+}
+
+/// Returns `camt.053` for `camt.053.001.04`. Version 01 is excluded, because it has another
+/// structure.
+fn message_of(kind: &str) -> Option<&str> {
+    let (message, version) = kind.split_once(".001.")?;
+    let is_number = version.len() == 2 && version.bytes().all(|byte| byte.is_ascii_digit());
+    (is_number && version >= "02").then_some(message)
 }
 
 /// Collects the `Document` elements at any depth, because banks may wrap them in an envelope that
@@ -191,7 +202,7 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
     let parts = transactions.into_iter().map(|transaction| part(&whole, element, transaction));
     let mut parts = parts.collect::<Result<Vec<_>>>()?;
     let sum: i64 = parts.iter().map(|part| part.fen).sum();
-    if sum != whole.fen {
+    if sum != whole.fen && !charges::apply(&whole, element, &mut parts)? {
         let [sum, total] = [sum, whole.fen].map(format_fen);
         let cause = format!("the transactions add up to {sum}, but the batch's total is {total}");
         return Err(whole.position.refuse(cause, ASK_FOR_NEW_FILE));

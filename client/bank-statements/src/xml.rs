@@ -23,7 +23,7 @@ pub(super) const ASK_FOR_NEW_FILE: &str = "ask the bank for a complete and corre
 /// The advice for a file in an unsupported format. It mentions spreadsheets because online banking
 /// often exports a web page with the extension `.xls`.
 pub(super) const ASK_FOR_SUPPORTED_FORMAT: &str = "ask the bank for camt.053 or camt.054 in \
-    version 02 or 08, without a DTD. If the file opens in a spreadsheet, save it there as xlsx";
+    version 02 or later, without a DTD. If the file opens in a spreadsheet, save it there as xlsx";
 
 /// An element. Only the attributes that a statement needs are retained.
 #[derive(Debug)]

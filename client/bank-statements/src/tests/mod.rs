@@ -1,10 +1,14 @@
 //! Tests of everything that an import does without a node.
 
+mod archive;
 mod camt;
+mod charges;
 mod continuity;
+mod layout;
 mod payee;
 mod plan;
 mod table;
+mod totals;
 
 use std::path::Path;
 
