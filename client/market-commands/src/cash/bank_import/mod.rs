@@ -35,12 +35,16 @@ use self::settlement::Instructions;
 
 #[derive(Debug, Args)]
 pub struct Import {
-    /// Statements of one bank, in any order: CSV, xlsx or camt XML.
+    /// Statements of one bank, in any order: CSV, xlsx, xls, camt XML or zip.
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Three-digit code of the bank that issued the statements. Default for a bank: its own code.
     #[arg(long)]
     bank: Option<u32>,
+    /// Layout of the tables: a built-in name, or a file from `bank layout`. Default: chosen by the
+    /// headings.
+    #[arg(long, value_name = "NAME_OR_FILE")]
+    layout: Option<PathBuf>,
     /// Leave out the entry with this bank reference. Repeatable.
     #[arg(long, value_name = "BANK_REFERENCE")]
     skip: Vec<String>,
@@ -59,8 +63,11 @@ pub struct Import {
 
 impl Import {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
-        let (mut statements, mut notes) =
-            registry_bank_statements::file::read_all(&self.files, REPORTER)?;
+        let (mut statements, mut notes) = registry_bank_statements::file::read_all(
+            &self.files,
+            self.layout.as_deref(),
+            REPORTER,
+        )?;
         registry_bank_statements::continuity::sort(&mut statements);
         self.tolerate(registry_bank_statements::continuity::gaps(&statements), &mut notes)?;
         let mut items = registry_bank_statements::plan::decide(&statements, &self.skip, REPORTER)?;
