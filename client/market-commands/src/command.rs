@@ -385,7 +385,7 @@ impl MarketCommand {
             | Self::Measure(MeasureCommand::List(_))
             | Self::Undertaking(UndertakingCommand::List(_))
             | Self::Insurer(InsurerCommand::Pledges(_))
-            | Self::Bank(BankCommand::List)
+            | Self::Bank(BankCommand::List | BankCommand::Layout(_))
             | Self::Cash(
                 CashCommand::Withdrawals(_)
                 | CashCommand::Reconciliation(_)
@@ -471,6 +471,7 @@ impl MarketCommand {
             | Self::Signing(SigningCommand::NewKey(_) | SigningCommand::LinkKey(_))
             | Self::GeneratePopulation(_)
             | Self::GenerateDay(_)
+            | Self::Bank(BankCommand::Layout(_))
             | Self::Template(_) => true,
             Self::Cash(CashCommand::Instructions(of)) => of.writes_a_file(),
             Self::Query(QueryCommand::Statement(of)) => of.writes_a_file(),

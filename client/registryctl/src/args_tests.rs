@@ -95,6 +95,8 @@ const LINES: &[&str] = &[
     "bank open --bank 102 --name ICBC",
     "bank list",
     "bank import a.csv b.xml --bank 102 --skip R1 --accept-gap --dry-run",
+    "bank import a.xls --layout our-bank.toml",
+    "bank layout general --out our-bank.toml",
     "cash deposit --account 1 --bank 102 --amount 12.50",
     "cash deposit --account 1 --bank 102 --amount -1 --request-id a.b_c:d-e",
     "cash withdraw --account 1 --bank 102 --amount 12.50",

@@ -15,6 +15,7 @@ use registry_presentation::views::stamp;
 
 use super::bank_date::BankDate;
 use super::bank_import::Import;
+use super::bank_layout::WriteLayout;
 use super::flows::{
     Confirm, Fee, PayOut, Reconciliation, Reject, Report, ReserveCommand, ReturnTonnes,
     SuspenseCommand, Withdraw, Withdrawals, note_missing,
@@ -38,8 +39,8 @@ pub enum BankCommand {
     List,
     /// Book the incoming payments of bank statements (bank, registry).
     ///
-    /// A statement is a table (CSV or xlsx) or an ISO 20022 message (camt.053 or camt.054, version
-    /// 02 or 08). All files are checked before anything is booked.
+    /// A statement is a table (CSV, xlsx or xls) or an ISO 20022 message (camt.053 or camt.054,
+    /// version 02 or later). All files are checked before anything is booked.
     ///
     /// A payment that names exactly one registry account becomes a deposit. Other payments go to
     /// suspense, where they wait until their owner is identified. Each payment is booked only once
@@ -49,6 +50,8 @@ pub enum BankCommand {
     /// not booked. The exit code is then 3. If the bank itself runs the import, the command also
     /// reports the closing balance to the registry.
     Import(Import),
+    /// Write out a layout of bank statements, to adjust it for `bank import --layout`.
+    Layout(WriteLayout),
 }
 
 #[derive(Debug, Args)]
@@ -165,6 +168,7 @@ impl BankCommand {
             Self::Open(open) => open.run(global).await,
             Self::List => list(global).await,
             Self::Import(import) => import.run(global).await,
+            Self::Layout(layout) => layout.run(),
         }
     }
 }
