@@ -201,7 +201,7 @@ topic! { strict:
     a_fee_needs_another_person
     a_missing_calendar_raises_an_alarm_in_december
     a_public_screen_does_not_see_a_surrender
-    basic_controls_are_a_warning
+    basic_controls_are_explained
     cover_is_limited_and_secured
     one_document_issues_only_once
     only_the_bank_books_money

@@ -34,7 +34,9 @@ impl Model {
         let held = |model: &Self| model.banks.get(&bank).map_or(0, |_| model.must_hold(bank));
         let before = held(self);
         let receipt = self.decide(actor, booking)?;
-        self.note_closing_event(None);
+        if day < today || !at_bank.account.is_empty() {
+            self.note_closing_event(None);
+        }
         let amount = held(self) - before;
         let balances = &mut self.controls.balances;
         let later = balances.partition_point(|(ended, _)| *ended <= day);

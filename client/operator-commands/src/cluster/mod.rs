@@ -128,7 +128,11 @@ enum Controls {
     Strict,
 }
 
-fn controls_name(is_strict: bool) -> &'static str {
+/// Explains the default controls to an operator.
+pub(crate) const BASIC_CONTROLS: &str = "the controls are `basic`, so one officer alone can book a deposit and thereby create money. \
+     Before the registry holds real money, have two officers run `parameter set controls strict`";
+
+pub(crate) fn controls_name(is_strict: bool) -> &'static str {
     if is_strict { "strict" } else { "basic" }
 }
 
@@ -181,12 +185,7 @@ impl Bootstrap {
             return Ok(page);
         }
         if !strict_controls {
-            return Ok(page.note(
-                "the controls are `basic`, so one officer alone can book a deposit and thereby \
-                 create money. Before the registry holds real money, have two officers run \
-                 `parameter set controls strict`"
-                    .to_owned(),
-            ));
+            return Ok(page.note(BASIC_CONTROLS.to_owned()));
         }
         Ok(page.with_alarm(Alarm {
             text: "the cluster is formed, but strict controls are not in force".to_owned(),

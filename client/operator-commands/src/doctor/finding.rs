@@ -102,9 +102,6 @@ codes! {
     NoOverride "NO_OVERRIDE" Error "follow `registryctl runbook sealed-override`";
     OverrideInvalid "OVERRIDE_INVALID" Error "follow `registryctl runbook sealed-override`";
     OverrideNotChecked "OVERRIDE_NOT_CHECKED" NotChecked "give the file with --override";
-    BasicControls "BASIC_CONTROLS" Warning
-        "before the registry holds real money, have two officers run `registryctl parameter set \
-         controls strict`";
     BackupOld "BACKUP_OLD" Warning "schedule `registryctl backup create` to run every day";
     NoArchive "NO_ARCHIVE" Warning "run `registryctl backup follow` as a service";
     NoVerifiedBackup "NO_VERIFIED_BACKUP" Warning

@@ -27,6 +27,7 @@ use registry_support::errors::Alarm;
 pub(crate) use self::bundle::SupportBundle;
 use self::finding::{Findings, Severity};
 use self::survey::Survey;
+use crate::cluster;
 
 const DEFAULT_MAX_FSYNC_MS: u64 = 20;
 
@@ -90,13 +91,26 @@ impl Doctor {
             Some(Severity::NotChecked) => ("incomplete", self.strict),
             None => ("healthy", false),
         };
-        let page = Page::default()
+        let newest = survey.newest().filter(|_| survey.is_bootstrapped());
+        let is_strict = newest.map(|status| status.strict_controls);
+        let controls = Record::default().with("controls", is_strict.map(cluster::controls_name));
+        let mut page = Page::default()
             .with_headline(say!("errors {errors}, warnings {warnings}, not checked {unchecked}"))
-            .one(Record::default().with_detail("result", result).and(precautions))
+            .one(
+                Record::default()
+                    .with_detail("result", result)
+                    .and(precautions)
+                    .followed_by(controls),
+            )
             .many("nodes", nodes)
             .many("links", links)
             .many("city_loss", cities)
             .told("findings", findings.into_records());
+        // This is not a finding, because `--strict` would then fail on a registry that has chosen
+        // basic controls.
+        if is_strict == Some(false) {
+            page = page.note(cluster::BASIC_CONTROLS.to_owned());
+        }
         match fails {
             true => page.with_alarm(Alarm {
                 text: "the cluster needs attention".to_owned(),

@@ -1,5 +1,4 @@
-//! Checks the financial controls, and the age of the last backup, the last verified backup and the
-//! last drill.
+//! Checks the age of the last backup, the last verified backup and the last drill.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -46,7 +45,7 @@ impl LastTime {
     }
 }
 
-/// Adds the findings about the controls, backups and drills, and returns the times of the last two.
+/// Adds the findings about backups and drills, and returns their times.
 pub(super) fn check(survey: &Survey, reports: Option<&Path>, findings: &mut Findings) -> Record {
     let members = survey.members();
     let now_ms = survey.newest().map_or(0, |status| status.clock_ms);
@@ -55,10 +54,6 @@ pub(super) fn check(survey: &Survey, reports: Option<&Path>, findings: &mut Find
     let verified = LastTime::read(&members, "registry_verified_backup_age_seconds");
     let mut drills = Vec::new();
     if survey.is_bootstrapped() {
-        if survey.newest().is_some_and(|status| !status.strict_controls) {
-            let cause = "the controls are `basic`, so one officer alone can create money";
-            findings.add(Code::BasicControls.because(cause));
-        }
         check_backups(backup, archive, verified, findings);
         if let Some(found) = read_drills(&members, reports, findings) {
             check_drills(&found, now_ms, findings);

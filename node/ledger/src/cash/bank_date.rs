@@ -54,6 +54,10 @@ impl Ledger {
         let balance = |ledger: &Self| ledger.cash.banks.get(bank).map_or(Fen(0), |it| it.balance());
         let before = balance(self);
         let receipt = self.execute_command(entry, booking)?;
+        // The booking's own event already has today's date.
+        if age_days == 0 && account.is_empty() {
+            return Ok(receipt);
+        }
 
         // Cannot overflow: the difference is the amount that was just booked.
         let amount = balance(self).checked_sub(before).unwrap_or_default();

@@ -5,6 +5,7 @@
 //! booking from the journal to the rejection.
 
 use registry_ledger::amount::{format_yuan, parse_yuan};
+use registry_ledger::calendar::beijing_date;
 use registry_ledger::history::Source as _;
 use registry_ledger::journal::{CashControl, CashEvent, EventKind, Posting};
 use registry_ledger::{AccountId, BankReference, BookedAs, Date, Fen, Ledger, Reason};
@@ -33,6 +34,7 @@ struct EarlierBooking {
     amount: Fen,
     account: Option<AccountId>,
     bank_date: Option<Date>,
+    booked_on: Option<Date>,
 }
 
 impl IncomingPayment {
@@ -81,24 +83,36 @@ impl IncomingPayment {
             BookedAs::Account { account } => Some(account),
             BookedAs::Suspense { .. } | BookedAs::Reserve {} => None,
         };
-        Some(EarlierBooking { event: payment.event, amount: amount?, account, bank_date })
+        let booked_on = beijing_date(payment.booked_at);
+        Some(EarlierBooking {
+            event: payment.event,
+            amount: amount?,
+            account,
+            bank_date,
+            booked_on,
+        })
     }
 
-    /// Returns the metadata that describes the earlier booking. An account or a date counts as a
-    /// difference only if both bookings state it.
+    /// Returns the metadata that describes the earlier booking. An account counts as a difference
+    /// only if both bookings state it.
     fn compare(&self, earlier: &EarlierBooking) -> Vec<(&'static str, String)> {
         let account = earlier.account.map(|account| u64::from(account.0));
-        let date = earlier.bank_date.map(|date| date.to_string());
-        let own_date = self.bank_entry.as_ref().map(|entry| &entry.date);
+        let own_date =
+            self.bank_entry.as_ref().and_then(|entry| fields::date(&entry.date, "").ok());
+        let is_other_date = own_date.is_some_and(|own| match earlier.bank_date {
+            Some(date) => own != date,
+            // A payment cannot have been booked before it arrived.
+            None => Some(own) > earlier.booked_on,
+        });
         let differs = parse_yuan(&self.amount_yuan, "") != Ok(earlier.amount)
             || account.zip(self.account_id).is_some_and(|(one, other)| one != other)
-            || date.as_ref().zip(own_date).is_some_and(|(one, other)| one != other);
+            || is_other_date;
         let mut metadata = vec![
             ("payment_differs", differs.to_string()),
             ("earlier_event", earlier.event.to_string()),
             ("earlier_amount_yuan", format_yuan(earlier.amount)),
         ];
-        metadata.extend(date.map(|date| ("earlier_bank_date", date)));
+        metadata.extend(earlier.bank_date.map(|date| ("earlier_bank_date", date.to_string())));
         metadata
     }
 }

@@ -35,7 +35,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("bank import", "Deposit", "Import a bank statement")
         .inputs(&[
             ANY_BANK,
-            input("files", "Statements").hint("One or more files: CSV, xlsx or camt XML."),
+            input("files", "Statements").hint("One or more files: CSV, Excel, camt XML or zip."),
+            input("layout", "Layout file").hint("Needed only if the table's headings are not recognised."),
             input("skip", "Bank references to leave out").hint("Separate several with commas."),
             input("accept-gap", "Import even if the opening balance does not continue the last statement"),
             input("new-account", "The bank has moved the settlement money to this account"),

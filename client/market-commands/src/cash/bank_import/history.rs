@@ -40,6 +40,13 @@ struct Booking {
     is_reversed: bool,
 }
 
+impl Booking {
+    /// Returns the latest date that the payment can have in the bank's books.
+    fn latest_date(&self) -> Date {
+        self.bank_date.unwrap_or(self.date)
+    }
+}
+
 /// The part of a bank's history that concerns one import.
 pub(super) struct History {
     reads: ReadClient,
@@ -215,15 +222,13 @@ impl History {
         };
         // The books agreed with the bank after the earlier payments and before this one, which
         // proves that this is another payment.
-        let is_before = |booking: &Booking| {
-            let dates = booking.bank_date.zip(self.agreed);
-            dates.is_some_and(|(booked, agreed)| booked <= agreed && agreed < entry.date)
-        };
+        let agreed = self.agreed.filter(|agreed| *agreed < entry.date);
+        let is_before = |booking: &Booking| Some(booking.latest_date()) <= agreed;
         if let Some(reference) = dated_reference(entry).filter(|_| earlier.iter().all(is_before)) {
             item.dated_reference = Some(reference);
             return false;
         }
-        let of_same_date = earlier.iter().rfind(|booking| booking.bank_date == Some(entry.date));
+        let of_same_date = earlier.iter().rfind(|booking| booking.latest_date() == entry.date);
         let Some(booking) = of_same_date.or(earlier.last()) else { return false };
         let is_other_date =
             booking.bank_date.map_or(booking.date < entry.date, |date| date != entry.date);

@@ -57,7 +57,7 @@ pub enum DayCommand {
     ///
     /// For a disputed day, the amounts are computed from the trades as they are now.
     Clearing(QueryDate),
-    /// List the trades in which a file and the registry differ (registry, exchange, auditor).
+    /// Compare a file with the trades of a day (registry, exchange, auditor).
     ///
     /// Nothing is sent. The exit code is 1 if any trade differs.
     Compare(differences::Compare),
