@@ -5,6 +5,7 @@ topic! { accounts:
     a_bank_sees_obligations_only_with_consent
     a_former_name_stays_in_the_journal
     a_merged_account_is_closed
+    a_wrong_registration_or_issuance_changes_nothing
     persons_are_admitted_by_a_parameter
     rules_8_bring_limits_and_a_second_officer
     the_exchange_restricts_an_account
@@ -33,6 +34,7 @@ topic! { cash:
     a_conflict_is_told_from_a_repetition
     a_payment_counts_from_the_banks_date
     a_payment_is_booked_once
+    a_wrong_deposit_changes_nothing
     an_officer_corrects_a_reported_balance
     control_accounts_record_money_outside_trades
     only_the_bank_answers_a_withdrawal
@@ -120,6 +122,7 @@ topic! { inbox:
 topic! { inclusive:
     a_platform_sees_only_its_own_persons
     a_voucher_is_redeemed_once_or_expires
+    a_wrong_quota_or_voucher_changes_nothing
 }
 
 topic! { locks:
@@ -130,6 +133,7 @@ topic! { locks:
 
 topic! { maker_checker:
     a_proposal_states_its_effects
+    a_wrong_decision_changes_nothing
 }
 
 topic! { offsets:
@@ -190,8 +194,11 @@ topic! { settlement:
     a_disputed_day_receives_an_omitted_trade
     a_disputed_day_takes_no_trade_under_rules_15
     a_mistyped_hash_disputes_nothing
+    a_wrong_chunk_changes_nothing
     a_wrong_file_disputes_a_day_only_on_request
     a_wrong_file_does_not_close_a_day
+    a_wrong_step_of_a_day_changes_nothing
+    a_wrong_trade_changes_nothing
     auctions_and_defaults_are_settled_charged_and_carried_over
     auctions_and_defaults_are_settled_in_an_upgraded_market
     auctions_and_defaults_are_settled_under_rules_9

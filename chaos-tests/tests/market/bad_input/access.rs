@@ -3,12 +3,9 @@
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::Cluster;
-use registry_chaos_tests::market::{self, open_day};
 use registry_client::proto::cluster_service_client::ClusterServiceClient;
-use registry_client::proto::{
-    Consistency, GetStatusRequest, ListAccountsRequest, OpenBankRequest, SettleTradeRequest,
-};
-use registry_client::{ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, pki};
+use registry_client::proto::{GetStatusRequest, SettleTradeRequest};
+use registry_client::{ExchangeClient, Identity, OperatorClient, SERVER_NAME, pki};
 use tonic::Status;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use tonic_types::StatusExt as _;
@@ -24,25 +21,6 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
 }
 
 async fn wrong_roles(bench: &mut Bench) -> anyhow::Result<()> {
-    let deposit = market::deposit("", 1, "1.00");
-    let bank =
-        OpenBankRequest { bank_id: 310, name: "Another bank".to_owned(), ..Default::default() };
-    for user in ["exchange-sh", "operator-1", "auditor-1", "bank-102"] {
-        let registry = RegistryClient::new(bench.cluster.connect_as(user)?);
-        bench
-            .refusals
-            .denied(&format!("deposit as {user}"), registry.deposit(deposit.clone()).await, DENIED)
-            .await;
-        bench
-            .refusals
-            .denied(&format!("bank as {user}"), registry.open_bank(bank.clone()).await, DENIED)
-            .await;
-        let day = open_day("2021-12-17");
-        bench
-            .refusals
-            .denied(&format!("day as {user}"), registry.open_day(day).await, DENIED)
-            .await;
-    }
     for user in ["registry-officer-1", "operator-1", "auditor-1", "bank-102"] {
         let exchange = ExchangeClient::new(bench.cluster.connect_as(user)?);
         let request: SettleTradeRequest = immediate("", trade(900));
@@ -50,13 +28,6 @@ async fn wrong_roles(bench: &mut Bench) -> anyhow::Result<()> {
             .refusals
             .denied(&format!("trade as {user}"), exchange.settle_trade(request).await, DENIED)
             .await;
-    }
-    for user in ["exchange-sh", "bank-102"] {
-        let registry = RegistryClient::new(bench.cluster.connect_as(user)?);
-        let request =
-            ListAccountsRequest { consistency: Consistency::StaleOk.into(), ..Default::default() };
-        let outcome = registry.reads().list_accounts(request).await;
-        bench.refusals.denied(&format!("all accounts as {user}"), outcome, DENIED).await;
     }
     let operator = OperatorClient::new(bench.cluster.connect_as("registry-officer-1")?);
     bench.refusals.denied("bootstrap as an officer", operator.bootstrap("").await, DENIED).await;

@@ -12,13 +12,12 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest, OpenDayRequest,
-    RaiseObjectionRequest, RepayReserveRequest, ReportBalanceRequest, RequestWithdrawalRequest,
-    ReserveUse, ResolveObjectionRequest, ReturnSuspenseRequest, Trade,
+    DayRequest, DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest,
+    OpenDayRequest, RaiseObjectionRequest, RepayReserveRequest, ReportBalanceRequest,
+    RequestWithdrawalRequest, ReserveUse, ResolveObjectionRequest, ReturnSuspenseRequest, Trade,
 };
 use tonic::Code::{FailedPrecondition, NotFound};
 
-use super::days::day;
 use super::{Bench, DATE, Refused, trade};
 use crate::refusal::Refusals;
 
@@ -37,6 +36,10 @@ const OPEN_WITHDRAWALS: usize = 20;
 
 const fn precondition(reason: &'static str, field: &'static str) -> Refused {
     (FailedPrecondition, reason, field)
+}
+
+fn day(date: &str) -> DayRequest {
+    DayRequest { date: date.to_owned(), ..Default::default() }
 }
 
 fn held(date: &str, number: u64) -> HeldTradesRequest {

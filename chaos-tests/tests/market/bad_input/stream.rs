@@ -5,7 +5,7 @@ use registry_client::proto::settlement_service_client::SettlementServiceClient;
 use registry_client::proto::{SubmitManifestRequest, SubmitTradesRequest, Trade, TradeKind};
 use registry_client::{ClientError, SubmitOptions, SubmitReport};
 use tonic::Code;
-use tonic::Code::{AlreadyExists, FailedPrecondition, InvalidArgument, NotFound, OutOfRange};
+use tonic::Code::{AlreadyExists, FailedPrecondition, InvalidArgument, OutOfRange};
 
 use super::access::channel;
 use super::{Bench, DATE, trade};
@@ -16,14 +16,12 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
     manifests(bench).await
 }
 
-async fn submit(
+async fn submit_second_chunk(
     bench: &Bench,
-    date: &str,
-    number: u32,
     trades: Vec<Trade>,
 ) -> Result<SubmitReport, ClientError> {
-    let options = SubmitOptions { first_chunk: number, ..Default::default() };
-    bench.exchange.submit_trades(date, [trades], &options, |_| {}).await
+    let options = SubmitOptions { first_chunk: 2, ..Default::default() };
+    bench.exchange.submit_trades(DATE, [trades], &options, |_| {}).await
 }
 
 fn changed(number: u64, change: impl Fn(&mut Trade)) -> Trade {
@@ -40,105 +38,15 @@ fn vast(number: u64) -> Trade {
 }
 
 async fn chunks(bench: &mut Bench) {
-    type Row = (&'static str, &'static str, u32, Vec<Trade>, (Code, &'static str, &'static str));
+    type Row = (&'static str, Vec<Trade>, (Code, &'static str, &'static str));
     let rows: Vec<Row> = vec![
         (
-            "a gap",
-            DATE,
-            3,
-            vec![trade(201)],
-            (FailedPrecondition, "CHUNK_GAP", "chunk.chunk_number"),
-        ),
-        (
-            "a used number",
-            DATE,
-            1,
-            vec![trade(201)],
-            (AlreadyExists, "CHUNK_CONFLICT", "chunk.chunk_number"),
-        ),
-        ("no trades", DATE, 2, vec![], (InvalidArgument, "FIELD_MISSING", "chunk.trades")),
-        (
-            "8,193 trades",
-            DATE,
-            2,
-            (201..8_394).map(trade).collect(),
-            (InvalidArgument, "TOO_LONG", "chunk.trades"),
-        ),
-        ("no day", "", 2, vec![trade(201)], (InvalidArgument, "FIELD_MISSING", "chunk.date")),
-        (
-            "no such date",
-            "2021-13-01",
-            2,
-            vec![trade(201)],
-            (InvalidArgument, "BAD_DATE", "chunk.date"),
-        ),
-        (
-            "a day not opened",
-            "2021-12-17",
-            1,
-            vec![trade(201)],
-            (NotFound, "UNKNOWN_DAY", "chunk.date"),
-        ),
-        (
-            "half a tick in the second trade",
-            DATE,
-            2,
-            vec![trade(201), changed(202, |t| t.price_yuan = "43.005".into())],
-            (InvalidArgument, "TICK", "chunk.trades[1].price_yuan"),
-        ),
-        (
-            "an unknown account in the third trade",
-            DATE,
-            2,
-            vec![trade(201), trade(202), changed(203, |t| t.buyer_account = 99)],
-            (NotFound, "UNKNOWN_ACCOUNT", "chunk.trades[2].buyer_account"),
-        ),
-        (
-            "another vintage",
-            DATE,
-            2,
-            vec![changed(201, |t| t.instrument = "CEA-2021".into())],
-            (NotFound, "WRONG_INSTRUMENT", "chunk.trades[0].instrument"),
-        ),
-        (
-            "a self-trade",
-            DATE,
-            2,
-            vec![changed(201, |t| t.buyer_account = t.seller_account)],
-            (InvalidArgument, "SELF_TRADE", "chunk.trades[0].seller_account"),
-        ),
-        (
-            "a price over the limit",
-            DATE,
-            2,
-            vec![trade(201), changed(202, |t| t.price_yuan = "47.38".into())],
-            (FailedPrecondition, "PRICE_LIMIT", "chunk.trades[1].price_yuan"),
-        ),
-        (
-            "an earlier chunk's trade number with other content",
-            DATE,
-            2,
-            vec![changed(101, |t| t.quantity_tco2e = 11)],
-            (AlreadyExists, "TRADE_CONFLICT", "chunk.trades[0].trade_number"),
-        ),
-        (
-            "an earlier chunk's trade",
-            DATE,
-            2,
-            vec![trade(201), trade(101)],
-            (AlreadyExists, "TRADE_DUPLICATE", "chunk.trades[1].trade_number"),
-        ),
-        (
             "one number twice in the chunk",
-            DATE,
-            2,
             vec![trade(201), changed(201, |t| t.quantity_tco2e = 11)],
             (AlreadyExists, "TRADE_CONFLICT", "chunk.trades[1].trade_number"),
         ),
         (
             "quantity x price overflows",
-            DATE,
-            2,
             vec![changed(201, |t| {
                 (t.kind, t.quantity_tco2e) = (TradeKind::Block.into(), i64::MAX)
             })],
@@ -146,21 +54,17 @@ async fn chunks(bench: &mut Bench) {
         ),
         (
             "the day's sum overflows",
-            DATE,
-            2,
             vec![vast(201), vast(202), vast(203)],
             (InvalidArgument, "OUT_OF_RANGE", "chunk.trades[2].quantity_tco2e"),
         ),
         (
             "a message of more than 1 MiB",
-            DATE,
-            2,
             (201..30_201).map(trade).collect(),
             (OutOfRange, "MESSAGE_TOO_LARGE", ""),
         ),
     ];
-    for (what, date, number, trades, expected) in rows {
-        let outcome = submit(bench, date, number, trades).await;
+    for (what, trades, expected) in rows {
+        let outcome = submit_second_chunk(bench, trades).await;
         bench.refusals.row(&format!("chunk: {what}"), outcome, expected).await;
     }
 }
@@ -199,7 +103,7 @@ async fn undecodable(bench: &mut Bench) -> anyhow::Result<()> {
 async fn manifests(bench: &mut Bench) -> anyhow::Result<()> {
     let good = ExchangeDay::new(DATE, vec![trade(101), trade(102)])?.manifest().clone();
     type Row = (&'static str, fn(&mut SubmitManifestRequest), (Code, &'static str, &'static str));
-    let rows: [Row; 9] = [
+    let rows: [Row; 5] = [
         (
             "one trade less",
             |m| m.trade_count -= 1,
@@ -221,26 +125,10 @@ async fn manifests(bench: &mut Bench) -> anyhow::Result<()> {
             (FailedPrecondition, "MANIFEST_MISMATCH", "trades_sha256"),
         ),
         (
-            "half a hash",
-            |m| m.trades_sha256 = vec![7; 16].into(),
-            (InvalidArgument, "MALFORMED", "trades_sha256"),
-        ),
-        (
-            "no hash",
-            |m| m.trades_sha256.clear(),
-            (InvalidArgument, "FIELD_MISSING", "trades_sha256"),
-        ),
-        (
             "money in words",
             |m| m.amount_yuan = "NaN".into(),
             (InvalidArgument, "NOT_A_DECIMAL", "amount_yuan"),
         ),
-        (
-            "negative tonnes",
-            |m| m.quantity_tco2e = -1,
-            (InvalidArgument, "OUT_OF_RANGE", "quantity_tco2e"),
-        ),
-        ("no day", |m| m.date.clear(), (InvalidArgument, "FIELD_MISSING", "date")),
     ];
     for (what, change, expected) in rows {
         let mut manifest = good.clone();
