@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use registry_ledger::{
     AccountId, BankId, CashBalance, ControlAccounts, Date, DayState, Fen, HeldReason, Ledger,
-    LedgerTime, OpenWithdrawal, PaymentInstructions, PaymentLine, Reason, Receipt, ReportedBalance,
-    Reversible, TradeNumber, TradeStatus, WithdrawalFilter,
+    LedgerTime, OpenWithdrawal, ParameterName, PaymentInstructions, PaymentLine, Reason, Receipt,
+    ReportedBalance, Reversible, TradeNumber, TradeStatus, WithdrawalFilter,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -173,6 +173,11 @@ impl Model {
         amount: Fen,
     ) -> Outcome {
         let fen = self.check_available(account, bank, amount)?;
+        let is_short =
+            |it: ReportedBalance| i128::from(it.balance.0) < self.had_to_hold(bank, it.as_of);
+        if self.is_on(ParameterName::ShortBankHold) && self.reported(bank).is_some_and(is_short) {
+            return refuse(Reason::BankShort, "bank_id");
+        }
         if self.open_withdrawals().iter().filter(|w| w.account == account).count() >= 20 {
             return refuse(Reason::WithdrawalsOpen, "account_id");
         }

@@ -48,9 +48,14 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
         (Name::CarryOverBase, _) => "10000".to_owned(),
         (Name::CarryOverShare, _) => "150".to_owned(),
         (Name::Repos, _) => "on".to_owned(),
-        (Name::SecondPerson | Name::Persons | Name::CcerBridge | Name::MustCover, _) => {
-            "off".to_owned()
-        }
+        (
+            Name::SecondPerson
+            | Name::Persons
+            | Name::CcerBridge
+            | Name::MustCover
+            | Name::ShortBankHold,
+            _,
+        ) => "off".to_owned(),
         (Name::CcerRegisteredFrom, ..=2024) => "1990-01-01".to_owned(),
         (Name::CcerRegisteredFrom, _) => "2024-01-22".to_owned(),
         (Name::OldCcerBefore, _) => "2017-03-14".to_owned(),
@@ -119,6 +124,9 @@ impl Model {
         }
         if setting.name() >= Name::Controls {
             self.check_twelfth_rules()?;
+        }
+        if setting.name() >= Name::ShortBankHold && !self.has_sixteenth_rules() {
+            return refuse(Reason::RulesVersion, "");
         }
         if setting.name() == Name::ReserveAccount
             && let Some(account) = written::account(&setting.value().to_string())
@@ -277,6 +285,7 @@ fn scopes(model: &Model, name: Name) -> Vec<Scope> {
         | Name::CoverLimit
         | Name::RepaymentDays
         | Name::GraceDays
+        | Name::ShortBankHold
         | Name::MinimumGroup => vec![Scope::All],
         _ if name == Name::MarginVolume
             || name != Name::ClosedDays && BY_TRADE_DATE.contains(&name) =>

@@ -34,6 +34,7 @@ topic! { cash:
     a_conflict_is_told_from_a_repetition
     a_payment_counts_from_the_banks_date
     a_payment_is_booked_once
+    a_short_bank_holds_withdrawals_on_request
     a_wrong_deposit_changes_nothing
     an_officer_corrects_a_reported_balance
     control_accounts_record_money_outside_trades

@@ -19,7 +19,7 @@ use super::cash::fees::Fees;
 use super::cash::payments::Payments;
 use super::cluster::{
     ACCOUNT_LIFECYCLE, Cluster, FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS, FURTHER_CONTROLS,
-    OUTFLOWS_GATED, RULES_V9,
+    OUTFLOWS_GATED, RULES_V9, SHORT_BANK_HOLD,
 };
 use super::compliance::Compliance;
 use super::compliance::cut_offs::CutOffs;
@@ -459,6 +459,7 @@ impl Auditor {
         // Some values of older events were introduced later.
         let since = match what {
             EventKind::Frozen { target: FreezeTarget::Money { .. }, .. } => FREEZES_HAVE_TERMS,
+            EventKind::ParameterSet { name: ParameterName::ShortBankHold, .. } => SHORT_BANK_HOLD,
             EventKind::ParameterSet { name, .. } if *name >= ParameterName::Controls => {
                 FINANCIAL_CONTROLS
             }

@@ -85,6 +85,10 @@ pub(crate) const FURTHER_CONTROLS: u32 = 13;
 pub(crate) const COMPLIANCE_FILES: u32 = 15;
 /// The rules version from which a disputed day accepts further chunks of trades.
 pub(crate) const DISPUTED_DAYS_ACCEPT_TRADES: u32 = 16;
+/// The rules version that introduced the parameter `short-bank-hold`.
+pub(crate) const SHORT_BANK_HOLD: u32 = 16;
+/// The rules version from which a carry-over's cut-off date cannot be after its deadline.
+pub(crate) const CUT_OFF_PRECEDES_DEADLINE: u32 = 16;
 /// The rules version from which a closed account cannot object to a statement.
 pub(crate) const CLOSED_ACCOUNTS_CANNOT_OBJECT: u32 = 16;
 /// The rules version from which a provincial account can neither pledge nor lock allowances.

@@ -274,6 +274,7 @@ fn check_scope(name: Name, (instrument, year): Scope) -> CheckResult {
         | Name::CoverLimit
         | Name::RepaymentDays
         | Name::GraceDays
+        | Name::ShortBankHold
         | Name::MinimumGroup => ("none", (instrument, year) == ALL),
     };
     if fits {

@@ -378,6 +378,7 @@ pub(crate) fn for_reason(
         }
         "UNKNOWN_LOCK" | "LOCK_STATE" => "check the state of the locks: `lock list`",
         "RESERVED_FOR_ORDERS" | "NOT_RESERVED" => "see what is reserved: `pre-trade show`",
+        "BANK_SHORT" => "ask the bank or the registry when the balance will be reconciled",
         "RESERVE_OWED" => {
             "first repay the debt to the reserve: `cash reserve repay` for money, `cash \
              return-tonnes` for allowances"

@@ -497,6 +497,8 @@ reasons! {
     NotInsured = 322, "NOT_INSURED";
     /// The insurer has taken over the pledge's claim.
     ClaimTakenOver = 323, "CLAIM_TAKEN_OVER";
+    /// The bank has reported less money than the registry's books require.
+    BankShort = 324, "BANK_SHORT";
 }
 
 pub(crate) mod messages {

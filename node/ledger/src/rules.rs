@@ -263,6 +263,9 @@ pub(crate) const DISPUTED_DAYS_ACCEPT_TRADES: u32 = 16;
 /// the bank's balance from that date.
 pub(crate) const PAYMENTS_HAVE_BANK_DATES: u32 = 16;
 
+/// Since version 16, the parameter `short-bank-hold` exists.
+pub(crate) const SHORT_BANKS_HOLD_WITHDRAWALS: u32 = 16;
+
 /// Since version 16, a closed account cannot object to a statement. Before, its objection kept the
 /// next day from opening.
 pub(crate) const CLOSED_ACCOUNTS_CANNOT_OBJECT: u32 = 16;

@@ -71,6 +71,7 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.DepositToSuspenseRequest", numbers: &[6], since: 16 },
     Later { of: "registry.v1.FundReserveRequest", numbers: &[6], since: 16 },
     Later { of: "registry.v1.ConfirmWithdrawalRequest", numbers: &[4], since: 16 },
+    Later { of: "registry.v1.ParameterName", numbers: &[41], since: 16 },
 ];
 
 /// Returns the table of operations for a message whose fields are commands, and an empty table for

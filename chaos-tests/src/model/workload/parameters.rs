@@ -97,9 +97,11 @@ impl Workload {
             }
             Name::CarryOverShare => (or_all(year), &["0", "33.33", "150", "1000"]),
             Name::Repos => (Scope::All, &["off", "off", "on"]),
-            Name::SecondPerson | Name::Persons | Name::CcerBridge | Name::MustCover => {
-                (Scope::All, &["on", "on", "off"])
-            }
+            Name::SecondPerson
+            | Name::Persons
+            | Name::CcerBridge
+            | Name::MustCover
+            | Name::ShortBankHold => (Scope::All, &["on", "on", "off"]),
             Name::CcerRegisteredFrom | Name::CarryOverSalesFrom => (year, &DATES),
             Name::OldCcerBefore | Name::OldCcerUntil => (Scope::All, &DATES),
             Name::BuyerDeadline | Name::SellerDeadline => {

@@ -14,6 +14,9 @@ impl Auditor {
         match &event.what {
             EventKind::BankOpened { bank, name } => self.books.open_bank(*bank, name)?,
             EventKind::WithdrawalRequested { .. } | EventKind::ReserveRepaid { .. } => {
+                if matches!(event.what, EventKind::WithdrawalRequested { .. }) {
+                    self.check_bank_not_short(event)?;
+                }
                 self.books.must_be_free(&event.postings)?;
                 self.dues.take(event)?;
             }

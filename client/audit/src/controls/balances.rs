@@ -97,14 +97,37 @@ impl DatedBalances {
 }
 
 impl Auditor {
+    /// Returns the amount that a bank had to hold at the end of a date, as known at `now_ms`.
+    fn balance_on(&self, bank: u64, date: Date, now_ms: i64) -> i64 {
+        let is_over = date.days() < beijing_days(now_ms);
+        let mut ends = self.controls.balances.ends_of_days.range(..=date.days());
+        match ends.next_back().filter(|_| is_over) {
+            Some((_, balances)) => balances.get(&bank).copied().unwrap_or_default(),
+            None => self.books.banks.get(&bank).map_or(0, |books| books.balance_fen()),
+        }
+    }
+
+    /// Checks that a withdrawal was not requested at a short bank while `short-bank-hold` is on.
+    pub(crate) fn check_bank_not_short(&self, event: &Event) -> CheckResult {
+        let is_short = |posting: &Posting| {
+            let Posting::Cash { bank, .. } = *posting else { return false };
+            let report = self.books.banks.get(&bank).and_then(|books| books.reported);
+            report.is_some_and(|(date, fen, _)| {
+                fen < self.balance_on(bank, date, event.ledger_time_ms)
+            })
+        };
+        let is_held = self.parameters.holds_short_banks(beijing_days(event.ledger_time_ms))
+            && event.postings.iter().any(is_short);
+        same("whether the withdrawals at the bank are held", false, is_held)
+    }
+
     /// Compares two values that the node lists for a bank's last balance report: its sender, and
     /// the book balance on its date. Skipped before version 12 of the rules, because older releases
     /// list neither.
     pub(crate) fn compare_dated_report(&self, bank: u64, found: &Reconciliation) -> CheckResult {
         let is_dated = self.cluster.rules_version() >= FINANCIAL_CONTROLS;
         let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };
-        let DatedBalances { ends_of_days, reporters, .. } = &self.controls.balances;
-        let reporter = reporters.get(&bank).map_or("", String::as_str);
+        let reporter = self.controls.balances.reporters.get(&bank).map_or("", String::as_str);
         same(
             format!("sender of the last balance report of bank {bank}"),
             reporter,
@@ -112,12 +135,7 @@ impl Auditor {
         )?;
         let [expected, difference] =
             books.reported.map_or_else(Default::default, |(date, fen, _)| {
-                let is_over = date.days() < beijing_days(self.ledger_time_ms);
-                let held = match ends_of_days.range(..=date.days()).next_back().filter(|_| is_over)
-                {
-                    Some((_, balances)) => balances.get(&bank).copied().unwrap_or_default(),
-                    None => books.balance_fen(),
-                };
+                let held = self.balance_on(bank, date, self.ledger_time_ms);
                 [held, fen.saturating_sub(held)].map(format_fen)
             });
         let what = format!("balance of bank {bank} on the date of its report");

@@ -356,6 +356,8 @@ codes! {
         GraceDays = 39 "grace-days";
         /// The pre-allocation share of steel, cement and aluminium.
         PreAllocationShareIndustry = 40 "pre-allocation-share-industry";
+        /// Whether withdrawals are refused at a bank that has reported too little money.
+        ShortBankHold = 41 "short-bank-hold";
     }
     /// How a trade was made.
     TradeWay {

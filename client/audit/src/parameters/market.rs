@@ -57,6 +57,10 @@ impl Parameters {
         number.filter(|number| *number > 0).map(i64::cast_unsigned)
     }
 
+    pub(crate) fn holds_short_banks(&self, today: i64) -> bool {
+        self.number(Name::ShortBankHold, ALL, today) == Some(1)
+    }
+
     pub(crate) fn must_cover(&self, today: i64) -> bool {
         self.number(Name::MustCover, ALL, today) == Some(1)
     }

@@ -4,6 +4,7 @@
 use super::value::Value;
 use super::{InclusiveSpan, within};
 use crate::auditor::Auditor;
+use crate::cluster::CUT_OFF_PRECEDES_DEADLINE;
 use crate::finding::{CheckResult, same};
 use crate::journal::code::{Date, ParameterName as Name, beijing_days};
 use crate::journal::event::{Event, EventKind};
@@ -31,7 +32,11 @@ impl Auditor {
             (Name::CarryOverSalesFrom, Some(year), Some(Value::Number(day))) => {
                 day <= sales(year).1
             }
-            (Name::CarryOverCutOff, Some(year), Some(Value::Number(day))) => day >= sales(year).0,
+            (Name::CarryOverCutOff, Some(year), Some(Value::Number(day))) => {
+                let is_late = self.cluster.rules_version() >= CUT_OFF_PRECEDES_DEADLINE
+                    && day > self.parameters.carry_over_deadline(year, from);
+                day >= sales(year).0 && !is_late
+            }
             (Name::CarryOverDeadline, Some(year), Some(Value::Number(day))) => day >= sales(year).1,
             (Name::SurrenderDeadline, Some(year), Some(Value::Number(day))) => {
                 let is_retroactive =

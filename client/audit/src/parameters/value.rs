@@ -65,6 +65,7 @@ impl Value {
             | Name::SecondPerson
             | Name::Persons
             | Name::CcerBridge
+            | Name::ShortBankHold
             | Name::MustCover => Self::Number(match text {
                 "off" => 0,
                 "on" => 1,

@@ -28,6 +28,7 @@ mod restored;
 mod rules;
 mod rules_v13;
 mod rules_v15;
+mod rules_v16;
 mod rules_v9;
 mod scripted;
 mod state;

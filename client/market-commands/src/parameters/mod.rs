@@ -137,6 +137,8 @@ enum Name {
     /// Pre-allocation limit for steel, cement and aluminium firms, in per cent of their last
     /// verified emissions; can be set per vintage.
     PreAllocationShareIndustry,
+    /// Whether withdrawals are refused at a bank whose latest report is below the books: on or off.
+    ShortBankHold,
 }
 
 #[derive(Debug, Args)]
@@ -243,6 +245,7 @@ impl Name {
             Self::MarginVolume => ParameterName::MarginVolume,
             Self::GraceDays => ParameterName::GraceDays,
             Self::PreAllocationShareIndustry => ParameterName::PreAllocationShareIndustry,
+            Self::ShortBankHold => ParameterName::ShortBankHold,
         }
     }
 }

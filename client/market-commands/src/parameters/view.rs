@@ -72,6 +72,7 @@ fn described(name: Name) -> (Form, &'static str) {
         Name::PreAllocationShareIndustry => {
             (Form::Percent, "the share of pre-allocation in industry")
         }
+        Name::ShortBankHold => (Form::Switch, "the hold on withdrawals at a short bank"),
         Name::Unspecified => (Form::Unknown, "a parameter that this version does not know"),
     }
 }

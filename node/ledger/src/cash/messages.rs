@@ -94,4 +94,7 @@ crate::messages! {
     bank_date_too_old(date: Day, limit: Integer) =
         "the bank's date {date} is more than {limit} days ago; check the date, or book the payment \
          without it";
+    bank_short(bank: Integer, date: Day) =
+        "withdrawals at bank {bank} are held, because its balance for {date} is not reconciled \
+         with the registry's books";
 }

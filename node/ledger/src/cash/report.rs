@@ -9,6 +9,19 @@ use crate::rules::BALANCES_HAVE_DATES;
 use crate::types::{BankId, Date, Fen};
 
 impl Ledger {
+    /// Rejects a withdrawal at a bank whose latest report is below the books, if the parameter
+    /// `short-bank-hold` is on. Otherwise the first firms to withdraw would take the others' money.
+    pub(super) fn check_bank_not_short(&self, id: BankId) -> Result<(), Rejection> {
+        let report = self.cash.banks.get(id).and_then(|bank| bank.own.reported);
+        match report.filter(|report| report.balance < self.bank_balance_on(id, report.as_of)) {
+            Some(report) if self.holds_short_banks() => {
+                let message = messages::bank_short(id.0, report.as_of);
+                Err(Rejection::new(Reason::BankShort, "bank_id", message))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Stores a bank's latest report. A second report for the same date replaces the first.
     pub(crate) fn report_balance(
         &mut self,

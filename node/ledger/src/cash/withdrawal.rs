@@ -130,6 +130,7 @@ impl Ledger {
         amount: Fen,
     ) -> Result<Receipt, Rejection> {
         let before = self.available_cash(Purpose::Withdrawal, account, bank, amount)?;
+        self.check_bank_not_short(bank)?;
         let open = self.cash.withdrawals.of(account);
         if open >= OPEN_WITHDRAWALS_LIMIT {
             return Err(Rejection::new(

@@ -10,7 +10,9 @@ use super::lists::{Source, Sources, Weights};
 use super::value::{Controls, Form, Hours, Percent, Value, Vintages, YearDays};
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_numbers;
-use crate::rules::{ACCOUNT_LIFECYCLE, DATED_PARAMETERS, FINANCIAL_CONTROLS, RULES_V9};
+use crate::rules::{
+    ACCOUNT_LIFECYCLE, DATED_PARAMETERS, FINANCIAL_CONTROLS, RULES_V9, SHORT_BANKS_HOLD_WITHDRAWALS,
+};
 use crate::types::{Date, InstrumentCode, Quantity};
 
 /// The instrument or year to which a row applies.
@@ -244,6 +246,9 @@ parameters! {
     /// cent of its latest verified emissions.
     40 PreAllocationShareIndustry "pre-allocation-share-industry": Form::Percent(0, 10_000),
         ByYear, ByToday, |year| percent(if year <= 2025 { 7_000 } else { 5_000 });
+    /// Whether a request for a withdrawal is rejected at a bank whose latest report is below the
+    /// registry's books.
+    41 ShortBankHold "short-bank-hold": Form::Switch, Never, ByToday, |_| Value::Switch(false);
 }
 
 impl ParameterName {
@@ -254,7 +259,8 @@ impl ParameterName {
             ..=14 => DATED_PARAMETERS,
             15 | 16 => ACCOUNT_LIFECYCLE,
             17..=34 => RULES_V9,
-            _ => FINANCIAL_CONTROLS,
+            35..=40 => FINANCIAL_CONTROLS,
+            _ => SHORT_BANKS_HOLD_WITHDRAWALS,
         }
     }
 

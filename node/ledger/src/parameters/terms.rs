@@ -238,6 +238,11 @@ impl Ledger {
         self.tonnes(Name::MarginVolume, Scope::Instrument(instrument), self.today())
     }
 
+    /// Returns whether a short bank's withdrawals are held today.
+    pub(crate) fn holds_short_banks(&self) -> bool {
+        self.switch(Name::ShortBankHold, Scope::All, self.today())
+    }
+
     pub(crate) fn grace_days(&self, on: Date) -> i64 {
         self.whole(Name::GraceDays, Scope::All, on).into()
     }

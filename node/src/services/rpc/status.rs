@@ -397,6 +397,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::NoGap
         | Reason::OwedForTrades
         | Reason::ReserveOwed
+        | Reason::BankShort
         | Reason::DeadlineMissed
         | Reason::FiguresDiffer
         | Reason::ApplicationClosed
