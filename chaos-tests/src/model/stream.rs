@@ -108,7 +108,8 @@ impl Model {
             let (status, immediate) = (TradeStatus::Accepted, false);
             day.take(Deal { trade: *trade, status, immediate });
         }
-        let trades_accepted = day.stream().len() as u64;
+        // The count includes the trades that were voided since.
+        let trades_accepted = day.deals.iter().filter(|deal| !deal.immediate).count() as u64;
         day.chunks.push((chunk.trades.clone(), trades_accepted));
         Ok(Receipt::Chunk { number: chunk.number, trades_accepted })
     }

@@ -16,6 +16,7 @@ topic! { bank_import:
     a_balance_is_compared_with_the_current_books_under_rules_9
     a_bank_reports_its_balance_and_a_gap_is_refused
     a_batch_is_not_booked_again_after_its_total
+    a_dated_payout_explains_only_its_own_day
     a_payment_that_may_be_booked_waits_for_review
     a_reference_that_restarts_is_booked_each_day
     a_settlement_payment_is_counted_once

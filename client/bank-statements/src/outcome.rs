@@ -139,9 +139,9 @@ impl ReviewReason {
             Self::BookedDifferently { event } => (
                 "BOOKED_DIFFERENTLY",
                 format!(
-                    "Event {event} booked this reference with another amount, for another account \
-                     or before this date. Do not book it again until the bank has explained the \
-                     difference."
+                    "Event {event} booked this reference with another amount, account or date. \
+                     Only if the bank confirms a second payment, book it with the date appended \
+                     to the reference, as in --bank-reference 0001@2027-01-05."
                 ),
             ),
             Self::BookedUnderOtherReference { reference } => (
@@ -154,9 +154,9 @@ impl ReviewReason {
             Self::BookedAndReversed { event } => (
                 "BOOKED_AND_REVERSED",
                 format!(
-                    "Event {event} booked this payment, and officers have reversed it. If the \
-                     money belongs to an account, book it with `cash deposit` and its \
-                     --bank-reference."
+                    "Event {event} booked this payment, and officers have reversed it. Only if the \
+                     bank still has the money, book it again with its --bank-reference, and \
+                     without --bank-date."
                 ),
             ),
             Self::PossiblySettlement { day } => (

@@ -51,6 +51,9 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
              resume from that number"
                 .to_owned()
         }
+        ClientError::Rejected(rejected) if rejected.field == "bank_entry.date" => {
+            "nothing was booked; check the date in the bank's statement".to_owned()
+        }
         ClientError::Rejected(rejected)
             if rejected.reason == "FIGURES_DIFFER" && rejected.field.ends_with("amount_yuan") =>
         {
@@ -272,8 +275,9 @@ pub(crate) fn for_reason(
             "list the open withdrawals: `cash withdrawals`"
         }
         "PAYMENT_BOOKED" => {
-            "if this is the payment that was already booked, there is nothing to do: the error \
-             message says how it was booked"
+            "if this is the payment that was already booked, there is nothing to do. If the bank \
+             has used the reference again on a later day, append that date to the reference, as in \
+             0001@2027-01-05: `bank import` recognises only that form"
         }
         "UNKNOWN_PAYMENT" => "list the payments received: `events list --bank`",
         "CLAIM_EXCEEDED" if asked.role == "firm" => {

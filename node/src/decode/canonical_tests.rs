@@ -8,6 +8,7 @@ use crate::operations::decode_command;
 
 /// Texts that can be written in one way only, or that are what was written.
 const TEXTS: &[&str] = &[
+    "account",
     "answer",
     "beneficiary",
     "city",

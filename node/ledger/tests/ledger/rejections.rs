@@ -364,6 +364,7 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::InconsistentState, // faults.rs
         Reason::RequestIdReused,   // requests.rs
         Reason::ContentMismatch,   // control.rs
+        Reason::BankShort,         // the scenario a_short_bank_holds_withdrawals_on_request
         Reason::UnknownProvince,   // only codes of provinces decode
         // Since the fifth version of the rules: rules/money.rs.
         Reason::PaymentBooked,

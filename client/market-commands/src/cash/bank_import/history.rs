@@ -6,6 +6,7 @@
 //! the journal to detect that case.
 
 use std::collections::{HashMap, HashSet};
+use std::ops::RangeInclusive;
 
 use anyhow::Result;
 use registry_bank_statements::continuity::DatedBalance;
@@ -57,16 +58,18 @@ pub(super) struct History {
     references: HashSet<String>,
     /// The bookings under each bank reference, oldest first.
     bookings: HashMap<String, Vec<Booking>>,
-    /// The days on which the registry recorded a payout, oldest first, keyed by amount in fen. Only
-    /// amounts that occur as debits in the imported files are included.
-    payouts: HashMap<i64, Vec<Date>>,
+    /// The days on which the bank can have made each payout, oldest first, keyed by amount in fen.
+    /// Only amounts that occur as debits in the imported files are included.
+    payouts: HashMap<i64, Vec<RangeInclusive<Date>>>,
     /// The number and amount of each open withdrawal.
     open_withdrawals: Vec<(u64, i64)>,
     pub(super) reported: Option<DatedBalance>,
     /// The date of the bank's last report, if that report agrees with the registry's books.
-    agreed: Option<Date>,
+    pub(super) agreed: Option<Date>,
     /// The last day that was over when the bank sent its last report.
     last_day_before_report: Option<Date>,
+    /// For each statement, whether its balances continue from the bank's last report without a gap.
+    pub(super) is_continuous: Vec<bool>,
     /// The settlement account that the bank's latest dated payment named.
     pub(super) bank_account: Option<String>,
     pub(super) stamp: Option<Stamp>,
@@ -103,6 +106,7 @@ impl History {
             reported,
             agreed,
             last_day_before_report,
+            is_continuous: Vec::new(),
             bank_account: None,
             stamp: reply.stamp,
         };
@@ -125,7 +129,8 @@ impl History {
             if let Some(days) =
                 self.payouts.get_mut(&posted(&event, CashPot::Withdrawn, self.bank)?)
             {
-                days.push(day(event.ledger_time_ms)?);
+                let recorded = day(event.ledger_time_ms)?;
+                days.push(recorded.saturating_sub(CONFIRMATION_DELAY)..=recorded);
             }
         }
         Ok(())
@@ -149,9 +154,14 @@ impl History {
                 return Ok(Some(reference));
             }
             Some(What::PaymentDated(payment)) => {
+                let date = parse_date(&payment.bank_date)?;
+                let payouts = self.payouts.get_mut(&-parse_signed_fen(&payment.amount_yuan)?);
+                if let Some(days) = payouts.and_then(|all| all.last_mut()) {
+                    *days = date..=date;
+                }
                 let bookings = referenced.and_then(|reference| self.bookings.get_mut(&reference));
                 if let Some(booking) = bookings.and_then(|all| all.last_mut()) {
-                    booking.bank_date = Some(parse_date(&payment.bank_date)?);
+                    booking.bank_date = Some(date);
                 }
                 if !payment.bank_account.is_empty() {
                     self.bank_account = Some(payment.bank_account.clone());
@@ -220,9 +230,10 @@ impl History {
             item.outcome = Outcome::Review(ReviewReason::BookedUnderOtherReference { reference });
             return true;
         };
-        // The books agreed with the bank after the earlier payments and before this one, which
-        // proves that this is another payment.
-        let agreed = self.agreed.filter(|agreed| *agreed < entry.date);
+        // This is another payment if the books agreed with the bank after the earlier payments, and
+        // the bank's balance has since risen by this payment.
+        let is_continuous = self.is_continuous.get(item.statement) == Some(&true);
+        let agreed = self.agreed.filter(|agreed| *agreed < entry.date && is_continuous);
         let is_before = |booking: &Booking| Some(booking.latest_date()) <= agreed;
         if let Some(reference) = dated_reference(entry).filter(|_| earlier.iter().all(is_before)) {
             item.dated_reference = Some(reference);
@@ -247,10 +258,8 @@ impl History {
     /// Finds a payout or an open withdrawal with the same amount as the debit. Each of them is
     /// matched with at most one debit of the import.
     fn explain_debit(&mut self, fen: i64, date: Date) -> Outcome {
-        let is_in_time =
-            |day: &Date| (Duration::ZERO..=CONFIRMATION_DELAY).contains(&(*day - date));
         if let Some(days) = self.payouts.get_mut(&fen)
-            && let Some(index) = days.iter().position(is_in_time)
+            && let Some(index) = days.iter().position(|days| days.contains(&date))
         {
             days.remove(index);
             return Outcome::PaidOut;

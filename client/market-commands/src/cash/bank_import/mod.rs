@@ -82,8 +82,10 @@ impl Import {
             registry_bank_statements::continuity::gap_after_report(&statements, history.reported);
         self.tolerate(gap, &mut notes)?;
         let bank_account = self.bank_account(&statements, history.bank_account.as_deref())?;
+        let is_continuous = |of: &Statement| of.balances.is_some() && !self.accept_gap;
+        history.is_continuous = statements.iter().map(is_continuous).collect();
         history.apply(&mut items);
-        Instructions::read(&global.reads()?, bank, &items).await?.apply(&mut items);
+        Instructions::read(&global.reads()?, bank, &items).await?.apply(&mut items, history.agreed);
 
         let mut booker = Booker::new(global, bank, bank_account)?;
         booker.book(&mut items, &mut history).await?;

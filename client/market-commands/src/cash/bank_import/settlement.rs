@@ -18,6 +18,9 @@ use super::history::parse_date;
 /// Maximum delay between a settlement day and the banks' payment. It covers the longest public
 /// holiday, and a delivery that ends some days late.
 const PAYMENT_DELAY: Duration = Duration::days(14);
+/// How long after a settlement day a credit without an account may be a part of its payment. It
+/// covers a weekend and one day of delay.
+const PART_DELAY: Duration = Duration::days(4);
 /// Words with which a bank marks a settlement payment. 结算 alone also names ordinary transfers.
 const SETTLEMENT_WORDS: [&str; 5] = ["SETTLEMENT", "清算", "交收", "结算款", "交易结算"];
 
@@ -30,6 +33,8 @@ struct InstructedDay {
     received_fen: HashMap<u64, i64>,
     /// Whether an entry of this import has been matched with the interbank amount.
     is_matched: bool,
+    /// The sum of the import's new credits that name no account and may be parts of the payment.
+    anonymous_fen: i64,
 }
 
 /// The instructions of the days whose payments can appear in an import.
@@ -63,17 +68,27 @@ impl Instructions {
                 }
             }
             let interbank_fen = parse_signed_fen(&instructions.totals.interbank_yuan)?;
-            days.push(InstructedDay { date, interbank_fen, received_fen, is_matched: false });
+            let mut day = InstructedDay {
+                date,
+                interbank_fen,
+                received_fen,
+                is_matched: false,
+                anonymous_fen: 0,
+            };
+            let anonymous = items.iter().filter(|item| day.is_anonymous_credit(item));
+            day.anonymous_fen = anonymous.map(|item| item.entry.fen).sum();
+            days.push(day);
         }
         Ok(Self(days))
     }
 
     /// Marks the entries that are settlement payments, and holds for review those that may be.
-    pub(super) fn apply(&mut self, items: &mut [Item<'_>]) {
+    /// `agreed` is the date of the bank's last report, if that report agrees with the books.
+    pub(super) fn apply(&mut self, items: &mut [Item<'_>], agreed: Option<Date>) {
         for item in items.iter_mut().filter(|item| is_open(item)) {
-            let is_plain = item.entry.fen < 0 || item.payee.is_empty() || is_marked(item);
+            let is_plain = item.entry.fen < 0 || is_marked(item);
             let is_its = |day: &&mut InstructedDay| {
-                day.can_be_paid_by(item) && !day.is_matched && day.interbank_fen == item.entry.fen
+                day.is_awaited_by(item, agreed) && day.interbank_fen == item.entry.fen
             };
             if let Some(day) = self.0.iter_mut().find(is_its).filter(|_| is_plain) {
                 day.is_matched = true;
@@ -81,7 +96,7 @@ impl Instructions {
             }
         }
         for item in items.iter_mut().filter(|item| item.outcome.is_booking()) {
-            if let Some(day) = self.0.iter().find(|day| day.may_explain(item)) {
+            if let Some(day) = self.0.iter().find(|day| day.may_explain(item, agreed)) {
                 item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day: day.date });
             }
         }
@@ -89,20 +104,34 @@ impl Instructions {
 }
 
 impl InstructedDay {
-    fn can_be_paid_by(&self, item: &Item<'_>) -> bool {
-        (Duration::ZERO..=PAYMENT_DELAY).contains(&(item.entry.date - self.date))
+    fn precedes(&self, item: &Item<'_>, delay: Duration) -> bool {
+        (Duration::ZERO..=delay).contains(&(item.entry.date - self.date))
     }
 
-    /// Returns whether a credit resembles this day's payment, or one account's part of it.
-    fn may_explain(&self, item: &Item<'_>) -> bool {
+    fn is_anonymous_credit(&self, item: &Item<'_>) -> bool {
+        item.outcome.is_booking() && item.payee.is_empty() && self.precedes(item, PART_DELAY)
+    }
+
+    /// Returns whether the day's payment is still expected on an entry's date. It is not if the
+    /// bank's balance has agreed with the books between the day and the entry.
+    fn is_awaited_by(&self, item: &Item<'_>, agreed: Option<Date>) -> bool {
+        let is_paid = agreed.is_some_and(|agreed| (self.date..item.entry.date).contains(&agreed));
+        self.precedes(item, PAYMENT_DELAY) && !self.is_matched && !is_paid
+    }
+
+    /// Returns whether a credit resembles this day's payment, or a part of it.
+    fn may_explain(&self, item: &Item<'_>, agreed: Option<Date>) -> bool {
         let fen = item.entry.fen;
-        let is_a_part = match item.account {
+        let is_an_accounts = match item.account {
             Some(account) => self.received_fen.get(&account) == Some(&fen),
             None => self.received_fen.values().any(|received| *received == fen),
         };
-        let is_awaited = self.interbank_fen > 0 && !self.is_matched;
-        self.can_be_paid_by(item)
-            && (is_a_part || self.interbank_fen == fen || (is_awaited && is_marked(item)))
+        let has_known_amount = is_an_accounts || self.interbank_fen == fen;
+        let is_anonymous =
+            self.is_anonymous_credit(item) && self.anonymous_fen >= self.interbank_fen;
+        let may_be_part = (is_marked(item) || is_anonymous) && self.interbank_fen > 0;
+        (has_known_amount && self.precedes(item, PAYMENT_DELAY))
+            || (may_be_part && self.is_awaited_by(item, agreed))
     }
 }
 

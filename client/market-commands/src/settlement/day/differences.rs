@@ -45,8 +45,8 @@ impl Compare {
             text: say!("trades that differ between the file and day {date}: {count}"),
             exit_code: exit::OTHER,
             hint: "if the file is right, add the missing trades with `day submit --only-missing`, \
-                   and replace or void the others with `day amend`. A day that is already cleared \
-                   must first be disputed with `day confirm --dispute`"
+                   and replace or void the others with `day amend`. A voided trade can be added only \
+                   under a new number. A day that is already cleared must first be disputed with `day confirm --dispute`"
                 .to_owned(),
         }))
     }

@@ -180,8 +180,8 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<RejectionDetails> 
             ),
             place,
             advice:
-                "send the remaining trades first: run `day submit` with this file and the same \
-                 --chunk-trades as before; no trade is accepted twice"
+                "send the remaining trades first: run `day submit --only-missing` with this file; \
+                 no trade is accepted twice"
                     .to_owned(),
         });
     }
@@ -189,6 +189,10 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<RejectionDetails> 
         Kind::SettledAtOnce => {
             "leave out the trades that were settled immediately: they belong in the file for \
              `day confirm`, but not in the file for `day manifest`"
+        }
+        Kind::Voided => {
+            "remove the voided trade from the file; if it was voided by mistake, give it a new \
+             trade number, and add it with `day submit --only-missing`"
         }
         Kind::OnlyInFile => {
             "if the file is wrong, correct it; if the trade was never sent, add it with `day \

@@ -44,7 +44,8 @@ pub struct Submit {
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     first_chunk: u32,
     /// Send only the trades whose numbers the registry does not have, after the day's last chunk.
-    /// Use it to add omitted trades to an open or disputed day.
+    /// Use it to add omitted trades to an open or disputed day. After an interruption, repeat the
+    /// command without --run.
     #[arg(long, conflicts_with_all = ["first_chunk", "run"])]
     only_missing: bool,
     /// Name of this run. After an interruption, repeat the command with the same name, file and
