@@ -262,7 +262,7 @@ mod tests {
         let taken = [1, 2].map(|number| (number, TradeStatus::Accepted));
         let explained = told(&[1, 2, 3], &taken);
         assert!(explained.told.contains("only the first 2 of the file's 3"), "{}", explained.told);
-        assert!(explained.advice.contains("`day submit`"), "{}", explained.advice);
+        assert!(explained.advice.contains("day submit --only-missing"), "{}", explained.advice);
     }
 
     #[test]
