@@ -81,6 +81,7 @@ export async function settlement(t) {
   await alone(OFFICER, 'day clear', { date }, dayHas({ state: 'CLEARED' }));
   await alone(EXCHANGE, 'day confirm', { date, trades: right, dispute: 'on' }, dayHas({ state: 'DISPUTED' }));
   await alone(EXCHANGE, 'day amend', { date, trade: 1, replacement: file(row(1, seller, buyer, 10)), ...REASON }, reviewed(/挂牌协议/, dayHas({ quantity_tco2e: '40' })));
+  await alone(EXCHANGE, 'day compare', { date, trades: right }, ({ request }) => assert.match(JSON.stringify(request.result), /成交一致/));
   await alone(EXCHANGE, 'day manifest', { date, trades: right }, dayHas({ state: 'CLOSED' }));
   await alone(OFFICER, 'day clear', { date }, dayHas({ state: 'CLEARED' }));
   await alone(EXCHANGE, 'day confirm', { date, trades: right }, dayHas({ state: 'CONFIRMED' }));
