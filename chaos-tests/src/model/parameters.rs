@@ -126,7 +126,7 @@ impl Model {
             self.check_twelfth_rules()?;
         }
         if setting.name() >= Name::ShortBankHold && !self.has_sixteenth_rules() {
-            return refuse(Reason::RulesVersion, "");
+            return refuse(Reason::RulesVersion, "rules_version");
         }
         if setting.name() == Name::ReserveAccount
             && let Some(account) = written::account(&setting.value().to_string())

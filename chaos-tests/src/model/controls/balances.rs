@@ -22,7 +22,7 @@ impl Model {
         booking: &Command,
     ) -> Outcome {
         if !self.has_sixteenth_rules() {
-            return refuse(Reason::RulesVersion, "");
+            return refuse(Reason::RulesVersion, "rules_version");
         }
         let (bank, day, today) = (at_bank.bank, day_number(at_bank.date), beijing_day(self.now));
         if day > today {
