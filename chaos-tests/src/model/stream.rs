@@ -74,6 +74,12 @@ impl Model {
         if day.state != DayState::Open && !is_repaired {
             return refuse(Reason::DayClosed, "chunk.date");
         }
+        if chunk.trades.is_empty() {
+            return refuse(Reason::FieldMissing, "chunk.trades");
+        }
+        if chunk.trades.len() > 8192 {
+            return refuse(Reason::TooLong, "chunk.trades");
+        }
         if chunk.number == 0 {
             return refuse(Reason::NotPositive, "chunk.chunk_number");
         }
@@ -91,12 +97,6 @@ impl Model {
             let recounted = self.plants(Planted::ResentChunkRecounted);
             let trades_accepted = if recounted { day.stream().len() as u64 } else { *first_count };
             return Ok(Receipt::Chunk { number: chunk.number, trades_accepted });
-        }
-        if chunk.trades.is_empty() {
-            return refuse(Reason::FieldMissing, "chunk.trades");
-        }
-        if chunk.trades.len() > 8192 {
-            return refuse(Reason::TooLong, "chunk.trades");
         }
         let mut before = day.before.clone();
         for (i, trade) in chunk.trades.iter().enumerate() {
