@@ -56,6 +56,7 @@ impl Check {
                 severity: "error".to_owned(),
                 cause: error.to_string(),
                 remedy: "correct the configuration, then run the check again".to_owned(),
+                cause_parts: Vec::new(),
             }],
         };
         let rank = |of: &HostFinding| SEVERITIES.iter().position(|(name, _)| *name == of.severity);
@@ -90,7 +91,7 @@ fn facts(report: &HostReport) -> Vec<(&'static str, Value)> {
 }
 
 fn as_json(result: &str, facts: Vec<(&str, Value)>, findings: &[HostFinding]) -> Value {
-    let findings = findings.iter().map(|HostFinding { code, severity, cause, remedy }| {
+    let findings = findings.iter().map(|HostFinding { code, severity, cause, remedy, .. }| {
         json!({ "severity": severity, "code": code, "cause": cause, "remedy": remedy })
     });
     facts.into_iter().chain([("result", result.into()), ("findings", findings.collect())]).collect()
@@ -104,7 +105,7 @@ fn table(result: &str, facts: &[(&str, Value)], findings: &[HostFinding]) -> Str
     if !findings.is_empty() {
         lines.extend([String::new(), row("severity", "code", "cause")]);
     }
-    for HostFinding { code, severity, cause, remedy } in findings {
+    for HostFinding { code, severity, cause, remedy, .. } in findings {
         lines.push(row(severity, code, cause));
         lines.push(row("", "", &format!("remedy: {remedy}")));
     }

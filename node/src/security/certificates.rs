@@ -16,6 +16,7 @@ use parking_lot::{Mutex, RwLock};
 use registry_core::chain::{self, ClientOnlyIssuers, peer_name};
 use registry_core::dial::HTTP_2;
 use registry_core::revocation::{Revoked, UnlessRevoked};
+use registry_ledger::Message;
 use registry_proto::registry::{CertificateAuthority, ServedCertificate};
 use rustls::client::{ClientConfig, WebPkiServerVerifier};
 use rustls::crypto::ring::{default_provider, sign::any_supported_type};
@@ -27,6 +28,7 @@ use rustls::{InconsistentKeys, RootCertStore};
 use sha2::{Digest as _, Sha256};
 use x509_parser::prelude::{FromDer as _, Validity, X509Certificate};
 
+use super::messages;
 use super::open::{ClosableConnection, OpenConnections};
 use super::peer_port::{DialledPeer, PeerRules};
 use super::policy::Port;
@@ -311,7 +313,7 @@ impl Certificates {
     }
 
     /// Returns the active certificate alarms, one sentence each.
-    pub(crate) fn alarms(&self, now_s: i64) -> Vec<(Concern, String)> {
+    pub(crate) fn alarms(&self, now_s: i64) -> Vec<(Concern, Message)> {
         self.ports.iter().flat_map(|of_port| of_port.alarms(now_s)).collect()
     }
 
@@ -436,28 +438,17 @@ impl OfPort {
         Ok(InUse { client_only: before.client_only.clone(), ..renewed })
     }
 
-    fn alarms(&self, now_s: i64) -> Vec<(Concern, String)> {
-        const RUNBOOK: &str = "`registryctl runbook certificates`";
+    fn alarms(&self, now_s: i64) -> Vec<(Concern, Message)> {
         let mut alarms = self.list_alarms();
         let (state, port) = (self.state.read(), self.port.as_str());
         if let Some(why) = &state.not_taken {
-            let text = format!(
-                "the changed certificate files of the {port} port were not loaded, and the \
-                 previous certificates stay in use: {why} ({RUNBOOK})"
-            );
-            alarms.push((Concern::NotTaken, text));
+            alarms.push((Concern::NotTaken, messages::certificates_not_loaded(port, why)));
         }
         let left_s = state.in_use.end_s() - now_s;
         if left_s < CERTIFICATE_LEFT_S {
             let text = match left_s {
-                ..0 => format!(
-                    "the certificate in use on the {port} port has expired, so new connections \
-                     fail: renew its files, no restart is needed ({RUNBOOK})"
-                ),
-                _ => format!(
-                    "the certificate in use on the {port} port expires in {} days: renew its files, no restart is needed ({RUNBOOK})",
-                    left_s / DAY_S
-                ),
+                ..0 => messages::certificate_expired(port),
+                _ => messages::certificate_expires(port, left_s / DAY_S),
             };
             alarms.push((Concern::Ends, text));
         }
@@ -465,36 +456,22 @@ impl OfPort {
         if let Some(left_s) =
             last.map(|end_s| end_s - now_s).filter(|left| *left < AUTHORITY_LEFT_S)
         {
-            let text = format!(
-                "the CA of the {port} port expires in {} days: begin to replace it ({RUNBOOK})",
-                left_s / DAY_S
-            );
-            alarms.push((Concern::Ends, text));
+            alarms.push((Concern::Ends, messages::authority_expires(port, left_s / DAY_S)));
         }
         alarms
     }
 
-    fn list_alarms(&self) -> Vec<(Concern, String)> {
+    fn list_alarms(&self) -> Vec<(Concern, Message)> {
         let (lists, port) = (self.lists.lock(), self.port.as_str());
         let mut alarms = Vec::new();
         if let Some(why) = lists.file_fault() {
-            let text = format!(
-                "the revocation list file of the {port} port is ignored, and only the lists accepted earlier or fetched from peers are in force: {why}"
-            );
-            alarms.push((Concern::NotTaken, text));
+            alarms.push((Concern::NotTaken, messages::revocation_list_ignored(port, why)));
         }
         if let Some(file) = lists.regressed_file().map(Path::display) {
-            let text = format!(
-                "the revocation list {file} is missing or has lost entries; this node still \
-                 enforces the lost revocations: copy the CA's current list to that path"
-            );
-            alarms.push((Concern::ListAtRisk, text));
+            alarms.push((Concern::ListAtRisk, messages::revocation_list_regressed(file)));
         }
         if let Some(why) = self.store.get().and_then(ListStore::fault) {
-            let text = format!(
-                "the revocation lists of the {port} port are in force but could not be stored, so a restart may lose them: {why}"
-            );
-            alarms.push((Concern::ListAtRisk, text));
+            alarms.push((Concern::ListAtRisk, messages::revocation_list_not_stored(port, why)));
         }
         alarms
     }

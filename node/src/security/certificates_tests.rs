@@ -159,8 +159,8 @@ fn a_certificate_without_its_key_is_not_taken_and_an_alarm_until_the_key_is_ther
     assert_eq!(half.certificate_sha256, before.certificate_sha256);
     assert!(half.files_differ && half.not_taken_because.contains("peer.key"), "{half:?}");
     let alarms = node.certificates.alarms(now_s);
-    let is_told = |(concern, text): &(Concern, String)| {
-        *concern == Concern::NotTaken && text.contains("were not loaded")
+    let is_told = |(concern, text): &(Concern, registry_ledger::Message)| {
+        *concern == Concern::NotTaken && text.to_string().contains("were not loaded")
     };
     assert!(alarms.len() == 1 && alarms.iter().all(is_told), "{alarms:?}");
 
@@ -222,7 +222,7 @@ fn a_certificate_in_use_that_ends_soon_is_an_alarm() {
     let told = |days: i64| {
         let alarms = node.certificates.alarms(end_s - days * DAY_S);
         let ends = alarms.into_iter().filter(|(concern, _)| *concern == Concern::Ends);
-        ends.map(|(_, text)| text).collect::<Vec<String>>().join("; ")
+        ends.map(|(_, text)| text.to_string()).collect::<Vec<String>>().join("; ")
     };
     assert!(told(20).contains("peer port expires in 20 days"), "{}", told(20));
     assert!(told(-1).contains("has expired"), "{}", told(-1));
@@ -313,6 +313,9 @@ fn an_expiring_intermediate_is_an_alarm_although_its_root_lasts() {
         assert!(node.certificates.alarms(end_s - 91 * DAY_S).is_empty());
         let alarms = node.certificates.alarms(end_s - 80 * DAY_S);
         let expected = "the CA of the peer port expires in 80 days";
-        assert!(matches!(&alarms[..], [(_, text)] if text.contains(expected)), "{alarms:?}");
+        assert!(
+            matches!(&alarms[..], [(_, text)] if text.to_string().contains(expected)),
+            "{alarms:?}"
+        );
     }
 }

@@ -7,6 +7,7 @@ pub(crate) mod certificates;
 mod handshakes;
 pub(crate) mod identity;
 pub(crate) mod key_module;
+pub(crate) mod messages;
 pub(crate) mod module_keys;
 mod open;
 mod peer_port;

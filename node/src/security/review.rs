@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use registry_ledger::Message;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
 use rustls::crypto::ring::default_provider;
@@ -11,6 +12,7 @@ use rustls::server::WebPkiClientVerifier;
 use rustls::{CertificateError, Error};
 
 use super::certificates::{Certificates, InUse};
+use super::messages;
 use super::policy::Port;
 use crate::config::Config;
 use registry_core::chain::peer_name;
@@ -34,7 +36,7 @@ pub(crate) enum Fault {
 }
 
 /// Verifies both ports' certificates as their callers would. Returns each fault with its cause.
-pub(crate) fn faults(config: &Config, certificates: &Certificates) -> Vec<(Fault, String)> {
+pub(crate) fn faults(config: &Config, certificates: &Certificates) -> Vec<(Fault, Message)> {
     let (Some(client), Some(peer)) = (certificates.of(Port::Client), certificates.of(Port::Peer))
     else {
         return Vec::new();
@@ -53,20 +55,17 @@ pub(crate) fn faults(config: &Config, certificates: &Certificates) -> Vec<(Fault
             Port::Client => Ok(()),
         });
         faults.extend(verified.err().map(|error| match classify(&error) {
-            Fault::Name => (Fault::Name, format!("{file} does not have the DNS name {name}")),
-            Fault::Dates => (Fault::Dates, format!("{file} is not valid at this time: {error}")),
-            fault => (fault, format!("{file} cannot be verified with {authority}: {error}")),
+            Fault::Name => (Fault::Name, messages::certificate_name_missing(&file, name)),
+            Fault::Dates => (Fault::Dates, messages::certificate_not_valid_now(&file, error)),
+            fault => (fault, messages::certificate_not_verified(&file, &authority, error)),
         }));
         if in_use.revoked.has(in_use.own_chain()) {
-            faults.push((Fault::Revoked, format!("{file} is on a revocation list")));
+            faults.push((Fault::Revoked, messages::certificate_revoked(&file)));
         }
     }
     if share_authority(&client, &peer) {
         let (client_ca, peer_ca) = (tls.client_ca.display(), tls.peer_ca.display());
-        let cause = format!(
-            "{client_ca} and {peer_ca} trust the same CA, so the issuer of client certificates can \
-             also certify a node"
-        );
+        let cause = messages::same_authority(client_ca, peer_ca);
         faults.push((Fault::SameAuthority, cause));
     }
     faults

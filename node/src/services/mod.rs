@@ -3,7 +3,7 @@
 //! Each service decodes a request, calls the cluster through `rpc::gateway` and encodes the
 //! response. The gate authorises every call before it reaches a service.
 
-mod alarms;
+pub(crate) mod alarms;
 mod backup;
 mod cash;
 mod cluster;

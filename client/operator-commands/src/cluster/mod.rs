@@ -14,12 +14,12 @@ use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::health::{Ailment, Observation};
 use registry_client::proto::{
-    BootstrapRequest, GetStatusReply, MemberStatus, NodeRecord, Restoration, Topology,
+    BootstrapRequest, GetStatusReply, MemberStatus, MessagePart, NodeRecord, Restoration, Topology,
 };
 use registry_client::{ClientError, NodeStatus, OperatorClient, hex, is_superseded};
 use registry_command_context::exit;
 use registry_command_context::global::Global;
-use registry_presentation::language::worded;
+use registry_presentation::language::{messages, worded};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::cluster;
 use registry_presentation::{say, sentence};
@@ -355,6 +355,8 @@ fn alarm(text: String) -> Alarm {
 /// An alarm and the nodes that report it.
 struct ReportedAlarm<'a> {
     text: &'a str,
+    /// The text's id and arguments, if any of the nodes sent them.
+    parts: &'a [MessagePart],
     /// The alarm's code and runbook. Both are empty if the node runs an older release.
     code: (&'a str, &'a str),
     by: Vec<&'a str>,
@@ -364,21 +366,28 @@ struct ReportedAlarm<'a> {
 fn alarm_lines(nodes: &[NodeStatus]) -> Vec<Record> {
     let mut told: Vec<ReportedAlarm<'_>> = Vec::new();
     for status in nodes.iter().filter_map(|node| node.status.as_ref().ok()) {
-        let coded = status.alarm_list.iter().map(|of| (&*of.text, (&*of.code, &*of.runbook)));
+        let coded = status
+            .alarm_list
+            .iter()
+            .map(|of| (&*of.text, &*of.text_parts, (&*of.code, &*of.runbook)));
         let is_coded = |text: &String| status.alarm_list.iter().any(|of| of.text == *text);
         let others = status.alarms.iter().filter(|text| !is_coded(text));
-        for (text, code) in coded.chain(others.map(|text| (&**text, ("", "")))) {
+        for (text, parts, code) in coded.chain(others.map(|text| (&**text, &[][..], ("", "")))) {
             match told.iter_mut().find(|same| same.text == text) {
                 Some(same) => {
                     same.code = same.code.max(code);
+                    if same.parts.is_empty() {
+                        same.parts = parts;
+                    }
                     same.by.push(&status.node_name);
                 }
-                None => told.push(ReportedAlarm { text, code, by: vec![&status.node_name] }),
+                None => told.push(ReportedAlarm { text, parts, code, by: vec![&status.node_name] }),
             }
         }
     }
     let has_codes = told.iter().any(|told| !told.code.0.is_empty());
-    let line = |ReportedAlarm { text, code, by }: ReportedAlarm<'_>| {
+    let line = |ReportedAlarm { text, parts, code, by }: ReportedAlarm<'_>| {
+        let text = messages::in_result(parts, text);
         let record = Record::default().with("nodes", by.join(" "));
         match has_codes {
             true => record.with("code", code.0).with("alarm", text).with_wide("runbook", code.1),
@@ -393,7 +402,7 @@ fn precaution_lines(status: &GetStatusReply) -> Vec<Record> {
     let lines = status.missing_precautions.iter().map(|alarm| {
         Record::default()
             .with("code", alarm.code.as_str())
-            .with("alarm", alarm.text.as_str())
+            .with("alarm", messages::in_result(&alarm.text_parts, &alarm.text))
             .with_wide("runbook", alarm.runbook.as_str())
     });
     lines.collect()
@@ -484,6 +493,7 @@ mod tests {
     use registry_client::proto::Alarm;
 
     use super::*;
+    use registry_presentation::language;
 
     fn page(nodes: &[NodeStatus], compared_index: u64) -> Page {
         super::page(&Observation { nodes: nodes.to_vec(), compared_index, required_index: 0 })
@@ -551,6 +561,7 @@ mod tests {
             code: code.to_owned(),
             text: text.to_owned(),
             runbook: "docs/runbooks/disk.md".to_owned(),
+            text_parts: Vec::new(),
         };
         if let Ok(status) = &mut later.status {
             status.alarm_list =
@@ -565,6 +576,20 @@ mod tests {
             {"nodes": "sh-1", "code": "RULES_BEHIND", "alarm": "old rules", "runbook": runbook},
         ]);
         assert_eq!(json["node_alarms"], told);
+    }
+
+    #[test]
+    fn an_alarm_is_translated_by_its_id_and_not_by_its_wording() {
+        let parts = [("message_id", "alarm.disk_low"), ("arg_gib", "3")];
+        let parts = parts.map(|(key, value)| MessagePart { key: key.into(), value: value.into() });
+        let text = "a later wording".to_owned();
+        let mut nodes = [node("wh-1", 0, &[&text]), node("sh-1", 0, &[&text])];
+        let alarm = Alarm { text, text_parts: parts.into(), ..Default::default() };
+        nodes[1].status.as_mut().expect("a status").alarm_list = vec![alarm];
+        let shown = || page(&nodes, 0).json()["node_alarms"][0]["alarm"].to_string();
+        assert_eq!(shown(), "\"a later wording\"");
+        let chinese = language::reading(language::Language::Zh, shown);
+        assert!(chinese.contains("磁盘") && chinese.contains("3 GiB"), "{chinese}");
     }
 
     #[test]

@@ -135,6 +135,7 @@ fn redact(status: &mut GetStatusReply) {
     for alarm in &mut status.alarm_list {
         if !INFRASTRUCTURE_ALARMS.contains(&alarm.code.as_str()) {
             alarm.text = format!("{} {WITHHELD}", alarm.code);
+            alarm.text_parts.clear();
         }
     }
     status.alarms = status.alarm_list.iter().map(|alarm| alarm.text.clone()).collect();

@@ -3,6 +3,7 @@
 use registry_client::health::{Sickness, fitness};
 use registry_client::proto::{Alarm, GetStatusReply};
 use registry_command_context::operations::is_unknown_call;
+use registry_presentation::language::messages;
 use registry_presentation::output::Record;
 use registry_presentation::sentence;
 use serde_json::Value;
@@ -126,7 +127,7 @@ fn own_findings(node: Node<'_>) -> Vec<Finding> {
     let of_host = of_host.filter(|finding| !is_coded(&finding.cause)).map(|finding| Finding {
         severity: Severity::parse(&finding.severity),
         code: finding.code.clone(),
-        cause: finding.cause.clone(),
+        cause: messages::in_result(&finding.cause_parts, &finding.cause),
         remedy: finding.remedy.clone(),
     });
     let uncoded = uncoded.map(|text| Code::UncodedAlarm.because(text));
@@ -140,7 +141,7 @@ fn from_alarm(alarm: &Alarm) -> Finding {
     Finding {
         severity: if is_warning { Severity::Warning } else { Severity::Error },
         code: alarm.code.clone(),
-        cause: alarm.text.clone(),
+        cause: messages::in_result(&alarm.text_parts, &alarm.text),
         remedy: sentence!("follow `registryctl runbook {runbook}`"),
     }
 }

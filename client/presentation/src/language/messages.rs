@@ -6,8 +6,10 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::LazyLock;
 
+use registry_proto::registry::MessagePart;
+
 use super::template::Template;
-use super::{Language, catalogue};
+use super::{Language, catalogue, of_results};
 
 /// The Chinese templates. An entry's context is the message's id.
 pub const CHINESE: &str = include_str!("../../zh/messages.po");
@@ -40,6 +42,14 @@ pub fn is_message_key(key: &str) -> bool {
 /// Returns `None` if the metadata has no id, or an id from a later release.
 pub fn say(language: Language, metadata: &BTreeMap<String, String>) -> Option<String> {
     say_phrase(language, metadata, "")
+}
+
+/// Returns a message of a response as the reader of the result gets it. Programs get the node's own
+/// `sentence`, and so does everybody if the node sent no known id.
+pub fn in_result(parts: &[MessagePart], sentence: &str) -> String {
+    let parts = parts.iter().map(|part| (part.key.clone(), part.value.clone()));
+    let translated = of_results().and_then(|language| say(language, &parts.collect()));
+    translated.unwrap_or_else(|| sentence.to_owned())
 }
 
 fn say_phrase(

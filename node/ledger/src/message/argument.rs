@@ -72,7 +72,7 @@ pub mod kinds {
         /// A whole number.
         Integer: u8, u16, u32, u64, i32, i64 => |number| Argument::Integer(number.into());
             i128 => Argument::Integer;
-            usize => |count| Argument::Integer(count.try_into().unwrap_or(i128::MAX));
+            usize, u128 => |count| Argument::Integer(count.try_into().unwrap_or(i128::MAX));
     }
     kind! {
         /// An amount of money or a price.

@@ -2,7 +2,7 @@
 
 use registry_ledger::{Date, Ledger};
 
-use super::{Alarm, Code};
+use super::{Alarm, Code, messages};
 
 /// Returns an alarm from 1 December to 31 January if the new year has no trading calendar.
 ///
@@ -10,11 +10,7 @@ use super::{Alarm, Code};
 /// test system.
 pub(super) fn of(ledger: &Ledger, today: Date) -> Option<Alarm> {
     let year = missing_year(today, ledger.is_strict_on(today), |year| ledger.has_calendar(year))?;
-    let text = format!(
-        "the trading calendar for {year} has not been entered, so that year's holidays \
-             count as trading days"
-    );
-    Some(Alarm::new(Code::CalendarMissing, text))
+    Some(Alarm::new(Code::CalendarMissing, messages::calendar_missing(year)))
 }
 
 fn missing_year(today: Date, is_strict: bool, has_calendar: impl Fn(u32) -> bool) -> Option<u32> {

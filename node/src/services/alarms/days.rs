@@ -3,7 +3,7 @@
 use registry_ledger::calendar::beijing_day_end;
 use registry_ledger::{DayState, DaySummary, LedgerTime};
 
-use super::{Alarm, Code};
+use super::{Alarm, Code, messages};
 use crate::raft::now_ms;
 
 /// Returns the alarms for the latest settlement day. Earlier days need no check, because a day
@@ -16,21 +16,13 @@ fn judged(day: &DaySummary, now: LedgerTime) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     let date = day.date;
     if day.suspended_from.unwrap_or(day.state) == DayState::Disputed {
-        let text = format!(
-            "the clearing of settlement day {date} is disputed: no trades are delivered until \
-             the exchange confirms a new clearing result"
-        );
-        alarms.push(Alarm::new(Code::DayDisputed, text));
+        alarms.push(Alarm::new(Code::DayDisputed, messages::day_disputed(date)));
     }
     // The day is not late while its top-up window for held trades is open, which may extend past
     // midnight.
     let may_top_up = day.topup_deadline.is_some_and(|until| until > now);
     if day.state != DayState::Final && now > beijing_day_end(date) && !may_top_up {
-        let text = format!(
-            "settlement day {date} is not final although its date has passed: the next day \
-             cannot be opened until it is finalized"
-        );
-        alarms.push(Alarm::new(Code::DayLate, text));
+        alarms.push(Alarm::new(Code::DayLate, messages::day_late(date)));
     }
     alarms
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use registry_ledger::Topology;
 
-use super::{Alarm, Code};
+use super::{Alarm, Code, messages};
 use crate::config::Config;
 use crate::raft::{Consensus, Directory, RaftStatus, Replica, Split};
 
@@ -26,18 +26,13 @@ fn all_named<'a>(directory: &Directory, ids: impl IntoIterator<Item = &'a u64>) 
 /// Returns an alarm on each side of a split.
 fn of_split(consensus: &Consensus) -> Option<Alarm> {
     if consensus.split().is_some() {
-        let text = "the ledger has split: this node has stopped serving, and may have bookings \
-             that the continuing ledger does not have; list them with `registryctl failover \
-             compare` before you wipe this node";
-        return Some(Alarm::new(Code::LedgerSplit, text));
+        return Some(Alarm::new(Code::LedgerSplit, messages::ledger_split()));
     }
     let rivals = Some(consensus.rivals()).filter(|rivals| !rivals.is_empty())?;
-    let text = format!(
-        "the ledger has split: this node continues, but {} may have other bookings; list them \
-         with `registryctl failover compare`",
-        all_named(consensus.directory(), &rivals)
-    );
-    Some(Alarm::new(Code::RivalLedger, text))
+    Some(Alarm::new(
+        Code::RivalLedger,
+        messages::rival_ledger(all_named(consensus.directory(), &rivals)),
+    ))
 }
 
 /// Returns alarms if this node was left out of a recovery, was retired, is part of an unfinished
@@ -48,34 +43,22 @@ pub(super) fn of_epochs(replica: &Replica) -> Vec<Alarm> {
     let mut alarms = Vec::from_iter(of_split(consensus));
     let may_be_wiped = consensus.split() != Some(Split::RivalFailover);
     if let Some(epoch) = directory.superseded_by().filter(|_| may_be_wiped) {
-        let text = format!(
-            "the cluster was recovered without this node in recovery epoch {epoch}: wipe this \
-             node"
-        );
-        alarms.push(Alarm::new(Code::Superseded, text));
+        alarms.push(Alarm::new(Code::Superseded, messages::superseded(epoch)));
     }
     if let Some(begun) = directory.unfinished() {
-        let text = format!(
-            "the recovery of epoch {} includes this node but has not finished here: run the \
-             same `registryctl failover recover --lost {}` again; if the lost city already has \
-             new nodes, replace this node instead (`registryctl runbook node-replaced`)",
-            begun.id.number, begun.plan.lost_city
-        );
-        alarms.push(Alarm::new(Code::RecoveryUnfinished, text));
+        alarms.push(Alarm::new(
+            Code::RecoveryUnfinished,
+            messages::recovery_unfinished(begun.id.number, &begun.plan.lost_city),
+        ));
     }
     if let Some(begun) = directory.unrecorded() {
-        let text = format!(
-            "the recovery of epoch {} was started on this node and is not finished: run the \
-             same `registryctl failover recover --lost {}` again; if the other nodes have \
-             already continued on their own, replace this node instead (`registryctl runbook \
-             node-replaced`)",
-            begun.id.number, begun.plan.lost_city
-        );
-        alarms.push(Alarm::new(Code::RecoveryUnfinished, text));
+        alarms.push(Alarm::new(
+            Code::RecoveryUnfinished,
+            messages::recovery_unrecorded(begun.id.number, &begun.plan.lost_city),
+        ));
     }
     if directory.is_retired() {
-        let text = "this node was retired and is no longer a member of the cluster: wipe it";
-        alarms.push(Alarm::new(Code::Retired, text));
+        alarms.push(Alarm::new(Code::Retired, messages::retired()));
     }
     alarms
 }
@@ -99,9 +82,7 @@ pub(super) fn of_commits(
     // only the alarm for a missing quorum, below.
     let is_isolated = !stands && is_isolated(own, &raft.voter_sets, &raft.long_unreachable);
     if raft.commits_stall.is_some() && !is_isolated {
-        let text = "nothing has been committed in the last few seconds: the cluster is not accepting \
-             writes and is not serving";
-        alarms.push(Alarm::new(Code::CommitsStall, text));
+        alarms.push(Alarm::new(Code::CommitsStall, messages::commits_stall()));
     }
     for set in raft.voter_sets.iter().filter(|_| !stands) {
         let unreachable: Vec<&u64> =
@@ -112,12 +93,10 @@ pub(super) fn of_commits(
         let city_of = |id: &&u64| topology.members.get(*id).map(|member| member.city.as_str());
         let cities: BTreeSet<&str> = unreachable.iter().filter_map(city_of).collect();
         let cities: Vec<&str> = cities.into_iter().collect();
-        let text = format!(
-            "{} has no quorum as seen from this node: no response from {}",
-            cities.join(" and "),
-            all_named(directory, unreachable)
-        );
-        alarms.push(Alarm::new(Code::CityWithoutQuorum, text));
+        alarms.push(Alarm::new(
+            Code::CityWithoutQuorum,
+            messages::city_without_quorum(cities.join(" and "), all_named(directory, unreachable)),
+        ));
     }
     alarms
 }
@@ -131,21 +110,17 @@ pub(super) fn of_cluster(
 ) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     if !raft.membership_as_layout {
-        let text = format!(
-            "the voters are {:?}, but the ledger requires {:?}: a city may have dropped out of \
-             the quorum",
-            raft.voter_sets,
-            topology.voters()
-        );
-        alarms.push(Alarm::new(Code::MembershipWrong, text));
+        alarms.push(Alarm::new(
+            Code::MembershipWrong,
+            messages::membership_wrong(&raft.voter_sets, topology.voters()),
+        ));
     }
     alarms.extend(of_city_out(topology, directory, raft));
     alarms.extend(membership_change_alarm(topology, directory, raft));
     alarms.extend(of_unreachable_voters(topology, directory, raft));
     alarms.extend(of_lagging(directory, raft));
     for (city, missing) in topology.incomplete() {
-        let text = format!("{city} is missing {missing} of its voters");
-        alarms.push(Alarm::new(Code::VotersMissing, text));
+        alarms.push(Alarm::new(Code::VotersMissing, messages::voters_missing(city, missing)));
     }
     alarms.extend(of_rules(topology.rules_version, raft.rules_known_by_all));
     alarms
@@ -154,31 +129,19 @@ pub(super) fn of_cluster(
 /// Returns alarms for members that lost acknowledged log entries because their disks were restored
 /// from older copies.
 pub(super) fn fenced_member_alarms(own: u64, replica: &Replica, raft: &RaftStatus) -> Vec<Alarm> {
-    let replace = "replace it under a new node id (`registryctl runbook node-replaced`)";
     let told = |id: &u64| match replica.lacks().filter(|_| *id == own) {
-        Some(lacks) => format!(
-            "this node acknowledged log entry {lacks}, but its log ends at entry {}: its disk \
-             was restored from an older copy. The node is fenced and no longer votes: {replace}",
-            raft.last_log_index
-        ),
-        None => format!(
-            "{} restarted without log entries that it had acknowledged: its disk was restored \
-             from an older copy. The node is fenced and counts as lost: {replace}",
-            named(replica.directory(), *id)
-        ),
+        Some(lacks) => messages::own_log_lost(lacks, raft.last_log_index),
+        None => messages::member_log_lost(named(replica.directory(), *id)),
     };
     let lacking = raft.lacking.iter().map(|id| Alarm::new(Code::MemberFenced, told(id)));
     let are_most = |set: &&Vec<u64>| {
         set.iter().filter(|id| raft.lacking.contains(id)).count() * 2 >= set.len()
     };
-    let city = raft.voter_sets.iter().find(are_most).map(|set| {
-        let text = format!(
-            "writes have stopped: too many of the voters {set:?} are fenced. Stop all of these \
-             voters permanently and fail over to the other city (`registryctl runbook \
-             city-lost`)"
-        );
-        Alarm::new(Code::CityFenced, text)
-    });
+    let city = raft
+        .voter_sets
+        .iter()
+        .find(are_most)
+        .map(|set| Alarm::new(Code::CityFenced, messages::city_fenced(set)));
     lacking.chain(city).collect()
 }
 
@@ -186,23 +149,14 @@ pub(super) fn fenced_member_alarms(own: u64, replica: &Replica, raft: &RaftStatu
 /// the heartbeat interval.
 pub(super) fn peer_alarms(config: &Config, directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     let fenced = raft.forgetful.iter().map(|id| {
-        let text = format!(
-            "{} restarted with another data folder, so the cluster refuses it and it counts as \
-             lost: replace it under a new node id (`registryctl runbook node-replaced`)",
-            named(directory, *id)
-        );
-        Alarm::new(Code::MemberFenced, text)
+        Alarm::new(Code::MemberFenced, messages::member_folder_changed(named(directory, *id)))
     });
     let heartbeat_ms = config.raft.heartbeat_interval_ms;
     let distant = raft.distant.iter().map(|(id, took)| {
-        let text = format!(
-            "{} takes {} ms to respond, but heartbeats time out after {heartbeat_ms} ms: raise \
-             raft.heartbeat_interval_ms and the election timeouts on every node (`registryctl \
-             runbook heartbeat-too-short`)",
-            named(directory, *id),
-            took.as_millis()
-        );
-        Alarm::new(Code::HeartbeatTooShort, text)
+        Alarm::new(
+            Code::HeartbeatTooShort,
+            messages::heartbeat_too_short(named(directory, *id), took.as_millis(), heartbeat_ms),
+        )
     });
     fenced.chain(distant).collect()
 }
@@ -214,30 +168,19 @@ fn of_city_out(topology: &Topology, directory: &Directory, raft: &RaftStatus) ->
     };
     let out = &one.city_out;
     let text = match one.returning {
-        true => {
-            format!(
-                "{out} is rejoining the quorum; until it has rejoined, writes are durable in \
-                 {durable} only"
-            )
-        }
-        false if topology.is_changing() => {
-            format!(
-                "{out} is leaving the quorum: keep its nodes running until the change is complete"
-            )
-        }
-        false => format!("writes are durable in {durable} only: {out} is out of the quorum"),
+        true => messages::city_rejoining(out, durable),
+        false if topology.is_changing() => messages::city_leaving(out),
+        false => messages::one_city(durable, out),
     };
     let mut alarms = vec![Alarm::new(Code::OneCity, text)];
     let is_there = |id: &&u64| topology.members.get(*id).is_some_and(|member| member.city == *out);
     let unreachable: Vec<&u64> = raft.unreachable.iter().filter(is_there).collect();
     // Only the leader reports this, because the other nodes probe their peers less often.
     if one.returning && raft.state == "leader" && !unreachable.is_empty() {
-        let text = format!(
-            "{out} can rejoin the quorum when a majority of its nodes has caught up with the \
-             log; these nodes do not respond: {}",
-            all_named(directory, unreachable)
-        );
-        alarms.push(Alarm::new(Code::ReturnWaits, text));
+        alarms.push(Alarm::new(
+            Code::ReturnWaits,
+            messages::return_waits(out, all_named(directory, unreachable)),
+        ));
     }
     alarms
 }
@@ -257,12 +200,10 @@ fn membership_change_alarm(
     let unreachable: Vec<&u64> =
         commanded.iter().filter(|id| raft.unreachable.contains(id)).collect();
     (!unreachable.is_empty()).then(|| {
-        let text = format!(
-            "the change of voters to {commanded:?} is not complete, and these nodes do not \
-             respond: {}; start them (`registryctl runbook node-replaced`)",
-            all_named(directory, unreachable)
-        );
-        Alarm::new(Code::VotersChangeWaits, text)
+        Alarm::new(
+            Code::VotersChangeWaits,
+            messages::voters_change_waits(&commanded, all_named(directory, unreachable)),
+        )
     })
 }
 
@@ -280,17 +221,15 @@ fn of_unreachable_voters(
     let unreachable = raft.unreachable_voters.iter().filter(|id| !is_told(id));
     let (stopped, lost): (Vec<&u64>, Vec<&u64>) =
         unreachable.partition(|id| raft.stopped.contains(id));
-    let told = |code, ids: Vec<&u64>, why: &str| {
-        let text = format!(
-            "voters are unreachable: {};{why} start or replace them (`registryctl runbook \
-             node-replaced`): writes stop if a city loses a majority of its voters",
-            all_named(directory, ids)
-        );
-        Alarm::new(code, text)
-    };
-    let stopped = (!stopped.is_empty())
-        .then(|| told(Code::MemberStopped, stopped, " they were shut down deliberately:"));
-    let lost = (!lost.is_empty()).then(|| told(Code::MemberUnreachable, lost, ""));
+    let stopped = (!stopped.is_empty()).then(|| {
+        Alarm::new(Code::MemberStopped, messages::member_stopped(all_named(directory, stopped)))
+    });
+    let lost = (!lost.is_empty()).then(|| {
+        Alarm::new(
+            Code::MemberUnreachable,
+            messages::member_unreachable(all_named(directory, lost)),
+        )
+    });
     lost.into_iter().chain(stopped).collect()
 }
 
@@ -298,25 +237,21 @@ fn of_unreachable_voters(
 fn of_lagging(directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     // Unreachable and fenced members have their own alarms. A fenced member never catches up.
     let is_told = |id: &u64| raft.unreachable.contains(id) || raft.lacking.contains(id);
-    let too_slow = raft.too_slow.iter().filter(|id| !is_told(id)).map(|id| {
-        let text = format!(
-            "{} cannot keep up with new log entries, and fell behind again after a snapshot: \
-             check its disk and network link, or replace it (`registryctl runbook member-lags`)",
-            named(directory, *id)
-        );
-        Alarm::new(Code::MemberLags, text)
-    });
+    let too_slow =
+        raft.too_slow.iter().filter(|id| !is_told(id)).map(|id| {
+            Alarm::new(Code::MemberLags, messages::member_too_slow(named(directory, *id)))
+        });
     let is_told = |id: &u64| is_told(id) || raft.too_slow.contains(id);
     let lagging = raft.lagging.iter().filter(|(id, _)| !is_told(id)).map(|(id, since)| {
         let has = raft.matched.iter().find(|(of, _)| of == id).map_or(0, |(_, index)| *index);
-        let text = format!(
-            "{} has lagged behind the log for {} s and is missing {} entries: it may be \
-             catching up, or its disk may be too slow",
-            named(directory, *id),
-            since.as_secs(),
-            raft.last_log_index.saturating_sub(has)
-        );
-        Alarm::new(Code::MemberLags, text)
+        Alarm::new(
+            Code::MemberLags,
+            messages::member_lags(
+                named(directory, *id),
+                since.as_secs(),
+                raft.last_log_index.saturating_sub(has),
+            ),
+        )
     });
     too_slow.chain(lagging).collect()
 }
@@ -326,12 +261,7 @@ fn of_lagging(directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
 fn of_rules(in_force: u32, known_by_all: Option<u32>) -> Option<Alarm> {
     let known = known_by_all.filter(|known| *known > in_force)?;
     let next = in_force.saturating_add(1);
-    let text = format!(
-        "every node supports version {known} of the rules, but version {in_force} is in force: \
-         have two registry officers activate the next version with `registryctl cluster rules \
-         activate --to {next}` (`registryctl runbook rolling-upgrade`)"
-    );
-    Some(Alarm::new(Code::RulesBehind, text))
+    Some(Alarm::new(Code::RulesBehind, messages::rules_behind(known, in_force, next)))
 }
 
 #[cfg(test)]
@@ -352,7 +282,7 @@ mod tests {
             (of_rules(5, Some(5)), of_rules(4, None), of_rules(5, Some(4))),
             (None, None, None)
         );
-        let told = of_rules(2, Some(5)).expect("three versions wait").text;
+        let told = of_rules(2, Some(5)).expect("three versions wait").message.to_string();
         assert!(told.contains("version 2 is in force") && told.contains("--to 3"), "{told}");
     }
 }

@@ -1,6 +1,6 @@
 //! Alarms: conditions that need an operator's attention, as one node sees itself and its cluster.
 //!
-//! Each alarm has a [`Code`] and a text. Monitoring uses the codes, and `deploy/prometheus` has a
+//! Each alarm has a [`Code`] and a message. Monitoring uses the codes, and `deploy/prometheus` has a
 //! rule for each.
 
 mod banks;
@@ -10,6 +10,7 @@ mod code;
 mod damage;
 mod days;
 mod members;
+pub(crate) mod messages;
 mod network;
 mod node;
 mod offsets;
@@ -18,7 +19,7 @@ mod proofs;
 mod revocation;
 mod shared;
 
-use registry_ledger::LedgerTime;
+use registry_ledger::{LedgerTime, Message};
 use registry_proto::registry as proto;
 
 use crate::config::Config;
@@ -26,6 +27,7 @@ use crate::raft::{RaftStatus, Replica, now_ms};
 use crate::security::Certificates;
 use crate::services::parameters::today;
 use crate::services::quota::Quotas;
+use crate::services::rpc::status::message_parts;
 pub(crate) use code::Code;
 pub(super) use node::{disk, disk_of};
 pub(super) use precautions::missing_precautions;
@@ -35,18 +37,19 @@ pub(super) use shared::share;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Alarm {
     pub(crate) code: Code,
-    pub(crate) text: String,
+    pub(crate) message: Message,
 }
 
 impl Alarm {
-    fn new(code: Code, text: impl Into<String>) -> Self {
-        Self { code, text: text.into() }
+    fn new(code: Code, message: Message) -> Self {
+        Self { code, message }
     }
 
     pub(super) fn encoded(&self) -> proto::Alarm {
         proto::Alarm {
             code: self.code.name().to_owned(),
-            text: self.text.clone(),
+            text: self.message.to_string(),
+            text_parts: message_parts(&self.message),
             runbook: self.code.runbook().to_owned(),
         }
     }
@@ -65,12 +68,9 @@ pub(super) async fn of(
         let ledger = &replica.ledger().read().await.ledger;
         let mut market = banks::of(ledger);
         market.extend(calendar::of(ledger, today(ledger)));
-        let fault = ledger.inconsistency().map(|what| {
-            Alarm::new(
-                Code::LedgerInconsistent,
-                format!("the ledger's records contradict each other: {what}"),
-            )
-        });
+        let fault = ledger
+            .inconsistency()
+            .map(|what| Alarm::new(Code::LedgerInconsistent, messages::ledger_inconsistent(what)));
         (ledger.last_day(), ledger.open_instructions(0).next().cloned(), market, fault)
     };
     let directory = replica.directory();
@@ -87,8 +87,7 @@ pub(super) async fn of(
     alarms.extend(members::fenced_member_alarms(config.node.id, replica, raft));
     alarms.extend(members::peer_alarms(config, directory, raft));
     alarms.extend(node::of(config, certificates, raft));
-    alarms
-        .extend(quotas.recent_refusal().map(|why| Alarm::new(Code::LimitReached, why.to_string())));
+    alarms.extend(quotas.recent_refusal().map(|why| Alarm::new(Code::LimitReached, why.message())));
     // These alarms do not apply to a read-only copy, whose state never changes.
     if let Replica::Member(consensus) = replica {
         alarms.extend(network::of(consensus));

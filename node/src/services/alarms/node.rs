@@ -3,7 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use super::{Alarm, Code};
+use registry_ledger::Message;
+
+use super::{Alarm, Code, messages};
 use crate::config::Config;
 use crate::raft::{Copies, RaftStatus, Unverified, now_ms};
 use crate::security::{Certificates, Concern};
@@ -24,11 +26,9 @@ pub(in crate::services) struct Disk {
 
 impl Disk {
     /// Returns the text of the disk alarm, if too little space is free.
-    pub(in crate::services) fn shortage(self) -> Option<String> {
+    pub(in crate::services) fn shortage(self) -> Option<Message> {
         let gib = self.free_bytes >> 30;
-        (self.free_bytes < self.total_bytes / DISK_PARTS).then(|| {
-            format!("the disk of the data folder has {gib} GiB free, less than 5% of its size")
-        })
+        (self.free_bytes < self.total_bytes / DISK_PARTS).then(|| messages::disk_low(gib))
     }
 }
 
@@ -46,38 +46,22 @@ pub(in crate::services) fn disk_of(folder: &Path) -> Option<Disk> {
 
 /// Returns an alarm text if the data folder could not be copied for a recovery, so that operators
 /// can fix this before a city is lost.
-fn not_copyable(data_dir: &Path) -> Option<String> {
+fn not_copyable(data_dir: &Path) -> Option<Message> {
     let error = safety_copy::check_readable(data_dir).err()?;
-    Some(format!(
-        "a recovery would fail to copy the data directory: {error}; make that file or folder \
-         readable for the node, or move it elsewhere"
-    ))
+    Some(messages::data_folder_not_copyable(error))
 }
 
 /// Returns the alarms about a clock that differs from the other nodes' clocks, and a hung disk.
 pub(super) fn of_clock_and_log(raft: &RaftStatus) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     if let Some(by_ms) = raft.clock_ahead_ms {
-        let text = format!(
-            "the clock of this node is {by_ms} ms ahead of a majority of the other nodes: it \
-             will not act as leader until the clock is corrected"
-        );
-        alarms.push(Alarm::new(Code::ClockAhead, text));
+        alarms.push(Alarm::new(Code::ClockAhead, messages::clock_ahead(by_ms)));
     }
     if let Some(by_ms) = raft.clock_behind_ms {
-        let text = format!(
-            "the clock of this node is {by_ms} ms behind a majority of the other nodes: \
-             deadlines would expire late, so the node hands over leadership; correct the clock"
-        );
-        alarms.push(Alarm::new(Code::ClockBehind, text));
+        alarms.push(Alarm::new(Code::ClockBehind, messages::clock_behind(by_ms)));
     }
     if let Some(age) = raft.log_write_age.filter(|age| *age > LOG_WRITE_TIMEOUT) {
-        let text = format!(
-            "a log write has been waiting for the disk for {} s: this node cannot acknowledge \
-             entries until the write completes",
-            age.as_secs()
-        );
-        alarms.push(Alarm::new(Code::DiskStalls, text));
+        alarms.push(Alarm::new(Code::DiskStalls, messages::disk_stalls(age.as_secs())));
     }
     alarms
 }
@@ -103,24 +87,16 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
 /// were lost.
 pub(super) fn of_copies(copies: &Copies) -> Option<Alarm> {
     let minutes = copies.archive_missed()?.as_secs() / 60;
-    let text = format!(
-        "no log archive has been up to date for {minutes} min: restart `registryctl backup \
-         follow`, or check why it lags"
-    );
-    Some(Alarm::new(Code::ArchiveBehind, text))
+    Some(Alarm::new(Code::ArchiveBehind, messages::archive_behind(minutes)))
 }
 
 /// Returns an alarm if restore tests are in use, and the latest test failed or is overdue.
 pub(super) fn of_restore_tests(copies: &Copies) -> Option<Alarm> {
     let text = match copies.unverified()? {
-        Unverified::TestFailed => "the latest restore test failed, so the backups may be \
-                                   unusable: read the output of `registryctl backup test-restore`"
-            .to_owned(),
+        Unverified::TestFailed => messages::restore_test_failed(),
         Unverified::TestOverdue(age) => {
             let days = age.as_secs() / 86_400;
-            format!(
-                "no restore test has passed for {days} days: run `registryctl backup test-restore`"
-            )
+            messages::restore_test_overdue(days)
         }
     };
     Some(Alarm::new(Code::BackupUnverified, text))
@@ -135,7 +111,7 @@ mod tests {
         let data = tempfile::tempdir().expect("a directory");
         assert_eq!(not_copyable(data.path()), None);
         std::os::unix::fs::symlink("nowhere", data.path().join("stray")).expect("linked");
-        let text = not_copyable(data.path()).expect("a dangling link");
+        let text = not_copyable(data.path()).expect("a dangling link").to_string();
         assert!(text.contains("stray"), "{text}");
     }
 }

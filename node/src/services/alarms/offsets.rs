@@ -3,7 +3,7 @@
 
 use registry_ledger::{LedgerTime, OffsetInstruction};
 
-use super::{Alarm, Code};
+use super::{Alarm, Code, messages};
 
 /// An alarm is raised when an instruction is unanswered for this long (one hour). That is longer
 /// than a restart of the bridge or of the CCER registry takes.
@@ -14,11 +14,7 @@ pub(super) fn of(oldest: &OffsetInstruction, now: LedgerTime) -> Option<Alarm> {
     let waited_ms = now.0.saturating_sub(oldest.issued_at.0);
     (waited_ms > INSTRUCTION_TIMEOUT_MS).then(|| {
         let (number, minutes) = (oldest.number, waited_ms / 60_000);
-        let text = format!(
-            "the CCER registry has not responded to instruction {number} for {minutes} minutes: \
-             offsets that provinces approved do not count towards obligations yet"
-        );
-        Alarm::new(Code::BridgeWaits, text)
+        Alarm::new(Code::BridgeWaits, messages::bridge_waits(number, minutes))
     })
 }
 
@@ -45,6 +41,10 @@ mod tests {
         };
         assert_eq!(of(&open, LedgerTime(1_000 + INSTRUCTION_TIMEOUT_MS)), None);
         let alarm = of(&open, LedgerTime(1_001 + INSTRUCTION_TIMEOUT_MS)).expect("an alarm");
-        assert!(alarm.text.contains("instruction 7 for 60 minutes"), "{}", alarm.text);
+        assert!(
+            alarm.message.to_string().contains("instruction 7 for 60 minutes"),
+            "{}",
+            alarm.message
+        );
     }
 }

@@ -5,7 +5,7 @@
 
 use registry_ledger::{Layout, Topology};
 
-use super::{Alarm, Code};
+use super::{Alarm, Code, messages};
 use crate::raft::Replica;
 
 /// Returns an alarm for each missing precaution.
@@ -17,9 +17,7 @@ pub(in crate::services) fn missing_precautions(replica: &Replica) -> Vec<Alarm> 
     let Some(topology) = directory.topology().filter(|_| is_member) else { return Vec::new() };
     let mut alarms = missing_overrides(&topology);
     if consensus.copies().archive_age().is_none() {
-        let text = "the log has never been archived, so the loss of all nodes would lose every \
-                    write since the last backup: run `registryctl backup follow` as a service";
-        alarms.push(Alarm::new(Code::NoArchive, text));
+        alarms.push(Alarm::new(Code::NoArchive, messages::no_archive()));
     }
     alarms
 }
@@ -35,14 +33,8 @@ fn missing_overrides(topology: &Topology) -> Vec<Alarm> {
     let alarm = |city: &String| {
         let is_out = topology.one_city.as_ref().is_some_and(|one| one.city_out == *city);
         let text = match is_out {
-            true => format!(
-                "{city} has no sealed override: issue one as soon as the city is back in the \
-                 quorum (`registryctl runbook sealed-override`)"
-            ),
-            false => format!(
-                "{city} has no sealed override, so it could not continue if {recovery_city} were \
-                 lost: issue one now (`registryctl runbook sealed-override`)"
-            ),
+            true => messages::no_override_while_out(city),
+            false => messages::no_override(city, recovery_city),
         };
         Alarm::new(Code::NoOverride, text)
     };
@@ -66,11 +58,11 @@ mod tests {
     fn only_the_city_without_the_right_to_recover_needs_an_override() {
         assert_eq!(missing_overrides(&founded("witnessed")), []);
         let mut topology = founded("dual-city");
-        assert!(missing_overrides(&topology)[0].text.starts_with("wuhan has no"));
+        assert!(missing_overrides(&topology)[0].message.to_string().starts_with("wuhan has no"));
         let (city, issued_at) = ("wuhan".to_owned(), LedgerTime(1));
         topology.overrides.push(SealedOverride { city, secret_sha256: [0; 32], issued_at });
         assert_eq!(missing_overrides(&topology), []);
         topology.recovery_city = "wuhan".to_owned();
-        assert!(missing_overrides(&topology)[0].text.starts_with("shanghai has no"));
+        assert!(missing_overrides(&topology)[0].message.to_string().starts_with("shanghai has no"));
     }
 }

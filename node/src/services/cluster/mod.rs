@@ -103,7 +103,7 @@ impl ClusterService for Cluster {
             certificate_expires_at_ms: certificate_end_s.saturating_mul(1_000),
             rules_known: config.rules_known,
             quorum_age_ms: milliseconds(raft.quorum_age),
-            alarms: alarms.iter().map(|alarm| alarm.text.clone()).collect(),
+            alarms: alarms.iter().map(|alarm| alarm.message.to_string()).collect(),
             superseded_by_epoch,
             unfinished_epoch,
             restoration: view.ledger.restoration().map(topology::restoration),

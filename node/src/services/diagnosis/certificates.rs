@@ -8,6 +8,7 @@ use registry_proof::KeyKind;
 use registry_proto::registry::HostFinding;
 
 use super::code::Code;
+use super::messages;
 use crate::config::{Config, TlsConfig};
 use crate::env::now_ms;
 use crate::security::review::{self, Fault};
@@ -19,7 +20,7 @@ const EXPOSING_BITS: u32 = 0o026;
 pub(super) fn check(config: &Config) -> Vec<HostFinding> {
     let mut findings = match Certificates::load(config) {
         Ok(certificates) => check_loaded(config, &certificates),
-        Err(error) => vec![Code::CertificateUnusable.because(error.to_string())],
+        Err(error) => vec![Code::CertificateUnusable.because(messages::check_failed(error))],
     };
     findings.extend(check_keys(&config.tls));
     findings
@@ -57,7 +58,7 @@ fn check_keys(tls: &TlsConfig) -> Vec<HostFinding> {
         // The default files are optional. An alarm reports their absence once a policy needs them.
         let is_expected = configured.is_some() || path.exists();
         if is_expected && signing_keys::newest(tls, kind).is_empty() {
-            let cause = format!("the node cannot load a signing key from {}", path.display());
+            let cause = messages::signing_key_unusable(path.display());
             findings.push(Code::SigningKeyUnusable.because(cause));
         }
     }
@@ -67,7 +68,6 @@ fn check_keys(tls: &TlsConfig) -> Vec<HostFinding> {
 fn exposure(key: &Path) -> Option<HostFinding> {
     let mode = fs::metadata(key).ok()?.permissions().mode() & 0o777;
     let (path, octal) = (key.display(), format!("{mode:03o}"));
-    let cause =
-        format!("the key {path} has the mode {octal}, so other users can read or change it");
+    let cause = messages::key_exposed(path, octal);
     (mode & EXPOSING_BITS != 0).then(|| Code::KeyExposed.because(cause))
 }

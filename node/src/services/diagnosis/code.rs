@@ -1,6 +1,9 @@
 //! The codes of the findings about a host. They must stay stable, because scripts refer to them.
 
+use registry_ledger::Message;
 use registry_proto::registry::HostFinding;
+
+use crate::services::rpc::status::message_parts;
 
 /// Declares each code with its name, its severity and its remedy.
 macro_rules! codes {
@@ -16,12 +19,13 @@ macro_rules! codes {
             const ALL: &[Self] = &[$(Self::$code,)*];
 
             /// Creates a finding with this code.
-            pub(super) fn because(self, cause: impl Into<String>) -> HostFinding {
+            pub(super) fn because(self, cause: Message) -> HostFinding {
                 let (code, severity, remedy) = match self {
                     $(Self::$code => ($name, $severity, $remedy),)*
                 };
                 let (code, severity, remedy) = (code.into(), severity.into(), remedy.into());
-                HostFinding { code, severity, cause: cause.into(), remedy }
+                let cause_parts = message_parts(&cause);
+                HostFinding { code, severity, cause: cause.to_string(), cause_parts, remedy }
             }
         }
     };
@@ -73,12 +77,14 @@ codes! {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::services::diagnosis::messages;
 
     #[test]
     fn the_manual_lists_every_code_with_its_severity() {
         let page = registry_docs::repository().join("docs/operation/doctor.md");
         let page = std::fs::read_to_string(page).expect("the manual");
-        for HostFinding { code, severity, .. } in Code::ALL.iter().map(|code| code.because("")) {
+        for code in Code::ALL {
+            let HostFinding { code, severity, .. } = code.because(messages::run_as_root());
             assert!(page.contains(&format!("| `{code}` | {severity} |")), "{code}");
         }
     }

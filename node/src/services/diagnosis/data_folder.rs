@@ -4,10 +4,12 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
+use registry_ledger::Message;
 use registry_proto::registry::HostFinding;
 use rustix::fs::{Access, access, statfs};
 
 use super::code::Code;
+use super::messages;
 use crate::services::alarms;
 use crate::storage::{data_dir, storage_id};
 
@@ -30,18 +32,18 @@ pub(super) fn check(folder: &Path) -> Vec<HostFinding> {
     }
     findings.extend(usable.err().map(|cause| Code::DataFolderUnusable.because(cause)));
     if let Err(error) = data_dir::check_no_unfinished_restore(folder) {
-        findings.push(Code::RestoreUnfinished.because(error.to_string()));
+        findings.push(Code::RestoreUnfinished.because(messages::check_failed(error)));
     } else if let Err(error) = storage_id::check_log_is_there(folder) {
-        findings.push(Code::DataFolderDamaged.because(error.to_string()));
+        findings.push(Code::DataFolderDamaged.because(messages::check_failed(error)));
     }
     let path = folder.display();
     match statfs(existing).ok().and_then(|found| u32::try_from(found.f_type).ok()) {
         Some(kind) if MEMORY_FILE_SYSTEMS.contains(&kind) => {
-            let cause = format!("{path} is in memory, so a reboot loses acknowledged writes");
+            let cause = messages::data_folder_in_memory(path);
             findings.push(Code::DataFolderInMemory.because(cause));
         }
         Some(kind) if NETWORK_FILE_SYSTEMS.contains(&kind) => {
-            let cause = format!("{path} is on a network file system, which can stall every write");
+            let cause = messages::data_folder_on_network(path);
             findings.push(Code::DataFolderOnNetwork.because(cause));
         }
         _ => {}
@@ -52,19 +54,17 @@ pub(super) fn check(folder: &Path) -> Vec<HostFinding> {
 }
 
 /// Checks that this process can list the folder and create files in it.
-fn check_writable(folder: &Path) -> Result<(), String> {
+fn check_writable(folder: &Path) -> Result<(), Message> {
     let allowed = match folder.is_dir() {
         true => access(folder, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK),
         false => Err(rustix::io::Errno::NOTDIR),
     };
-    allowed.map_err(|error| {
-        format!("the node cannot create files in {}: {}", folder.display(), io::Error::from(error))
-    })
+    allowed.map_err(|error| messages::folder_not_writable(folder.display(), io::Error::from(error)))
 }
 
 /// Finds a file that the node cannot use, such as one that a restore as root has left behind.
-fn check_contents(folder: &Path) -> Result<(), String> {
-    let mut pending = data_dir::own_entries(folder).map_err(|error| error.to_string())?;
+fn check_contents(folder: &Path) -> Result<(), Message> {
+    let mut pending = data_dir::own_entries(folder).map_err(messages::check_failed)?;
     while let Some(entry) = pending.pop() {
         let path = entry.path();
         let checked = access(&path, Access::READ_OK | Access::WRITE_OK).map_err(io::Error::from);
@@ -77,7 +77,7 @@ fn check_contents(folder: &Path) -> Result<(), String> {
             // A running node removes files at any time.
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) => {
-                return Err(format!("the node cannot read and write {}: {error}", path.display()));
+                return Err(messages::file_not_accessible(path.display(), error));
             }
         }
     }

@@ -9,6 +9,7 @@ use registry_proto::registry::HostFinding;
 use rustix::fs::{Mode, OFlags, open};
 
 use super::code::Code;
+use super::messages;
 
 const SAMPLES: usize = 21;
 /// On a slow disk, the measurement ends after this time with fewer samples.
@@ -21,11 +22,11 @@ pub(super) fn check(folder: &Path, limit: Duration) -> (Option<Duration>, Option
         Ok(median) => {
             let (median_ms, limit_ms) =
                 (format!("{:.1}", median.as_secs_f64() * 1e3), limit.as_millis());
-            let cause = format!("an fsync in {path} takes {median_ms} ms, more than {limit_ms} ms");
+            let cause = messages::fsync_slow(path, median_ms, limit_ms);
             (Some(median), (median > limit).then(|| Code::FsyncSlow.because(cause)))
         }
         Err(error) => {
-            let cause = format!("cannot write an unnamed temporary file in {path}: {error}");
+            let cause = messages::fsync_not_checked(path, error);
             (None, Some(Code::FsyncNotChecked.because(cause)))
         }
     }

@@ -7,6 +7,7 @@ mod certificates;
 mod code;
 mod data_folder;
 mod fsync;
+pub(crate) mod messages;
 mod ports;
 mod settings;
 
@@ -60,8 +61,7 @@ pub fn check_host(config: &Config, max_fsync: Duration) -> HostReport {
     let (fsync, of_fsync) = fsync::check(folder, max_fsync);
     findings.extend(of_ports.into_iter().chain(of_fsync));
     if rustix::process::geteuid().is_root() {
-        let cause = "root can access every file, so the permissions of the node's user were not \
-                     checked";
+        let cause = messages::run_as_root();
         findings.push(Code::RunAsRoot.because(cause));
     }
     HostReport {
@@ -80,7 +80,7 @@ fn common_findings(config: &Config) -> Vec<HostFinding> {
     findings.extend(ports::check_addresses(config));
     let limit = open_files::attainable_limit();
     if limit < MIN_OPEN_FILES {
-        let cause = format!("the limit of open files is {limit}, less than {MIN_OPEN_FILES}");
+        let cause = messages::open_files_low(limit, MIN_OPEN_FILES);
         findings.push(Code::OpenFilesLow.because(cause));
     }
     findings
@@ -92,7 +92,7 @@ async fn scrub(consensus: &Consensus) -> Option<HostFinding> {
     consensus.scrub(SCRUB_TIMEOUT).await;
     let condition = consensus.data_condition();
     let is_recent = condition.scrub_age.is_some_and(|age| age < SCRUB_INTERVAL);
-    let cause = "the stored files are still being checked, and no recent check is complete";
+    let cause = messages::files_not_checked();
     (!is_recent && condition.damage.is_empty()).then(|| Code::FilesNotChecked.because(cause))
 }
 

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use registry_proto::registry::HostFinding;
 
 use super::code::Code;
+use super::messages;
 use crate::config::Config;
 use crate::env::ports::bind_without_listening;
 use crate::storage::data_dir;
@@ -31,7 +32,7 @@ pub(super) fn check_free(config: &Config) -> (bool, Vec<HostFinding>) {
                 is_running = true;
             }
             Err(error) => {
-                let cause = format!("the node cannot listen on {address} ({key}): {error}");
+                let cause = messages::port_unavailable(address, key, error);
                 findings.push(Code::PortUnavailable.because(cause));
             }
         }
@@ -49,9 +50,7 @@ pub(super) fn check_addresses(config: &Config) -> Vec<HostFinding> {
     let mut findings = Vec::new();
     for (key, listen, advertised) in ports {
         if listen.ip().is_loopback() && !is_loopback(advertised) {
-            let cause = format!(
-                "{key} is the loopback address {listen}, but members lists this node at {advertised}"
-            );
+            let cause = messages::listens_on_loopback(key, listen, advertised);
             findings.push(Code::ListensOnLoopback.because(cause));
         }
     }

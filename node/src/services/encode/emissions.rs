@@ -2,8 +2,6 @@
 //!
 //! The ledger's enums of these topics have the same numbers as their proto enums.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use registry_ledger::{
     Activity, CheckedRow, ClassIntensity, ComplianceFile, Declaration, EmissionsFlag, Estimate,
@@ -162,9 +160,7 @@ messages! {
     RowResult => proto::RowResult: |it| {
         let refusal = it.refusal.as_ref().map(|(reason, message)| (reason.clone(), message.to_string()));
         let (refusal_reason, refusal) = refusal.unwrap_or_default();
-        let mut parts = BTreeMap::new();
-        it.refusal.iter().for_each(|(_, message)| status::describe(message, "", &mut parts));
-        let parts = parts.into_iter().map(|(key, value)| proto::MessagePart { key, value });
+        let parts = it.refusal.iter().flat_map(|(_, message)| status::message_parts(message));
         proto::RowResult {
             account_id: it.account.on_wire(),
             changes: it.changes,

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use registry_ledger::{Answer, Argument, Message, Reason, Rejection};
+use registry_proto::registry::MessagePart;
 use registry_proto::registry::Stamp;
 use tonic::{Code, Status};
 
@@ -224,13 +225,16 @@ fn with_message(
 /// header, and some gRPC libraries refuse headers above 8 KiB.
 const ARGUMENTS_LIMIT: usize = 1024;
 
+/// Returns a message's id and arguments for a response, with the keys of an error's metadata.
+pub(in crate::services) fn message_parts(message: &Message) -> Vec<MessagePart> {
+    let mut parts = BTreeMap::new();
+    describe(message, "", &mut parts);
+    parts.into_iter().map(|(key, value)| MessagePart { key, value }).collect()
+}
+
 /// Adds a message's id and arguments to the metadata. The id and the arguments of a phrase follow
 /// the phrase's own key and a hyphen.
-pub(in crate::services) fn describe(
-    message: &Message,
-    prefix: &str,
-    metadata: &mut BTreeMap<String, String>,
-) {
+fn describe(message: &Message, prefix: &str, metadata: &mut BTreeMap<String, String>) {
     metadata.extend(message.id().map(|id| (format!("{prefix}message_id"), id.to_owned())));
     for (name, argument) in message.arguments() {
         let key = format!("{prefix}arg_{name}");

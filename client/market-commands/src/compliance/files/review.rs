@@ -5,7 +5,7 @@ use registry_client::proto::{
     GetFileRequest, GetProvinceRequest, RowResult,
 };
 use registry_client::{ClientError, ReadClient};
-use registry_presentation::language::{self, messages};
+use registry_presentation::language::messages;
 use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
@@ -165,9 +165,7 @@ impl ReviewedRow {
 
     /// Returns why the row is refused. A node of an older release sends only the sentence.
     fn refusal(&self) -> String {
-        let parts = self.result.refusal_parts.iter().map(|it| (it.key.clone(), it.value.clone()));
-        let translate = |language| messages::say(language, &parts.collect());
-        language::of_results().and_then(translate).unwrap_or_else(|| self.result.refusal.clone())
+        messages::in_result(&self.result.refusal_parts, &self.result.refusal)
     }
 
     pub(super) fn findings(&self) -> Vec<Finding<'_>> {
