@@ -194,9 +194,11 @@ pub(crate) fn for_reason(
             ASK_REGISTRY,
         ),
         "UNKNOWN_BANK" | "BANK_EXISTS" => "look up the bank with `bank list`",
-        "WRONG_INSTRUMENT" | "INSTRUMENT_EXISTS" => {
-            asked.either(DAYS, "look up the instrument with `instrument list`", ASK_REGISTRY)
-        }
+        "WRONG_INSTRUMENT" | "INSTRUMENT_EXISTS" => asked.either(
+            DAYS,
+            "look up the instrument with `instrument list`",
+            "check the code with `query instruments`",
+        ),
         "INSUFFICIENT_HOLDING" => asked.either(
             &["registry", "auditor", "firm"],
             "check the available holding: `account get`",

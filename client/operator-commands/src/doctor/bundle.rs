@@ -12,6 +12,7 @@ use registry_client::proto::{DiagnoseReply, GetStatusReply};
 use registry_command_context::global::Global;
 use registry_presentation::language::{self, Reader};
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_support::output_file::{self, Audience};
 use serde_json::{Value, json};
 use zip::ZipWriter;
@@ -74,7 +75,7 @@ impl SupportBundle {
         output_file::create_new(&self.out, archive.finish()?.get_ref(), Audience::Owner)?;
         let record = Record::default()
             .with("file", self.out.display().to_string())
-            .with("files", files.len())
+            .with_words("files", files.len(), say!("{} files", files.len()))
             .with("not_collected", missing.join(" "));
         Ok(match missing.is_empty() {
             true => Page::default().one(record),

@@ -312,7 +312,7 @@ fn both_languages_have_the_same_arguments() {
 }
 
 /// What a node and its part in the cluster are called on the wire.
-const STATES: [&str; 9] = [
+const STATES: [&str; 13] = [
     "leader",
     "follower",
     "candidate",
@@ -322,6 +322,10 @@ const STATES: [&str; 9] = [
     "repairing",
     "voter",
     "retired",
+    "superseded",
+    "unreachable",
+    "denied",
+    "other cluster",
 ];
 
 /// The roles that a TLS certificate can name.

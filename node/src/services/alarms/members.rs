@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use registry_ledger::Topology;
+use registry_ledger::{Message, Topology};
 
 use super::{Alarm, Code, messages};
 use crate::config::Config;
@@ -13,14 +13,14 @@ use crate::raft::{Consensus, Directory, RaftStatus, Replica, Split};
 /// even if it cannot reach some peers itself.
 const QUORUM_FRESHNESS_TIMEOUT: Duration = Duration::from_secs(3);
 
-fn named(directory: &Directory, id: u64) -> String {
+fn named(directory: &Directory, id: u64) -> Message {
     let name = directory.member(id).map_or_else(String::new, |member| member.name);
-    format!("{name} (node {id})")
+    messages::node(name, id)
 }
 
-fn all_named<'a>(directory: &Directory, ids: impl IntoIterator<Item = &'a u64>) -> String {
-    let names: Vec<String> = ids.into_iter().map(|id| named(directory, *id)).collect();
-    names.join(", ")
+fn all_named<'a>(directory: &Directory, ids: impl IntoIterator<Item = &'a u64>) -> Message {
+    let names = ids.into_iter().map(|id| named(directory, *id));
+    names.reduce(messages::nodes).unwrap_or_else(messages::no_node)
 }
 
 /// Returns an alarm on each side of a split.

@@ -2,6 +2,9 @@
 
 registry_ledger::messages! {
     "alarm";
+    node(name: Text, id: Integer) = "{name} (node {id})";
+    nodes(first: Phrase, last: Phrase) = "{first}, {last}";
+    no_node() = "nobody";
     bank_short(bank: Integer, amount: Yuan, date: Day) =
         "bank {bank} reported {amount} yuan less than the registry's books for {date}: \
          withdrawals at that bank may not be covered";
@@ -32,7 +35,7 @@ registry_ledger::messages! {
     day_late(date: Day) =
         "settlement day {date} is not final although its date has passed: the next day cannot be \
          opened until it is finalized";
-    rival_ledger(nodes: Text) =
+    rival_ledger(nodes: Phrase) =
         "the ledger has split: this node continues, but {nodes} may have other bookings; list \
          them with `registryctl failover compare`";
     superseded(epoch: Integer) =
@@ -45,7 +48,7 @@ registry_ledger::messages! {
         "the recovery of epoch {epoch} was started on this node and is not finished: run the same \
          `registryctl failover recover --lost {lost_city}` again; if the other nodes have already \
          continued on their own, replace this node instead (`registryctl runbook node-replaced`)";
-    city_without_quorum(city: Text, nodes: Text) =
+    city_without_quorum(city: Text, nodes: Phrase) =
         "{city} has no quorum as seen from this node: no response from {nodes}";
     membership_wrong(voters: Quoted, required: Quoted) =
         "the voters are {voters}, but the ledger requires {required}: a city may have dropped out \
@@ -55,17 +58,17 @@ registry_ledger::messages! {
         "this node acknowledged log entry {acknowledged}, but its log ends at entry {last_index}: \
          its disk was restored from an older copy. The node is fenced and no longer votes: \
          replace it under a new node id (`registryctl runbook node-replaced`)";
-    member_log_lost(node: Text) =
+    member_log_lost(node: Phrase) =
         "{node} restarted without log entries that it had acknowledged: its disk was restored \
          from an older copy. The node is fenced and counts as lost: replace it under a new node \
          id (`registryctl runbook node-replaced`)";
     city_fenced(voters: Quoted) =
         "writes have stopped: too many of the voters {voters} are fenced. Stop all of these \
          voters permanently and fail over to the other city (`registryctl runbook city-lost`)";
-    member_folder_changed(node: Text) =
+    member_folder_changed(node: Phrase) =
         "{node} restarted with another data folder, so the cluster refuses it and it counts as \
          lost: replace it under a new node id (`registryctl runbook node-replaced`)";
-    heartbeat_too_short(node: Text, response_ms: Integer, heartbeat_ms: Integer) =
+    heartbeat_too_short(node: Phrase, response_ms: Integer, heartbeat_ms: Integer) =
         "{node} takes {response_ms} ms to respond, but heartbeats time out after {heartbeat_ms} \
          ms: raise raft.heartbeat_interval_ms and the election timeouts on every node \
          (`registryctl runbook heartbeat-too-short`)";
@@ -76,16 +79,16 @@ registry_ledger::messages! {
         "{city_out} is leaving the quorum: keep its nodes running until the change is complete";
     one_city(durable_city: Text, city_out: Text) =
         "writes are durable in {durable_city} only: {city_out} is out of the quorum";
-    return_waits(city_out: Text, nodes: Text) =
+    return_waits(city_out: Text, nodes: Phrase) =
         "{city_out} can rejoin the quorum when a majority of its nodes has caught up with the \
          log; these nodes do not respond: {nodes}";
-    voters_change_waits(voters: Quoted, nodes: Text) =
+    voters_change_waits(voters: Quoted, nodes: Phrase) =
         "the change of voters to {voters} is not complete, and these nodes do not respond: \
          {nodes}; start them (`registryctl runbook node-replaced`)";
-    member_too_slow(node: Text) =
+    member_too_slow(node: Phrase) =
         "{node} cannot keep up with new log entries, and fell behind again after a snapshot: \
          check its disk and network link, or replace it (`registryctl runbook member-lags`)";
-    member_lags(node: Text, seconds: Integer, entries: Integer) =
+    member_lags(node: Phrase, seconds: Integer, entries: Integer) =
         "{node} has lagged behind the log for {seconds} s and is missing {entries} entries: it \
          may be catching up, or its disk may be too slow";
     rules_behind(known: Integer, in_force: Integer, next: Integer) =
@@ -159,10 +162,10 @@ registry_ledger::messages! {
     no_archive() =
         "the log has never been archived, so the loss of all nodes would lose every write since \
          the last backup: run `registryctl backup follow` as a service";
-    member_unreachable(nodes: Text) =
+    member_unreachable(nodes: Phrase) =
         "voters are unreachable: {nodes}; start or replace them (`registryctl runbook \
          node-replaced`): writes stop if a city loses a majority of its voters";
-    member_stopped(nodes: Text) =
+    member_stopped(nodes: Phrase) =
         "voters are unreachable: {nodes}; they were shut down deliberately: start or replace them \
          (`registryctl runbook node-replaced`): writes stop if a city loses a majority of its \
          voters";
