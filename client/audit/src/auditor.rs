@@ -50,6 +50,7 @@ use super::settlement::day_trades::hashed;
 use super::settlement::defaults::JustHeld;
 use super::settlement::past_days::PastDays;
 use super::state::stored_books::kept;
+use crate::cluster::{EXTRA_CONTROLS, NAMED_ORDERS};
 
 /// Upper bound on the accounts or trades in one event. It exceeds the limit of every request.
 pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
@@ -386,7 +387,7 @@ impl Auditor {
                 self.following.add(event, follows);
             }
         }
-        self.post(event, rules_version)
+        self.post(event, awaited)
     }
 
     /// Runs the checks of the event's own topic, and updates that topic's books.
@@ -406,11 +407,11 @@ impl Auditor {
             Topic::Offset => self.check_offset_event(event, step)?,
             Topic::CarryOver => self.check_carry_over_event(event, step)?,
             Topic::Pledge => self.check_pledge_event(event, step)?,
-            Topic::Repo => self.check_repo_event(event)?,
+            Topic::Repo => self.check_repo_event(event, step)?,
             Topic::Freeze => {
                 step.follows.extend(self.take_freeze(event, step.awaited)?);
             }
-            Topic::PreTrade => self.take_reservation(event)?,
+            Topic::PreTrade => step.follows.extend(self.take_reservation(event, step.awaited)?),
             Topic::Inclusive => {
                 let banks = &self.books.banks;
                 self.persons.take(event, |bank| banks.contains_key(&bank))?;
@@ -431,14 +432,17 @@ impl Auditor {
     }
 
     /// Books the event's postings, and checks the balances afterwards.
-    fn post(&mut self, event: &Event, rules_version: u32) -> CheckResult {
+    fn post(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
         self.payments.note(event);
         self.books.post_all(&event.postings)?;
         self.pledges.check_held(event, &self.books)?;
-        if rules_version >= RULES_V9 {
-            self.check_deliverable(event)?;
+        // A repayment after a trade reversal only passes on a part of the refund.
+        if !matches!(awaited, Some(Awaited::Repayment { .. })) {
+            if self.cluster.rules_version() >= RULES_V9 {
+                self.check_deliverable(event)?;
+            }
+            self.check_reservations_kept(event)?;
         }
-        self.check_reservations_kept(event)?;
         self.freezes.check_held(event, &self.books)
     }
 
@@ -460,6 +464,8 @@ impl Auditor {
         let since = match what {
             EventKind::Frozen { target: FreezeTarget::Money { .. }, .. } => FREEZES_HAVE_TERMS,
             EventKind::ParameterSet { name: ParameterName::ShortBankHold, .. } => SHORT_BANK_HOLD,
+            EventKind::ParameterSet { name: ParameterName::SaleProceeds, .. } => NAMED_ORDERS,
+            EventKind::ParameterSet { name: ParameterName::ExtraControls, .. } => EXTRA_CONTROLS,
             EventKind::ParameterSet { name, .. } if *name >= ParameterName::Controls => {
                 FINANCIAL_CONTROLS
             }

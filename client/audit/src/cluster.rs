@@ -93,6 +93,17 @@ pub(crate) const CUT_OFF_PRECEDES_DEADLINE: u32 = 16;
 pub(crate) const CLOSED_ACCOUNTS_CANNOT_OBJECT: u32 = 16;
 /// The rules version from which a provincial account can neither pledge nor lock allowances.
 pub(crate) const AUTHORITIES_GIVE_NO_COLLATERAL: u32 = 16;
+/// The rules version from which every booking of money can be reversed, and from which a reversal
+/// also restores fees, debts, securities and pledges.
+pub(crate) const COMPLETE_REVERSALS: u32 = 16;
+/// The rules version from which a bank's dated balance has only instructed interbank amounts.
+pub(crate) const INSTRUCTED_PAYMENTS: u32 = 16;
+/// The rules version that introduced reservations.
+pub(crate) const RESERVATIONS: u32 = 14;
+/// The rules version that introduced order ids and the parameter `sale-proceeds`.
+pub(crate) const NAMED_ORDERS: u32 = 16;
+/// The rules version that introduced the parameter `extra-controls`.
+pub(crate) const EXTRA_CONTROLS: u32 = 16;
 
 /// First rules version in which a city that is rejoining the quorum can leave it again.
 const REJOINING_CITY_CAN_LEAVE: u32 = 3;

@@ -4,17 +4,22 @@
 pub(crate) mod actors;
 pub(crate) mod awaited;
 mod balances;
+mod bookings;
 mod ceilings;
+mod delivered_prices;
 pub(crate) mod documents;
 pub(crate) mod events;
+mod extra;
 mod identities;
 mod immediate_trades;
+mod loans;
 mod locked_proceeds;
 mod margins;
 pub(crate) mod outflows;
 mod procedure;
 pub(crate) mod proposals;
 mod reversals;
+mod reversed_trade;
 mod security;
 mod time_setback;
 mod trade_reversals;
@@ -24,13 +29,14 @@ use std::collections::BTreeMap;
 use self::balances::DatedBalances;
 use self::documents::Documents;
 use self::identities::Identities;
+pub(crate) use self::loans::lent_tonnes;
 use self::locked_proceeds::LockedProceeds;
 use self::reversals::Reversals;
+pub(crate) use self::reversed_trade::ReversedTrade;
 pub(crate) use self::security::{CreditTerms, Security};
-pub(crate) use self::trade_reversals::ReversedTrade;
 use self::trade_reversals::TradeReversals;
 use crate::auditor::Auditor;
-use crate::cluster::FURTHER_CONTROLS;
+use crate::cluster::{COMPLETE_REVERSALS, FURTHER_CONTROLS};
 use crate::controls::awaited::Awaited;
 use crate::finding::CheckResult;
 use crate::journal::code::{HolderKind, Instrument, beijing_days};
@@ -54,12 +60,17 @@ pub(crate) struct Controls {
     /// instrument and bank.
     locked_proceeds: BTreeMap<(u64, Instrument, u64), LockedProceeds>,
     pub(crate) reservations: Reservations,
+    bookings: bookings::Bookings,
+    loans: loans::Loans,
+    /// The delivered price of each instrument for which an event has set that price.
+    delivered_prices_fen: BTreeMap<Instrument, i64>,
 }
 
 kept!(
     Controls: reversals, documents, identities, securities, ceilings, balances;
     added trade_reversals, locked_proceeds;
-    then reservations
+    then reservations;
+    lastly bookings, loans, delivered_prices_fen
 );
 
 impl Auditor {
@@ -73,7 +84,7 @@ impl Auditor {
         self.cluster.rules_version() >= FURTHER_CONTROLS && self.is_strict(event)
     }
 
-    /// Checks an event of the financial controls (event kinds 170 to 179 and 187 to 190), and
+    /// Checks an event of the financial controls (the topic `Corrections`), and
     /// returns the events that must follow it.
     pub(crate) fn take_control(
         &mut self,
@@ -81,7 +92,14 @@ impl Auditor {
         awaited: Option<&Awaited>,
     ) -> CheckResult<Vec<Awaited>> {
         match &event.what {
-            EventKind::Reversed { reversed, .. } => self.reverse(event, *reversed)?,
+            EventKind::Reversed { reversed, .. } => return self.reverse(event, *reversed),
+            EventKind::WithdrawalReopened { withdrawal, .. } => {
+                return self.reopen_withdrawal(event, *withdrawal, awaited);
+            }
+            EventKind::TradingFeesAdjusted { account, fen } => {
+                awaited.ok_or_else(awaited::without_cause)?;
+                self.fees.adjust(*account, *fen);
+            }
             EventKind::ExcessReturned { surrender, account, .. } => {
                 self.compliance.return_excess(event, *surrender, *account)?;
             }
@@ -107,7 +125,7 @@ impl Auditor {
                 self.controls.identities.announce(person, identities)?;
             }
             EventKind::TradeReversed { date, trade, .. } => {
-                self.reverse_trade(event, *date, *trade)?;
+                return self.reverse_trade(event, *date, *trade);
             }
             EventKind::ProceedsLocked { .. }
             | EventKind::ProceedsUnlocked { .. }
@@ -122,6 +140,13 @@ impl Auditor {
     /// Records a valid event that a later event may reverse, repeat or be compared with.
     pub(crate) fn note_for_controls(&mut self, event: &Event) {
         self.controls.reversals.note(event);
+        self.controls.bookings.note(event);
+        if self.cluster.rules_version() >= COMPLETE_REVERSALS {
+            self.controls.bookings.last_early_proposal.get_or_insert(self.proposals.latest());
+            self.controls.loans.note(event);
+            self.pledges.note_sale(event);
+        }
+        self.note_interbank(event);
         self.controls.trade_reversals.note(event);
         self.controls.documents.note(event, self.cluster.rules_version());
         self.controls.balances.note_payment(event);

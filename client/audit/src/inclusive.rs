@@ -188,6 +188,16 @@ impl Persons {
         }
     }
 
+    /// Checks that `count` more accounts leave a platform a whole kilogram of quota for each
+    /// account.
+    pub(crate) fn check_quota_allows(&self, platform: u64, count: u64) -> CheckResult {
+        let mut own = (1..).zip(&self.platforms).filter(|(id, _)| *id == platform);
+        own.try_for_each(|(_, books): (u64, _)| {
+            let what = format!("number of personal accounts on platform {}", books.name);
+            at_most(what, books.quota_grams / 1_000, (books.accounts + count).cast_signed())
+        })
+    }
+
     fn grant(&mut self, platform: u64, name: &str, grams: i64) -> CheckResult {
         positive("quota granted to the platform, in grams", grams)?;
         if platform == self.platforms.len() as u64 + 1 {

@@ -33,6 +33,7 @@ pub(crate) mod feed;
 mod lists;
 pub(crate) mod pages;
 pub(crate) mod registry;
+mod reservations;
 
 const PAGE_SIZE: u32 = 1_000;
 /// Page size for personal accounts, which are small.
@@ -95,6 +96,9 @@ pub struct NodeReport {
 ///
 /// With [`Consistency::StaleOk`], one node's local state is audited. This is the only option for a
 /// copy of a data folder.
+///
+/// Reservations are compared for every account that had a reservation on the latest settlement day.
+/// Until that day is delivered, they are also compared for a sample of all accounts.
 ///
 /// # Errors
 /// - [`AuditError::Broken`] with the first violation found.
@@ -229,6 +233,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         let withdrawals = self.withdrawals().await?;
         let claims = self.reserves().await?;
         self.lists().await?;
+        self.reservations().await?;
         let journal = self.root().await?;
         self.auditor.check_checkpoint()?;
         Ok(NodeReport {

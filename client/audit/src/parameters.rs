@@ -9,7 +9,7 @@ mod market;
 mod plausibility;
 mod value;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use self::market::Source;
 use self::value::Value;
@@ -116,6 +116,13 @@ impl Parameters {
     pub(crate) fn is_closed(&self, date: Date) -> bool {
         let closed = self.stretches(Name::ClosedDays, (None, Some(date.year())), date.days());
         within(closed.unwrap_or_default(), date.month_and_day())
+    }
+
+    /// Returns whether a day is neither a weekend day, nor a holiday, nor a closed day.
+    pub(crate) fn is_trading_day(&self, day: i64, holidays: &BTreeSet<Date>) -> bool {
+        let is_closed = |date: Date| holidays.contains(&date) || self.is_closed(date);
+        // 1970-01-01 was a Thursday, so the remainders 2 and 3 are Saturday and Sunday.
+        !matches!(day.rem_euclid(7), 2 | 3) && !Date::from_days(day).is_some_and(is_closed)
     }
 
     /// Returns the maximum share of a year's obligation that may be offset with CCER.
@@ -275,6 +282,8 @@ fn check_scope(name: Name, (instrument, year): Scope) -> CheckResult {
         | Name::RepaymentDays
         | Name::GraceDays
         | Name::ShortBankHold
+        | Name::SaleProceeds
+        | Name::ExtraControls
         | Name::MinimumGroup => ("none", (instrument, year) == ALL),
     };
     if fits {
@@ -292,7 +301,11 @@ fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64
     let goes_by_trade_date = name <= Name::ClosedDays
         || matches!(
             name,
-            Name::BuyerDeadline | Name::SellerDeadline | Name::TradingFee | Name::IndexWeights
+            Name::BuyerDeadline
+                | Name::SellerDeadline
+                | Name::TradingFee
+                | Name::IndexWeights
+                | Name::SaleProceeds
         );
     let expected = match last_opened {
         Some(last) if goes_by_trade_date && from <= last => format!("a day after {last}"),

@@ -3,12 +3,14 @@
 pub(crate) mod events;
 mod insurers;
 mod payment;
+mod sales;
 mod undertakings;
 
 use std::collections::BTreeMap;
 
 use self::insurers::Insurer;
 pub(crate) use self::insurers::Waiver;
+pub(crate) use self::sales::Sale;
 use self::undertakings::Undertaking;
 use super::books::Books;
 use super::cluster::{ACCOUNT_LIFECYCLE, OUTFLOWS_GATED};
@@ -25,6 +27,8 @@ use super::state::stored_books::{kept, kept_variants};
 const DAY_MS: i64 = 86_400_000;
 /// Maximum age in days of a closing price that is used to value collateral.
 const PRICE_LIFE_DAYS: i64 = 10;
+/// First rules version in which a partial release after a default must leave cover for the claim.
+const COLLATERAL_COVERS_CLAIM: u32 = 16;
 
 /// The state of a pledge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,9 +94,18 @@ pub(crate) struct Pledges {
     undertakings: BTreeMap<(u64, u64), Undertaking>,
     /// The insurer of each insured pledge.
     insurers: BTreeMap<u64, Insurer>,
+    /// The sales of collateral since version 16 of the rules, by day and trade number.
+    sales: BTreeMap<(Date, u64), Sale>,
+    /// The trade and the quantity of the sale whose proceeds this log entry is about to pay.
+    unpaid_sale: Option<((Date, u64), i64)>,
 }
 
-kept!(Pledges: all, by_pledgor, held, usable_until; added undertakings, insurers);
+kept!(
+    Pledges: all, by_pledgor, held, usable_until;
+    added undertakings, insurers;
+    then sales;
+    without unpaid_sale
+);
 
 /// A pledge contract's warning price and disposal price, and the closing price on which they are
 /// based.
@@ -128,7 +141,7 @@ impl Pledge {
     }
 
     fn covered_by(&self, tonnes: i64, price_fen: i64) -> bool {
-        covers(&self.terms, tonnes, price_fen)
+        covers(&self.terms, self.terms.principal_fen, tonnes, price_fen)
     }
 
     /// Returns the time from which the pledgee can declare a default because the loan is overdue:
@@ -148,10 +161,10 @@ impl Pledge {
     }
 }
 
-fn covers(terms: &PledgeTerms, tonnes: i64, price_fen: i64) -> bool {
+fn covers(terms: &PledgeTerms, debt_fen: i64, tonnes: i64, price_fen: i64) -> bool {
     let value = i128::from(tonnes) * i128::from(price_fen);
     let share = value.saturating_mul(terms.loan_to_value_bp.into());
-    i128::from(terms.principal_fen) * 10_000 <= share
+    i128::from(debt_fen) * 10_000 <= share
 }
 
 /// Returns the postings that move tonnes between two parts of an account's holding.
@@ -435,6 +448,7 @@ impl Pledges {
                     return Ok(vec![Awaited::Reason]);
                 }
             }
+            EventKind::PledgeRestored { .. } => self.restore(event, awaited)?,
             EventKind::UsableUntilSet { instrument, usable_until } => {
                 holds(
                     "whether the instrument is registered",
@@ -489,7 +503,7 @@ impl Pledges {
         };
         check_lines(event, books, *instrument, &lines)?;
         self.check_usable(event, *instrument, terms.maturity)?;
-        let covered = covers(terms, *tonnes, terms.reference_price_fen);
+        let covered = covers(terms, terms.principal_fen, *tonnes, terms.reference_price_fen);
         holds("whether the loan is within the agreed loan-to-value ratio", covered)?;
         check_offer_lifetime(event, *expires_at_ms)?;
         let way = (PositionPart::from(*from), PositionPart::Pledged);
@@ -535,9 +549,15 @@ impl Pledges {
         holds("whether the released quantity is at most the pledged quantity", left >= 0)?;
         if left > 0 {
             let close_fen = fresh_close(event, books, pledge.instrument)?;
+            let debt_fen = match pledge.stage {
+                Stage::Defaulted | Stage::Enforcing if rules_version >= COLLATERAL_COVERS_CLAIM => {
+                    pledge.due_fen()
+                }
+                _ => pledge.terms.principal_fen,
+            };
             holds(
                 "whether the collateral still covers the loan after the change",
-                pledge.covered_by(left, close_fen),
+                covers(&pledge.terms, debt_fen, left, close_fen),
             )?;
         } else {
             holds(
@@ -747,6 +767,7 @@ fn changed(what: &EventKind) -> Option<&PledgeParties> {
         | EventKind::PledgeEnforcing { parties, .. }
         | EventKind::ProceedsPaid { parties, .. }
         | EventKind::ClaimPaid { parties, .. }
+        | EventKind::PledgeRestored { parties, .. }
         | EventKind::SubstitutionOffered { parties, .. }
         | EventKind::Substituted { parties, .. }
         | EventKind::SubstitutionEnded { parties } => Some(parties),

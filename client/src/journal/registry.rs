@@ -2,18 +2,19 @@
 
 use registry_audit::{Answer, Registry};
 use registry_proto::registry::{
-    GetJournalReply, GetJournalRequest, GetReconciliationReply, GetReconciliationRequest,
-    ListAccountsReply, ListAccountsRequest, ListAllocationsReply, ListBanksReply, ListBanksRequest,
-    ListCancellationsReply, ListCancellationsRequest, ListCarryOverApplicationsReply,
-    ListCarryOverApplicationsRequest, ListCarryOversReply, ListCarryOversRequest,
-    ListComplianceRequest, ListConsentsReply, ListConsentsRequest, ListEmissionsReply,
-    ListEventsReply, ListEventsRequest, ListFreezesReply, ListFreezesRequest,
-    ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentsReply,
-    ListInstrumentsRequest, ListLocksReply, ListLocksRequest, ListObligationsReply,
-    ListObligationsRequest, ListOffsetInstructionsReply, ListOffsetInstructionsRequest,
-    ListOffsetsReply, ListOffsetsRequest, ListParametersReply, ListParametersRequest,
-    ListPlatformsReply, ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListReposReply,
-    ListReposRequest, ListSurrendersReply, ListTradesReply, ListTradesRequest, ListVouchersReply,
+    GetJournalReply, GetJournalRequest, GetPreTradeReply, GetPreTradeRequest,
+    GetReconciliationReply, GetReconciliationRequest, ListAccountsReply, ListAccountsRequest,
+    ListAllocationsReply, ListBanksReply, ListBanksRequest, ListCancellationsReply,
+    ListCancellationsRequest, ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest,
+    ListCarryOversReply, ListCarryOversRequest, ListComplianceRequest, ListConsentsReply,
+    ListConsentsRequest, ListEmissionsReply, ListEventsReply, ListEventsRequest, ListFreezesReply,
+    ListFreezesRequest, ListInclusiveAccountsReply, ListInclusiveAccountsRequest,
+    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
+    ListObligationsReply, ListObligationsRequest, ListOffsetInstructionsReply,
+    ListOffsetInstructionsRequest, ListOffsetsReply, ListOffsetsRequest, ListOrdersReply,
+    ListOrdersRequest, ListParametersReply, ListParametersRequest, ListPlatformsReply,
+    ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListReposReply, ListReposRequest,
+    ListSurrendersReply, ListTradesReply, ListTradesRequest, ListVouchersReply,
     ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest,
 };
 
@@ -121,5 +122,13 @@ impl Registry for ReadClient {
         request: ListWithdrawalsRequest,
     ) -> Answer<'_, ListWithdrawalsReply> {
         Self::list_withdrawals(self, request)
+    }
+
+    fn get_pre_trade(&self, request: GetPreTradeRequest) -> Option<Answer<'_, GetPreTradeReply>> {
+        Some(Self::get_pre_trade(self, request))
+    }
+
+    fn list_orders(&self, request: ListOrdersRequest) -> Option<Answer<'_, ListOrdersReply>> {
+        Some(Self::list_orders(self, request))
     }
 }

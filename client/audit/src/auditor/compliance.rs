@@ -5,6 +5,7 @@ use crate::compliance::{self, in_force};
 use crate::controls::awaited::Awaited;
 use crate::finding::CheckResult;
 use crate::journal::event::{Event, EventKind};
+use crate::pledge::must_post;
 
 /// First rules version in which a province cannot allocate from an account under a court freeze.
 const FREEZE_BINDS_PROVINCES: u32 = 4;
@@ -33,6 +34,11 @@ impl Auditor {
         let in_force = in_force!(self, event);
         self.compliance.take(event, &self.books, open_day, in_force)?;
         step.follows.extend(compliance::publication_of(event, rules_version));
+        if let EventKind::HelpDeclined { surrender: after_surrender, .. } = event.what
+            && let Some(&Awaited::Closure { account, .. }) = step.awaited
+        {
+            step.follows.push(Awaited::Closure { account, after_repo: u64::MAX, after_surrender });
+        }
         Ok(())
     }
 
@@ -41,7 +47,7 @@ impl Auditor {
             return Err(without_check(event));
         };
         self.compliance.set_pending_recall((*account, *instrument), *tonnes, &self.books)?;
-        Ok(())
+        must_post(event, &self.recall_postings(event, (*account, *instrument), *tonnes))
     }
 
     pub(super) fn check_offset_event(&mut self, event: &Event, step: &mut Step<'_>) -> CheckResult {

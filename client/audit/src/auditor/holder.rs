@@ -37,7 +37,8 @@ impl Auditor {
             }
             EventKind::AccountClosed { .. } => self.close_account(event)?,
             EventKind::Reorganised { .. } => {
-                self.compliance.publish(event, step.awaited, &self.books)?
+                let reviews_successions = self.has_extra_controls(event);
+                self.compliance.publish(event, step.awaited, &self.books, reviews_successions)?
             }
             EventKind::AccountsLoaded { first, count, accounts_sha256: sha256, .. } => {
                 for account in *first..first.saturating_add(*count) {

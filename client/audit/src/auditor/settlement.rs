@@ -6,7 +6,7 @@ use super::{Auditor, Step, without_check};
 use crate::cluster::DATED_PARAMETERS;
 use crate::cluster::{CLOSED_ACCOUNTS_CANNOT_OBJECT, DISPUTED_DAYS_ACCEPT_TRADES};
 use crate::finding::{CheckResult, Violation, same};
-use crate::journal::code::Date;
+use crate::journal::code::{Date, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::trade::TradeLine;
 use crate::settlement::day::Day;
@@ -28,6 +28,7 @@ impl Auditor {
                 self.holders.check_trades(trades, false)?;
                 self.check_sellers(*date, trades)?;
                 self.check_limits(trades)?;
+                step.follows.extend(self.expect_proceeds(trades));
             }
             EventKind::TradesSettled { date, first, trades_sha256, .. } => {
                 self.holders.check_trades(trades, self.selling.is_some())?;
@@ -118,6 +119,7 @@ impl Auditor {
                 if let Some(day) = self.day.take() {
                     step.follows.extend(self.margin_prices_of(event, &day));
                     self.past_days.finish(&day);
+                    self.finish_delivered_prices(&day, beijing_days(event.ledger_time_ms));
                     self.controls.trade_reversals.finish(&day);
                     self.fees.finish(&day, self.parameters.trading_fee_bp(*date));
                 }
@@ -170,6 +172,8 @@ impl Auditor {
         day.last_closes_fen = self.books.last_closes_fen();
         self.past_days.open(date, self.last_date.is_none())?;
         self.auctions.forget_before(date);
+        self.controls.reservations.open_day();
+        self.fees.retain_charged_days(|day| self.controls.trade_reversals.has_objection(day));
         self.day = Some(day);
         self.last_date = Some(date);
         self.counts.days += 1;

@@ -6,7 +6,6 @@ use std::ops::Bound;
 
 use registry_proto::registry::{ReserveClaim, Withdrawal};
 
-use crate::books::Books;
 use crate::controls::Security;
 use crate::finding::{CheckResult, Violation, same, same_page};
 use crate::journal::code::{CashPart, Instrument};
@@ -76,6 +75,15 @@ impl Dues {
         }
     }
 
+    /// Opens a withdrawal again, after its confirmation was reversed.
+    pub(crate) fn reopen(&mut self, withdrawal: u64, money: Money, at_ms: i64) -> CheckResult {
+        let was_open = self.withdrawals.insert(withdrawal, Asked { money, at_ms }).is_some();
+        match was_open || !(1..=self.asked).contains(&withdrawal) {
+            true => Err(Violation::new("withdrawal", "a confirmed withdrawal", withdrawal)),
+            false => Ok(()),
+        }
+    }
+
     /// Checks that the reserve pays exactly the buyer's shortfall, and records the debt.
     pub(crate) fn lend(&mut self, event: &Event, trade: &TradeLine, shortfall: i64) -> CheckResult {
         let EventKind::ReserveUsed { claim_fen, .. } = &event.what else { return Ok(()) };
@@ -101,12 +109,11 @@ impl Dues {
         self.claims.get(&account_and_bank).copied().unwrap_or_default()
     }
 
-    /// Returns each debtor's total debt to all reserves, with allowances valued at their last
-    /// close.
-    pub(crate) fn debts_fen(&self, books: &Books) -> BTreeMap<u64, i128> {
+    /// Returns each debtor's total debt to all reserves, with allowances valued at `price_fen`.
+    pub(crate) fn debts_fen(&self, price_fen: impl Fn(Instrument) -> i64) -> BTreeMap<u64, i128> {
         let money = self.claims.iter().map(|((account, _), fen)| (*account, i128::from(*fen)));
         let goods = self.tonnes.iter().map(|((account, of), tonnes)| {
-            (*account, i128::from(*tonnes) * i128::from(books.last_close_fen(*of)))
+            (*account, i128::from(*tonnes) * i128::from(price_fen(*of)))
         });
         let mut debts = BTreeMap::<u64, i128>::new();
         for (account, fen) in money.chain(goods) {

@@ -37,4 +37,10 @@ topic_events! {
     76 PaidOut (General, since 9, Fixed, Checker) { document: String, }
     /// An account paid the fees for its trades up to and including the day `through`.
     77 TradingFeesCharged (Cash, since 9, Fixed, Alone) { account: u64, through: Date, fen: i64, }
+    /// A withdrawal is open again, because the previous event reversed its confirmation.
+    229 WithdrawalReopened (Corrections, since 16, None, Alone) {
+        withdrawal: u64, account: u64, bank: u64,
+    }
+    /// A reversal added an amount, which may be negative, to an account's next trading fees.
+    230 TradingFeesAdjusted (Corrections, since 16, None, Alone) { account: u64, fen: i64, }
 }

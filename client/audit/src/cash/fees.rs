@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, same};
 use crate::journal::code::{CashPot, Date, TradeStatus};
 use crate::journal::event::{Event, EventKind};
@@ -26,9 +27,17 @@ pub(crate) struct Fees {
     /// the audit state, the turnover is unknown, so each trade reversal can leave the fee off by
     /// one fen.
     tolerance_fen: BTreeMap<(u64, Date), i128>,
+    /// The turnover of charged days, for as long as a trade of the day can be reversed.
+    charged_turnover_fen: BTreeMap<(u64, Date), i128>,
+    /// The amount that reversals have added to each account's next charge.
+    adjustments_fen: BTreeMap<u64, i128>,
 }
 
-kept!(Fees: due_fen, charged; added turnover_fen, tolerance_fen);
+kept!(
+    Fees: due_fen, charged;
+    added turnover_fen, tolerance_fen;
+    then charged_turnover_fen, adjustments_fen
+);
 
 pub(crate) fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
     let whole = i128::from(WHOLE_BP);
@@ -73,13 +82,42 @@ impl Fees {
         }
     }
 
+    /// Removes a reversed trade from a day that is already charged, and returns the event that
+    /// credits the difference.
+    pub(crate) fn credit(
+        &mut self,
+        key @ (account, date): (u64, Date),
+        fen: i128,
+        fee_bp: i64,
+    ) -> Option<Awaited> {
+        self.charged.get(&account).filter(|through| date <= **through && fee_bp > 0)?;
+        let fee = |fen| fee_rounded_half_up(fen, fee_bp);
+        // An older release did not save the turnover, so the rounding can differ by one fen.
+        let Some(turnover_fen) = self.charged_turnover_fen.get_mut(&key) else {
+            return Some(Awaited::FeeCredit { account, fen: -fee(fen) - 1..=-fee(fen) + 1 });
+        };
+        let change = fee(*turnover_fen - fen) - fee(*turnover_fen);
+        *turnover_fen -= fen;
+        Some(Awaited::FeeCredit { account, fen: change..=change })
+    }
+
+    pub(crate) fn adjust(&mut self, account: u64, fen: i64) {
+        *self.adjustments_fen.entry(account).or_default() += i128::from(fen);
+    }
+
+    /// Forgets the turnover of the charged days whose trades can no longer be reversed.
+    pub(crate) fn retain_charged_days(&mut self, is_reversible: impl Fn(Date) -> bool) {
+        self.charged_turnover_fen.retain(|(_, date), _| is_reversible(*date));
+    }
+
     /// Returns an account's unpaid fees, including its fee for the day that is not yet finalized.
     pub(crate) fn unpaid_fen(&self, account: u64, open: Option<&Day>, fee_bp: i64) -> i128 {
         let mut of_open_day = Self { turnover_fen: self.turnover_fen.clone(), ..Self::default() };
         open.into_iter().for_each(|day| of_open_day.finish(day, fee_bp));
         let all = self.due_fen.iter().chain(&of_open_day.due_fen);
         let own = all.filter(|((of, _), _)| *of == account);
-        own.map(|(key, fen)| (fen - self.tolerance_fen.get(key).unwrap_or(&0)).max(0)).sum()
+        let days = own.map(|(key, fen)| (fen - self.tolerance_fen.get(key).unwrap_or(&0)).max(0));
+        (days.sum::<i128>() + self.adjustments_fen.get(&account).unwrap_or(&0)).max(0)
     }
 
     /// Audits a charge of trading fees. The caller has checked that the day is finalized, and the
@@ -89,7 +127,9 @@ impl Fees {
             return Ok(());
         };
         let what = format!("trading fees of account {account}");
-        if let Some(paid) = self.charged.insert(account, through).filter(|paid| *paid >= through) {
+        let adjustment = self.adjustments_fen.remove(&account).unwrap_or_default();
+        let is_repeated = |paid: &Date| *paid > through || (*paid == through && adjustment <= 0);
+        if let Some(paid) = self.charged.insert(account, through).filter(is_repeated) {
             return Err(Violation::new(what, format!("fees for days after {paid}"), through));
         }
         let days = self.due_fen.range(..=(account, through)).rev();
@@ -97,8 +137,12 @@ impl Fees {
         let due: i128 = days.iter().filter_map(|key| self.due_fen.remove(key)).sum();
         let tolerance: i128 = days.iter().filter_map(|key| self.tolerance_fen.remove(key)).sum();
         for key in &days {
-            self.turnover_fen.remove(key);
+            self.charged_turnover_fen.extend(self.turnover_fen.remove_entry(key));
         }
+        if due + adjustment < 0 {
+            self.adjustments_fen.insert(account, due + adjustment);
+        }
+        let due = (due + adjustment).max(0);
         if (due - i128::from(fen)).abs() > tolerance {
             return Err(Violation::new(format!("{what}, in fen"), due, fen));
         }

@@ -45,12 +45,15 @@ pub(crate) struct Payments {
     /// By bank, the number of reversed deposits whose reference is unknown, because an older
     /// release saved the audit state. Each such reversal allows one reference to be booked again.
     unknown_freed: BTreeMap<u64, u64>,
+    /// By bank, the money that reversals returned to suspense for payments whose reference is
+    /// unknown, because an older release saved the audit state. Any payment may use this money.
+    unknown_refilled_fen: BTreeMap<u64, i64>,
     /// The payment in the previous event. The next event may give its bank reference.
     last: Option<Last>,
 }
 
 // `last` need not be saved, because a reference always follows its payment in the same log entry.
-kept!(Payments: waiting_fen; added unknown_freed; without last);
+kept!(Payments: waiting_fen; added unknown_freed; then unknown_refilled_fen; without last);
 
 impl Payments {
     /// Records the event's payment, in case the next event gives its reference.
@@ -71,6 +74,28 @@ impl Payments {
             }
             None => *self.unknown_freed.entry(bank).or_default() += 1,
         }
+    }
+
+    /// Frees the reference of a reversed payment, which must still have `suspense_fen` in suspense.
+    pub(crate) fn cancel(
+        &mut self,
+        bank: u64,
+        reference: String,
+        suspense_fen: i64,
+    ) -> CheckResult {
+        let what = format!("payment {reference} of bank {bank}");
+        let waiting = self.waiting_fen.remove(&(bank, reference)).unwrap_or_default();
+        same(format!("amount of {what} that is in suspense, in fen"), suspense_fen, waiting)
+    }
+
+    /// Returns money to a payment in suspense. `reference` is `None` if the audit has no record of
+    /// the reversed booking.
+    pub(crate) fn refill(&mut self, bank: u64, reference: Option<String>, fen: i64) {
+        let waiting = match reference {
+            Some(reference) => self.waiting_fen.entry((bank, reference)).or_default(),
+            None => self.unknown_refilled_fen.entry(bank).or_default(),
+        };
+        *waiting = waiting.saturating_add(fen);
     }
 
     /// Audits the reference of the payment in the previous event.
@@ -96,6 +121,13 @@ impl Payments {
             && self.waiting_fen.remove(&payment).is_some()
         {
             *freed -= 1;
+        }
+        if let Done::Left { fen } = last.done
+            && let Some(refilled) = self.unknown_refilled_fen.get_mut(&bank)
+            && let Some(waiting) = self.waiting_fen.get_mut(&payment)
+        {
+            let used = fen.saturating_sub(*waiting).clamp(0, *refilled);
+            (*waiting, *refilled) = (*waiting + used, *refilled - used);
         }
         match (last.done, self.waiting_fen.get(&payment)) {
             (Done::Came { suspense_fen }, None) => {

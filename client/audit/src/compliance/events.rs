@@ -90,7 +90,7 @@ topic_events! {
     /// A carry-over application was declined, and the allowances were returned to the firm.
     113 CarryOverDeclined (CarryOver, since 9, Derived, Alone) { application: u64, reason: String, }
     /// The quantity still to be recalled from an account was set. Zero ends the claim.
-    191 PendingRecallSet (Recall, since 13, None, Checker) {
+    191 PendingRecallSet (Recall, since 13, Derived, Checker) {
         account: u64, instrument: Instrument, tonnes: i64, document: String,
     }
     /// The upload of a compliance file began. The file is identified by this event's number.

@@ -1,7 +1,7 @@
 //! The rules and parameters in force for a compliance event, and the eligibility of instruments for
 //! surrender.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
@@ -28,6 +28,9 @@ pub(crate) struct InForce<'a> {
     pub(crate) books: &'a Books,
     /// The settlement day that is not yet finalized.
     pub(crate) day: Option<&'a Day>,
+    /// The date of the latest settlement day.
+    pub(crate) last_date: Option<Date>,
+    pub(crate) holidays: &'a BTreeSet<Date>,
     /// The current day in Beijing, as days since 1970-01-01.
     pub(crate) today: i64,
 }
@@ -44,6 +47,8 @@ macro_rules! in_force {
             repos: &$auditor.repos,
             books: &$auditor.books,
             day: $auditor.day.as_ref(),
+            last_date: $auditor.last_date,
+            holidays: &$auditor.holidays,
             today: $crate::journal::code::beijing_days($event.ledger_time_ms),
         }
     };

@@ -13,6 +13,9 @@ use crate::journal::code::beijing_days;
 use crate::journal::event::{Event, EventKind};
 use crate::settlement::day::State;
 
+/// First rules version in which no firm is late while an earlier trading day is still to be opened.
+const UNOPENED_DAYS_EXCUSE: u32 = 16;
+
 /// A firm's net purchase on one settlement day. The allowances arrived only after the firm was due
 /// to surrender.
 pub(super) struct LatePurchase {
@@ -68,6 +71,18 @@ impl Compliance {
 }
 
 impl InForce<'_> {
+    /// Returns whether the next trading day to be opened is on or before `due_day`, and its grace
+    /// period has not ended. The firm may have bought allowances on that day.
+    pub(super) fn awaits_opening(&self, due_day: i64) -> bool {
+        let Some(last) = self.last_date.filter(|_| self.rules_version >= UNOPENED_DAYS_EXCUSE)
+        else {
+            return false;
+        };
+        (last.days() + 1..=due_day)
+            .find(|day| self.parameters.is_trading_day(*day, self.holidays))
+            .is_some_and(|next| self.today <= self.parameters.end_of_grace(next))
+    }
+
     /// Returns whether a settlement day on or before `due_day` still has undelivered trades, and
     /// its grace period (`grace-days`) has not ended.
     pub(super) fn awaits_delivery(&self, due_day: i64) -> bool {

@@ -65,7 +65,9 @@ impl Compliance {
         let mut days: Vec<_> = days.collect();
         let purchases = self.late_purchases(account, &days, in_force);
         days.extend(purchases.iter().map(|purchase| purchase.excused_days.end));
-        days.retain(|day| *day < today && !in_force.awaits_delivery(*day));
+        days.retain(|day| {
+            *day < today && !in_force.awaits_delivery(*day) && !in_force.awaits_opening(*day)
+        });
         Some(days.into_iter().any(|day| {
             let last_ms = end_of_day_ms(day);
             let counts = |span: &&Span| {

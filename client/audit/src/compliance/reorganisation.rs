@@ -37,6 +37,7 @@ impl Compliance {
         event: &Event,
         awaited: Option<&Awaited>,
         books: &Books,
+        reviews_successions: bool,
     ) -> CheckResult {
         let EventKind::Reorganised { reorganisation, giver, receiver, province, liable } =
             event.what
@@ -52,7 +53,9 @@ impl Compliance {
         };
         next("reorganisation", &mut self.reorganisations, reorganisation)?;
 
-        let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division);
+        let leaves_province = self.provinces.get(&giver) != self.provinces.get(&receiver);
+        let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division)
+            || (reviews_successions && leaves_province);
         let is_firm = !self.is_provincial_account(giver, books);
         let decides = self.provinces.get(&giver).copied().filter(|_| is_reviewed && is_firm);
         if decides.is_some() && province.is_none() && books.kind(giver).is_none() {

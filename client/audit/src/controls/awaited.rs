@@ -1,6 +1,7 @@
 //! Tracks the events that must follow an earlier event in the same log entry.
 
 use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 
 use crate::cluster::needs_approval;
 use crate::compliance::is_published;
@@ -8,7 +9,11 @@ use crate::finding::{CheckResult, Violation, same};
 use crate::holder::LimitedOperation;
 use crate::journal::code::{AllocationKind, ClusterChange, Date, Instrument, TransferCause};
 use crate::journal::event::{Approval, Event, EventKind};
+use crate::journal::posting::Posting;
 use crate::journal::trade::TradeLine;
+
+/// The reason with which a closure declines the offers that other firms have sent to the account.
+pub(crate) const CLOSURE_REASON: &str = "ACCOUNT_CLOSED";
 
 /// An event that must follow.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,6 +88,25 @@ pub(crate) enum Awaited {
     /// The court freeze for which the previous event ended an offer of collateral. Events that end
     /// further offers may come first.
     Freeze,
+    /// An event that a reversal determines. The event may be missing if the reversal's proposal has
+    /// at most the number `optional_through`.
+    AfterReversal { what: Box<EventKind>, optional_through: u64 },
+    /// The bank's date of a reversed booking that the saved audit state knows no date for.
+    MaybeDate,
+    /// The reopening of a withdrawal. Its number is `None` if the saved audit state lacks it.
+    Reopening { withdrawal: Option<u64>, account: u64, bank: u64, fen: i64 },
+    /// The repayment of the money that the reserve lent for a reversed trade.
+    Repayment { debit: Posting },
+    /// The adjustment of fees that were charged for a reversed trade.
+    FeeCredit { account: u64, fen: RangeInclusive<i128> },
+    /// The id of the order for which a reservation has just changed.
+    OrderId { account: u64, is_required: bool },
+    /// The event that explains why a release has ended orders: either the order's id, or the
+    /// release of the account's next reservation.
+    OrderIdOrRelease { account: u64 },
+    /// The closure for which the previous event declined an offer. Events that decline later repo
+    /// offers, and then later requests for help, may come first.
+    Closure { account: u64, after_repo: u64, after_surrender: u64 },
 }
 
 /// Returns the expected amount of an event that is valid only as the consequence of an earlier
@@ -90,17 +114,68 @@ pub(crate) enum Awaited {
 pub(crate) fn amount_of_consequence(awaited: Option<&Awaited>) -> CheckResult<i64> {
     match awaited {
         Some(Awaited::Consequence { amount, .. }) => Ok(*amount),
-        _ => Err(Violation::new(
-            "cause of the event",
-            "an earlier event in the same log entry",
-            "none",
-        )),
+        _ => Err(without_cause()),
     }
+}
+
+/// Returns the violation for a follow-up event that no earlier event has caused.
+pub(crate) fn without_cause() -> Violation {
+    Violation::new("cause of the event", "an earlier event in the same log entry", "none")
 }
 
 impl Awaited {
     pub(crate) fn consequence(what: EventKind, amount: i64) -> Self {
         Self::Consequence { what: Box::new(what), amount }
+    }
+
+    /// Returns whether this expectation lapses if the next event, `next`, does not fulfil it.
+    fn may_be_skipped_by(&self, next: &EventKind) -> bool {
+        match (self, next) {
+            (
+                Self::AfterReversal { optional_through, .. },
+                EventKind::Approved { proposal, .. },
+            ) => proposal <= optional_through,
+            (Self::FeeCredit { fen, .. }, _) => fen.contains(&0),
+            _ => self.is_optional(),
+        }
+    }
+
+    /// Returns whether an event is the expected follow-up of a reversal, a reservation or a
+    /// closure.
+    fn is_completed_by(&self, event: &Event) -> bool {
+        use EventKind as E;
+        match (self, &event.what) {
+            (Self::AfterReversal { what, .. }, found) => **what == *found,
+            (Self::MaybeDate, E::PaymentDated { account, .. }) => account.is_empty(),
+            (
+                Self::Reopening { withdrawal: known, account: of, bank: at, .. },
+                E::WithdrawalReopened { withdrawal, account, bank },
+            ) => (of, at) == (account, bank) && known.is_none_or(|known| known == *withdrawal),
+            (Self::Repayment { debit }, E::ReserveRepaid { .. }) => event.postings.contains(debit),
+            (
+                Self::FeeCredit { account: of, fen: range },
+                E::TradingFeesAdjusted { account, fen },
+            ) => of == account && *fen < 0 && range.contains(&i128::from(*fen)),
+            (Self::OrderId { account: of, .. }, E::OrderNamed { account, .. })
+            | (
+                Self::OrderIdOrRelease { account: of },
+                E::OrderNamed { account, .. }
+                | E::ReservedAllowancesReleased { account, .. }
+                | E::ReservedMoneyReleased { account, .. },
+            )
+            | (Self::Closure { account: of, .. }, E::AccountClosed { account, .. }) => {
+                of == account
+            }
+            (
+                Self::Closure { account, after_repo: last, .. },
+                E::RepoDeclined { repo: number, buyer: asked, reason, .. },
+            )
+            | (
+                Self::Closure { account, after_surrender: last, .. },
+                E::HelpDeclined { surrender: number, helper: asked, reason, .. },
+            ) => account == asked && number > last && reason == CLOSURE_REASON,
+            _ => false,
+        }
     }
 
     fn is_optional(&self) -> bool {
@@ -109,6 +184,8 @@ impl Awaited {
             Self::MaybeOrder(_)
                 | Self::MaybeApproval
                 | Self::Expiry { .. }
+                | Self::MaybeDate
+                | Self::OrderId { is_required: false, .. }
                 | Self::Reference { is_required: false }
                 | Self::Ceiling { is_required: false, .. }
         )
@@ -212,10 +289,10 @@ impl RequiredEvents {
                 | EventKind::Frozen { .. }
                 | EventKind::PledgeReleased { .. },
             ) => true,
-            _ => false,
+            _ => next.is_completed_by(event),
         };
         let is_same_entry = (self.log_index, &self.actor) == (event.log_index, &event.actor);
-        if next.is_optional() && !(comes && is_same_entry) {
+        if next.may_be_skipped_by(&event.what) && !(comes && is_same_entry) {
             return self.take(event, trades);
         }
         if !comes {
@@ -275,8 +352,8 @@ fn is_of_operators(what: &EventKind) -> bool {
 fn needs_checker(what: &EventKind) -> bool {
     match what {
         EventKind::ClusterChanged { change, .. } => needs_approval(*change),
-        // A court's order or ruling has a document and needs a checker. A release by the pledgee has
-        // no document, and neither has a term that the offer or the freeze itself states.
+        // A court's order or ruling has a document and needs a checker. A release by the pledgee
+        // has no document, and neither has a term that the offer or the freeze itself states.
         EventKind::PledgeReleased { document, .. }
         | EventKind::PledgeCeilingSet { document, .. }
         | EventKind::FreezeExpirySet { document, .. } => !document.is_empty(),

@@ -8,11 +8,12 @@ use registry_proto::registry::Reconciliation;
 
 use crate::auditor::Auditor;
 use crate::books::Books;
-use crate::cluster::FINANCIAL_CONTROLS;
+use crate::cluster::{FINANCIAL_CONTROLS, INSTRUCTED_PAYMENTS};
 use crate::finding::{CheckResult, same};
 use crate::journal::code::{CashPot, Date, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
+use crate::settlement::day::State;
 use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
@@ -23,27 +24,55 @@ pub(crate) struct DatedBalances {
     ends_of_days: BTreeMap<i64, BTreeMap<u64, i64>>,
     /// The actor that sent each bank's last report.
     reporters: BTreeMap<u64, String>,
+    /// By bank, the net interbank receipts for which no payment instruction is issued yet.
+    uninstructed_fen: BTreeMap<u64, i64>,
     /// The log index, the bank and the amount of the money that has just entered or left a bank.
     last_payment: Option<(u64, u64, i64)>,
 }
 
 // `last_payment` need not be saved, because a date follows its payment in the same log entry.
-kept!(DatedBalances: ends_of_days, reporters; without last_payment);
+kept!(DatedBalances: ends_of_days, reporters; added uninstructed_fen; without last_payment);
 
 /// The maximum age of the date that a bank gives a payment, in days.
-const BANK_DATE_AGE_LIMIT_DAYS: i64 = 366;
+pub(super) const BANK_DATE_AGE_LIMIT_DAYS: i64 = 366;
+
+/// Returns the bank and the change of its balance, if money enters or leaves the market.
+pub(super) fn external_payment(postings: &[Posting]) -> Option<(u64, i64)> {
+    postings.iter().find_map(|posting| match *posting {
+        Posting::CashPot { bank, pot: CashPot::Deposited | CashPot::Withdrawn, fen } => {
+            Some((bank, fen.saturating_neg()))
+        }
+        _ => None,
+    })
+}
 
 impl DatedBalances {
     /// Records the end-of-day balances when the day changes. Called before each event from version
     /// 12 of the rules on, with the previous event's day and this event's day.
     pub(crate) fn advance(&mut self, previous: i64, today: i64, books: &Books) {
-        let balances = || books.banks.iter().map(|(id, bank)| (*id, bank.balance_fen())).collect();
+        let balances = |dated: &Self| {
+            books.banks.keys().map(|id| (*id, dated.instructed_fen(*id, books))).collect()
+        };
         if self.ends_of_days.is_empty() {
-            self.ends_of_days.insert(i64::MIN, balances());
+            self.ends_of_days.insert(i64::MIN, balances(self));
         }
         if previous < today {
-            self.ends_of_days.insert(previous, balances());
+            self.ends_of_days.insert(previous, balances(self));
         }
+    }
+
+    fn uninstructed_fen(&self, bank: u64) -> i64 {
+        self.uninstructed_fen.get(&bank).copied().unwrap_or_default()
+    }
+
+    /// Returns a bank's current balance without the interbank amounts that are not instructed yet.
+    fn instructed_fen(&self, bank: u64, books: &Books) -> i64 {
+        let booked = books.banks.get(&bank).map_or(0, |books| books.balance_fen());
+        booked.saturating_sub(self.uninstructed_fen(bank))
+    }
+
+    fn defer(&mut self, bank: u64, fen: i64) {
+        self.uninstructed_fen.insert(bank, self.uninstructed_fen(bank).saturating_add(fen));
     }
 
     /// Forgets the ends of `today` and of later days, because those days are not over any more.
@@ -53,13 +82,14 @@ impl DatedBalances {
 
     /// Remembers the event's payment, in case a later event gives the bank's date for it.
     pub(super) fn note_payment(&mut self, event: &Event) {
-        if !matches!(event.what, EventKind::PaymentReferenced { .. }) {
-            self.last_payment = event.postings.iter().find_map(|posting| match *posting {
-                Posting::CashPot { bank, pot: CashPot::Deposited | CashPot::Withdrawn, fen } => {
-                    Some((event.log_index, bank, fen.saturating_neg()))
-                }
-                _ => None,
-            });
+        if !matches!(
+            event.what,
+            EventKind::PaymentReferenced { .. }
+                | EventKind::WithdrawalReopened { .. }
+                | EventKind::WithdrawalHeld { .. }
+        ) {
+            self.last_payment =
+                external_payment(&event.postings).map(|(bank, fen)| (event.log_index, bank, fen));
         }
     }
 
@@ -97,13 +127,44 @@ impl DatedBalances {
 }
 
 impl Auditor {
+    /// Records the interbank amounts of a booked event that wait for the next payment instructions.
+    /// A held trade does not wait, because its day's instructions are already issued.
+    pub(super) fn note_interbank(&mut self, event: &Event) {
+        if self.cluster.rules_version() < INSTRUCTED_PAYMENTS {
+            return;
+        }
+        let balances = &mut self.controls.balances;
+        let is_delivered = self.day.as_ref().is_some_and(|day| day.state == State::Delivered);
+        match event.what {
+            EventKind::TradesDelivered { .. } | EventKind::ClearingConfirmed { .. }
+                if is_delivered =>
+            {
+                balances.uninstructed_fen.clear()
+            }
+            EventKind::TradesDelivered { .. } | EventKind::TradesSettled { .. } => {
+                for trade in &self.books.just_delivered {
+                    let fen = trade.tonnes.saturating_mul(trade.price_fen);
+                    balances.defer(trade.buyer_bank.into(), -fen);
+                    balances.defer(trade.seller_bank.into(), fen);
+                }
+            }
+            _ => {
+                for posting in &event.postings {
+                    if let Posting::CashPot { bank, pot: CashPot::Interbank, fen } = *posting {
+                        balances.defer(bank, fen.saturating_neg());
+                    }
+                }
+            }
+        }
+    }
+
     /// Returns the amount that a bank had to hold at the end of a date, as known at `now_ms`.
     fn balance_on(&self, bank: u64, date: Date, now_ms: i64) -> i64 {
         let is_over = date.days() < beijing_days(now_ms);
         let mut ends = self.controls.balances.ends_of_days.range(..=date.days());
         match ends.next_back().filter(|_| is_over) {
             Some((_, balances)) => balances.get(&bank).copied().unwrap_or_default(),
-            None => self.books.banks.get(&bank).map_or(0, |books| books.balance_fen()),
+            None => self.controls.balances.instructed_fen(bank, &self.books),
         }
     }
 
@@ -133,6 +194,14 @@ impl Auditor {
             reporter,
             &found.reported_by,
         )?;
+        if self.cluster.rules_version() >= INSTRUCTED_PAYMENTS {
+            let expected = format_fen(self.controls.balances.uninstructed_fen(bank));
+            same(
+                format!("uninstructed interbank amount of bank {bank}"),
+                &expected,
+                &found.uninstructed_yuan,
+            )?;
+        }
         let [expected, difference] =
             books.reported.map_or_else(Default::default, |(date, fen, _)| {
                 let held = self.balance_on(bank, date, self.ledger_time_ms);

@@ -15,7 +15,7 @@ topic_events! {
     33 ProposalWithdrawn (Proposals, since 1, None, Alone) { proposal: u64, }
     /// A proposal expired without approval.
     34 ProposalExpired (Proposals, since 1, None, Alone) { proposal: u64, }
-    /// An earlier deposit, fee or issuance was reversed with the opposite postings.
+    /// An earlier booking of money or an issuance was reversed with the opposite postings.
     170 Reversed (Corrections, since 12, Derived, Checker) { reversed: u64, document: String, }
     /// Allowances surrendered in excess of the corrected emissions were returned.
     171 ExcessReturned (Corrections, since 12, Derived, Checker) {

@@ -48,6 +48,15 @@ impl Auditor {
         Ok(Some(Awaited::consequence(what, fen)))
     }
 
+    /// Takes the money of a reversed trade out of the locked proceeds. An empty lock ends.
+    pub(super) fn shrink_locked_proceeds(&mut self, key: (u64, Instrument, u64), fen: i64) {
+        let Some(locked) = self.controls.locked_proceeds.get_mut(&key) else { return };
+        locked.fen -= fen;
+        if locked.fen <= 0 {
+            self.controls.locked_proceeds.remove(&key);
+        }
+    }
+
     /// Returns the events that must unlock the proceeds at each bank, if the debt has been repaid.
     pub(crate) fn unlocks_if_repaid(&self, account: u64, instrument: Instrument) -> Vec<Awaited> {
         if self.dues.tonnes_owed(account, instrument) > 0 {
@@ -93,7 +102,7 @@ impl Auditor {
     }
 
     /// Checks that locked proceeds pay off a debt of allowances. The debt falls by as many whole
-    /// tonnes as the money buys at the last close, and the remaining money is unlocked.
+    /// tonnes as the money buys at the valuation price, and the remaining money is unlocked.
     fn pay_debt_from_proceeds(
         &mut self,
         event: &Event,
@@ -107,7 +116,7 @@ impl Auditor {
         same("whether the time to repay the reserve is over", true, is_overdue)?;
         self.books.must_not_be_frozen(account)?;
 
-        let close_fen = self.books.last_close_fen(instrument);
+        let close_fen = self.valuation_fen(instrument);
         let debt = self.dues.tonnes_owed(account, instrument);
         let paid_tonnes = locked.fen.checked_div(close_fen).unwrap_or(0).min(debt);
         let what =

@@ -1,12 +1,11 @@
 //! Audits the prices for margin calls. Under strict controls, they are computed from the listed
 //! trades that were delivered on a finalized settlement day.
 
-use std::collections::BTreeMap;
-
+use super::delivered_prices::delivered_averages;
 use crate::auditor::Auditor;
 use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, same};
-use crate::journal::code::{Date, Instrument, TradeStatus, TradeWay, beijing_days};
+use crate::journal::code::{Date, Instrument, beijing_days};
 use crate::journal::event::Event;
 use crate::settlement::day::Day;
 
@@ -16,20 +15,11 @@ impl Auditor {
         if !self.is_strict(event) {
             return None;
         }
-        let mut sums: BTreeMap<Instrument, (i128, i128)> = BTreeMap::new();
-        let delivered =
-            day.trades(|it| matches!(it, TradeStatus::Delivered | TradeStatus::Covered));
-        for trade in delivered.filter(|trade| trade.way == TradeWay::Listed) {
-            let (tonnes, fen) = sums.entry(trade.instrument).or_default();
-            *tonnes += i128::from(trade.tonnes);
-            *fen += i128::from(trade.tonnes) * i128::from(trade.price_fen);
-        }
         let today = beijing_days(event.ledger_time_ms);
-        sums.retain(|of, (tonnes, _)| *tonnes >= self.parameters.margin_tonnes(*of, today).into());
-        let prices = sums.into_iter().map(|(of, (tonnes, fen))| {
-            (of, i64::try_from((2 * fen + tonnes) / (2 * tonnes)).unwrap_or(i64::MAX))
-        });
-        let prices: Vec<_> = prices.collect();
+        let prices: Vec<_> = delivered_averages(day)
+            .filter(|(of, tonnes, _)| *tonnes >= self.parameters.margin_tonnes(*of, today).into())
+            .map(|(of, _, fen)| (of, fen))
+            .collect();
         (!prices.is_empty()).then_some(Awaited::MarginPrices { date: day.date, prices })
     }
 

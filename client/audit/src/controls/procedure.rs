@@ -19,6 +19,7 @@ impl Auditor {
         let is_strict = self.is_strict(event);
         if is_strict {
             self.check_under_strict(event)?;
+            self.check_extra_controls(event)?;
         }
         // The commands below may be submitted directly or proposed to a checker. Under strict
         // controls, an officer must propose those that are risky.
@@ -36,7 +37,10 @@ impl Auditor {
                 vec![Awaited::Reference { is_required: false }, order(true)]
             }
             EventKind::DayOpened { date, topup_window_ms } => {
-                vec![order(*topup_window_ms > DAY_MS || self.skips_a_trading_day(*date))]
+                let is_short = self.is_short_window(event, *topup_window_ms);
+                vec![order(
+                    is_short || *topup_window_ms > DAY_MS || self.skips_a_trading_day(*date),
+                )]
             }
             EventKind::BankOpened { .. }
             | EventKind::InstrumentRegistered { .. }
@@ -149,7 +153,7 @@ impl Auditor {
     }
 
     fn check_repo_prices(&self, terms: &RepoTerms, today: i64) -> CheckResult {
-        let close_fen = self.books.last_close_fen(terms.instrument);
+        let close_fen = self.valuation_fen(terms.instrument);
         let band = self.parameters.block_band_fen(terms.instrument, close_fen, today);
         between("opening price of a repo, in fen", band, terms.opening_price_fen)?;
         between("return price of a repo, in fen", band, terms.return_price_fen)

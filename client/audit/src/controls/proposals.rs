@@ -77,8 +77,21 @@ impl Proposals {
             | Awaited::Consequence { .. }
             | Awaited::Expiry { .. }
             | Awaited::Freeze
+            | Awaited::AfterReversal { .. }
+            | Awaited::MaybeDate
+            | Awaited::Reopening { .. }
+            | Awaited::Repayment { .. }
+            | Awaited::FeeCredit { .. }
+            | Awaited::OrderId { .. }
+            | Awaited::OrderIdOrRelease { .. }
+            | Awaited::Closure { .. }
             | Awaited::Publication { .. } => Ok(()),
         }
+    }
+
+    /// Returns the number of the latest proposal.
+    pub(super) fn latest(&self) -> u64 {
+        self.made
     }
 
     pub(crate) fn content_sha256(&self, proposal: u64) -> Option<[u8; 32]> {

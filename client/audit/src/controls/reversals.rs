@@ -1,9 +1,13 @@
-//! A reversal posts the exact opposite of one earlier deposit, fee or issuance, and only once.
+//! A reversal posts the exact opposite of one earlier booking, and only once.
+//!
+//! This module checks deposits, fees and issuances. `bookings.rs` checks the other bookings.
 
 use std::collections::BTreeSet;
 
 use crate::auditor::Auditor;
 use crate::cash::payments::{NO_REFERENCE, reference_tag};
+use crate::cluster::COMPLETE_REVERSALS;
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::bytes::{Reader, Wire as _, wire_struct};
 use crate::journal::code::{CashPart, CashPot, GoodsPot, Instrument, PositionPart};
@@ -124,18 +128,35 @@ impl Reversals {
         match self.originals.binary_search_by_key(&event, |original| original.event) {
             Ok(place) => Ok(Some(self.originals[place])),
             Err(_) => {
-                Err(Violation::new("reversed event", "a deposit, a fee or an issuance", event))
+                Err(Violation::new("reversed event", "a booking that can be reversed", event))
             }
         }
     }
 }
 
 impl Auditor {
-    pub(super) fn reverse(&mut self, event: &Event, reversed: u64) -> CheckResult {
+    /// Checks a reversal, and returns the events that must follow it.
+    pub(super) fn reverse(&mut self, event: &Event, reversed: u64) -> CheckResult<Vec<Awaited>> {
         between("reversed event", (1, event.number - 1), reversed)?;
         let is_first = self.controls.reversals.reversed.insert(reversed);
         same(format!("whether event {reversed} was reversed before"), false, !is_first)?;
-        let original = self.controls.reversals.original(reversed)?;
+        let original = self.controls.reversals.original(reversed);
+        if self.cluster.rules_version() >= COMPLETE_REVERSALS
+            && !matches!(original, Ok(Some(_)))
+            && let Some(follows) = self.reverse_movement(event, reversed)?
+        {
+            return Ok(follows);
+        }
+        self.reverse_line(event, reversed, original?)?;
+        Ok(Vec::from_iter(self.controls.bookings.after_deposit_or_fee(event, reversed)))
+    }
+
+    fn reverse_line(
+        &mut self,
+        event: &Event,
+        reversed: u64,
+        original: Option<Original>,
+    ) -> CheckResult {
         let stated =
             Line::of(&event.postings, -1).filter(|it| it.change > 0 || it.instrument().is_none());
         let none = || {

@@ -28,9 +28,9 @@ kept!(Security: repay_by, tonnes);
 /// The current limits on the reserve's credit for the trades of the open day.
 pub(crate) struct CreditTerms {
     limit_fen: i128,
-    /// Each debtor's total debt, with allowances valued at their last close.
+    /// Each debtor's total debt, with allowances at their valuation price.
     debts_fen: BTreeMap<u64, i128>,
-    /// Each instrument's previous close, with the lowest and the highest price allowed for a block
+    /// Each instrument's base price, with the lowest and the highest price allowed for a block
     /// trade.
     prices_fen: BTreeMap<Instrument, (i64, (i64, i64))>,
 }
@@ -55,11 +55,12 @@ impl Auditor {
     pub(crate) fn credit_terms(&self, today: i64) -> Option<CreditTerms> {
         let day = self.day.as_ref().filter(|_| self.parameters.is_strict(today))?;
         let prices = day.last_closes_fen.iter().map(|(of, close)| {
-            (*of, (*close, self.parameters.block_band_fen(*of, *close, day.date.days())))
+            let price = self.delivered_price_fen(*of).unwrap_or(*close);
+            (*of, (price, self.parameters.block_band_fen(*of, price, day.date.days())))
         });
         Some(CreditTerms {
             limit_fen: self.parameters.cover_limit_fen(today),
-            debts_fen: self.dues.debts_fen(&self.books),
+            debts_fen: self.dues.debts_fen(|of| self.valuation_fen(of)),
             prices_fen: prices.collect(),
         })
     }
@@ -138,7 +139,7 @@ impl Auditor {
     }
 
     /// Checks the taking of security. The reserve's account receives the smallest quantity that
-    /// pays the debt at the last close.
+    /// pays the debt at the valuation price.
     pub(super) fn take_security(
         &mut self,
         event: &Event,
@@ -160,7 +161,7 @@ impl Auditor {
         let owed_fen = self.dues.fen_owed(debt);
         let (mut left_fen, mut lines) = (owed_fen, Vec::new());
         for (of, locked) in tonnes {
-            let close_fen = self.books.last_close_fen(of).max(1);
+            let close_fen = self.valuation_fen(of).max(1);
             let taken = locked.min(left_fen / close_fen + i64::from(left_fen % close_fen > 0));
             left_fen = left_fen.saturating_sub(taken.saturating_mul(close_fen)).max(0);
             let (from, to) = ((account, PositionPart::Pledged), (keeper, PositionPart::Registered));
@@ -169,6 +170,17 @@ impl Auditor {
         }
         check_net_postings(event, &lines)?;
         self.dues.owe(debt, left_fen - owed_fen, claim_fen)
+    }
+
+    /// Takes the allowances of a reversed trade out of a security. An empty security ends.
+    pub(super) fn shrink_security(&mut self, debt: Debt, of: Instrument, tonnes: i64) {
+        let Some(security) = self.controls.securities.get_mut(&debt) else { return };
+        *security.tonnes.entry(of).or_default() -= tonnes;
+        security.tonnes.retain(|_, left| *left > 0);
+        if security.tonnes.is_empty() {
+            self.controls.securities.remove(&debt);
+        }
+        self.pledges.hold(debt.0, of, -tonnes);
     }
 
     fn end_security(&mut self, (account, bank): Debt) -> CheckResult<Security> {

@@ -6,21 +6,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sha2::{Digest as _, Sha256};
-
+use super::awaited::Awaited;
+use super::reversed_trade::{Fingerprint, ReversedTrade};
 use crate::auditor::Auditor;
-use crate::books::Books;
-use crate::finding::{CheckResult, Violation, same};
-use crate::journal::bytes::Wire as _;
-use crate::journal::code::{CashPart, CashPot, Date, Instrument, PositionPart, TradeStatus};
+use crate::cluster::COMPLETE_REVERSALS;
+use crate::finding::{CheckResult, same};
+use crate::journal::code::{Date, TradeStatus};
 use crate::journal::event::{Event, EventKind};
-use crate::journal::posting::Posting;
 use crate::journal::trade::TradeLine;
-use crate::pledge::must_post;
+use crate::pledge::{Sale, must_post};
 use crate::settlement::day::Day;
 use crate::state::stored_books::kept;
-
-type Fingerprint = [u8; 8];
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TradeReversals {
@@ -50,6 +46,10 @@ impl TradeReversals {
             }
             _ => {}
         }
+    }
+
+    pub(crate) fn has_objection(&self, date: Date) -> bool {
+        self.objectors.contains_key(&date)
     }
 
     pub(crate) fn finish(&mut self, day: &Day) {
@@ -98,81 +98,35 @@ fn fingerprint(trade: &TradeLine) -> Fingerprint {
         .fingerprint(trade.number)
 }
 
-/// A trade as stated by the postings of its reversal.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ReversedTrade {
-    pub(crate) buyer: u64,
-    pub(crate) seller: u64,
-    pub(crate) buyer_bank: u64,
-    pub(crate) seller_bank: u64,
-    instrument: Instrument,
-    pub(crate) tonnes: i64,
-    pub(crate) fen: i64,
-}
-
-impl ReversedTrade {
-    pub(crate) fn of(postings: &[Posting]) -> Option<Self> {
-        postings.windows(3).find_map(|window| match *window {
-            [
-                Posting::Goods { account: seller, instrument, tonnes: tonnes @ 1.., .. },
-                Posting::Cash { bank: seller_bank, .. },
-                Posting::Cash { account: buyer, bank: buyer_bank, fen: fen @ 1.., .. },
-            ] => Some(Self { buyer, seller, buyer_bank, seller_bank, instrument, tonnes, fen }),
-            _ => None,
-        })
-    }
-
-    pub(crate) fn stated_by(event: &Event) -> CheckResult<Self> {
-        Self::of(&event.postings).ok_or_else(|| {
-            let expected = format!("the postings that a {} event requires", event.what.name());
-            Violation::new("postings", expected, format!("{:?}", event.postings))
-        })
-    }
-
-    fn fingerprint(&self, number: u64) -> Fingerprint {
-        let mut bytes = Vec::with_capacity(64);
-        [number, self.buyer, self.seller, self.buyer_bank, self.seller_bank].put(&mut bytes);
-        (self.instrument, self.tonnes, self.fen).put(&mut bytes);
-        Sha256::digest(bytes).first_chunk().copied().unwrap_or_default()
-    }
-
-    fn postings(&self, books: &Books) -> Vec<Posting> {
-        let Self { buyer, seller, buyer_bank, seller_bank, instrument, tonnes, fen } = *self;
-        let goods = |account, part, tonnes| Posting::Goods { account, instrument, part, tonnes };
-        let cash =
-            |account, bank, fen| Posting::Cash { account, bank, part: CashPart::Available, fen };
-        let interbank = |bank, fen| Posting::CashPot { bank, pot: CashPot::Interbank, fen };
-        let (mut missing, mut postings) = (tonnes, Vec::new());
-        for part in [PositionPart::PendingIn, PositionPart::Trading, PositionPart::Registered] {
-            let taken = books.tonnes(buyer, instrument, part).min(missing);
-            missing -= taken;
-            postings.extend((taken > 0).then(|| goods(buyer, part, -taken)));
-        }
-        postings.push(goods(seller, PositionPart::Trading, tonnes));
-        postings.extend([cash(seller, seller_bank, -fen), cash(buyer, buyer_bank, fen)]);
-        if buyer_bank != seller_bank {
-            postings.extend([interbank(seller_bank, fen), interbank(buyer_bank, -fen)]);
-        }
-        postings
-    }
-}
-
 impl Auditor {
-    pub(super) fn reverse_trade(&mut self, event: &Event, date: Date, number: u64) -> CheckResult {
+    /// Checks the reversal of a trade, and returns the events that must follow it.
+    pub(super) fn reverse_trade(
+        &mut self,
+        event: &Event,
+        date: Date,
+        number: u64,
+    ) -> CheckResult<Vec<Awaited>> {
         let trade = ReversedTrade::stated_by(event)?;
         let reversals = &mut self.controls.trade_reversals;
         let is_first = reversals.reversed.insert((date, number));
         same(format!("whether trade {number} was reversed before"), false, !is_first)?;
         let open = self.day.as_ref().filter(|day| day.date == date);
         reversals.check_reversible((date, number), &trade, open)?;
-        must_post(event, &trade.postings(&self.books))?;
+        let is_final = open.is_none();
+        let loans = self.end_loans((date, number), &trade);
+        let sale = self.pledges.take_sale((date, number))?;
+        must_post(event, &trade.postings(&self.books, loans, sale.as_ref()))?;
         self.books.must_be_free(&event.postings)?;
 
+        let mut follows = self.repayments(&trade, loans);
+        follows.extend(sale.map(Sale::restoration));
         let fee_bp = self.parameters.trading_fee_bp(date);
-        for (account, sold) in [(trade.seller, trade.tonnes), (trade.buyer, -trade.tonnes)] {
+        for (account, sold) in [(trade.buyer, -trade.tonnes), (trade.seller, trade.tonnes)] {
             self.books.forget_sale(account, (date, trade.instrument), sold)?;
-            self.fees.reverse((account, date), trade.fen.into(), fee_bp, open.is_none());
+            self.fees.reverse((account, date), trade.fen.into(), fee_bp, is_final);
+            let credit = self.fees.credit((account, date), trade.fen.into(), fee_bp);
+            follows.extend(credit.filter(|_| self.cluster.rules_version() >= COMPLETE_REVERSALS));
         }
-        Ok(())
+        Ok(follows)
     }
 }

@@ -59,6 +59,8 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::FreezeAdvanced { .. }
             | E::WithdrawalHeld { .. }
             | E::WithdrawalResumed { .. }
+            | E::OrderNamed { .. }
+            | E::ProceedsExpected { .. }
             | E::ProceedsLocked { .. }
             | E::ProceedsUnlocked { .. }
             | E::ReservationsEnded { expired: true, .. }

@@ -8,6 +8,7 @@ use super::line::Exception;
 use super::report::Report;
 use super::state::ReportState;
 use super::{alone, rules};
+use crate::controls::awaited::CLOSURE_REASON;
 use crate::finding::{CheckResult, same};
 use crate::journal::code::{Date, beijing_days};
 use crate::journal::event::{Event, EventKind as E};
@@ -38,6 +39,10 @@ struct Command {
     log_index: u64,
     actor: String,
     last_event_name: &'static str,
+    /// Whether the command is a reversal. All events up to its approval then belong to it.
+    is_reversal: bool,
+    /// Whether the last event declined an offer because an account is being closed.
+    is_closing: bool,
     lines: Vec<Exception>,
     /// Lines that are listed only if no approval follows.
     unless_approved: Vec<Exception>,
@@ -77,12 +82,18 @@ impl Command {
             | E::SubstitutionEnded { .. } => {
                 matches!(previous, "PledgeDeclined" | "SubstitutionEnded")
             }
-            _ => false,
+            E::AccountClosed { .. } => self.is_closing,
+            what => self.is_closing && declines_for_closure(what),
         };
-        continues
+        (continues || self.is_reversal)
             && previous != "Approved"
             && (self.log_index, &self.actor) == (event.log_index, &event.actor)
     }
+}
+
+fn declines_for_closure(what: &E) -> bool {
+    matches!(what, E::RepoDeclined { reason, .. } | E::HelpDeclined { reason, .. }
+        if reason == CLOSURE_REASON)
 }
 
 impl Reporter {
@@ -173,6 +184,8 @@ impl Reporter {
         let command = &mut self.command;
         (command.log_index, command.last_event_name) = (event.log_index, event.what.name());
         command.actor.clone_from(&event.actor);
+        command.is_reversal |= matches!(event.what, E::Reversed { .. } | E::TradeReversed { .. });
+        command.is_closing = declines_for_closure(&event.what);
         match &event.what {
             E::Approved { maker, .. } => {
                 command.unless_approved.clear();

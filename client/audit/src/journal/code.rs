@@ -358,6 +358,10 @@ codes! {
         PreAllocationShareIndustry = 40 "pre-allocation-share-industry";
         /// Whether withdrawals are refused at a bank that has reported too little money.
         ShortBankHold = 41 "short-bank-hold";
+        /// Whether the proceeds of a fully reserved sale can back a purchase on the same day.
+        SaleProceeds = 42 "sale-proceeds";
+        /// Whether strict controls include the extra controls.
+        ExtraControls = 43 "extra-controls";
     }
     /// How a trade was made.
     TradeWay {

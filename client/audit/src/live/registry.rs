@@ -5,18 +5,19 @@ use std::fmt::Debug;
 use futures::future::BoxFuture;
 use registry_core::error::ClientError;
 use registry_proto::registry::{
-    GetJournalReply, GetJournalRequest, GetReconciliationReply, GetReconciliationRequest,
-    ListAccountsReply, ListAccountsRequest, ListAllocationsReply, ListBanksReply, ListBanksRequest,
-    ListCancellationsReply, ListCancellationsRequest, ListCarryOverApplicationsReply,
-    ListCarryOverApplicationsRequest, ListCarryOversReply, ListCarryOversRequest,
-    ListComplianceRequest, ListConsentsReply, ListConsentsRequest, ListEmissionsReply,
-    ListEventsReply, ListEventsRequest, ListFreezesReply, ListFreezesRequest,
-    ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentsReply,
-    ListInstrumentsRequest, ListLocksReply, ListLocksRequest, ListObligationsReply,
-    ListObligationsRequest, ListOffsetInstructionsReply, ListOffsetInstructionsRequest,
-    ListOffsetsReply, ListOffsetsRequest, ListParametersReply, ListParametersRequest,
-    ListPlatformsReply, ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListReposReply,
-    ListReposRequest, ListSurrendersReply, ListTradesReply, ListTradesRequest, ListVouchersReply,
+    GetJournalReply, GetJournalRequest, GetPreTradeReply, GetPreTradeRequest,
+    GetReconciliationReply, GetReconciliationRequest, ListAccountsReply, ListAccountsRequest,
+    ListAllocationsReply, ListBanksReply, ListBanksRequest, ListCancellationsReply,
+    ListCancellationsRequest, ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest,
+    ListCarryOversReply, ListCarryOversRequest, ListComplianceRequest, ListConsentsReply,
+    ListConsentsRequest, ListEmissionsReply, ListEventsReply, ListEventsRequest, ListFreezesReply,
+    ListFreezesRequest, ListInclusiveAccountsReply, ListInclusiveAccountsRequest,
+    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
+    ListObligationsReply, ListObligationsRequest, ListOffsetInstructionsReply,
+    ListOffsetInstructionsRequest, ListOffsetsReply, ListOffsetsRequest, ListOrdersReply,
+    ListOrdersRequest, ListParametersReply, ListParametersRequest, ListPlatformsReply,
+    ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListReposReply, ListReposRequest,
+    ListSurrendersReply, ListTradesReply, ListTradesRequest, ListVouchersReply,
     ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest,
 };
 
@@ -95,4 +96,13 @@ pub trait Registry: Debug + Send + Sync + 'static {
     /// Calls `ListWithdrawals`.
     fn list_withdrawals(&self, request: ListWithdrawalsRequest)
     -> Answer<'_, ListWithdrawalsReply>;
+    /// Calls `GetPreTrade`. The default returns `None`, and the audit then compares no
+    /// reservations.
+    fn get_pre_trade(&self, _request: GetPreTradeRequest) -> Option<Answer<'_, GetPreTradeReply>> {
+        None
+    }
+    /// Calls `ListOrders`. The default returns `None`, and the audit then compares no orders.
+    fn list_orders(&self, _request: ListOrdersRequest) -> Option<Answer<'_, ListOrdersReply>> {
+        None
+    }
 }

@@ -9,6 +9,10 @@ impl Parameters {
         self.number(Name::Controls, ALL, day) == Some(1)
     }
 
+    pub(crate) fn has_extra_controls(&self, day: i64) -> bool {
+        self.is_strict(day) && self.number(Name::ExtraControls, ALL, day) == Some(1)
+    }
+
     pub(crate) fn cover_limit_fen(&self, today: i64) -> i128 {
         i128::from(self.number(Name::CoverLimit, ALL, today).unwrap_or(10_000_000)) * 100
     }

@@ -61,6 +61,10 @@ impl Parameters {
         self.number(Name::ShortBankHold, ALL, today) == Some(1)
     }
 
+    pub(crate) fn counts_sale_proceeds(&self, date: Date) -> bool {
+        self.number(Name::SaleProceeds, ALL, date.days()) == Some(1)
+    }
+
     pub(crate) fn must_cover(&self, today: i64) -> bool {
         self.number(Name::MustCover, ALL, today) == Some(1)
     }

@@ -66,6 +66,8 @@ impl Value {
             | Name::Persons
             | Name::CcerBridge
             | Name::ShortBankHold
+            | Name::SaleProceeds
+            | Name::ExtraControls
             | Name::MustCover => Self::Number(match text {
                 "off" => 0,
                 "on" => 1,

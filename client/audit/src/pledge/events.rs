@@ -99,4 +99,8 @@ topic_events! {
     226 ProceedsForwarded (Insurance, since 15, Fixed, Alone) {
         parties: PledgeParties, insurer: u64, fen: i64,
     }
+    /// A sale of collateral was reversed. The tonnes are pledged again, and `fen` is owed again.
+    231 PledgeRestored (Pledge, since 16, Derived, Alone) {
+        parties: PledgeParties, tonnes: i64, fen: i64,
+    }
 }

@@ -91,7 +91,7 @@ impl Pledges {
         same(format!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)
     }
 
-    fn claim_holder(&self, pledge: u64) -> Option<u64> {
+    pub(super) fn claim_holder(&self, pledge: u64) -> Option<u64> {
         self.insurers.get(&pledge).filter(|it| it.holds_claim).map(|insurer| insurer.account)
     }
 
@@ -107,8 +107,8 @@ impl Pledges {
         Some(Awaited::consequence(EventKind::ProceedsForwarded { parties, insurer, fen }, fen))
     }
 
-    /// Returns the waiver that an event records. After a takeover, every release is a waiver, unless
-    /// a court ordered it or the pledgor has paid the whole claim.
+    /// Returns the waiver that an event records. After a takeover, every release is a waiver,
+    /// unless a court ordered it or the pledgor has paid the whole claim.
     pub(crate) fn waiver(&self, event: &Event, awaited: Option<&Awaited>) -> Option<Waiver> {
         let EventKind::PledgeReleased { parties, document, .. } = &event.what else { return None };
         let is_voluntary = document.is_empty() && !matches!(awaited, Some(Awaited::Release { .. }));

@@ -8,7 +8,9 @@ use crate::compliance::goods::passed;
 use crate::controls::actors::{by_role, is_officer};
 use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, between, same};
-use crate::journal::code::{AuctionSide, Date, HolderKind, PositionPart, TradeWay};
+use crate::journal::code::{
+    AuctionSide, Date, HolderKind, Instrument, PositionPart, TradeStatus, TradeWay,
+};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::terms::AuctionNotice;
 use crate::journal::trade::TradeLine;
@@ -19,6 +21,8 @@ use crate::state::stored_books::kept;
 
 const MAX_AUCTIONS_PER_DAY: u64 = 100;
 const LAST_SECOND: i64 = 86_399;
+/// First rules version in which each auction of a province gets its own allowances.
+const AUCTIONS_ADD_UP: u32 = 16;
 
 /// The auctions of each day. Auction number `n` is at index `n - 1`.
 #[derive(Clone, Debug, Default)]
@@ -196,9 +200,33 @@ impl Auditor {
         self.books.must_not_be_frozen(applicant)?;
         let (from, to) =
             ((applicant, PositionPart::Registered), (applicant, PositionPart::Trading));
-        let lacks = notice.tonnes - self.books.tonnes(applicant, instrument, PositionPart::Trading);
+        let needed = match self.cluster.rules_version() >= AUCTIONS_ADD_UP {
+            true => self.unsettled_tonnes(applicant, instrument),
+            false => notice.tonnes,
+        };
+        let lacks = needed - self.books.tonnes(applicant, instrument, PositionPart::Trading);
         check_net_postings(event, &passed(instrument, from, to, lacks.max(0)))?;
         let province = Some(self.compliance.province_of(applicant)?);
         Ok(Some(Awaited::Approval { province, by_operators: false }))
+    }
+
+    /// Returns the quantity that an applicant's auctions can still take from it, on the days that
+    /// are not delivered or have held trades.
+    fn unsettled_tonnes(&self, applicant: u64, instrument: Instrument) -> i64 {
+        let unsettled = |auction: &Auction| match &self.day {
+            _ if Some(auction.notice.date) > self.last_date => auction.notice.tonnes,
+            Some(day) if day.state != State::Delivered || day.held > 0 => {
+                let settled = day.trades(|status| {
+                    matches!(status, TradeStatus::Delivered | TradeStatus::Covered)
+                });
+                let own = settled.filter(|it| it.way == TradeWay::Auction && auction.has(it));
+                auction.notice.tonnes - own.map(|trade| trade.tonnes).sum::<i64>()
+            }
+            _ => 0,
+        };
+        let all = self.auctions.days.values().flatten();
+        all.filter(|it| (it.notice.applicant, it.notice.instrument) == (applicant, instrument))
+            .map(unsettled)
+            .fold(0, i64::saturating_add)
     }
 }

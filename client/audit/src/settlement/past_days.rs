@@ -127,11 +127,7 @@ impl Auditor {
 
     /// Returns whether any day from `first` to `last` is a trading day in the current calendar.
     pub(crate) fn has_trading_day(&self, first: i64, last: i64) -> bool {
-        let is_closed =
-            |date: Date| self.holidays.contains(&date) || self.parameters.is_closed(date);
-        // 1970-01-01 was a Thursday.
-        let is_weekend = |day: i64| matches!(day.rem_euclid(7), 2 | 3);
-        (first..=last).any(|day| !is_weekend(day) && !Date::from_days(day).is_some_and(is_closed))
+        (first..=last).any(|day| self.parameters.is_trading_day(day, &self.holidays))
     }
 
     pub(crate) fn can_open_one_of(&self, from: Date, to: Date) -> bool {
@@ -172,6 +168,7 @@ impl Auditor {
         between("previous close, in fen", (1, i64::MAX), price_fen)?;
         let unknown = || Violation::new("instrument", "a registered instrument", instrument);
         *day.last_closes_fen.get_mut(&instrument).ok_or_else(unknown)? = price_fen;
+        self.set_delivered_price(instrument, price_fen);
         Ok(())
     }
 }

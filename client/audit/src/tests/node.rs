@@ -96,6 +96,7 @@ fn empty_reconciliation(bank_id: u32) -> wire::Reconciliation {
         fees_yuan: nothing(),
         reserve_yuan: nothing(),
         suspense_yuan: nothing(),
+        uninstructed_yuan: nothing(),
         ..Default::default()
     }
 }

@@ -18,24 +18,24 @@ fn forged(entries: &[Entry], what: &str) {
 }
 
 /// The seller has 600 t for trading.
-fn sale(tonnes: i64) -> Entry {
+pub(super) fn sale(tonnes: i64) -> Entry {
     let (date, account, instrument) = (date(OPEN_DAY), SELLER, cea());
     alone(EXCHANGE, (EventKind::AllowancesReserved { date, account, instrument, tonnes }, vec![]))
 }
 
 /// The buyer has 37,062 yuan.
-fn purchase(fen: i64) -> Entry {
+pub(super) fn purchase(fen: i64) -> Entry {
     let what = EventKind::MoneyReserved { date: date(OPEN_DAY), account: BUYER, bank: 102, fen };
     alone(EXCHANGE, (what, vec![]))
 }
 
-fn released(tonnes: i64) -> Entry {
+pub(super) fn released(tonnes: i64) -> Entry {
     let (date, account, instrument) = (date(OPEN_DAY), SELLER, cea());
     let what = EventKind::ReservedAllowancesReleased { date, account, instrument, tonnes };
     alone(EXCHANGE, (what, vec![]))
 }
 
-fn ended(expired: bool, accounts: &[u64]) -> Entry {
+pub(super) fn ended(expired: bool, accounts: &[u64]) -> Entry {
     plain(EventKind::ReservationsEnded { date: date(OPEN_DAY), expired, accounts: accounts.into() })
 }
 

@@ -1,8 +1,58 @@
-//! Version 16 of the rules: disputed days, the banks' dates and short banks.
+//! Version 16 of the rules. This file tests disputed days, the banks' balances and short banks.
 
+mod bookings;
+mod controls;
+mod orders;
+mod trade_reversals;
+
+use super::account_lifecycle::stories::{frozen, repo_offered, repo_opened};
 use super::fixture::*;
-use crate::EventKind;
+use super::rules_v9::defaults::{LACKS_FEN, late, result, unpaid};
 use crate::ParameterName::{CarryOverCutOff, ShortBankHold};
+use crate::{Auditor, CashPot, EventKind, ParameterName, Posting, TradeLine, TradeStatus};
+
+const NO_CAUSE: &str = "cause of the event";
+
+#[track_caller]
+fn sound(entries: &[Entry]) -> Auditor {
+    sound_under(16, entries)
+}
+
+#[track_caller]
+fn forged(entries: &[Entry], what: &str) {
+    forged_under(16, entries, what);
+}
+
+/// Returns a story whose open day has a trading fee of 0.6 % and counts sale proceeds.
+fn with_fee(entries: &[Entry]) -> Vec<Step> {
+    let fee = officers(set(1, ParameterName::TradingFee, "", "0.6", OPEN_DAY));
+    let proceeds = officers(set(2, ParameterName::SaleProceeds, "", "on", OPEN_DAY));
+    let mut steps = story(16, &all![fee, proceeds, day_opened(OPEN_DAY), entries.to_vec()]);
+    // The day must open after the parameters are set.
+    let opening = place_of(&steps, "DayOpened", 1);
+    steps[opening].event.what = unrelated_event();
+    steps
+}
+
+#[track_caller]
+fn sound_with_fee(entries: &[Entry]) -> Auditor {
+    judged(&with_fee(entries)).expect("nothing is wrong")
+}
+
+#[track_caller]
+fn forged_with_fee(entries: &[Entry], what: &str) {
+    let finding = judged(&with_fee(entries)).map(drop).expect_err(what);
+    assert!(finding.contains(what), "{what}: {finding}");
+}
+
+fn charged(fen: i64) -> Entry {
+    let what = EventKind::TradingFeesCharged { account: BUYER, through: date(OPEN_DAY), fen };
+    alone(OFFICER, (what, if fen == 0 { vec![] } else { fee(fen).1 }))
+}
+
+fn adjusted(account: u64, fen: i64) -> Change {
+    (EventKind::TradingFeesAdjusted { account, fen }, vec![])
+}
 
 fn dated(bank: u64, day: u32, amount_fen: i64) -> Change {
     (EventKind::PaymentDated { bank, date: date(day), account: String::new(), amount_fen }, vec![])
@@ -44,4 +94,32 @@ fn a_disputed_day_accepts_no_chunk_before_version_16() {
     let dispute = EventKind::ClearingDisputed { date: date(OPEN_DAY), clearing_sha256: [7; 32] };
     let trade = traded(SELLER, BUYER);
     forged_under(15, &all![cleared(trade), plain(dispute), streamed(trade)], "state of");
+}
+
+#[test]
+fn a_report_is_compared_with_the_instructed_interbank_amounts_only() {
+    let (trade, repo) = (traded(SELLER, BUYER), all![repo_offered(BUYER), repo_opened()]);
+    let retried = all![
+        unpaid(),
+        alone(OFFICER, deposit(POOR, LACKS_FEN)),
+        late(result(TradeStatus::Delivered))
+    ];
+    for (entries, instructed_fen) in [
+        (all![settled(trade)], 0),
+        (all![delivered(trade, None), repo], 430_600),
+        (all![repo, delivered(trade, None)], 470_600),
+        (retried, 430_600),
+    ] {
+        let reporting = |balance_fen| {
+            let report = EventKind::BalanceReported { bank: 103, as_of: date(DAY), balance_fen };
+            all![
+                row(1, ShortBankHold, "", "on"),
+                entries,
+                plain(report).later(DAY_MS),
+                withdrawn(1, 5)
+            ]
+        };
+        sound(&reporting(1_724_450 + instructed_fen));
+        forged(&reporting(1_724_449 + instructed_fen), "withdrawals at the bank are held");
+    }
 }

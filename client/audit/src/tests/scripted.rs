@@ -5,6 +5,10 @@ use std::sync::Arc;
 
 use registry_core::error::ClientError;
 use registry_proto::registry::*;
+use registry_proto::registry::{
+    GetPreTradeReply, GetPreTradeRequest, ListOrdersReply, ListOrdersRequest, PreTradeAccount,
+    Reservation,
+};
 
 use crate::{Answer, Registry};
 
@@ -54,6 +58,9 @@ pub(super) struct Listed {
     pub(super) consents: Vec<Consent>,
     /// All in one page.
     pub(super) parameters: Vec<Parameter>,
+    pub(super) pre_trade: Vec<PreTradeAccount>,
+    /// The orders, each with its account.
+    pub(super) orders: Vec<(u64, Reservation)>,
 }
 
 impl Default for Script {
@@ -143,6 +150,22 @@ impl Registry for Scripted {
     fn list_parameters(&self, _: ListParametersRequest) -> Answer<'_, ListParametersReply> {
         let rows = self.0.listed.parameters.clone();
         self.0.since(7, |stamp| ListParametersReply { stamp, rows, ..Default::default() })
+    }
+
+    fn get_pre_trade(&self, request: GetPreTradeRequest) -> Option<Answer<'_, GetPreTradeReply>> {
+        let account =
+            self.0.listed.pre_trade.iter().find(|it| it.account_id == request.account_id)?.clone();
+        Some(self.0.since(14, |stamp| GetPreTradeReply {
+            stamp,
+            market: None,
+            account: Some(account),
+        }))
+    }
+
+    fn list_orders(&self, request: ListOrdersRequest) -> Option<Answer<'_, ListOrdersReply>> {
+        let own = self.0.listed.orders.iter().filter(|(account, _)| *account == request.account_id);
+        let orders = own.map(|(_, order)| order.clone()).collect();
+        Some(self.0.since(16, |stamp| ListOrdersReply { stamp, orders }))
     }
 
     fn get_journal(&self, _: GetJournalRequest) -> Answer<'_, GetJournalReply> {

@@ -66,6 +66,7 @@ impl Accounts {
                 events.remove(&reversed);
                 !events.is_empty()
             }),
+            E::TradingFeesAdjusted { account, fen } => self.add_fee(account, fen),
             E::TradingFeesCharged { account, fen, through } => {
                 self.add_fee(account, fen.saturating_neg());
                 if let Some(days) = self.uncharged_turnover_fen.get_mut(&account) {

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::cluster::INSTRUCTED_PAYMENTS;
 use crate::exceptions::line::Origin;
-use crate::journal::code::{CashPot, Date, beijing_days};
+use crate::journal::code::{CashPot, ClusterChange, Date, beijing_days};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::posting::Posting;
 use crate::state::stored_books::kept;
@@ -15,9 +16,12 @@ pub(crate) struct Banks {
     balances_fen: BTreeMap<(u64, i64), i64>,
     /// By bank and day: the first unconfirmed deposit, the number of such deposits, and their sum.
     pub(crate) unconfirmed: BTreeMap<(u64, i64), (Origin, u64, i64)>,
+    /// By bank, the net interbank receipts for which no payment instruction is issued yet. `None`
+    /// before version 16 of the rules, when every amount counts immediately.
+    uninstructed_fen: Option<BTreeMap<u64, i64>>,
 }
 
-kept!(Banks: balances_fen, unconfirmed);
+kept!(Banks: balances_fen, unconfirmed; added uninstructed_fen);
 
 /// A bank's confirmation of all deposits up to and including a day. The bank confirms them by
 /// reporting a balance that agrees with the books.
@@ -52,6 +56,11 @@ impl Banks {
         if let E::BankOpened { bank, .. } = event.what {
             self.add(bank, day, 0);
         }
+        if let E::ClusterChanged { change: ClusterChange::RulesActivated, note, .. } = &event.what
+            && note.starts_with(&format!("version {INSTRUCTED_PAYMENTS}:"))
+        {
+            self.uninstructed_fen = Some(BTreeMap::new());
+        }
         if let E::PaymentDated { bank, date, amount_fen, .. } = event.what
             && date.days() < day
         {
@@ -63,10 +72,14 @@ impl Banks {
         }
         for posting in &event.postings {
             // Only these control accounts represent money that enters or leaves a bank.
-            if let Posting::CashPot { bank, pot, fen } = *posting
-                && matches!(pot, CashPot::Deposited | CashPot::Interbank | CashPot::Withdrawn)
-            {
-                self.add(bank, day, fen.saturating_neg());
+            match *posting {
+                Posting::CashPot { bank, pot: CashPot::Deposited | CashPot::Withdrawn, fen } => {
+                    self.add(bank, day, fen.saturating_neg());
+                }
+                Posting::CashPot { bank, pot: CashPot::Interbank, fen } => {
+                    self.defer(bank, day, fen.saturating_neg());
+                }
+                _ => {}
             }
         }
         for (bank, fen) in deposits(event) {
@@ -76,6 +89,22 @@ impl Banks {
         }
         if let Some(Confirmation { bank, through_day }) = self.confirmation(event) {
             self.unconfirmed.retain(|key, _| key.0 != bank || key.1 > through_day);
+        }
+    }
+
+    /// Records an interbank amount that counts only once the next payment instructions are issued.
+    pub(super) fn defer(&mut self, bank: u64, day: i64, fen: i64) {
+        let Some(uninstructed) = &mut self.uninstructed_fen else {
+            return self.add(bank, day, fen);
+        };
+        let sum = uninstructed.entry(bank).or_default();
+        *sum = sum.saturating_add(fen);
+    }
+
+    /// Counts all deferred interbank amounts from `day` on.
+    pub(super) fn instruct(&mut self, day: i64) {
+        for (bank, fen) in self.uninstructed_fen.as_mut().map(std::mem::take).unwrap_or_default() {
+            self.add(bank, day, fen);
         }
     }
 

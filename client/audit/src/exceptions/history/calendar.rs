@@ -64,9 +64,7 @@ impl Calendar {
 
     /// Returns the trading days in a range of days since 1970-01-01.
     pub(crate) fn trading_days(&self, days: Range<i64>) -> impl Iterator<Item = Date> {
-        // 1970-01-01 was a Thursday, so the remainders 2 and 3 are Saturday and Sunday.
-        days.filter(|day| !matches!(day.rem_euclid(7), 2 | 3))
+        days.filter(|day| self.parameters.is_trading_day(*day, &self.holidays))
             .filter_map(Date::from_days)
-            .filter(|date| !self.holidays.contains(date) && !self.parameters.is_closed(*date))
     }
 }

@@ -11,7 +11,6 @@ mod settlement;
 
 pub(super) use banks::{Banks, Confirmation, deposits};
 pub use calendar::Controls;
-pub(super) use reserve::lent_tonnes;
 
 use crate::controls::ReversedTrade;
 use crate::finding::CheckResult;
@@ -46,6 +45,9 @@ impl History {
         self.obligations.record(event);
         self.reserve.record(event);
         self.settlement.record(event);
+        if self.settlement.ends_delivery(event) {
+            self.banks.instruct(beijing_days(event.ledger_time_ms));
+        }
         match &event.what {
             E::HeldTradesTried { results, .. } => {
                 for (number, status) in results.iter().filter(|(_, status)| !status.is_held()) {
@@ -68,6 +70,7 @@ impl History {
             }
             E::TradeReversed { date, .. } => {
                 let trade = ReversedTrade::stated_by(event)?;
+                self.reserve.shrink_securities(event, &trade);
                 if self.calendar.last_opened == Some(*date) {
                     self.settlement.reverse_turnover(&trade);
                 }
@@ -103,8 +106,12 @@ impl History {
     fn deliver(&mut self, event: &Event, trade: &TradeLine) {
         let day = beijing_days(event.ledger_time_ms);
         let fen = trade.price_fen.saturating_mul(trade.tonnes);
-        self.banks.add(trade.buyer_bank.into(), day, fen.saturating_neg());
-        self.banks.add(trade.seller_bank.into(), day, fen);
+        let is_first_attempt =
+            matches!(event.what, E::TradesSettled { .. } | E::TradesDelivered { .. });
+        let is_instructed = !is_first_attempt || self.settlement.ends_delivery(event);
+        let book = if is_instructed { Banks::add } else { Banks::defer };
+        book(&mut self.banks, trade.buyer_bank.into(), day, fen.saturating_neg());
+        book(&mut self.banks, trade.seller_bank.into(), day, fen);
         self.settlement.add_turnover(trade);
     }
 }

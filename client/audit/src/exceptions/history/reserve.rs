@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::controls::ReversedTrade;
 use crate::exceptions::line::Origin;
-use crate::journal::code::{Date, Instrument};
+use crate::journal::code::{CashPart, Date, Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::posting::Posting;
 use crate::state::stored_books::kept;
@@ -18,9 +19,18 @@ pub(crate) struct Reserve {
     pub(crate) secured_until: BTreeMap<(u64, u64), Date>,
     /// The repayment date of each debt secured by locked proceeds, by account, instrument and bank.
     locked_until: BTreeMap<(u64, Instrument, u64), Date>,
+    /// The number of trades that make up each security in `secured_until`. A security from the
+    /// state of an older release has no entry. It includes older trades, so no reversal can empty
+    /// it.
+    secured_trades: BTreeMap<(u64, u64), u64>,
+    /// The number of trades that make up each lock in `locked_until`, if that number is known.
+    locked_trades: BTreeMap<(u64, Instrument, u64), u64>,
 }
 
-kept!(Reserve: debts_fen, debts_tonnes, secured_until, locked_until);
+kept!(
+    Reserve: debts_fen, debts_tonnes, secured_until, locked_until;
+    added secured_trades, locked_trades
+);
 
 impl Reserve {
     /// Returns the earliest repayment date, if proceeds at any bank secure a debt of allowances.
@@ -34,6 +44,24 @@ impl Reserve {
         let Some(latest) = Date::from_days(last_day) else { return };
         for repay_by in self.secured_until.values_mut().chain(self.locked_until.values_mut()) {
             *repay_by = latest.min(*repay_by);
+        }
+    }
+
+    /// Takes a reversed trade out of its parties' securities. An empty security ends without an
+    /// event.
+    pub(super) fn shrink_securities(&mut self, event: &Event, trade: &ReversedTrade) {
+        for posting in &event.postings {
+            match *posting {
+                Posting::Goods { account, part: PositionPart::Pledged, .. } => {
+                    let key = (account, trade.buyer_bank);
+                    shrink(&mut self.secured_until, &mut self.secured_trades, &key);
+                }
+                Posting::Cash { account, bank, part: CashPart::PendingOut, .. } => {
+                    let key = (account, trade.instrument, bank);
+                    shrink(&mut self.locked_until, &mut self.locked_trades, &key);
+                }
+                _ => {}
+            }
         }
     }
 
@@ -51,7 +79,12 @@ impl Reserve {
                 set_debt(&mut self.debts_tonnes, (account, instrument), event, owed);
             }
             E::CoverSecured { account, bank, repay_by, .. } => {
-                self.secured_until.insert((account, bank), repay_by);
+                secure(
+                    &mut self.secured_until,
+                    &mut self.secured_trades,
+                    (account, bank),
+                    repay_by,
+                );
             }
             E::SecurityReleased { account, bank } => {
                 self.secured_until.remove(&(account, bank));
@@ -61,7 +94,8 @@ impl Reserve {
                 set_debt(&mut self.debts_fen, (account, bank), event, claim_fen);
             }
             E::ProceedsLocked { account, bank, instrument, repay_by, .. } => {
-                self.locked_until.insert((account, instrument, bank), repay_by);
+                let key = (account, instrument, bank);
+                secure(&mut self.locked_until, &mut self.locked_trades, key, repay_by);
             }
             E::ProceedsUnlocked { account, bank, instrument } => {
                 self.locked_until.remove(&(account, instrument, bank));
@@ -75,19 +109,29 @@ impl Reserve {
     }
 }
 
+fn secure<K: Ord + Copy>(
+    until: &mut BTreeMap<K, Date>,
+    trades: &mut BTreeMap<K, u64>,
+    key: K,
+    repay_by: Date,
+) {
+    if until.insert(key, repay_by).is_none() {
+        trades.insert(key, 0);
+    }
+    trades.entry(key).and_modify(|count| *count += 1);
+}
+
+fn shrink<K: Ord>(until: &mut BTreeMap<K, Date>, trades: &mut BTreeMap<K, u64>, key: &K) {
+    let Some(count) = trades.get_mut(key) else { return };
+    *count = count.saturating_sub(1);
+    if *count == 0 {
+        until.remove(key);
+    }
+}
+
 fn set_debt<K: Ord>(debts: &mut BTreeMap<K, (Origin, i64)>, key: K, event: &Event, debt: i64) {
     match debt {
         0 => debts.remove(&key),
         _ => debts.insert(key, ((event.number, event.ledger_time_ms), debt)),
     };
-}
-
-/// Returns the allowances that the reserve lent to deliver a seller's trade, without those taken
-/// from the seller's own account.
-pub(crate) fn lent_tonnes(event: &Event, seller: u64) -> i64 {
-    let lent = event.postings.iter().map(|posting| match *posting {
-        Posting::Goods { account, tonnes: tonnes @ ..0, .. } if account != seller => tonnes,
-        _ => 0,
-    });
-    lent.fold(0, i64::saturating_sub)
 }

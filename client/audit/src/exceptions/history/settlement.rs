@@ -28,9 +28,14 @@ pub(crate) struct Settlement {
     /// By account: the value in fen of its delivered purchases and sales, and the tonnes that it
     /// bought.
     turnover: BTreeMap<u64, (i128, i64)>,
+    /// The sequence number after the last trade that was settled immediately, or 0.
+    settled_end: u64,
 }
 
-kept!(Settlement: closes_fen, previous_closes_fen, streamed, voided, held, listed, turnover);
+kept!(
+    Settlement: closes_fen, previous_closes_fen, streamed, voided, held, listed, turnover;
+    added settled_end
+);
 
 impl Settlement {
     pub(super) fn record(&mut self, event: &Event) {
@@ -52,6 +57,9 @@ impl Settlement {
                     _ => self.streamed.push((*first, end)),
                 }
             }
+            E::TradesSettled { first, count, .. } => {
+                self.settled_end = first.saturating_add(*count)
+            }
             E::TradeAmended { before, after: None, .. } => {
                 self.voided.insert(before.number);
             }
@@ -72,6 +80,16 @@ impl Settlement {
                     .collect()
             }
             _ => Vec::new(),
+        }
+    }
+
+    /// Returns whether the day becomes `DELIVERED` with this event.
+    pub(super) fn ends_delivery(&self, event: &Event) -> bool {
+        let end = self.streamed.last().map_or(0, |run| run.1).max(self.settled_end);
+        match event.what {
+            E::ClearingConfirmed { .. } => end == 0,
+            E::TradesDelivered { first, count, .. } => first.saturating_add(count) >= end,
+            _ => false,
         }
     }
 

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use registry_core::amount::format_fen;
 
-use crate::exceptions::history::{Banks, Controls, History, deposits, lent_tonnes};
+use crate::controls::lent_tonnes;
+use crate::exceptions::history::{Banks, Controls, History, deposits};
 use crate::exceptions::{Exception, Kind};
 use crate::journal::code::{CashPot, Date, beijing_days};
 use crate::journal::event::{Event, EventKind as E};

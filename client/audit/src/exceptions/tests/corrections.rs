@@ -2,7 +2,10 @@
 
 use super::journal::*;
 use crate::exceptions::Kind;
-use crate::{CashPart, CashPot, EventKind as E, ParameterName, Posting, TradeWay};
+use crate::{
+    CashPart, CashPot, ClusterChange, EventKind as E, ParameterName, PositionPart, Posting,
+    TradeStatus, TradeWay,
+};
 
 /// Reverses trade 1 of Wednesday, which was for 100 t at the close.
 fn reverse(journal: &mut Journal) -> &mut Journal {
@@ -80,4 +83,73 @@ fn events_from_the_future_are_reported_on_the_day_of_the_setback() {
     journal.on(WEDNESDAY + 1).by_two(setback, Vec::new());
     assert_eq!(journal.listed(), ["reversal 800000 fen 100 t", "override"]);
     assert_eq!(journal.listed_on(future), NOTHING);
+}
+
+#[test]
+fn interbank_amounts_count_once_they_are_instructed() {
+    let (mut journal, fen) = (Journal::new(), 100 * CLOSE_FEN);
+    let (change, note) = (ClusterChange::RulesActivated, "version 16: decision".to_owned());
+    let activation =
+        E::ClusterChanged { change, node_id: 0, city: String::new(), recovery_epoch: 0, note };
+    let listed = |number| trade(number, TradeWay::Listed, 100, CLOSE_FEN);
+    journal.on(WEDNESDAY - 1).by_two(activation, vec![]).on(WEDNESDAY).open_day();
+    journal.settle(&[listed(1)]).balance(BANK, WEDNESDAY, 0);
+    journal.accept(&[listed(2), listed(3)]).deliver(CLOSE_FEN, &[3]).balance(
+        BANK,
+        WEDNESDAY,
+        -2 * fen,
+    );
+    journal.retry(3, TradeStatus::Delivered);
+    reverse(&mut journal).balance(BANK, WEDNESDAY, -3 * fen);
+    assert_eq!(journal.listed(), ["reversal 800000 fen 100 t"]);
+
+    let thursday = WEDNESDAY + 1;
+    journal.on(thursday).open_day().add(EXCHANGE, E::ClearingConfirmed { date: date(thursday) });
+    journal.balance(BANK, WEDNESDAY, -3 * fen).balance(BANK, thursday, -3 * fen);
+    assert_eq!(journal.listed(), ["bank_difference -800000 fen"]);
+}
+
+#[test]
+fn a_reversal_ends_its_security_and_its_approval_covers_the_follow_up_events() {
+    let (mut journal, date, account) = (Journal::new(), date(WEDNESDAY), 2);
+    journal.open_day().accept(&[trade(1, TradeWay::Listed, 1, CLOSE_FEN)]).deliver(CLOSE_FEN, &[1]);
+    // The buyer already owed 7 fen without security.
+    let loan = E::ReserveUsed { date, trade: 1, claim_fen: CLOSE_FEN + 7, document: "d".into() };
+    journal.by_two(loan, paid(CashPot::Reserve, account, CLOSE_FEN));
+    journal.add(CHECKER, E::CoverSecured { date, trade: 1, account, bank: 102, repay_by: date });
+    assert!(journal.only(Kind::ReserveDebt).description.contains("has given security"));
+
+    let cash = |account, fen| Posting::Cash { account, bank: 102, part: CashPart::Available, fen };
+    let pledged =
+        Posting::Goods { account, instrument: cea(), part: PositionPart::Pledged, tonnes: -1 };
+    let postings = vec![pledged, goods(1, 1), cash(1, -CLOSE_FEN), cash(account, CLOSE_FEN)];
+    journal.on(WEDNESDAY + 1).post(
+        CHECKER,
+        E::TradeReversed { date, trade: 1, document: "d".into() },
+        postings,
+    );
+    journal
+        .post(
+            CHECKER,
+            E::ReserveRepaid { claim_fen: 7 },
+            paid(CashPot::Reserve, account, -CLOSE_FEN),
+        )
+        .in_same_entry();
+    journal.add(CHECKER, E::TradingFeesAdjusted { account, fen: -1 }).in_same_entry().approve();
+    assert_eq!(journal.listed().len(), 2, "{:?}", journal.listed());
+    assert_eq!(journal.only(Kind::Reversal).checker.as_deref(), Some(CHECKER));
+    assert!(journal.only(Kind::ReserveDebt).description.contains("has given no security"));
+}
+
+#[test]
+fn a_closure_lists_refunded_fees_but_not_the_offers_that_it_declines() {
+    let mut journal = Journal::new();
+    journal.by_two(E::TradingFeesAdjusted { account: 2, fen: 480 }, vec![]);
+    journal.add(
+        CHECKER,
+        E::RepoDeclined { repo: 1, seller: 1, buyer: 2, reason: "ACCOUNT_CLOSED".into() },
+    );
+    let closed = E::AccountClosed { account: 2, successor: None, document: "request".into() };
+    journal.add(CHECKER, closed).in_same_entry().approve();
+    assert_eq!(journal.listed(), ["closed_with_fees 480 fen"]);
 }

@@ -44,7 +44,7 @@ fn an_issuance_is_reversed_in_full_once_and_by_two_officers() {
 
 #[test]
 fn only_an_earlier_deposit_fee_or_issuance_is_reversed() {
-    forged(&[tonnes_back(ISSUANCE + 2, 1_000)], "a deposit, a fee or an issuance");
+    forged(&[tonnes_back(ISSUANCE + 2, 1_000)], "a booking that can be reversed");
     forged(&[tonnes_back(9_999, 1_500)], "reversed event");
 }
 

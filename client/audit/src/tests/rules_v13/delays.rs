@@ -91,3 +91,11 @@ fn a_sale_by_the_cut_off_leaves_the_holding_even_if_it_is_delivered_later() {
     }
     forged_under(12, &held(21_050), "holding of account 1");
 }
+
+#[test]
+fn no_firm_is_late_while_a_recent_trading_day_is_unopened() {
+    let due = |day| all![row(3, SurrenderDeadline, "2020", day), final_day()];
+    let (monday, sunday) = (due("2021-12-20"), due("2021-12-19"));
+    assert_eq!([is_late(16, &monday, 7), is_late(16, &monday, 8)], [false, true]);
+    assert_eq!([is_late(15, &monday, 7), is_late(16, &sunday, 7)], [true, true]);
+}

@@ -134,3 +134,23 @@ fn an_authority_sells_by_a_proposal_of_its_province_or_an_officer() {
     forged(&[frozen(POOR), sells()], "account 3 is frozen");
     forged(&[restricted(POOR, RestrictionScope::Units), sells()], "restrictions of account 3");
 }
+
+#[test]
+fn each_auction_of_an_authority_gets_its_own_allowances_since_version_16() {
+    let on = |day, tonnes| {
+        let notice = AuctionNotice { applicant: POOR, date: date(day), ..notice() };
+        officers((
+            EventKind::AuctionAnnounced { auction: 1, notice },
+            moved(POOR, Registered, Trading, tonnes),
+        ))
+    };
+    let (first, sale) = (on(OPEN_DAY, 50), TradeLine { seller: POOR, ..bid() });
+    sound_under(15, &all![first, on(MONDAY, 0)]);
+    forged_under(16, &all![first, on(MONDAY, 0)], "postings");
+    sound_under(16, &all![first, on(OPEN_DAY, 0), on(MONDAY, 150)]);
+    sound_under(16, &all![first, settled(sale), on(MONDAY, 150)]);
+    sound_under(16, &all![first, delivered(sale, None), on(MONDAY, 100)]);
+    let held =
+        delivered(TradeLine { buyer: LOADED, ..sale }, Some(crate::TradeStatus::HeldForCash));
+    sound_under(16, &all![first, held, on(MONDAY, 150)]);
+}

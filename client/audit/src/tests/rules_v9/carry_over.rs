@@ -67,7 +67,7 @@ fn application(
     alone(OFFICER, (EventKind::CarryOverApplied { application, account, from, to, tonnes }, lines))
 }
 
-pub(super) fn applied(number: u64, tonnes: i64) -> Entry {
+pub(in crate::tests) fn applied(number: u64, tonnes: i64) -> Entry {
     application(number, SELLER, (cea(), new()), tonnes).by(A)
 }
 

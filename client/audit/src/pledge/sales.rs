@@ -1,0 +1,79 @@
+//! Remembers the sales of collateral, and audits the restoration of a pledge after a reversed sale.
+
+use super::{Pledges, Stage, check_not_stayed, must_post};
+use crate::controls::awaited::{Awaited, amount_of_consequence};
+use crate::finding::{CheckResult, same};
+use crate::journal::code::{Date, PositionPart};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::journal::terms::PledgeParties;
+use crate::state::stored_books::kept;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Sale {
+    parties: PledgeParties,
+    /// The collateral that was sold, plus the rest that the sale released.
+    tonnes: i64,
+    /// The part of the price that paid the claim.
+    pub(crate) share_fen: i64,
+    /// The insurer that received the share instead of the pledgee.
+    pub(crate) insurer: Option<u64>,
+}
+
+kept!(Sale: parties, tonnes, share_fen, insurer);
+
+impl Sale {
+    /// Returns the event that must follow the sale's reversal.
+    pub(crate) fn restoration(self) -> Awaited {
+        let Self { parties, tonnes, share_fen: fen, .. } = self;
+        Awaited::consequence(EventKind::PledgeRestored { parties, tonnes, fen }, tonnes)
+    }
+}
+
+impl Pledges {
+    pub(crate) fn note_sale(&mut self, event: &Event) {
+        match event.what {
+            EventKind::PledgedSold { date, trade, tonnes, .. } => {
+                self.unpaid_sale = Some(((date, trade), tonnes))
+            }
+            EventKind::ProceedsPaid { parties, fen: share_fen, .. } => {
+                let Some((trade, sold)) = self.unpaid_sale.take() else { return };
+                let tonnes = match event.postings.last() {
+                    Some(Posting::Goods { tonnes: released, .. }) => sold + released,
+                    _ => sold,
+                };
+                let insurer = self.claim_holder(parties.pledge);
+                self.sales.insert(trade, Sale { parties, tonnes, share_fen, insurer });
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the sale of collateral that a reversed trade was, if any. Fails if the pledge cannot
+    /// be restored.
+    pub(crate) fn take_sale(&mut self, trade: (Date, u64)) -> CheckResult<Option<Sale>> {
+        let Some(sale) = self.sales.remove(&trade) else { return Ok(None) };
+        let pledge = sale.parties.pledge;
+        check_not_stayed(self.get(pledge)?)?;
+        let is_taken_over = self.claim_holder(pledge) != sale.insurer;
+        same(format!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)?;
+        Ok(Some(sale))
+    }
+
+    pub(super) fn restore(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
+        let EventKind::PledgeRestored { parties, fen, .. } = event.what else { return Ok(()) };
+        let tonnes = amount_of_consequence(awaited)?;
+        let pledge = self.get_mut(parties.pledge)?;
+        must_post(event, &pledge.moved(PositionPart::Registered, PositionPart::Pledged, tonnes))?;
+        // The release gave up the unpaid claim, so only the reversed share is owed again.
+        if pledge.stage == Stage::Released {
+            pledge.claim_fen = pledge.proceeds_fen;
+        }
+        pledge.stage = Stage::Enforcing;
+        pledge.proceeds_fen -= fen;
+        pledge.tonnes = pledge.tonnes.saturating_add(tonnes);
+        let instrument = pledge.instrument;
+        self.hold(parties.pledgor, instrument, tonnes);
+        Ok(())
+    }
+}
