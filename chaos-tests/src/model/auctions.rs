@@ -131,11 +131,41 @@ impl Model {
         self.refuse_frozen(applicant, APPLICANT)?;
         self.check_may_move_to_trading(applicant, APPLICANT)?;
         let has = |position| self.positions.goods(applicant, instrument, position);
-        let lacks = (i128::from(quantity.0) - has(Position::Trading)).max(0);
+        let lacks = (i128::from(quantity.0) + self.offered_elsewhere(notice)
+            - has(Position::Trading))
+        .max(0);
         if lacks > has(Position::Registered) {
             return refuse(Reason::InsufficientHolding, QUANTITY);
         }
         Ok(lacks)
+    }
+
+    /// The unsettled tonnes of the applicant's other auctions of a notice's instrument.
+    fn offered_elsewhere(&self, notice: &AuctionNotice) -> i128 {
+        if !self.has_sixteenth_rules() {
+            return 0;
+        }
+        let others = self.notices.iter().filter(|it| {
+            (it.applicant, it.instrument) == (notice.applicant, notice.instrument)
+                && (&it.reference, it.date) != (&notice.reference, notice.date)
+        });
+        others.map(|other| self.unsettled(other)).sum()
+    }
+
+    /// The tonnes that an auction can still settle. A finished or skipped day settles nothing.
+    fn unsettled(&self, notice: &AuctionNotice) -> i128 {
+        let day = self.days.get(&notice.date);
+        let state = day.map(|day| day.suspended_from.unwrap_or(day.state));
+        let is_delivered = matches!(state, Some(DayState::Delivered | DayState::Final));
+        if (is_delivered && day.is_some_and(|day| day.held().is_empty()))
+            || self.days.keys().any(|date| *date > notice.date)
+        {
+            return 0;
+        }
+        let settled = day.iter().flat_map(|day| &day.deals).filter(|deal| deal.was_delivered());
+        let own =
+            settled.filter(|it| it.trade.kind == TradeKind::Auction && belongs(&it.trade, notice));
+        (notice.quantity.0 - own.map(|it| it.trade.quantity.0).sum::<i64>()).into()
     }
 
     pub(super) fn announce(&mut self, notice: &AuctionNotice, by: Option<ProvinceCode>) -> Outcome {

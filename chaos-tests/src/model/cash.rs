@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use registry_ledger::journal::CashControl;
 use registry_ledger::{
     AccountId, BankId, CashBalance, ControlAccounts, Date, DayState, Fen, HeldReason, Ledger,
-    LedgerTime, OpenWithdrawal, ParameterName, PaymentInstructions, PaymentLine, Reason, Receipt,
-    ReportedBalance, Reversible, TradeNumber, TradeStatus, WithdrawalFilter,
+    LedgerTime, OpenWithdrawal, ParameterName, Reason, Receipt, ReportedBalance, Reversible,
+    TradeNumber, TradeStatus, WithdrawalFilter,
 };
-use sha2::{Digest as _, Sha256};
 
 use super::calendar::{beijing_day, day_number};
 use super::compare::{Difference, same};
 use super::day::amount;
 use super::delivery::short_of;
+use super::instructions::Party;
 use super::positions::fits;
 use super::registration::check_positive;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
@@ -219,7 +220,15 @@ impl Model {
         let place = self.asked_of(bank, number)?;
         let paid = self.closed(place, Fate::Paid);
         self.post_to(paid.bank, ControlAccount::Withdrawn, paid.amount.0.into());
+        let OpenWithdrawal { account, bank, amount, .. } = paid;
+        self.note_booking(Reversible::Withdrawal { account, bank, amount }, None).withdrawal =
+            Some(number);
         Ok(Receipt::Withdrawal(paid, self.cash_balance(paid.account, paid.bank)))
+    }
+
+    pub(super) fn reopen_withdrawal(&mut self, number: u64) {
+        let (withdrawal, fate) = &mut self.cash.withdrawals[number as usize - 1];
+        (withdrawal.requested_at, *fate) = (self.now, Fate::Open);
     }
 
     pub(super) fn reject_withdrawal(&mut self, bank: BankId, number: u64, reason: &str) -> Outcome {
@@ -255,6 +264,10 @@ impl Model {
         check_text(reference, 200, "reference")?;
         self.add_deposit(bank, amount);
         self.post_to(bank, ControlAccount::Suspense, amount.0.into());
+        self.note_booking(
+            Reversible::Receipt { control: CashControl::Suspense, bank, amount },
+            None,
+        );
         Ok(Receipt::ControlAccounts(bank, self.control_accounts(bank)))
     }
 
@@ -279,6 +292,7 @@ impl Model {
         check_text(document, 200, "document")?;
         self.post_to(bank, ControlAccount::Suspense, -fen);
         self.positions.post_cash(account, bank, fen);
+        self.note_booking(Reversible::SuspenseAllocation { account, bank, amount }, None);
         Ok(Receipt::Cash(bank, self.cash_balance(account, bank)))
     }
 
@@ -287,6 +301,10 @@ impl Model {
         check_text(document, 200, "document")?;
         self.post_to(bank, ControlAccount::Suspense, -fen);
         self.post_to(bank, ControlAccount::Withdrawn, fen);
+        self.note_booking(
+            Reversible::Payout { control: CashControl::Suspense, bank, amount },
+            None,
+        );
         Ok(Receipt::ControlAccounts(bank, self.control_accounts(bank)))
     }
 
@@ -295,6 +313,10 @@ impl Model {
         check_text(document, 200, "document")?;
         self.add_deposit(bank, amount);
         self.post_to(bank, ControlAccount::Reserve, amount.0.into());
+        self.note_booking(
+            Reversible::Receipt { control: CashControl::Reserve, bank, amount },
+            None,
+        );
         Ok(Receipt::ControlAccounts(bank, self.control_accounts(bank)))
     }
 
@@ -340,6 +362,8 @@ impl Model {
         }
         self.post_to(bank, ControlAccount::Reserve, -pays);
         self.cash.claims.push((buyer, bank, pays));
+        self.note_loans(&deal.trade, 0, pays);
+        self.instruct_loan(date, &deal.trade, pays);
         self.secure(&deal.trade);
         self.day_mut(date).deals[place].status = TradeStatus::Covered;
         self.note_end_of_hold(date, place);
@@ -361,16 +385,22 @@ impl Model {
         if claim < fen {
             return refuse(Reason::ClaimExceeded, "amount_yuan");
         }
+        self.pay_debt(account, bank, fen);
+        let claim = Fen(fits(self.claim(account, bank)));
+        Ok(Receipt::Repaid { bank, balance: self.cash_balance(account, bank), claim })
+    }
+
+    /// Pays money to the reserve, and unlocks the security if no debt remains.
+    pub(super) fn pay_debt(&mut self, account: AccountId, bank: BankId, fen: i128) {
         self.positions.post_cash(account, bank, -fen);
         self.post_to(bank, ControlAccount::Reserve, fen);
+        self.instruct_payment(bank, Party::Account(account), Party::Reserve, fen);
         if !self.plants(Planted::RepaymentForgotten) {
             self.cash.claims.push((account, bank, -fen));
         }
-        let claim = Fen(fits(self.claim(account, bank)));
-        if claim.0 == 0 {
+        if self.claim(account, bank) == 0 {
             self.unlock_security(account, bank);
         }
-        Ok(Receipt::Repaid { bank, balance: self.cash_balance(account, bank), claim })
     }
 
     pub(super) fn report_balance(
@@ -398,57 +428,6 @@ impl Model {
         }
         let expected = Fen(fits(self.had_to_hold(bank, as_of)));
         Ok(Receipt::Reported { bank, expected, reported })
-    }
-
-    /// What a bank pays and receives for a day, added up from its trades and repo legs.
-    fn instructions(&self, date: Date, bank: BankId) -> PaymentInstructions {
-        let day = &self.days[&date];
-        let (mut nets, mut interbank) = (BTreeMap::<AccountId, i128>::new(), 0);
-        for deal in &day.deals {
-            let leaves_covered_out = self.plants(Planted::CoveredTradeNotPaid);
-            match deal.status {
-                TradeStatus::Delivered => {}
-                TradeStatus::Covered if !leaves_covered_out => {}
-                _ => continue,
-            }
-            let (trade, fen) = (&deal.trade, amount(&deal.trade));
-            if trade.seller_bank == bank {
-                *nets.entry(trade.seller).or_default() += fen;
-            }
-            if trade.buyer_bank == bank {
-                *nets.entry(trade.buyer).or_default() -= fen;
-            }
-            if trade.buyer_bank != trade.seller_bank {
-                interbank += if trade.seller_bank == bank { fen } else { 0 };
-                interbank -= if trade.buyer_bank == bank { fen } else { 0 };
-            }
-        }
-        for (account, _, fen) in day.repo_sides.iter().filter(|(_, at, _)| *at == bank) {
-            *nets.entry(*account).or_default() += fen;
-            interbank += fen;
-        }
-        let mut bytes = b"registry.v1.payments\0".to_vec();
-        bytes.extend(date.yyyymmdd().to_be_bytes());
-        bytes.extend(u32::from(bank.0).to_be_bytes());
-        bytes.extend((nets.len() as u32).to_be_bytes());
-        for (account, net) in &nets {
-            bytes.extend(u64::from(account.0).to_be_bytes());
-            bytes.extend(fits(*net).to_be_bytes());
-        }
-        let sum = |of: fn(i128) -> i128| Fen(fits(nets.values().map(|net| of(*net)).sum()));
-        PaymentInstructions {
-            date,
-            bank,
-            received: sum(|net| net.max(0)),
-            paid: sum(|net| (-net).max(0)),
-            interbank: Fen(fits(interbank)),
-            held_trades: day.held().len() as u64,
-            sha256: Sha256::digest(bytes).into(),
-            lines: nets
-                .into_iter()
-                .map(|(account, net)| PaymentLine { account, net: Fen(fits(net)) })
-                .collect(),
-        }
     }
 }
 

@@ -1,8 +1,8 @@
 //! The end of an account, and all that stands in its way.
 
 use registry_ledger::{
-    AccountId, CashBalance, Closure, ComplianceYear, Holding, Reason, Receipt, RepoState,
-    SurrenderState,
+    AccountId, CashBalance, Closure, ComplianceYear, Holding, Reason, Receipt, Repo, RepoState,
+    Surrender, SurrenderState,
 };
 
 use super::calendar::{beijing_day, date_of};
@@ -72,6 +72,7 @@ impl Model {
         self.surrenders().iter().any(|entry| {
             WAITING.contains(&entry.state)
                 && (entry.account == account || helper_of(entry) == Some(account))
+                && !self.is_request_to(account, entry)
         })
     }
 
@@ -93,6 +94,7 @@ impl Model {
         self.repos.iter().any(|repo| {
             [RepoState::Proposed, RepoState::Open].contains(&repo.state)
                 && [repo.terms.seller, repo.terms.buyer].contains(&account)
+                && !self.is_offer_to(account, repo)
         })
     }
 
@@ -122,7 +124,35 @@ impl Model {
             return refuse(Reason::AccountInUse, "account_id");
         }
         let closure = Closure { successor, document: document.to_owned(), closed_at: self.now };
+        self.decline_incoming(account);
         self.closures.insert(account, closure);
         Ok(Receipt::Account(account))
+    }
+
+    /// Whether the closure of an account declines this request for help.
+    fn is_request_to(&self, account: AccountId, entry: &Surrender) -> bool {
+        self.has_sixteenth_rules()
+            && (entry.state, helper_of(entry)) == (SurrenderState::Asked, Some(account))
+    }
+
+    /// Whether the closure of an account declines this repo.
+    fn is_offer_to(&self, account: AccountId, repo: &Repo) -> bool {
+        self.has_sixteenth_rules()
+            && (repo.state, repo.terms.buyer) == (RepoState::Proposed, account)
+    }
+
+    fn decline_incoming(&mut self, account: AccountId) {
+        for repo in self.repos.clone() {
+            if self.is_offer_to(account, &repo) {
+                self.close_repo(repo, RepoState::Declined);
+                self.note("closure: declined a repo");
+            }
+        }
+        for entry in self.surrenders().to_vec() {
+            if self.is_request_to(account, &entry) {
+                self.close_surrender(entry.number, SurrenderState::Declined, "ACCOUNT_CLOSED");
+                self.note("closure: declined help");
+            }
+        }
     }
 }

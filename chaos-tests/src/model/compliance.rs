@@ -408,6 +408,7 @@ impl Model {
         };
         self.check_open(*account, "account_id")?;
         self.check_own_will(*account, "account_id")?;
+        self.check_recall_allows_carry_over(*account, "account_id")?;
         for (instrument, field) in [(from, "from_instrument"), (to, "to_instrument")] {
             if !self.instruments.contains_key(instrument) {
                 return refuse(Reason::WrongInstrument, field);

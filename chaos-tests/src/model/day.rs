@@ -10,6 +10,7 @@ use registry_ledger::{
 use sha2::{Digest as _, Sha256};
 
 use super::calendar::{DAY_MS, beijing_day, day_number};
+use super::instructions::Side;
 use super::positions::fits;
 use super::stream::Before;
 use super::{Model, Outcome, Planted, refuse};
@@ -66,8 +67,8 @@ pub(super) struct Day {
     pub(super) previous_closes: BTreeMap<InstrumentCode, Price>,
     pub(super) suspended_from: Option<DayState>,
     pub(super) dispute_reason: String,
-    /// The sides of the repo legs in the day's payment instructions. Payments are negative.
-    pub(super) repo_sides: Vec<(AccountId, BankId, i128)>,
+    /// The payments outside trades that are in the day's instructions.
+    pub(super) other_sides: Vec<Side>,
     /// The number of the day of the delivery, if the delivery was late.
     pub(super) delivered_late_on: Option<i64>,
 }
@@ -276,7 +277,7 @@ impl Model {
             previous_closes: BTreeMap::new(),
             suspended_from: None,
             dispute_reason: String::new(),
-            repo_sides: Vec::new(),
+            other_sides: Vec::new(),
             delivered_late_on: None,
         };
         self.days.insert(date, day);

@@ -66,10 +66,12 @@ impl Model {
             self.cash.claims.push((trade.buyer, trade.buyer_bank, fen));
         }
         self.deliver(trade).expect("a covered trade lacks nothing");
+        self.note_loans(trade, lent, fen);
         self.lock_proceeds(trade, lent);
         if fen == 0 {
             return TradeStatus::Delivered;
         }
+        self.instruct_loan(date, trade, fen);
         self.secure(trade);
         TradeStatus::Covered
     }

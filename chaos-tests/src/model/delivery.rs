@@ -96,15 +96,19 @@ impl Model {
         let (now, late_on) = (self.now, self.day_of_late_delivery(date));
         let day = self.days.get_mut(&date).expect("the day was checked to exist");
         day.cursor = day.cursor.max(end);
-        if day.cursor == all && day.state == DayState::Confirmed {
+        let completes = day.cursor == all && day.state == DayState::Confirmed;
+        if completes {
             day.state = DayState::Delivered;
             day.delivered_late_on = late_on;
-            day.repo_sides = std::mem::take(&mut self.repo_sides);
+            day.other_sides = std::mem::take(&mut self.other_sides);
             day.topup_deadline = Some(LedgerTime(now.0 + day.topup_window_ms));
         }
         let results = day.deals[first..end].iter().map(result).collect();
         if day.state == DayState::Delivered {
             self.expire_reservations();
+        }
+        if completes {
+            self.instruct_interbank_amounts();
         }
         Ok(Receipt::Delivered { from_sequence: from, trade_count: all as u64, results })
     }

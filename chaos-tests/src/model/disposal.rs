@@ -1,6 +1,9 @@
 //! What sales of pledged tonnes bring: to the pledgee first, the rest to the pledgor.
 
-use registry_ledger::{BankId, Date, Fen, PledgeId, PledgeState, Reason, Receipt, Trade};
+use registry_ledger::journal::CashControl;
+use registry_ledger::{
+    BankId, Date, Fen, PledgeId, PledgeState, Reason, Receipt, Reversible, Trade,
+};
 
 use super::day::amount;
 use super::pledges::Contract;
@@ -37,6 +40,7 @@ impl Model {
         if done {
             self.free_pledged(id, left, Position::Registered);
         }
+        self.note_collateral_sale(id, trade, share, if done { left } else { 0 });
         let contract = self.change(id);
         contract.brought.push(share);
         contract.tonnes = if done { 0 } else { left };
@@ -62,6 +66,10 @@ impl Model {
         }
         self.pledges.proceeds.push((bank, -fen));
         self.pay_out(bank, fen);
+        self.note_booking(
+            Reversible::Payout { control: CashControl::Proceeds, bank, amount: wanted },
+            None,
+        );
         Ok(Receipt::Proceeds { bank, left: Fen(fits(self.proceeds(bank))) })
     }
 }

@@ -37,6 +37,7 @@ impl Model {
             return refuse(Reason::NoGap, "instrument");
         }
         self.day_mut(date).previous_closes.insert(instrument, price);
+        self.set_delivered_price(instrument, price);
         self.day_receipt(date)
     }
 }

@@ -125,6 +125,13 @@ impl Model {
     fn open_persons(&mut self, platform: &str, owners: &[OwnerId]) -> Outcome {
         let id = self.platform_id(platform)?;
         check_count(owners.len(), "owner_ids")?;
+        let PlatformView { accounts, quota, .. } = self.platform_view(id);
+        if self.has_extra_controls()
+            && (i64::from(accounts) + owners.len() as i64) * 1_000 > quota.0
+        {
+            self.note("platform: too many accounts");
+            return refuse(Reason::QuotaExceeded, "owner_ids");
+        }
         let mut before = BTreeSet::new();
         for (at, owner) in owners.iter().enumerate() {
             if self.person(id, *owner).is_some() || !before.insert(*owner) {

@@ -8,6 +8,7 @@ use registry_ledger::{
 use super::compare::{Difference, same};
 use super::controls::recorded;
 use super::deeds::{Deed, DeedKind};
+use super::instructions::Party;
 use super::pledges::{Contract, only, pledgee_of};
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
@@ -114,15 +115,28 @@ impl Model {
         let fen = self.check_available(insurer, contract.pledgee, amount)?;
         self.positions.post_cash(insurer, contract.pledgee, -fen);
         self.pledges.proceeds.push((contract.pledgee, fen));
+        self.instruct_payment(contract.pledgee, Party::Account(insurer), Party::Proceeds, fen);
         self.insurers.entry(contract.id).and_modify(|it| it.1.paid = Some(amount));
         recorded()
     }
 
     /// Credits what a sale or the pledgor has paid on a claim.
     pub(super) fn pay_creditor(&mut self, contract: &Contract, fen: i128) {
+        self.instruct_payment(
+            contract.pledgee,
+            Party::Account(contract.pledgor),
+            Party::Proceeds,
+            fen,
+        );
         match self.paying_insurer(contract.id).filter(|_| !self.plants(Planted::BankPaidTwice)) {
             Some(insurer) => {
                 self.positions.post_cash(insurer, contract.pledgee, fen);
+                self.instruct_payment(
+                    contract.pledgee,
+                    Party::Proceeds,
+                    Party::Account(insurer),
+                    fen,
+                );
                 self.note("proceeds: forwarded");
             }
             None => self.pledges.proceeds.push((contract.pledgee, fen)),

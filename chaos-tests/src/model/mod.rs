@@ -41,10 +41,12 @@ mod help;
 mod history;
 mod holders;
 mod inclusive;
+mod instructions;
 mod insurers;
 mod locks;
 mod officers;
 mod offsets;
+mod orders;
 mod outflows;
 mod parameters;
 mod payments;
@@ -60,6 +62,7 @@ mod repo;
 mod restrictions;
 mod rng;
 mod run;
+mod sale_proceeds;
 mod stream;
 mod surrender;
 mod transfers;
@@ -73,7 +76,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use registry_ledger::{
     AccountId, AccountKind, Answer, AuctionNotice, BankId, Closure, ClusterCommand, Command, Date,
     DayState, EarlierTotals, Entry, Fen, InstrumentCode, Insurance, LedgerTime, Lock, ParameterRow,
-    PledgeId, Price, Reason, Receipt, Rejection, Reorganisation, Repo, Restriction,
+    PledgeId, Price, Reason, Receipt, Rejection, Reorganisation, Repo, Restriction, Trade,
 };
 
 use carry_over::CarryOverBook;
@@ -164,6 +167,8 @@ pub struct Model {
     /// What the reserve delivered for a seller, and with a minus what came back.
     lent_tonnes: Vec<(AccountId, InstrumentCode, i128)>,
     fees_paid_through: BTreeMap<AccountId, Date>,
+    /// The amount that reversals add to each account's next charge of trading fees.
+    fee_adjustments: BTreeMap<AccountId, i128>,
     earlier_totals: BTreeMap<InstrumentCode, EarlierTotals>,
     /// The last day of each that was not ended.
     consents: BTreeMap<(AccountId, BankId), Date>,
@@ -171,9 +176,15 @@ pub struct Model {
     controls: ControlsBook,
     /// Every reservation of the last day, and with a minus every part that was released or used.
     reservations: Vec<(AccountId, Reservable, i128)>,
-    /// The sides of repo legs and of refunds that no delivered day has instructed yet. Payments
-    /// are negative.
-    repo_sides: Vec<(AccountId, BankId, i128)>,
+    /// The part of each reservation that belongs to an order, by account and order id.
+    reserved_orders: BTreeMap<(AccountId, String), (Reservable, i128)>,
+    /// The trades that the last day accepted while `sale-proceeds` was on.
+    summed_trades: Vec<Trade>,
+    expected_proceeds: Vec<(AccountId, BankId, i128)>,
+    /// The payments outside trades that no delivered day has instructed yet.
+    other_sides: Vec<instructions::Side>,
+    /// Each bank's net receipts from other banks that are in its instructions.
+    instructed_interbank: BTreeMap<BankId, i128>,
     files: FileBook,
     /// The open undertakings, the oldest first.
     undertakings: Vec<Undertaking>,
@@ -269,7 +280,9 @@ impl Model {
 
     fn decide_entry(&mut self, entry: &Entry) -> Outcome {
         self.check_sender(&entry.actor, &entry.command)?;
-        self.decide(&entry.actor, &entry.command)
+        let outcome = self.decide(&entry.actor, &entry.command);
+        self.forget_repaid_loans();
+        outcome
     }
 
     fn decide(&mut self, actor: &str, command: &Command) -> Outcome {
@@ -412,7 +425,7 @@ impl Model {
             Command::Lock(command) => self.decide_lock(command),
             Command::Proof(command) => self.decide_proof(actor, command),
             Command::Controls(command) => self.decide_controls(actor, command),
-            Command::PreTrade(command) => self.decide_pre_trade(*command),
+            Command::PreTrade(command) => self.decide_pre_trade(command),
             Command::File(command) => self.decide_file(command),
             Command::PledgeProduct(command) => self.decide_pledge_product(actor, command),
             Command::Emissions(command) => self.decide_emissions(command),
@@ -459,6 +472,14 @@ impl Model {
         }
     }
 
+    fn check_sixteenth_rules(&self) -> Result<(), Refused> {
+        if self.has_sixteenth_rules() {
+            Ok(())
+        } else {
+            refuse(Reason::RulesVersion, "rules_version")
+        }
+    }
+
     fn activate_rules(&mut self, version: u32, document: &str) -> Outcome {
         check_text(document, 200, "document")?;
         if version != self.later_rules + 2 {
@@ -468,6 +489,9 @@ impl Model {
         if version == 12 {
             // All earlier dates have the balances with which this version begins.
             self.note_balances(i64::MIN);
+        }
+        if version == 16 {
+            self.instruct_interbank_amounts();
         }
         Ok(Receipt::Done)
     }

@@ -84,6 +84,7 @@ impl Model {
         if !day.objections.is_empty() {
             return refuse(Reason::ObjectionOpen, "date");
         }
+        self.average_delivered_trades(date);
         let day = self.day_mut(date);
         day.state = DayState::Final;
         self.set_margin_prices(date);

@@ -10,7 +10,7 @@ use super::compare::{Difference, same};
 use super::{Model, Outcome, Planted, Refused, check_text, refuse, written};
 
 /// The others go by the day on which a command is decided.
-const BY_TRADE_DATE: [Name; 10] = [
+const BY_TRADE_DATE: [Name; 11] = [
     Name::ListedBand,
     Name::BlockBand,
     Name::BlockThreshold,
@@ -21,6 +21,7 @@ const BY_TRADE_DATE: [Name; 10] = [
     Name::SellerDeadline,
     Name::TradingFee,
     Name::IndexWeights,
+    Name::SaleProceeds,
 ];
 
 /// What stands where no row does, as the table writes it.
@@ -53,7 +54,9 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
             | Name::Persons
             | Name::CcerBridge
             | Name::MustCover
-            | Name::ShortBankHold,
+            | Name::ShortBankHold
+            | Name::SaleProceeds
+            | Name::ExtraControls,
             _,
         ) => "off".to_owned(),
         (Name::CcerRegisteredFrom, ..=2024) => "1990-01-01".to_owned(),
@@ -230,10 +233,10 @@ impl Model {
     /// The lowest and the highest price of a repo under `strict`, in fen.
     pub(super) fn repo_band(&self, of: InstrumentCode) -> (i64, i64) {
         let band = self.parameter_today(Name::BlockBand, Scope::Instrument(of));
-        self.around(self.last_close(of).0, &band)
+        self.around(self.credit_price(of), &band)
     }
 
-    fn around(&self, Price(close): Price, band: &str) -> (i64, i64) {
+    pub(super) fn around(&self, Price(close): Price, band: &str) -> (i64, i64) {
         let band = written::hundredths(band) as i64;
         let half = if self.plants(Planted::LimitsRoundedDown) { 0 } else { 5_000 };
         let of_close = |hundredths: i64| (close * hundredths + half) / 10_000;
@@ -286,6 +289,8 @@ fn scopes(model: &Model, name: Name) -> Vec<Scope> {
         | Name::RepaymentDays
         | Name::GraceDays
         | Name::ShortBankHold
+        | Name::SaleProceeds
+        | Name::ExtraControls
         | Name::MinimumGroup => vec![Scope::All],
         _ if name == Name::MarginVolume
             || name != Name::ClosedDays && BY_TRADE_DATE.contains(&name) =>

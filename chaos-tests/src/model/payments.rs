@@ -13,8 +13,8 @@ pub(super) struct Paid {
     pub(super) reference: BankReference,
     booked_at: LedgerTime,
     booked_as: BookedAs,
-    /// What was given away of it.
-    given: Vec<Fen>,
+    /// The amounts that were allocated or returned. A reversal is negative.
+    pub(super) given: Vec<Fen>,
 }
 
 impl Paid {
@@ -81,6 +81,7 @@ impl Model {
         }
         let receipt = self.decide(actor, booking)?;
         self.payments[place].given.push(*amount);
+        self.note_closing_event(Some(&self.payments[place].reference.clone()));
         Ok(receipt)
     }
 }

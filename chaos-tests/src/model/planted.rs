@@ -273,6 +273,28 @@ pub enum Planted {
     BankPaidTwice,
     /// The bank releases the collateral after the insurer has paid.
     PaidBankReleases,
+    /// Payment instructions name the buyer as the payer of the reserve's money.
+    LoanNotInstructed,
+    /// A bank's report must include interbank payments that are not instructed yet.
+    UninstructedMoneyCounts,
+    /// A reversal does not change the next charge of trading fees.
+    FeesNotAdjusted,
+    /// A reversed booking stays in its bank's balances of earlier dates.
+    ReversalNotBackdated,
+    /// The money of a reversed withdrawal becomes available.
+    ReversedWithdrawalIsAvailable,
+    /// The buyer of a reversed trade keeps the reserve's money.
+    ReversalKeepsDebt,
+    /// The reversal of a sale of collateral does not restore the pledge.
+    ReversedSaleFreesCollateral,
+    /// Repos and the reserve's loans use the close instead of the delivered price.
+    CreditAtClosingPrice,
+    /// A trade or a release without an id reduces an order's reservation.
+    OrderReleasedWithoutId,
+    /// A sale backs orders although the buyer has not reserved the money.
+    ProceedsOfUnreservedPurchase,
+    /// Under the extra controls, a pending recall moves nothing to `registered`.
+    RecallLeavesAllowancesTradable,
 }
 
 impl Planted {
@@ -413,5 +435,16 @@ impl Planted {
         Self::UnpaidClaimWaived,
         Self::BankPaidTwice,
         Self::PaidBankReleases,
+        Self::LoanNotInstructed,
+        Self::UninstructedMoneyCounts,
+        Self::FeesNotAdjusted,
+        Self::ReversalNotBackdated,
+        Self::ReversedWithdrawalIsAvailable,
+        Self::ReversalKeepsDebt,
+        Self::ReversedSaleFreesCollateral,
+        Self::CreditAtClosingPrice,
+        Self::OrderReleasedWithoutId,
+        Self::ProceedsOfUnreservedPurchase,
+        Self::RecallLeavesAllowancesTradable,
     ];
 }

@@ -7,7 +7,7 @@ use registry_ledger::{
 
 use super::calendar::{DAY_MS, beijing_midnight_ms};
 use super::pledges::{Contract, check_offer_life, covered, free, only, pledgee_of};
-use super::positions::Position;
+use super::positions::{Position, fits};
 use super::registration::check_positive;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
@@ -96,7 +96,11 @@ impl Model {
             let Some((close, _)) = self.fresh_close(contract.instrument) else {
                 return refuse(Reason::PriceStale, "pledge_id");
             };
-            if !covered(&contract.terms, contract.tonnes - tonnes, close) {
+            let mut terms = contract.terms.clone();
+            if self.has_sixteenth_rules() && !RUNNING.contains(&contract.state) {
+                terms.principal = Fen(fits(contract.due()));
+            }
+            if !covered(&terms, contract.tonnes - tonnes, close) {
                 return refuse(Reason::CoverBelowContract, "quantity_tco2e");
             }
         }

@@ -21,7 +21,7 @@ pub(super) enum Reservable {
 }
 
 impl Reservable {
-    fn of(asset: Asset) -> (Self, i128) {
+    pub(super) fn of(asset: Asset) -> (Self, i128) {
         match asset {
             Asset::TradingAllowances(code, tonnes) => (Self::Tonnes(code), tonnes.0.into()),
             Asset::Money(bank, fen) => (Self::Money(bank), fen.0.into()),
@@ -60,8 +60,13 @@ impl Model {
         }
     }
 
+    /// The balance and the expected proceeds, which together can back orders.
+    pub(super) fn backing(&self, account: AccountId, what: Reservable) -> i128 {
+        self.balance(account, what) + self.proceeds_expected_by(account, what)
+    }
+
     /// The balance that orders of this size need. For money, it includes the trading fee.
-    fn cost(&self, what: Reservable, size: i128) -> i128 {
+    pub(super) fn cost(&self, what: Reservable, size: i128) -> i128 {
         let (Reservable::Money(_), Some(date)) = (what, self.days.keys().next_back()) else {
             return size;
         };
@@ -80,7 +85,7 @@ impl Model {
 
     /// The largest further order that the balance covers, found by bisection.
     pub(super) fn largest_order(&self, account: AccountId, what: Reservable) -> i128 {
-        let (balance, reserved) = (self.balance(account, what), self.reserved(account, what));
+        let (balance, reserved) = (self.backing(account, what), self.reserved(account, what));
         let (mut covered, mut too_large) = (0, balance + 1);
         while too_large - covered > 1 {
             let size = (covered + too_large) / 2;
@@ -108,18 +113,24 @@ impl Model {
         Ok(())
     }
 
-    pub(super) fn decide_pre_trade(&mut self, command: PreTradeCommand) -> Outcome {
+    pub(super) fn decide_pre_trade(&mut self, command: &PreTradeCommand) -> Outcome {
         if !self.has_fourteenth_rules() {
             return refuse(Reason::RulesVersion, "rules_version");
         }
-        match command {
+        match *command {
             PreTradeCommand::Reserve { date, account, asset } => self.reserve(date, account, asset),
             PreTradeCommand::Release { date, scope } => self.release_reserved(date, scope),
+            PreTradeCommand::ReserveOrder { date, account, ref order, asset } => {
+                self.reserve_order(date, account, order, asset)
+            }
+            PreTradeCommand::ReleaseOrder { date, account, ref order, part } => {
+                self.release_order(date, account, order, part)
+            }
         }?;
         Ok(MarketReceipt::Recorded { event: 0 }.into())
     }
 
-    fn check_reservable(&self, asset: Asset) -> Result<(Reservable, i128), Refused> {
+    pub(super) fn check_reservable(&self, asset: Asset) -> Result<(Reservable, i128), Refused> {
         let (what, size) = Reservable::of(asset);
         match what {
             Reservable::Tonnes(code) => self.check_instrument(code, "instrument")?,
@@ -135,14 +146,19 @@ impl Model {
         self.check_may_reserve(account)
     }
 
-    fn reserve(&mut self, date: Date, account: AccountId, asset: Asset) -> Result<(), Refused> {
+    pub(super) fn reserve(
+        &mut self,
+        date: Date,
+        account: AccountId,
+        asset: Asset,
+    ) -> Result<(), Refused> {
         if self.live_day(date, "date")?.state != DayState::Open {
             return refuse(Reason::DayClosed, "date");
         }
         self.check_open(account, "account_id")?;
         let (what, size) = self.check_reservable(asset)?;
         self.check_may_order(account)?;
-        if self.cost(what, self.reserved(account, what) + size) > self.balance(account, what) {
+        if self.cost(what, self.reserved(account, what) + size) > self.backing(account, what) {
             let reason = match what {
                 Reservable::Tonnes(_) => Reason::InsufficientHolding,
                 Reservable::Money(_) => Reason::InsufficientCash,
@@ -150,10 +166,14 @@ impl Model {
             return refuse(reason, what.field());
         }
         self.reservations.push((account, what, size));
+        if self.unreserved(account, what) < 0 {
+            self.note("reservation: backed by proceeds");
+        }
         Ok(())
     }
 
-    fn release_reserved(&mut self, date: Date, scope: ReleaseScope) -> Result<(), Refused> {
+    /// The accounts that have something to release on a day.
+    pub(super) fn reserving_accounts(&self, date: Date) -> Result<Vec<AccountId>, Refused> {
         if !self.days.contains_key(&date) {
             return refuse(Reason::UnknownDay, "date");
         }
@@ -161,19 +181,36 @@ impl Model {
             .filter(|(account, what, _)| self.reserved(*account, *what) > 0)
             .map(|(account, ..)| *account)
             .collect();
-        if holders.is_empty() || self.days.keys().any(|other| *other > date) {
+        if (holders.is_empty() && self.expected_proceeds.is_empty())
+            || self.days.keys().any(|other| *other > date)
+        {
             return refuse(Reason::NotReserved, "date");
         }
+        Ok(holders)
+    }
+
+    fn end_reservations(&mut self) {
+        self.reservations.clear();
+        self.reserved_orders.clear();
+        self.expected_proceeds.clear();
+    }
+
+    fn release_reserved(&mut self, date: Date, scope: ReleaseScope) -> Result<(), Refused> {
+        let holders = self.reserving_accounts(date)?;
         match scope {
-            ReleaseScope::AllAccounts => self.reservations.clear(),
+            ReleaseScope::AllAccounts => self.end_reservations(),
             ReleaseScope::Account(account) if holders.contains(&account) => {
                 self.reservations.retain(|(of, ..)| *of != account);
+                self.reserved_orders.retain(|(of, _), _| *of != account);
             }
             ReleaseScope::Account(_) => return refuse(Reason::NotReserved, "account_id"),
             ReleaseScope::Part(account, asset) => {
                 let (what, size) = self.check_reservable(asset)?;
                 if size > self.reserved(account, what) {
                     return refuse(Reason::NotReserved, what.field());
+                }
+                if size > self.reserved_without_order(account, what) {
+                    return refuse(Reason::NotReserved, "order_id");
                 }
                 self.reservations.push((account, what, -size));
             }
@@ -188,7 +225,7 @@ impl Model {
             (trade.seller, Reservable::Tonnes(trade.instrument), sold),
             (trade.buyer, Reservable::Money(trade.buyer_bank), amount(trade)),
         ] {
-            let used = size.min(self.reserved(account, what));
+            let used = size.min(self.reserved_without_order(account, what));
             if used > 0 {
                 self.reservations.push((account, what, -used));
                 self.note("reservation: used by an immediate trade");
@@ -197,8 +234,10 @@ impl Model {
     }
 
     pub(super) fn expire_reservations(&mut self) {
+        self.summed_trades.clear();
+        self.expected_proceeds.clear();
         if !self.reservations.is_empty() && !self.plants(Planted::ReservationsOutliveDelivery) {
-            self.reservations.clear();
+            self.end_reservations();
             self.note("reservation: expired");
         }
     }
@@ -211,18 +250,25 @@ pub(super) fn compare_pre_trade(model: &Model, ledger: &Ledger) -> Result<(), Di
         let tonnes = model.instruments.keys().copied().map(Reservable::Tonnes);
         let expected: Vec<_> = (tonnes.chain(model.banks.keys().copied().map(Reservable::Money)))
             .map(|what| (what, model.balance(account, what), model.reserved(account, what)))
-            .filter(|(_, balance, reserved)| *balance > 0 || *reserved > 0)
+            .filter(|(what, _, reserved)| model.backing(account, *what) > 0 || *reserved > 0)
             .map(|(what, balance, reserved)| {
                 let largest = if may_order { model.largest_order(account, what) } else { 0 };
-                (what, [balance, reserved, largest].map(fits))
+                let proceeds = model.proceeds_expected_by(account, what);
+                (what, [balance, proceeds, reserved, largest].map(fits))
             })
             .collect();
         let found = ledger.pre_trade_account(account).map(|view| {
             let tonnes = view.allowances.iter().map(|it| {
-                (Reservable::Tonnes(it.instrument), [it.tradable.0, it.reserved.0, it.sellable.0])
+                (
+                    Reservable::Tonnes(it.instrument),
+                    [it.tradable.0, 0, it.reserved.0, it.sellable.0],
+                )
             });
             let money = view.money.iter().map(|it| {
-                (Reservable::Money(it.bank), [it.available.0, it.reserved.0, it.spendable.0])
+                (
+                    Reservable::Money(it.bank),
+                    [it.available.0, it.proceeds.0, it.reserved.0, it.spendable.0],
+                )
             });
             tonnes.chain(money).collect()
         });

@@ -7,6 +7,7 @@ use registry_ledger::{
 
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, day_number};
 use super::compare::{Difference, same};
+use super::instructions::Party;
 use super::positions::Position;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
@@ -89,7 +90,7 @@ impl Model {
         Ok(Receipt::Repo(Box::new(repo)))
     }
 
-    /// Under `strict`, both prices lie in today's block band around the last close.
+    /// Under `strict`, both prices lie in today's block band around the credit price.
     fn check_repo_band(&self, terms: &RepoTerms) -> Result<(), Refused> {
         if !self.is_strict() || self.plants(Planted::RepoAtAnyPrice) {
             return Ok(());
@@ -153,7 +154,7 @@ impl Model {
         repo
     }
 
-    fn close_repo(&mut self, repo: Repo, state: RepoState) -> Repo {
+    pub(super) fn close_repo(&mut self, repo: Repo, state: RepoState) -> Repo {
         let closed_at = Some(self.now);
         self.set_repo(Repo { state, closed_at, ..repo })
     }
@@ -245,7 +246,10 @@ impl Model {
         self.positions.post_cash(taker, taker_bank, -fen);
         self.positions.post_cash(giver, giver_bank, fen);
         if self.has_twelfth_rules() && !self.plants(Planted::RepoLegNotInstructed) {
-            self.repo_sides.extend([(taker, taker_bank, -fen), (giver, giver_bank, fen)]);
+            self.instruct_sides(&[
+                (Party::Account(taker), taker_bank, -fen),
+                (Party::Account(giver), giver_bank, fen),
+            ]);
         }
         if giver_bank != taker_bank {
             let known = "a repo's banks were checked when it was proposed";

@@ -111,6 +111,7 @@ impl Model {
         // The count includes the trades that were voided since.
         let trades_accepted = day.deals.iter().filter(|deal| !deal.immediate).count() as u64;
         day.chunks.push((chunk.trades.clone(), trades_accepted));
+        self.expect_proceeds(chunk);
         Ok(Receipt::Chunk { number: chunk.number, trades_accepted })
     }
 
@@ -186,7 +187,8 @@ impl Model {
     }
 
     /// What a faultless manifest of the day says now.
-    pub(super) fn manifest(&self, date: Date) -> Manifest {
+    #[must_use]
+    pub fn manifest(&self, date: Date) -> Manifest {
         let trades = self.days[&date].stream();
         Manifest {
             trade_count: trades.len() as u64,

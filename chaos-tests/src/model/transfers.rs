@@ -30,7 +30,7 @@ impl Model {
         let moved = self.to_be_moved(from, part)?;
         check_text(document, 200, "document")?;
         if self.has_eighth_rules() {
-            check_province(self.deciding_province(cause, from), succession.province)?;
+            check_province(self.deciding_province(cause, from, to), succession.province)?;
             self.check_liable(cause, [from, to], succession)?;
         }
         for (instrument, quantity) in &moved {
@@ -64,13 +64,18 @@ impl Model {
         if moved.is_empty() { refuse(Reason::InsufficientHolding, GIVER) } else { Ok(moved) }
     }
 
-    /// The province of an emitter that merges or divides.
+    /// The province of an emitter that merges or divides. Under the extra controls, it also decides
+    /// on a successor outside the province.
     pub(super) fn deciding_province(
         &self,
         cause: TransferCause,
         giver: AccountId,
+        receiver: AccountId,
     ) -> Option<ProvinceCode> {
-        let reorganises = matches!(cause, TransferCause::Merger | TransferCause::Division);
+        let reorganises = matches!(cause, TransferCause::Merger | TransferCause::Division)
+            || (cause == TransferCause::Succession
+                && self.has_extra_controls()
+                && self.province_of(giver) != self.province_of(receiver));
         self.firm_province(giver).ok().filter(|_| reorganises)
     }
 

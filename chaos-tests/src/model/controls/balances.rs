@@ -9,7 +9,8 @@ impl Model {
     /// Records the current balances as those at the end of a day.
     pub(in crate::model) fn note_balances(&mut self, day: i64) {
         if self.has_twelfth_rules() {
-            let balances = self.banks.keys().map(|bank| (*bank, self.must_hold(*bank))).collect();
+            let balances =
+                self.banks.keys().map(|bank| (*bank, self.instructed_balance(*bank))).collect();
             self.controls.balances.push((day, balances));
         }
     }
@@ -21,9 +22,7 @@ impl Model {
         at_bank: &BankEntry,
         booking: &Command,
     ) -> Outcome {
-        if !self.has_sixteenth_rules() {
-            return refuse(Reason::RulesVersion, "rules_version");
-        }
+        self.check_sixteenth_rules()?;
         let (bank, day, today) = (at_bank.bank, day_number(at_bank.date), beijing_day(self.now));
         if day > today {
             return refuse(Reason::FutureDay, "bank_entry.date");
@@ -37,16 +36,25 @@ impl Model {
         if day < today || !at_bank.account.is_empty() {
             self.note_closing_event(None);
         }
-        let amount = held(self) - before;
+        if let Some(details) = self.new_booking_details() {
+            details.date = Some(at_bank.date);
+        }
+        self.backdate(bank, at_bank.date, held(self) - before);
+        Ok(receipt)
+    }
+
+    /// Counts an amount in a bank's balances from a date on, if that date is 1 to 366 days ago.
+    pub(super) fn backdate(&mut self, bank: BankId, date: Date, fen: i128) {
+        let day = day_number(date);
+        if !(1..=366).contains(&(beijing_day(self.now) - day)) {
+            return;
+        }
         let balances = &mut self.controls.balances;
         let later = balances.partition_point(|(ended, _)| *ended <= day);
-        if day < today {
-            balances.insert(later, (day, balances[later - 1].1.clone()));
-            for (_, of_banks) in &mut balances[later..] {
-                *of_banks.entry(bank).or_default() += amount;
-            }
+        balances.insert(later, (day, balances[later - 1].1.clone()));
+        for (_, of_banks) in &mut balances[later..] {
+            *of_banks.entry(bank).or_default() += fen;
         }
-        Ok(receipt)
     }
 
     pub(in crate::model) fn had_to_hold(&self, bank: BankId, date: Date) -> i128 {
@@ -54,7 +62,7 @@ impl Model {
         let is_past = day < beijing_day(self.now) && !self.plants(Planted::ReportComparedWithToday);
         match self.controls.balances.iter().rfind(|(ended, _)| is_past && *ended <= day) {
             Some((_, balances)) => balances.get(&bank).copied().unwrap_or_default(),
-            None => self.must_hold(bank),
+            None => self.instructed_balance(bank),
         }
     }
 }

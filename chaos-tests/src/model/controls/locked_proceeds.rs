@@ -8,17 +8,19 @@ use registry_ledger::{
 use super::recorded;
 use crate::model::calendar::{beijing_day, date_of, day_number};
 use crate::model::cash::ControlAccount;
+use crate::model::instructions::Party;
 use crate::model::positions::fits;
 use crate::model::{Model, Outcome, Planted, check_text, refuse, written};
 
 /// The money that one trade has locked.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::model) struct ProceedsLock {
+    pub(super) trade: Trade,
     pub(in crate::model) account: AccountId,
     pub(in crate::model) instrument: InstrumentCode,
     pub(in crate::model) bank: BankId,
     pub(in crate::model) fen: i128,
-    /// The number of the last day to repay, as of this trade's delivery.
+    /// The number of the last day to repay, which the oldest lock has set.
     pub(super) repay_by: i64,
 }
 
@@ -34,9 +36,17 @@ impl Model {
         let Trade { seller: account, seller_bank: bank, instrument, price, .. } = *trade;
         let fen = lent * i128::from(price.0);
         let days = written::count(&self.parameter_today(Name::RepaymentDays, Scope::All));
-        let repay_by = beijing_day(self.now) + days;
+        let earlier = self.locked_proceeds(account, instrument, bank);
+        let repay_by = earlier.map_or(beijing_day(self.now) + days, |it| day_number(it.repay_by));
         self.positions.post_cash(account, bank, -fen);
-        self.controls.proceeds.push(ProceedsLock { account, instrument, bank, fen, repay_by });
+        self.controls.proceeds.push(ProceedsLock {
+            trade: *trade,
+            account,
+            instrument,
+            bank,
+            fen,
+            repay_by,
+        });
         self.note("proceeds: locked");
     }
 
@@ -103,11 +113,12 @@ impl Model {
         self.unlock_proceeds(|it| {
             (it.account, it.instrument, it.bank) == (account, instrument, bank)
         });
-        let close = self.last_close(instrument).0.0;
+        let close = self.credit_price(instrument).0;
         let tonnes = self.debt_in_tonnes(account, instrument).min(locked.amount.0 / close);
         let fen = i128::from(tonnes * close);
         self.positions.post_cash(account, bank, -fen);
         self.post_to(bank, ControlAccount::Reserve, fen);
+        self.instruct_payment(bank, Party::Account(account), Party::Reserve, fen);
         self.lent_tonnes.push((account, instrument, -i128::from(tonnes)));
         self.unlock_repaid_proceeds(account, instrument);
         recorded()

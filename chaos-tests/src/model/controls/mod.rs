@@ -2,9 +2,12 @@
 
 mod balances;
 mod ceilings;
+mod collateral_sales;
+mod delivered_prices;
 mod documents;
 mod excess;
 mod identities;
+mod loans;
 mod locked_proceeds;
 mod margin_prices;
 mod pending_recalls;
@@ -22,7 +25,7 @@ use std::collections::BTreeMap;
 
 use registry_ledger::{
     AccountId, BankId, ControlsCommand, Date, Fen, InstrumentCode, Ledger, MarketReceipt,
-    ParameterName, PledgeId, Price, Quantity, Reason, Scope, Sector, TradeNumber,
+    ParameterName, PledgeId, Price, Quantity, Reason, Scope, Sector, Trade, TradeNumber,
 };
 
 use super::calendar::beijing_day;
@@ -32,13 +35,13 @@ use super::{Model, Outcome, Refused, refuse};
 pub(super) use documents::is_same_document;
 use locked_proceeds::ProceedsLock;
 pub(super) use procedure::{bank_of_receipt, needs_second_officer};
-use reversals::Booking;
+pub(super) use reversals::{Booking, needs_details};
 use security::Collateral;
 
 /// Everything that the financial controls have recorded.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ControlsBook {
-    /// Every deposit, fee and issuance, the oldest first.
+    /// Every booking that can be reversed, the oldest first.
     pub(super) bookings: Vec<Booking>,
     /// The number of events in the ledger's journal after the last command.
     events: u64,
@@ -52,6 +55,12 @@ pub(super) struct ControlsBook {
     balances: Vec<(i64, BTreeMap<BankId, i128>)>,
     pub(super) reporters: BTreeMap<BankId, String>,
     reversed_trades: Vec<(Date, TradeNumber)>,
+    /// The reserve's loans of money, each with its trade, until the buyer's debt is zero.
+    pub(super) money_loans: Vec<(Trade, i128)>,
+    /// The reserve's loans of allowances, each with its trade, until the seller's debt is zero.
+    pub(super) allowance_loans: Vec<(Trade, i128)>,
+    pub(super) collateral_sales: Vec<collateral_sales::CollateralSale>,
+    delivered_prices: BTreeMap<InstrumentCode, Price>,
     /// The tonnes that are still to be recalled. A claim that has ended is zero.
     pub(super) recalls: BTreeMap<(AccountId, InstrumentCode), Quantity>,
     pub(super) proceeds: Vec<ProceedsLock>,
@@ -67,6 +76,10 @@ pub(super) fn recorded() -> Outcome {
 impl Model {
     pub(super) fn is_strict(&self) -> bool {
         self.was_strict_on(beijing_day(self.now))
+    }
+
+    pub(super) fn has_extra_controls(&self) -> bool {
+        self.is_strict() && self.is_on(ParameterName::ExtraControls)
     }
 
     fn was_strict_on(&self, day: i64) -> bool {
@@ -85,7 +98,9 @@ impl Model {
         self.check_twelfth_rules()?;
         match command {
             ControlsCommand::Order(command) => self.execute_officers_order(actor, command),
-            ControlsCommand::Reverse { event, document, .. } => self.reverse(*event, document),
+            ControlsCommand::Reverse { event, original, details, document } => {
+                self.reverse(*event, *original, details.date.is_some(), document)
+            }
             ControlsCommand::ReverseTrade { date, number, document } => {
                 self.reverse_trade(*date, *number, document)
             }

@@ -4,6 +4,8 @@ use registry_ledger::{AccountId, InstrumentCode, Quantity, Reason};
 
 use super::recorded;
 use crate::model::compliance::QUANTITY;
+use crate::model::positions::Position;
+use crate::model::pre_trade::Reservable;
 use crate::model::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 impl Model {
@@ -48,8 +50,43 @@ impl Model {
             return refuse(Reason::UnknownClaim, "account_id");
         }
         check_text(document, 200, "document")?;
-        self.controls.recalls.insert((account, instrument), quantity);
+        self.record_pending_recall(account, instrument, quantity);
         recorded()
+    }
+
+    pub(in crate::model) fn record_pending_recall(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) {
+        self.controls.recalls.insert((account, instrument), quantity);
+        if self.has_extra_controls() && !self.plants(Planted::RecallLeavesAllowancesTradable) {
+            self.fill_registered(account, instrument, quantity);
+        }
+    }
+
+    /// Moves allowances that no order or trade needs to `registered`, until it has this quantity.
+    fn fill_registered(&mut self, account: AccountId, of: InstrumentCode, quantity: Quantity) {
+        let tradable =
+            self.spare_tonnes(account, of).min(self.unreserved(account, Reservable::Tonnes(of)));
+        let bought = self.positions.goods(account, of, Position::PendingIn);
+        for (source, free) in [(Position::Trading, tradable), (Position::PendingIn, bought)] {
+            let registered = self.positions.goods(account, of, Position::Registered);
+            let tonnes = free.min(i128::from(quantity.0) - registered);
+            if tonnes > 0 {
+                self.shift(account, of, tonnes, (source, Position::Registered));
+                self.note("pending recall: allowances set aside");
+            }
+        }
+    }
+
+    pub(in crate::model) fn check_recall_allows_carry_over(
+        &self,
+        account: AccountId,
+        field: &str,
+    ) -> Result<(), Refused> {
+        if self.has_extra_controls() { self.check_no_recall(account, field) } else { Ok(()) }
     }
 
     pub(in crate::model) fn reduce_pending_recall(

@@ -34,7 +34,9 @@ pub(in crate::model) fn needs_second_officer(model: &Model, command: &Command) -
         Command::OpenDay { date, topup_window_ms } => {
             let next = model.days.keys().next_back().map_or(i64::MAX, |last| day_number(*last) + 1);
             let mut skipped = (next..day_number(*date)).filter_map(date_of);
-            *topup_window_ms > DAY_MS || skipped.any(|date| model.is_trading_day(date))
+            *topup_window_ms > DAY_MS
+                || (*topup_window_ms < 1_800_000 && model.has_extra_controls())
+                || skipped.any(|date| model.is_trading_day(date))
         }
         Command::Pledge(PledgeCommand::Decline { pledge, .. }) => {
             model.has_thirteenth_rules()

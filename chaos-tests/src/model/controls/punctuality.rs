@@ -7,7 +7,7 @@ use registry_ledger::{
     SurrenderState, TradeStatus,
 };
 
-use crate::model::calendar::{BEIJING_MS, DAY_MS, beijing_day, day_number};
+use crate::model::calendar::{BEIJING_MS, DAY_MS, beijing_day, date_of, day_number};
 use crate::model::help::helper_of;
 use crate::model::{Model, Planted, written};
 
@@ -41,6 +41,7 @@ impl Model {
         let purchases = self.purchases_delivered_late(account, &days);
         days.extend(purchases.iter().map(|(period, _)| period.end));
         days.retain(|day| *day < beijing_day(self.now) && !self.is_delivery_awaited(*day));
+        days.retain(|day| !self.is_opening_awaited(*day));
         days.into_iter().any(|day| {
             let mut applied = self.applied_through(&own, day);
             if due_days.iter().min() == Some(&day) {
@@ -85,9 +86,12 @@ impl Model {
 
     /// A held trade of this day has a new status. If it is settled, the day's delivery ends now.
     pub(in crate::model) fn note_end_of_hold(&mut self, date: Date, place: usize) {
-        if let Some(today) = self.day_of_late_delivery(date)
-            && self.days[&date].deals[place].was_delivered()
-        {
+        let deal = self.days[&date].deals[place].clone();
+        if !deal.was_delivered() {
+            return;
+        }
+        self.instruct_held_trade(&deal.trade);
+        if let Some(today) = self.day_of_late_delivery(date) {
             self.day_mut(date).delivered_late_on = Some(today);
         }
     }
@@ -122,6 +126,16 @@ impl Model {
             && (has_held || ![DayState::Delivered, DayState::Final].contains(&state))
             && traded <= due_day
             && beijing_day(self.now) <= self.last_day_of_grace(traded)
+    }
+
+    /// Whether a due day cannot be judged yet, because the next trading day has not been opened.
+    fn is_opening_awaited(&self, due_day: i64) -> bool {
+        let Some(last) = self.days.keys().next_back() else { return false };
+        let mut later = (day_number(*last) + 1..=due_day).filter_map(date_of);
+        self.has_sixteenth_rules()
+            && later.find(|date| self.is_trading_day(*date)).is_some_and(|next| {
+                beijing_day(self.now) <= self.last_day_of_grace(day_number(next))
+            })
     }
 
     fn last_day_of_grace(&self, day: i64) -> i64 {

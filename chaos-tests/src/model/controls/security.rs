@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, BankId, Date, InstrumentCode, ParameterName as Name, Quantity, Reason, Scope,
-    Security, Trade, TradeKind,
+    Security, Trade,
 };
 
 use super::recorded;
@@ -14,7 +14,7 @@ use crate::model::{Model, Outcome, Planted, Refused, check_text, refuse, written
 #[derive(Clone, Copy, Debug)]
 pub(in crate::model) struct Collateral {
     pub(in crate::model) trade: Trade,
-    /// The number of the last day to repay, as of this trade's cover.
+    /// The number of the last day to repay, which the oldest cover has set.
     pub(super) repay_by: i64,
 }
 
@@ -32,17 +32,22 @@ impl Model {
         }
         let limit = written::count(&self.parameter_today(Name::CoverLimit, Scope::All));
         let left = |account| i128::from(limit) * 100 - self.whole_debt(account);
-        let (low, high) = self.band(TradeKind::Block, trade.instrument, date);
-        let worth = tonnes * i128::from(self.close_before(trade.instrument, date).0);
+        let price = self
+            .delivered_price(trade.instrument)
+            .unwrap_or_else(|| self.close_before(trade.instrument, date));
+        let band =
+            self.parameter(Name::BlockBand, Scope::Instrument(trade.instrument), day_number(date));
+        let (low, high) = self.around(price, &band);
+        let worth = tonnes * i128::from(price.0);
         (tonnes == 0 || (trade.price.0 >= low && worth <= left(trade.seller)))
             && (fen == 0 || (trade.price.0 <= high && fen <= left(trade.buyer)))
     }
 
-    /// In fen, with allowances at their last close.
+    /// In fen, with allowances at their credit price.
     fn whole_debt(&self, account: AccountId) -> i128 {
         let money: i128 = self.banks.keys().map(|bank| self.claim(account, *bank)).sum();
         let owed = self.tonnes_owed(account).into_iter();
-        let worth = owed.map(|(of, it)| i128::from(it.0) * i128::from(self.last_close(of).0.0));
+        let worth = owed.map(|(of, it)| i128::from(it.0) * i128::from(self.credit_price(of).0));
         money + worth.sum::<i128>()
     }
 
@@ -66,7 +71,8 @@ impl Model {
         let days = written::count(&self.parameter_today(Name::RepaymentDays, Scope::All));
         let way = (Position::PendingIn, Position::Pledged);
         self.shift(trade.buyer, trade.instrument, trade.quantity.0.into(), way);
-        let repay_by = beijing_day(self.now) + days;
+        let earlier = self.security(trade.buyer, trade.buyer_bank);
+        let repay_by = earlier.map_or(beijing_day(self.now) + days, |it| day_number(it.repay_by));
         self.controls.collateral.push(Collateral { trade: *trade, repay_by });
     }
 
@@ -115,7 +121,7 @@ impl Model {
         };
         self.unlock_security(account, bank);
         for (code, locked) in security.allowances {
-            let (debt, close) = (self.claim(account, bank), i128::from(self.last_close(code).0.0));
+            let (debt, close) = (self.claim(account, bank), i128::from(self.credit_price(code).0));
             let tonnes = i128::from(locked.0.min(fits((debt + close - 1) / close)));
             self.post(account, code, Position::PendingIn, -tonnes);
             self.post(reserve, code, Position::Registered, tonnes);

@@ -14,9 +14,7 @@ impl Model {
     }
 
     pub(super) fn set_time_back(&mut self, stated: LedgerTime, document: &str) -> Outcome {
-        if !self.has_sixteenth_rules() {
-            return refuse(Reason::RulesVersion, "rules_version");
-        }
+        self.check_sixteenth_rules()?;
         check_text(document, 200, "document")?;
         let [old, new, stated] = [self.now, self.leaders_time, stated].map(|it| i128::from(it.0));
         if new < stated - 5 * MINUTE_MS || new > stated + 60 * MINUTE_MS || old <= new + MINUTE_MS {

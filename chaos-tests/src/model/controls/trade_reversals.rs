@@ -5,6 +5,7 @@ use registry_ledger::{Date, Fen, FreePosition, Quantity, Reason, Trade, TradeNum
 use super::recorded;
 use crate::model::compliance::QUANTITY;
 use crate::model::day::{Day, Deal, amount};
+use crate::model::instructions::Party;
 use crate::model::positions::{Position, fits};
 use crate::model::{Model, Outcome, Planted, Refused, check_text, refuse};
 
@@ -51,6 +52,56 @@ impl Model {
         let trade = self.contested_trade(date, number)?;
         let Trade { buyer, seller, buyer_bank, seller_bank, instrument, .. } = trade;
         let (tonnes, fen) = (i128::from(trade.quantity.0), amount(&trade));
+        let loans = self.loans_of(&trade);
+        let sale = self.controls.collateral_sales.iter().find(|it| it.trade == trade).copied();
+        let from_seller = fen - sale.map_or(0, |it| it.share);
+        let from_available = from_seller - loans.locked_fen;
+        let parts = self.parts_from_buyer(&trade, tonnes - loans.locked_tonnes)?;
+        self.check_open(seller, "account_id")?;
+        self.refuse_frozen(seller, "account_id")?;
+        if from_available > 0 {
+            self.check_available(seller, seller_bank, Fen(fits(from_available)))?;
+        }
+        sale.iter().try_for_each(|sale| self.check_sale_reversible(sale))?;
+        let lender = self.lender(loans)?;
+
+        for (position, part) in parts {
+            self.post(buyer, instrument, position, -part);
+        }
+        self.post(seller, instrument, Position::Trading, tonnes);
+        self.positions.post_cash(seller, seller_bank, -from_available);
+        self.positions.post_cash(buyer, buyer_bank, fen);
+        for (bank, fen) in [(seller_bank, -fen), (buyer_bank, fen)] {
+            // Within one bank, the two sides cancel each other.
+            self.banks.get_mut(&bank).expect("the bank of a settled trade").interbank.push(fen);
+        }
+        let mut sides = vec![
+            (Party::Account(seller), seller_bank, -from_seller),
+            (Party::Account(buyer), buyer_bank, fen),
+        ];
+        if let Some(sale) = sale {
+            sides.push((sale.creditor(), seller_bank, -sale.share));
+            self.restore_pledge(&sale);
+        }
+        if !self.plants(Planted::RefundNotInstructed) {
+            self.instruct_sides(&sides);
+        }
+        self.end_loans(&trade, loans, lender);
+        self.mark_reversed(date, &trade);
+        self.note(match buyer_bank == seller_bank {
+            true => "reversed trade: within a bank",
+            false => "reversed trade: between banks",
+        });
+        recorded()
+    }
+
+    /// The tonnes that the buyer gives back from each of its free positions.
+    fn parts_from_buyer(
+        &self,
+        trade: &Trade,
+        tonnes: i128,
+    ) -> Result<[(Position, i128); 3], Refused> {
+        let Trade { buyer, instrument, .. } = *trade;
         self.check_open(buyer, TRADE)?;
         self.refuse_frozen(buyer, TRADE)?;
         let has = |position| self.positions.goods(buyer, instrument, position);
@@ -61,25 +112,22 @@ impl Model {
         if registered > has(Position::Registered) {
             return refuse(Reason::InsufficientHolding, QUANTITY);
         }
-        self.check_available(seller, seller_bank, Fen(fits(fen)))?;
+        Ok([
+            (Position::PendingIn, pending),
+            (Position::Trading, trading),
+            (Position::Registered, registered),
+        ])
+    }
 
-        self.post(buyer, instrument, Position::PendingIn, -pending);
-        self.post(buyer, instrument, Position::Trading, -trading);
-        self.post(buyer, instrument, Position::Registered, -registered);
-        self.post(seller, instrument, Position::Trading, tonnes);
-        for (account, bank, fen) in [(seller, seller_bank, -fen), (buyer, buyer_bank, fen)] {
-            self.positions.post_cash(account, bank, fen);
-            // Within one bank, the two sides cancel each other.
-            self.banks.get_mut(&bank).expect("the bank of a settled trade").interbank.push(fen);
-            if !self.plants(Planted::RefundNotInstructed) {
-                self.repo_sides.push((account, bank, fen));
+    /// Takes a trade out of its day's sums, and credits the fees that were already charged for it.
+    fn mark_reversed(&mut self, date: Date, trade: &Trade) {
+        let fee = |model: &Self, party| model.fee_of_day(party, &model.days[&date]);
+        let before = [trade.buyer, trade.seller].map(|party| (party, fee(self, party)));
+        self.controls.reversed_trades.push((date, trade.number));
+        for (party, charged) in before {
+            if self.has_sixteenth_rules() && self.fees_paid_through.get(&party) >= Some(&date) {
+                self.adjust_fees(party, fee(self, party) - charged);
             }
         }
-        self.controls.reversed_trades.push((date, number));
-        self.note(match buyer_bank == seller_bank {
-            true => "reversed trade: within a bank",
-            false => "reversed trade: between banks",
-        });
-        recorded()
     }
 }

@@ -160,7 +160,9 @@ impl Model {
             self.note("row: recalled");
         }
         let pending = if self.plants(Planted::ShortRecallForgiven) { 0 } else { owed - recalled };
-        self.controls.recalls.insert((firm, of), Quantity(fits(earlier + pending)));
+        if earlier + pending != self.still_to_recall(firm, of) {
+            self.record_pending_recall(firm, of, Quantity(fits(earlier + pending)));
+        }
         if pending > 0 {
             self.note("row: recall pending");
         }

@@ -58,26 +58,6 @@ impl Workload {
         (self.officer(), Command::Controls(command))
     }
 
-    /// Always with the true figures, because a node compares them with its journal. A reversed
-    /// deposit is sometimes booked again under its reference.
-    fn reversal(&mut self, model: &Model) -> Option<Asked> {
-        let all = &model.controls.bookings;
-        let recent = &all[all.len().saturating_sub(if self.rng.chance(80) { 8 } else { 999 })..];
-        let booking = self.rng.pick(recent)?;
-        let (event, original) = (self.or_unknown(booking.event?), booking.figures);
-        let reverse = Asking::Reverse { event, original, document: self.document() };
-        let mut calls = vec![self.decided(reverse.clone())];
-        match (original, booking.reference.clone()) {
-            _ if self.rng.chance(15) => calls.push(self.decided(reverse)),
-            (Reversible::Deposit { account, bank, amount }, Some(reference)) => {
-                let booking = Box::new(Command::Deposit { account, bank, amount });
-                calls.push((self.officer(), Command::Payment { reference, booking }));
-            }
-            _ => {}
-        }
-        self.in_a_row(calls)
-    }
-
     /// Returns an excess, or first corrects the emissions so that there is one.
     fn excess(&mut self, model: &Model) -> Option<Asked> {
         let mut all: Vec<_> = model.surrenders().iter().collect();

@@ -80,7 +80,11 @@ impl Workload {
         };
         self.advance_to_morning(date);
         self.chunks_wanted = self.rng.below(16) as u32;
-        Command::OpenDay { date, topup_window_ms: self.rng.between(1, 7 * DAY_MS) }
+        let topup_window_ms = match model.has_extra_controls() && self.rng.chance(40) {
+            true => self.rng.between(1_799_999, 1_800_000),
+            false => self.rng.between(1, 7 * DAY_MS),
+        };
+        Command::OpenDay { date, topup_window_ms }
     }
 
     fn open_step(&mut self, model: &Model, day: &Day) -> Command {

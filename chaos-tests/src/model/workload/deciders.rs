@@ -99,7 +99,7 @@ impl Workload {
         if let ComplianceCommand::Transfer { cause, from, to, succession, .. } = &mut transfer {
             let named = model.has_open_obligation(*from) || self.rng.chance(20);
             let mut liable = self.rng.pick(&[*from, *to]).copied().filter(|_| named);
-            let mut province = model.deciding_province(*cause, *from);
+            let mut province = model.deciding_province(*cause, *from, *to);
             let fault = self.rng.below(14);
             match fault {
                 0 => province = self.some_province(),

@@ -19,6 +19,7 @@ mod deciders;
 mod defaults;
 mod delays;
 mod entrusted;
+mod extra_controls;
 mod faults;
 mod files;
 mod freezes;
@@ -33,6 +34,7 @@ mod locks;
 mod market;
 mod market_faults;
 mod offsets;
+mod orders;
 mod parameters;
 mod pledge_faults;
 mod pledge_products;
@@ -43,6 +45,7 @@ mod publication;
 mod remedies;
 mod repo;
 mod restrictions;
+mod reversals;
 mod rules_v9;
 mod strict;
 mod time_setback;
@@ -132,6 +135,12 @@ impl Workload {
             delayed: None,
             planned_rows: BTreeMap::new(),
         }
+    }
+
+    /// Returns a workload that activates all versions of the rules before its first booking.
+    #[must_use]
+    pub fn with_newest_rules(seed: u64) -> Self {
+        Self { first_rules: RULES_KNOWN, ..Self::new(seed) }
     }
 
     /// Lets bytes decide what comes next: [`Rng::steer`].
@@ -266,6 +275,20 @@ impl Workload {
             0..4 => self.parameter_call(model),
             4..7 => self.entrust_call(model),
             _ => self.help_call(model),
+        }
+    }
+
+    /// These commands are rare before version 16, which rejects or ignores them.
+    fn sixteenth_rules_call(&mut self, model: &Model) -> Option<Asked> {
+        match self.rng.below(if model.has_sixteenth_rules() { 600 } else { 30_000 }) {
+            0..4 if model.has_sixteenth_rules() => self.time_setback(model),
+            4..10 => self.reversal_of_any_kind(model),
+            10..24 => self.order_call(model),
+            24..30 => self.extra_controls_call(model),
+            30..90 => self.contest_trade(model),
+            90..93 => self.late_trade_reversal(model),
+            93..96 => self.release_after_default(model),
+            _ => None,
         }
     }
 

@@ -101,7 +101,9 @@ impl Workload {
             | Name::Persons
             | Name::CcerBridge
             | Name::MustCover
-            | Name::ShortBankHold => (Scope::All, &["on", "on", "off"]),
+            | Name::ShortBankHold
+            | Name::SaleProceeds
+            | Name::ExtraControls => (Scope::All, &["on", "on", "off"]),
             Name::CcerRegisteredFrom | Name::CarryOverSalesFrom => (year, &DATES),
             Name::OldCcerBefore | Name::OldCcerUntil => (Scope::All, &DATES),
             Name::BuyerDeadline | Name::SellerDeadline => {

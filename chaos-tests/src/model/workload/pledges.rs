@@ -315,6 +315,18 @@ impl Workload {
         }
         None
     }
+
+    /// After a default, the bank releases all that the claim does not need, or one tonne more.
+    pub(super) fn release_after_default(&mut self, model: &Model) -> Option<Asked> {
+        let contract = self.some_of_kind(model, |it| it.recognised() && it.due() > 0)?;
+        let (close, _) = model.fresh_close(contract.instrument)?;
+        let per_tonne = i128::from(close.0) * i128::from(contract.terms.loan_to_value_bp);
+        let needed = contract.due() * 10_000 / per_tonne + i128::from(self.rng.chance(50));
+        let quantity = Some(Quantity(i64::try_from((contract.tonnes - needed).max(1)).ok()?));
+        let release =
+            PledgeCommand::Release { pledge: contract.id, version: contract.version, quantity };
+        Some((pledgee_of(&contract), Command::Pledge(release)))
+    }
 }
 
 /// Whose tonnes of what, and where they lie.

@@ -10,7 +10,7 @@ use crate::model::Model;
 use crate::model::day::amount;
 use crate::model::pre_trade::Reservable;
 
-fn by_exchange(command: PreTradeCommand) -> Asked {
+pub(super) fn by_exchange(command: PreTradeCommand) -> Asked {
     ("exchange/sh".to_owned(), Command::PreTrade(command))
 }
 
@@ -27,12 +27,12 @@ impl Workload {
     }
 
     /// Returns a number that is usually at a limit, just above it, or well below it.
-    fn around(&mut self, limit: i128) -> Option<i64> {
+    pub(super) fn around(&mut self, limit: i128) -> Option<i64> {
         let choices = [0, limit / 10, limit / 10, limit / 3, limit, limit, limit + 1];
         i64::try_from(*self.rng.pick(&choices)?).ok()
     }
 
-    fn some_reservable(&mut self, model: &Model) -> Option<(AccountId, Reservable)> {
+    pub(super) fn some_reservable(&mut self, model: &Model) -> Option<(AccountId, Reservable)> {
         let what = match self.rng.chance(50) {
             true => Reservable::Tonnes(self.some_instrument(model)?),
             false => Reservable::Money(self.some_bank(model)?),

@@ -234,7 +234,7 @@ impl Workload {
         if registered(model, account, instrument) < quantity.0 {
             return Some(self.issuance(account, instrument, quantity));
         }
-        let reversal = ControlsCommand::Reverse { event, original, document: self.document() };
+        let reversal = self.reversal_command(model, event, booking);
         let document = booking.document.clone()?;
         let again = (self.officer(), Command::Issue { account, instrument, quantity, document });
         let calls = vec![self.decided(reversal), again];

@@ -9,10 +9,7 @@ use crate::model::calendar::beijing_midnight_ms;
 impl Workload {
     /// Sets the clock back to some time since the last settlement day began, or rarely to an
     /// earlier time. Everything that was booked after that time then lies in the future.
-    pub(super) fn sixteenth_rules_call(&mut self, model: &Model) -> Option<Asked> {
-        if !model.has_sixteenth_rules() || self.rng.below(150) > 0 {
-            return None;
-        }
+    pub(super) fn time_setback(&mut self, model: &Model) -> Option<Asked> {
         let earliest_ms = beijing_midnight_ms(*model.days.keys().next_back()?);
         let clock_ms = match self.rng.below(10) {
             0 => earliest_ms - 10_000,

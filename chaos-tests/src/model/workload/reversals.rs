@@ -1,0 +1,115 @@
+//! Reversals of bookings, and of trades that involve loans, collateral or charged fees.
+
+use std::collections::BTreeMap;
+
+use registry_ledger::{BookingDetails, Command, ControlsCommand, DayState, Reversible, Trade};
+
+use super::calls::last_day;
+use super::{Asked, Workload};
+use crate::model::Model;
+use crate::model::controls::{Booking, needs_details};
+use crate::model::day::Day;
+
+/// A day's sales of collateral and trades with loans, unless they are reversed.
+fn financed_trades(model: &Model, day: &Day) -> Vec<Trade> {
+    let book = &model.controls;
+    let loans = book.money_loans.iter().chain(&book.allowance_loans).map(|it| it.0);
+    let all = loans.chain(book.collateral_sales.iter().map(|it| it.trade));
+    all.filter(|it| day.deal(it.number).is_some() && !model.is_reversed(day.date, it.number))
+        .collect()
+}
+
+impl Workload {
+    /// Usually reverses a recent booking of a kind that the rules in force can reverse.
+    pub(super) fn reversal(&mut self, model: &Model) -> Option<Asked> {
+        let mut all: Vec<_> = model.controls.bookings.iter().collect();
+        all.retain(|it| model.has_sixteenth_rules() || !needs_details(it.figures));
+        let recent = &all[all.len().saturating_sub(if self.rng.chance(80) { 8 } else { 999 })..];
+        let booking = *self.rng.pick(recent)?;
+        self.reverse_and_repeat(model, booking)
+    }
+
+    /// Gives each kind of booking the same chance, so that rare kinds are reversed too.
+    pub(super) fn reversal_of_any_kind(&mut self, model: &Model) -> Option<Asked> {
+        let lasting = model.controls.bookings.iter().filter(|it| !it.is_reversed);
+        let newest: BTreeMap<_, _> = lasting.map(|it| (it.kind(), it)).collect();
+        let booking = *self.rng.pick(&Vec::from_iter(newest.into_values()))?;
+        self.reverse_and_repeat(model, booking)
+    }
+
+    /// Uses the true figures, because a node compares them with its journal. The details are
+    /// sometimes missing, as in an approval that arrived just before version 16 was activated.
+    pub(super) fn reversal_command(
+        &mut self,
+        model: &Model,
+        event: u64,
+        booking: &Booking,
+    ) -> ControlsCommand {
+        let original = booking.figures;
+
+        let has_details =
+            model.has_sixteenth_rules() && (needs_details(original) || self.rng.chance(95));
+        let details =
+            Box::new(if has_details { booking.details.clone() } else { BookingDetails::default() });
+        ControlsCommand::Reverse { event, original, details, document: self.document() }
+    }
+
+    /// Reverses a booking. The reversal or the booking is then often sent again.
+    fn reverse_and_repeat(&mut self, model: &Model, booking: &Booking) -> Option<Asked> {
+        let event = self.or_unknown(booking.event?);
+        let reverse = self.reversal_command(model, event, booking);
+        let mut calls = vec![self.decided(reverse.clone())];
+        match (booking.figures, booking.details.reference.clone()) {
+            _ if self.rng.chance(15) => calls.push(self.decided(reverse)),
+            (Reversible::Deposit { account, bank, amount }, Some(reference)) => {
+                let booking = Box::new(Command::Deposit { account, bank, amount });
+                calls.push((self.officer(), Command::Payment { reference, booking }));
+            }
+            (Reversible::Fee { account, bank, .. }, _) if booking.details.is_trading_fee => {
+                let through = self.some_date(model)?;
+                calls.push((self.officer(), Command::ChargeTradingFees { account, bank, through }));
+            }
+            _ => {}
+        }
+        self.in_a_row(calls)
+    }
+
+    /// The seller objects to a trade of the last day. Officers usually reverse the trade at once.
+    pub(super) fn contest_trade(&mut self, model: &Model) -> Option<Asked> {
+        let day = last_day(model).filter(|day| day.statements_issued)?;
+        let mut trades = financed_trades(model, day);
+        trades.retain(|it| !day.objected.contains(&it.seller));
+        let is_final = day.state == DayState::Final;
+        if trades.is_empty() && is_final && self.rng.chance(20) {
+            trades.extend(model.lasting_deals(day).map(|deal| deal.trade));
+        }
+        let Trade { number, seller: account, seller_bank: bank, .. } = *self.rng.pick(&trades)?;
+        let (date, document) = (day.date, self.document());
+        let mut commands = vec![Command::RaiseObjection { date, account, text: self.letter() }];
+        if is_final {
+            commands.push(Command::ChargeTradingFees { account, bank, through: date });
+        }
+        if self.rng.chance(60) {
+            commands.push(Command::Controls(ControlsCommand::ReverseTrade {
+                date,
+                number,
+                document,
+            }));
+        }
+        commands.push(Command::ResolveObjection { date, account, resolution: self.letter() });
+        let calls = commands.into_iter().map(|command| (self.officer(), command)).collect();
+        self.in_a_row(calls)
+    }
+
+    /// Reverses a contested trade of any day, whose debt or pledge may have changed since.
+    pub(super) fn late_trade_reversal(&mut self, model: &Model) -> Option<Asked> {
+        let mut contested = Vec::new();
+        for day in model.days.values() {
+            let trades = financed_trades(model, day).into_iter();
+            let objected = trades.filter(|it| day.objected.contains(&it.seller));
+            contested.extend(objected.map(|it| (day.date, it.number)));
+        }
+        let ((date, number), document) = (*self.rng.pick(&contested)?, self.document());
+        Some(self.decided(ControlsCommand::ReverseTrade { date, number, document }))
+    }
+}
