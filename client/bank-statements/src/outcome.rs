@@ -48,6 +48,7 @@ pub enum ReviewReason {
     BookedDifferently { event: u64 },
     BookedUnderOtherReference { reference: String },
     BookedAndReversed { event: u64 },
+    PossiblyBooked { event: u64 },
     PossiblySettlement { day: Date },
     OutsidePeriod,
     PeriodReconciled { reported: Date },
@@ -155,8 +156,16 @@ impl ReviewReason {
                 "BOOKED_AND_REVERSED",
                 format!(
                     "Event {event} booked this payment, and officers have reversed it. Only if the \
-                     bank still has the money, book it again with its --bank-reference, and \
-                     without --bank-date."
+                     bank still has the money, book it again with its --bank-reference and, from \
+                     version 16 of the rules, its --bank-date."
+                ),
+            ),
+            Self::PossiblyBooked { event } => (
+                "POSSIBLY_BOOKED",
+                format!(
+                    "Event {event} may have booked this payment without its date, or under another \
+                     reference. Only if that was a different payment, book this one with the date \
+                     appended to the reference, as in --bank-reference 0001@2027-01-05."
                 ),
             ),
             Self::PossiblySettlement { day } => (

@@ -28,6 +28,13 @@ pub struct Item<'s> {
     pub statement: usize,
 }
 
+impl Item<'_> {
+    /// Returns the reference under which the payment is booked.
+    pub fn reference(&self) -> Option<&str> {
+        self.dated_reference.as_deref().or(self.entry.reference.as_deref())
+    }
+}
+
 /// Returns one item for each entry. `skip` has the values of `--skip`.
 pub fn decide<'s>(
     statements: &'s [Statement],

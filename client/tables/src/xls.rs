@@ -3,6 +3,8 @@
 //! calamine returns neither the number formats nor the hidden rows of such a workbook. Only exports
 //! are therefore read in this format, and no tables that people prepare.
 
+mod text_size;
+
 use std::io::Cursor;
 
 use calamine::{Data, DataRef, Range, Reader as _, Xls, XlsError, XlsOptions};
@@ -19,6 +21,9 @@ use crate::workbook::cell_text;
 /// Maximum number of cells, including the empty cells between them. The whole workbook is held in
 /// memory.
 const CELL_LIMIT: usize = 2_000_000;
+/// Maximum number of characters in all cells together. A full statement has about two million.
+const TEXT_LIMIT: usize = 50_000_000;
+const SIZE_REMEDY: &str = "export fewer rows, or export them as CSV";
 
 /// The only sheet of a workbook that has cells.
 struct Sheet {
@@ -48,6 +53,12 @@ pub(crate) fn first_rows(bytes: &[u8]) -> Result<Vec<TextRow>, Fault> {
 
 impl Sheet {
     fn open(bytes: &[u8]) -> Result<Self, Fault> {
+        if text_size::exceeds(bytes, TEXT_LIMIT).map_err(|error| unreadable(XlsError::Io(error)))? {
+            let why = format!(
+                "the cells of an xls workbook can have at most {TEXT_LIMIT} characters in total"
+            );
+            return Err(Fault::of_file(Problem::Unusable { why, remedy: SIZE_REMEDY.to_owned() }));
+        }
         let mut options = XlsOptions::default();
         options.max_cells = CELL_LIMIT;
         let mut book = Xls::new_with_options(Cursor::new(bytes), options).map_err(unreadable)?;
@@ -82,10 +93,9 @@ impl Sheet {
 
 fn unreadable(error: XlsError) -> Fault {
     let (why, remedy) = match error {
-        XlsError::CellLimitExceeded { .. } => (
-            format!("an xls workbook can have at most {CELL_LIMIT} cells"),
-            "export fewer rows, or export them as CSV",
-        ),
+        XlsError::CellLimitExceeded { .. } => {
+            (format!("an xls workbook can have at most {CELL_LIMIT} cells"), SIZE_REMEDY)
+        }
         _ => (
             "the file is not a readable xls workbook, or is password-protected".to_owned(),
             "open the file in a spreadsheet, remove any password, and save it as xlsx",

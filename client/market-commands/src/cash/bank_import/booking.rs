@@ -80,8 +80,8 @@ impl Booker {
         match result {
             // Somebody else has booked the payment since the history was read.
             Err(error) if error.is_rejected_with("PAYMENT_BOOKED") => {
-                history.catch_up().await?;
-                if history.mark_if_booked(item) { Ok(()) } else { Err(error.into()) }
+                history.journal.catch_up().await?;
+                if history.mark_if_booked(item, false) { Ok(()) } else { Err(error.into()) }
             }
             result => Ok(result?),
         }
@@ -94,8 +94,7 @@ impl Booker {
         item: &mut Item<'_>,
         bank_entry: Option<BankEntry>,
     ) -> Result<(), ClientError> {
-        let bank_reference = item.dated_reference.clone().or(item.entry.reference.clone());
-        let bank_reference = bank_reference.expect("a planned booking has one");
+        let bank_reference = item.reference().expect("a planned booking has one").to_owned();
         let amount_yuan = format_fen(item.entry.fen);
         if item.outcome == Outcome::Deposit {
             self.resolve_credit_code(item).await?;

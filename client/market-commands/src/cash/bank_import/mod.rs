@@ -4,8 +4,8 @@
 //!
 //! 1. `file` reads each file into the types of `statement`, through `table` or `camt`.
 //! 2. `continuity` checks the balances, and `plan` decides what to do with each entry.
-//! 3. `history` compares the plan with the bank's events in the journal, and `settlement` compares it
-//!    with the bank's payment instructions.
+//! 3. `history` compares the plan with the bank's events, which `journal` reads. `settlement`
+//!    compares it with the bank's payment instructions.
 //! 4. `booking` sends the deposits and the closing balance.
 //!
 //! The ledger books a bank reference only once. That makes every write idempotent, so the command
@@ -13,6 +13,7 @@
 
 mod booking;
 mod history;
+mod journal;
 #[cfg(test)]
 mod output_tests;
 mod report;
@@ -31,7 +32,7 @@ use registry_presentation::say;
 
 use self::booking::Booker;
 use self::history::History;
-use self::settlement::Instructions;
+use self::settlement::{Evidence, Instructions};
 
 #[derive(Debug, Args)]
 pub struct Import {
@@ -81,11 +82,14 @@ impl Import {
         let gap =
             registry_bank_statements::continuity::gap_after_report(&statements, history.reported);
         self.tolerate(gap, &mut notes)?;
-        let bank_account = self.bank_account(&statements, history.bank_account.as_deref())?;
+        let bank_account =
+            self.bank_account(&statements, history.journal.bank_account.as_deref())?;
         let is_continuous = |of: &Statement| of.balances.is_some() && !self.accept_gap;
-        history.is_continuous = statements.iter().map(is_continuous).collect();
-        history.apply(&mut items);
-        Instructions::read(&global.reads()?, bank, &items).await?.apply(&mut items, history.agreed);
+        let is_continuous: Vec<bool> = statements.iter().map(is_continuous).collect();
+        history.apply(&mut items, &is_continuous);
+        let evidence =
+            Evidence { history: &history, statements: &statements, accepts_gaps: self.accept_gap };
+        Instructions::read(&global.reads()?, bank, &items).await?.apply(&mut items, &evidence);
 
         let mut booker = Booker::new(global, bank, bank_account)?;
         booker.book(&mut items, &mut history).await?;

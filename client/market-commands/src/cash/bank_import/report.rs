@@ -117,7 +117,7 @@ fn entry(item: &Item<'_>) -> Record {
     Record::default()
         .with("line", entry.position.line)
         .with("date", entry.date.to_string())
-        .with("bank_reference", item.dated_reference.clone().or(entry.reference.clone()))
+        .with("bank_reference", item.reference())
         .with("amount_yuan", format_fen(entry.fen))
         .with("account_id", item.account)
         .with_words("result", result, words.to_owned())

@@ -8,19 +8,18 @@ use std::collections::HashMap;
 use anyhow::Result;
 use registry_bank_statements::outcome::{Outcome, ReviewReason};
 use registry_bank_statements::plan::Item;
+use registry_bank_statements::statement::Statement;
 use registry_client::ReadClient;
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::{DayState, GetPaymentInstructionsRequest, ListDaysRequest};
 use time::{Date, Duration};
 
-use super::history::parse_date;
+use super::history::History;
+use super::journal::parse_date;
 
 /// Maximum delay between a settlement day and the banks' payment. It covers the longest public
 /// holiday, and a delivery that ends some days late.
 const PAYMENT_DELAY: Duration = Duration::days(14);
-/// How long after a settlement day a credit without an account may be a part of its payment. It
-/// covers a weekend and one day of delay.
-const PART_DELAY: Duration = Duration::days(4);
 /// Words with which a bank marks a settlement payment. 结算 alone also names ordinary transfers.
 const SETTLEMENT_WORDS: [&str; 5] = ["SETTLEMENT", "清算", "交收", "结算款", "交易结算"];
 
@@ -35,6 +34,15 @@ struct InstructedDay {
     is_matched: bool,
     /// The sum of the import's new credits that name no account and may be parts of the payment.
     anonymous_fen: i64,
+}
+
+/// The facts that show whether a day's payment can have appeared in an earlier import. A match writes
+/// nothing, so the registry has no record of it.
+pub(super) struct Evidence<'a> {
+    pub(super) history: &'a History,
+    /// The imported statements, sorted by period.
+    pub(super) statements: &'a [Statement],
+    pub(super) accepts_gaps: bool,
 }
 
 /// The instructions of the days whose payments can appear in an import.
@@ -83,61 +91,96 @@ impl Instructions {
     }
 
     /// Marks the entries that are settlement payments, and holds for review those that may be.
-    /// `agreed` is the date of the bank's last report, if that report agrees with the books.
-    pub(super) fn apply(&mut self, items: &mut [Item<'_>], agreed: Option<Date>) {
+    pub(super) fn apply(&mut self, items: &mut [Item<'_>], evidence: &Evidence<'_>) {
+        let agreed = evidence.history.agreed();
         for item in items.iter_mut().filter(|item| is_open(item)) {
             let is_plain = item.entry.fen < 0 || is_marked(item);
-            let is_its = |day: &&mut InstructedDay| {
-                day.is_awaited_by(item, agreed) && day.interbank_fen == item.entry.fen
+            let is_its = |day: &InstructedDay| {
+                day.is_awaited_by(item, agreed)
+                    && day.interbank_fen == item.entry.fen
+                    && self.is_unpaid_elsewhere(day, evidence)
             };
-            if let Some(day) = self.0.iter_mut().find(is_its).filter(|_| is_plain) {
-                day.is_matched = true;
-                (item.outcome, item.account) = (Outcome::Settlement, None);
+            if let Some(index) = self.0.iter().position(is_its).filter(|_| is_plain) {
+                self.0[index].is_matched = true;
+                (item.outcome, item.account, item.dated_reference) =
+                    (Outcome::Settlement, None, None);
             }
         }
         for item in items.iter_mut().filter(|item| item.outcome.is_booking()) {
-            if let Some(day) = self.0.iter().find(|day| day.may_explain(item, agreed)) {
+            if let Some(day) = self.0.iter().find(|day| day.may_explain(item, evidence)) {
                 item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day: day.date });
             }
         }
     }
+
+    /// Returns whether the balances show that no entry before the imported statements paid this day.
+    fn is_unpaid_elsewhere(&self, day: &InstructedDay, evidence: &Evidence<'_>) -> bool {
+        let Evidence { history, statements, accepts_gaps } = *evidence;
+        let periods = || statements.iter().filter_map(|statement| statement.balances);
+        let Some(first) = periods().next() else { return false };
+        let mut reports = history.journal.reports.iter().map(|(_, report)| *report);
+        let opening = reports.rfind(|of| of.date <= first.from && of.fen == first.opening_fen);
+        let begins_in_time = opening.map_or(first.from <= day.date, |of| of.date < day.date);
+        if begins_in_time && (!accepts_gaps || statements.len() == 1) {
+            return true;
+        }
+        let Some((last, difference)) = history.reported.zip(history.difference_fen) else {
+            return false;
+        };
+        // A bank that pays late differs from the books by the amounts of the unpaid days.
+        let later = self.0.iter().filter(|other| day.date < other.date && other.date <= last.date);
+        let later_fen: i64 = later.map(|other| other.interbank_fen).sum();
+        if opening == Some(last) {
+            return difference + later_fen + day.interbank_fen == 0;
+        }
+        let is_repeated = periods()
+            .all(|of| of.to < last.date || (of.to, of.closing_fen) == (last.date, last.fen));
+        is_repeated && (difference == 0 || difference + later_fen == 0)
+    }
 }
 
 impl InstructedDay {
-    fn precedes(&self, item: &Item<'_>, delay: Duration) -> bool {
-        (Duration::ZERO..=delay).contains(&(item.entry.date - self.date))
+    fn precedes(&self, item: &Item<'_>) -> bool {
+        (Duration::ZERO..=PAYMENT_DELAY).contains(&(item.entry.date - self.date))
     }
 
     fn is_anonymous_credit(&self, item: &Item<'_>) -> bool {
-        item.outcome.is_booking() && item.payee.is_empty() && self.precedes(item, PART_DELAY)
+        item.outcome.is_booking() && item.payee.is_empty() && self.precedes(item)
     }
 
     /// Returns whether the day's payment is still expected on an entry's date. It is not if the
     /// bank's balance has agreed with the books between the day and the entry.
     fn is_awaited_by(&self, item: &Item<'_>, agreed: Option<Date>) -> bool {
         let is_paid = agreed.is_some_and(|agreed| (self.date..item.entry.date).contains(&agreed));
-        self.precedes(item, PAYMENT_DELAY) && !self.is_matched && !is_paid
+        self.precedes(item) && !self.is_matched && !is_paid
     }
 
     /// Returns whether a credit resembles this day's payment, or a part of it.
-    fn may_explain(&self, item: &Item<'_>, agreed: Option<Date>) -> bool {
+    fn may_explain(&self, item: &Item<'_>, evidence: &Evidence<'_>) -> bool {
         let fen = item.entry.fen;
         let is_an_accounts = match item.account {
             Some(account) => self.received_fen.get(&account) == Some(&fen),
             None => self.received_fen.values().any(|received| *received == fen),
         };
         let has_known_amount = is_an_accounts || self.interbank_fen == fen;
-        let is_anonymous =
-            self.is_anonymous_credit(item) && self.anonymous_fen >= self.interbank_fen;
+        // With `--accept-gap`, released scripts expect a small credit to go to suspense.
+        let is_anonymous = self.is_anonymous_credit(item)
+            && (!evidence.accepts_gaps || self.anonymous_fen >= self.interbank_fen);
         let may_be_part = (is_marked(item) || is_anonymous) && self.interbank_fen > 0;
-        (has_known_amount && self.precedes(item, PAYMENT_DELAY))
-            || (may_be_part && self.is_awaited_by(item, agreed))
+        (has_known_amount && self.precedes(item))
+            || (may_be_part && self.is_awaited_by(item, evidence.history.agreed()))
     }
 }
 
-/// Returns whether the entry is a new credit, or a debit that nothing else explains.
+/// Returns whether no booking or payout explains the entry. In a repeated import, a settlement
+/// payment lies in a reconciled period, and an earlier day's deposit can have the same reference.
 fn is_open(item: &Item<'_>) -> bool {
-    item.outcome.is_booking() || item.outcome == Outcome::Review(ReviewReason::UnexplainedDebit)
+    use ReviewReason::{BookedDifferently, PeriodReconciled, UnexplainedDebit};
+    item.outcome.is_booking()
+        || matches!(
+            item.outcome,
+            Outcome::Review(UnexplainedDebit | PeriodReconciled { .. } | BookedDifferently { .. })
+        )
 }
 
 fn is_marked(item: &Item<'_>) -> bool {

@@ -1,0 +1,217 @@
+//! Reads a bank's bookings, payouts and balance reports from the journal. Only the payments that
+//! share a reference or an amount with an imported entry are stored.
+
+use std::collections::{BTreeMap, HashMap};
+use std::ops::RangeInclusive;
+
+use anyhow::Result;
+use registry_bank_statements::continuity::DatedBalance;
+use registry_bank_statements::plan::Item;
+use registry_client::amount::parse_signed_fen;
+use registry_client::proto::event::What;
+use registry_client::proto::posting::Line;
+use registry_client::proto::{CashPot, Consistency, Event, EventFilter, event_filter};
+use registry_client::sample::BEIJING;
+use registry_client::{ClientError, ReadClient};
+use time::macros::format_description;
+use time::{Date, Duration, OffsetDateTime};
+
+/// Maximum delay between a bank's payment of a withdrawal and its confirmation. A week covers the
+/// longest public holiday.
+const CONFIRMATION_DELAY: Duration = Duration::days(7);
+
+/// A payment into or out of the market that the registry has booked.
+#[derive(Debug)]
+pub(super) struct Booking {
+    pub(super) event: u64,
+    pub(super) date: Date,
+    /// Negative for a payout.
+    pub(super) fen: i64,
+    /// `None` if the money belongs to a control account, such as suspense.
+    pub(super) account: Option<u64>,
+    reference: Option<String>,
+    /// The date in the bank's own books, if the booking or its reference stated it.
+    pub(super) bank_date: Option<Date>,
+    pub(super) is_reversed: bool,
+}
+
+impl Booking {
+    /// Returns the latest date that the payment can have in the bank's books.
+    pub(super) fn latest_date(&self) -> Date {
+        self.bank_date.unwrap_or(self.date)
+    }
+
+    /// Returns whether the bank can have booked this incoming payment on a date.
+    pub(super) fn can_be_of(&self, date: Date) -> bool {
+        self.bank_date.map_or(date <= self.date, |stated| stated == date)
+    }
+
+    /// Returns the days on which the bank can have made this payout.
+    fn payout_days(&self) -> RangeInclusive<Date> {
+        self.bank_date.unwrap_or(self.date.saturating_sub(CONFIRMATION_DELAY))..=self.latest_date()
+    }
+}
+
+/// The part of a bank's journal that concerns one import.
+pub(super) struct Journal {
+    reads: ReadClient,
+    bank: u32,
+    last_event: u64,
+    /// The stored bookings, keyed by event number.
+    bookings: BTreeMap<u64, Booking>,
+    /// The events that booked each imported reference, oldest first.
+    by_reference: HashMap<String, Vec<u64>>,
+    /// The events that booked each imported amount without an imported reference, oldest first.
+    by_amount: HashMap<i64, Vec<u64>>,
+    /// The bank's balance reports with their event numbers, oldest first.
+    pub(super) reports: Vec<(u64, DatedBalance)>,
+    /// Whether any payment of this bank was booked with the bank's date.
+    pub(super) has_bank_dates: bool,
+    /// The settlement account that the bank's latest dated payment named.
+    pub(super) bank_account: Option<String>,
+}
+
+impl Journal {
+    pub(super) async fn read(reads: ReadClient, bank: u32, items: &[Item<'_>]) -> Result<Self> {
+        let entries = || items.iter().map(|item| item.entry);
+        let references = entries().flat_map(|of| of.reference.iter().chain(&of.related_reference));
+        let mut journal = Self {
+            reads,
+            bank,
+            last_event: 0,
+            bookings: BTreeMap::new(),
+            by_reference: references.map(|reference| (reference.clone(), Vec::new())).collect(),
+            by_amount: entries().map(|entry| (entry.fen, Vec::new())).collect(),
+            reports: Vec::new(),
+            has_bank_dates: false,
+            bank_account: None,
+        };
+        journal.catch_up().await?;
+        Ok(journal)
+    }
+
+    /// Reads the bank's events since the previous call.
+    pub(super) async fn catch_up(&mut self) -> Result<()> {
+        let filter = EventFilter { about: Some(event_filter::About::BankId(self.bank)) };
+        let mut events =
+            self.reads.all_events(self.last_event, Some(filter), Consistency::Linearizable);
+        // A reference and a date follow their booking as separate events. They can also follow an
+        // allocation or a reversal, and must then change no earlier booking.
+        let mut current: Option<Booking> = None;
+        while let Some(event) = events.next().await? {
+            self.last_event = event.event;
+            match (&event.what, &mut current) {
+                (Some(What::PaymentReferenced(payment)), Some(booking)) => {
+                    booking.reference = Some(payment.bank_reference.clone());
+                }
+                (Some(What::PaymentDated(payment)), Some(booking)) => {
+                    booking.bank_date = Some(parse_date(&payment.bank_date)?);
+                    self.has_bank_dates = true;
+                    if !payment.bank_account.is_empty() {
+                        self.bank_account = Some(payment.bank_account.clone());
+                    }
+                }
+                _ => {
+                    self.store(current);
+                    current = self.record(&event)?;
+                }
+            }
+        }
+        self.store(current);
+        Ok(())
+    }
+
+    /// Records a reversal or a report, or returns the payment that the event booked.
+    fn record(&mut self, event: &Event) -> Result<Option<Booking>> {
+        match &event.what {
+            Some(What::Reversed(reversal)) => {
+                self.bookings.entry(reversal.reversed_event).and_modify(|of| of.is_reversed = true);
+            }
+            Some(What::BalanceReported(report)) => {
+                let date = parse_date(&report.as_of_date)?;
+                let fen = parse_signed_fen(&report.balance_yuan)?;
+                self.reports.push((event.event, DatedBalance { date, fen }));
+            }
+            _ => return booking(event, self.bank),
+        }
+        Ok(None)
+    }
+
+    fn store(&mut self, booking: Option<Booking>) {
+        let Some(mut booking) = booking else { return };
+        // A return from suspense carries the reference of the credit that it returns.
+        let mut reference = booking.reference.as_deref().filter(|_| booking.fen > 0);
+        let unknown = reference.filter(|whole| !self.by_reference.contains_key(*whole));
+        if let Some((undated, date)) = unknown.and_then(|whole| whole.rsplit_once('@'))
+            && let Ok(date) = parse_date(date)
+        {
+            (reference, booking.bank_date) = (Some(undated), booking.bank_date.or(Some(date)));
+        }
+        if let Some(events) = reference.and_then(|of| self.by_reference.get_mut(of)) {
+            // The ledger accepts a reference again only after a reversal, so this is a correction.
+            events.retain(|event| self.bookings[event].reference != booking.reference);
+            events.push(booking.event);
+        } else if let Some(events) = self.by_amount.get_mut(&booking.fen) {
+            events.push(booking.event);
+        } else {
+            return;
+        }
+        self.bookings.insert(booking.event, booking);
+    }
+
+    /// Returns the bookings under a reference, with or without an appended date, oldest first.
+    pub(super) fn with_reference(&self, reference: Option<&str>) -> Vec<&Booking> {
+        let events = reference.and_then(|reference| self.by_reference.get(reference));
+        events.into_iter().flatten().map(|event| &self.bookings[event]).collect()
+    }
+
+    /// Returns the bookings of an amount that are not reversed and have no imported reference.
+    pub(super) fn with_amount(&self, fen: i64) -> impl Iterator<Item = &Booking> {
+        let events = self.by_amount.get(&fen).into_iter().flatten();
+        events.map(|event| &self.bookings[event]).filter(|booking| !booking.is_reversed)
+    }
+
+    /// Returns whether a payout explains a debit. Each payout explains only one debit.
+    pub(super) fn take_payout(&mut self, fen: i64, date: Date) -> bool {
+        let Some(events) = self.by_amount.get_mut(&fen) else { return false };
+        let fits = |payout: &Booking| !payout.is_reversed && payout.payout_days().contains(&date);
+        let index = events.iter().position(|event| fits(&self.bookings[event]));
+        index.map(|index| events.remove(index)).is_some()
+    }
+}
+
+/// Returns the payment that an event booked, or `None` if no money entered or left the market.
+fn booking(event: &Event, bank: u32) -> Result<Option<Booking>> {
+    let fen = -posted(event, CashPot::Deposited, bank)? - posted(event, CashPot::Withdrawn, bank)?;
+    let account = event.postings.iter().find_map(|posting| match &posting.line {
+        Some(Line::Cash(cash)) => Some(cash.account_id),
+        _ => None,
+    });
+    let (date, event) = (day(event.ledger_time_ms)?, event.event);
+    let booking =
+        Booking { event, date, fen, account, reference: None, bank_date: None, is_reversed: false };
+    Ok((fen != 0).then_some(booking))
+}
+
+/// The sum that an event posted to one of a bank's control accounts.
+fn posted(event: &Event, account: CashPot, bank: u32) -> Result<i64> {
+    let mut fen = 0;
+    for posting in &event.postings {
+        if let Some(Line::CashPot(line)) = &posting.line
+            && (line.pot(), line.bank_id) == (account, bank)
+        {
+            fen += parse_signed_fen(&line.amount_yuan)?;
+        }
+    }
+    Ok(fen)
+}
+
+pub(super) fn parse_date(text: &str) -> Result<Date> {
+    Ok(Date::parse(text, format_description!("[year]-[month]-[day]"))?)
+}
+
+/// Returns the day in Beijing of a ledger time.
+pub(super) fn day(time_ms: i64) -> Result<Date> {
+    let moment = OffsetDateTime::from_unix_timestamp(time_ms / 1_000);
+    Ok(moment.map_err(|error| ClientError::Protocol(error.to_string()))?.to_offset(BEIJING).date())
+}
