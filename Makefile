@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -104,6 +104,9 @@ chaos: build ## Tests simulated and real clusters under faults, and writes targe
 	@$(BIN)/simulate --seeds=$(or $(SEEDS),200)
 	@$(BIN)/nemesis --minutes=$(or $(MINUTES),5)
 
+outside-world: build ## Settles days with mistakes among banks and an exchange that keep their own books (DAYS=1000 SEED=1)
+	@export WORLD_DAYS=$(or $(DAYS),1000) WORLD_SEED=$(or $(SEED),1) && $(CARGO) test --locked --release --workspace --test market -- --nocapture outside_world::the_banks_books
+
 soak: build ## Checks that an hour of writes on a noisy disk causes no election (MINUTES=60)
 	@export MINUTES=$(or $(MINUTES),60) && $(CARGO) test --locked --release --workspace --test operation -- --ignored --nocapture noisy_disk
 
@@ -135,7 +138,7 @@ nightly: ## Runs the checks that take hours: fuzzing, planted bugs, many seeds, 
 	@$(MAKE) --no-print-directory fuzz SECONDS_EACH=600
 	@$(MAKE) --no-print-directory planted planted-controls planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
-	@$(MAKE) --no-print-directory soak
+	@$(MAKE) --no-print-directory outside-world soak
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
 	@$(MAKE) --no-print-directory test-released-changes test-installation
 	@$(MAKE) --no-print-directory bench-guard bench dist test-desktop test-install

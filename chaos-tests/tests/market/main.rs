@@ -17,6 +17,7 @@ mod guides;
 mod inclusive;
 mod numbered;
 mod offsets;
+mod outside_world;
 mod pledges;
 mod pre_trade;
 mod publication;
