@@ -227,3 +227,46 @@ fn an_authority_proposes_its_sale_itself_and_what_it_lacks_comes_from_registered
     assert_eq!(it.world.ledger.statement(today(), OWN).unwrap().sold, Fen(600_000));
     it.check_history();
 }
+
+/// Hubei's second auction of 250 t, on the next day.
+fn next_of_hubei() -> Command {
+    of_hubei(|notice| notice.date = date("2021-12-17"))
+}
+
+fn set_aside(it: &Checked) -> i64 {
+    holding(&it.world, OWN, cea()).trading.0
+}
+
+#[test]
+fn each_auction_of_a_province_has_its_own_allowances_since_version_16() {
+    let tonnes = versions_15_and_16(market).map(|it| {
+        let it = it.after([of_hubei(|_| {}), next_of_hubei()]);
+        let replacement = of_hubei(|notice| notice.quantity = Quantity(260));
+        [set_aside(&it), set_aside(&it.after([replacement]))]
+    });
+    assert_eq!(tonnes, [[250, 260], [500, 510]]);
+}
+
+#[test]
+fn an_auction_keeps_its_unsettled_allowances_until_its_day_is_delivered() {
+    let bid = |number| Trade { seller: OWN, ..bid(number) };
+    for (state, expected) in
+        [(DayState::Open, 400), (DayState::Confirmed, 400), (DayState::Delivered, 250)]
+    {
+        let it =
+            Checked::new(market()).after([of_hubei(|_| {}), open_day(today()), settle(bid(1))]);
+        let it = it.streamed(&[bid(2)]).until(state).after([next_of_hubei()]);
+        assert_eq!(set_aside(&it), expected, "{state:?}");
+    }
+}
+
+#[test]
+fn an_auction_keeps_its_allowances_while_a_trade_is_held() {
+    let unpaid = Trade { seller: OWN, buyer: POOR, ..bid(1) };
+    let it = Checked::new(market()).after([of_hubei(|_| {})]).day(
+        "2021-12-16",
+        &[unpaid],
+        DayState::Delivered,
+    );
+    assert_eq!(set_aside(&it.after([next_of_hubei()])), 500);
+}

@@ -86,7 +86,7 @@ fn fixed() -> World {
     cut_off().after([fix(&[of_seller()])])
 }
 
-fn applied() -> World {
+pub(crate) fn applied() -> World {
     fixed().after([apply(SELLER, 30_000)])
 }
 

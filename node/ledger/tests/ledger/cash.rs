@@ -341,6 +341,16 @@ fn a_report_stands_next_to_what_the_bank_must_hold() {
 
 #[test]
 fn payment_instructions_net_every_account_at_the_bank() {
+    let (seller, buyer) = ((SELLER, 430_600), (BUYER, -861_200));
+    assert_instructions(15, &[seller, buyer, (POOR, -430_600)], GOLDEN_PAYMENTS);
+    // Since version 16, the reserve pays for the covered trade instead of its buyer.
+    let reserve = (AccountId(0), -430_600);
+    assert_instructions(16, &[reserve, seller, buyer, (POOR, 0)], GOLDEN_PAYMENTS_OF_RESERVE);
+}
+
+/// Checks a day's instructions before and after the reserve has covered its held trade.
+fn assert_instructions(rules: u32, after_cover: &[(AccountId, i64)], sha256: &str) {
+    let _rules = pin_rules(rules);
     let mut world = World::with_trades(
         &[
             trade(1),
@@ -364,16 +374,15 @@ fn payment_instructions_net_every_account_at_the_bank() {
         (found.net(), found.interbank, found.held_trades),
         (Fen(-430_600), Fen(-430_600), 1)
     );
-    // A covered trade is paid like any other.
     world.ok(fund(ICBC, PRICE));
     world.ok(cover(1 + 1));
     let found = asked(&world, ICBC).unwrap();
-    assert_eq!(found.lines, lines(&[(SELLER, 430_600), (BUYER, -861_200), (POOR, -430_600)]));
+    assert_eq!(found.lines, lines(after_cover));
     assert_eq!((found.interbank, found.held_trades), (found.net(), 0));
     let other = asked(&world, ABC).unwrap();
     assert_eq!(other.lines, lines(&[(SELLER, 861_200)]));
     assert_eq!(other.net().0 + found.net().0, 0, "banks pay each other");
-    assert_eq!(hex(&found.sha256), GOLDEN_PAYMENTS);
+    assert_eq!(hex(&found.sha256), sha256);
 
     let refused = |world: &World, bank| asked(world, bank).unwrap_err().reason;
     assert_eq!(refused(&world, NO_BANK), Reason::UnknownBank);
@@ -461,6 +470,8 @@ fn receipts_are_golden() {
 }
 
 const GOLDEN_PAYMENTS: &str = "aac56b234239feecaab460c8fbd57f0345dc35eafc550b7decdc072f3ce69a2a";
+const GOLDEN_PAYMENTS_OF_RESERVE: &str =
+    "d39028eb9215590000192055d9728464ce7ca0c3d7fc5bf18dad6f052934f536";
 const GOLDEN_EVENTS: [&str; 13] = [
     "3c010203026601e70703026602e807",
     "3c020203026601d70403026602d804",

@@ -192,6 +192,7 @@ fn example_6_5_shortfall_and_the_average_of_the_month_before_give_the_fine() {
     let fines_yuan = [5, 10].map(|times| times * line.shortfall().0 * average / 100);
     assert_eq!(fines_yuan, [311_800, 623_600]);
 
+    let world = world.day("2026-12-31", &[], DayState::Final);
     let status = world.ledger.obligation_status(&line, date("2027-01-01"));
     assert_eq!(status, ObligationStatus::InArrears);
     world.on("2027-01-01").after([apply(POOR, 2025, later_vintage(), 1_000)]);

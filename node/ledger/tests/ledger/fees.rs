@@ -15,7 +15,7 @@ pub(crate) fn pay_out(bank: BankId, from_reserve: bool, fen: i64) -> Command {
     Command::PayOut { bank, from_reserve, amount: Fen(fen), document: "budget".to_owned() }
 }
 
-fn charged(it: &mut Checked, command: Command) -> i64 {
+pub(crate) fn charged(it: &mut Checked, command: Command) -> i64 {
     let MarketReceipt::FeesCharged { fee, .. } = of_market(it.play(command)) else {
         panic!("no fee")
     };

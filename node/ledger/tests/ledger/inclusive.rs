@@ -27,7 +27,7 @@ fn owner(number: u32) -> OwnerId {
     OwnerId(bytes)
 }
 
-fn open(platform: &str, numbers: &[u32]) -> Command {
+pub(crate) fn open(platform: &str, numbers: &[u32]) -> Command {
     let (platform, owners) = (platform.to_owned(), numbers.iter().copied().map(owner).collect());
     Command::Inclusive(InclusiveCommand::OpenAccounts { platform, owners })
 }

@@ -293,3 +293,19 @@ fn a_reference_that_is_only_written_differently_is_not_received_twice_from_versi
     assert_eq!(world.refused(again()).reason, Reason::OffsetConflict);
     world.ok(receive(item()));
 }
+
+#[test]
+fn the_last_refused_cancellation_is_the_latest_by_the_time_of_its_answer() {
+    let approved = (1..=3).flat_map(|surrender| [offset(10), approve(hubei(), surrender)]);
+    // Instructions 1 to 3 cancel, and instruction 4 releases.
+    let mut world = received().after(approved).after([release(SELLER, 5)]);
+    let refuse = |instruction| answer(instruction, true, "seized");
+    for (answer, expected) in
+        [(done(3), None), (refuse(2), Some(2)), (refuse(1), Some(1)), (refuse(4), Some(1))]
+    {
+        world = world.later(1).after([answer]);
+        for ledger in [&reloaded(&mut world), &world.ledger] {
+            assert_eq!(ledger.last_refused_cancellation().map(|it| it.number), expected);
+        }
+    }
+}

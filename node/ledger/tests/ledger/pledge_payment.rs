@@ -1,7 +1,9 @@
 //! A default ends without a sale: the pledgor pays the claim, or the pledge is released.
 
 use registry_ledger::journal::{EventKind, PledgeEvent};
-use registry_ledger::{Command, Fen, PledgeCommand, PledgeId, PledgeState, Quantity, Reason};
+use registry_ledger::{
+    Command, DayState, Fen, PledgeCommand, PledgeId, PledgeState, Quantity, Reason,
+};
 
 use crate::fixture::*;
 use crate::freeze::{freeze_account, freeze_pledge};
@@ -157,12 +159,30 @@ fn the_bank_or_a_court_releases_what_is_left_of_an_enforced_pledge() {
 
 #[test]
 fn a_part_of_an_enforced_pledge_is_released_while_the_rest_covers_the_loan() {
-    let mut world = firms();
-    let (pledge, document) = (PledgeId(2), "judgment 12".to_owned());
-    world.ok(command(PledgeCommand::Enforce { pledge, version: 4, document }));
-    let part = |tonnes| {
-        command(PledgeCommand::Release { pledge, version: 5, quantity: Some(Quantity(tonnes)) })
-    };
-    assert_eq!(world.refused_as(PLEDGEE, part(72)).reason, Reason::CoverBelowContract);
-    assert_eq!(done(&mut world, PLEDGEE, part(71)).0, PledgeState::Enforcing);
+    for (rules, most) in [(15, 71), (16, 24)] {
+        let mut world = built_under(rules, firms);
+        let (pledge, document) = (PledgeId(2), "judgment 12".to_owned());
+        world.ok(command(PledgeCommand::Enforce { pledge, version: 4, document }));
+        let part = |tonnes| {
+            command(PledgeCommand::Release { pledge, version: 5, quantity: Some(Quantity(tonnes)) })
+        };
+        assert_eq!(world.refused_as(PLEDGEE, part(most + 1)).reason, Reason::CoverBelowContract);
+        assert_eq!(done(&mut world, PLEDGEE, part(most)).0, PledgeState::Enforcing);
+    }
+}
+
+#[test]
+fn a_partial_release_after_a_default_leaves_cover_for_the_unpaid_claim() {
+    // One tonne covers 21.53 yuan. The principal of 20,000 yuan needs 929 t, a claim of 20,999.99
+    // yuan needs 976 t, and a claim of 10,000 yuan needs 465 t.
+    for (rules, paid, needed) in
+        [(15, 1, 929), (16, 1, 976), (15, 1_100_000, 929), (16, 1_100_000, 465)]
+    {
+        let mut world =
+            built_under(rules, defaulted).day("2022-10-12", &[trade(1)], DayState::Final);
+        done(&mut world, PLEDGOR, pay(1, 4, paid));
+        let refused = world.refused_as(PLEDGEE, release(5, Some(1_001 - needed)));
+        assert_eq!(refused.reason, Reason::CoverBelowContract);
+        done(&mut world, PLEDGEE, release(5, Some(1_000 - needed)));
+    }
 }

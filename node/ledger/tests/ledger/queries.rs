@@ -76,6 +76,7 @@ fn claims_and_payments_are_the_same_in_parts() {
     for part in 1..5 {
         let parts = (0..day.trades).step_by(part);
         let sides = parts.flat_map(|after| world.ledger.payment_sides(day, after, part as u64));
+        let sides = sides.chain(world.ledger.posted_sides(today(), ICBC));
         assert_eq!(PaymentInstructions::of(day, sides.collect()), whole, "{part} at a time");
     }
     assert_eq!(whole.interbank, Fen(-3 * 430_600));

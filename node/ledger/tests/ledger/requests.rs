@@ -98,6 +98,7 @@ fn answers_are_forgotten_after_thirty_days_a_few_at_a_time() {
         }
     }
     assert!(steps > 1 && steps < remembered, "{steps} steps for {remembered} answers");
+    assert_eq!(world.ledger.answer_to("x/y", "old-19"), Ok(None));
     let free = ask(&mut world, "x/y", "old-19", 2, open_account(500));
     assert!(free.outcome.is_ok(), "the id is free again");
 }
@@ -149,4 +150,42 @@ fn single_trades_of_one_entry_are_applied_as_one_after_the_other() {
         assert_eq!(together.take_events(), apart.take_events());
     }
     together.check_invariants().unwrap();
+}
+
+#[test]
+fn a_caller_looks_up_only_its_own_answers() {
+    let mut world = World::market();
+    let applied = ask(&mut world, OFFICER, "a", 1, open_account(9));
+    let rejected = ask(&mut world, CHECKER, "a", 1, open_account(9));
+    assert!(applied.outcome.is_ok() && rejected.outcome.is_err());
+    for ledger in [reloaded(&mut world), world.ledger] {
+        assert_eq!(ledger.answer_to(OFFICER, "a"), Ok(Some(applied.clone())));
+        assert_eq!(ledger.answer_to(CHECKER, "a"), Ok(Some(rejected.clone())));
+        assert_eq!(ledger.answer_to(EXCHANGE, "a"), Ok(None));
+        assert_eq!(ledger.answer_to(OFFICER, "b"), Ok(None));
+        assert_eq!(ledger.answer_to(OFFICER, "a b").unwrap_err().reason, Reason::BadCharacter);
+    }
+}
+
+#[test]
+fn each_single_trade_of_one_entry_has_its_own_answer_to_look_up() {
+    let World { mut ledger, now, .. } = World::open();
+    let callers = [(EXCHANGE, "a"), (EXCHANGE, "b"), ("exchange/other", "a")];
+    let requests = (1..).zip(callers).map(|(number, (actor, request_id))| TradeRequest {
+        actor,
+        request_id,
+        fingerprint: [1; 32],
+        date: today(),
+        trade: trade(number),
+    });
+    let entry = TradeRequests {
+        term: 1,
+        log_index: 100,
+        proposed_at: now,
+        salt: [9; 32],
+        requests: requests.collect(),
+    };
+    let answers = ledger.apply_trade_requests(&entry);
+    ledger.seal();
+    assert_eq!(answers, callers.map(|(actor, id)| ledger.answer_to(actor, id).unwrap().unwrap()));
 }

@@ -13,6 +13,7 @@ use registry_ledger::{
 
 use crate::compliance::{self, correct, record};
 use crate::consents::consent;
+use crate::controls::reverse_trade;
 use crate::fixture::*;
 use crate::inclusive::{self, burn, redeem};
 use crate::lists::check_lists;
@@ -313,4 +314,44 @@ fn entries_in_the_file_of_a_replaced_ledger_are_not_evicted() {
     let mut replacement = load(&world.ledger, &full);
     replacement.evict_ended(written);
     assert_eq!(replacement.records(), world.ledger.records());
+}
+
+#[test]
+fn a_reversed_sale_reopens_its_pledge_at_every_stage_of_the_eviction() {
+    let sold = |world: World| {
+        let world = world.after([pledge::sell(pledge::sale(1, 488))]).until(DayState::Final);
+        world.after([object_on("2022-10-12", SELLER)])
+    };
+    let reversal = reverse_trade("2022-10-12", 1);
+    let mut expected = sold(pledge::enforcing()).after([reversal.clone()]);
+    for stage in ["ended", "written", "evicted"] {
+        let mut world = pledge::enforcing();
+        world.ledger = load(&world.ledger, &Arc::default());
+        let mut world = sold(world);
+        let written = (stage == "written").then(|| world.ledger.take_ended().unwrap().write());
+        if stage == "evicted" {
+            evict(&mut world.ledger);
+            assert_eq!(world.ledger.entries_in_memory(), 0);
+        }
+        world.ok(reversal.clone());
+        if let Some(written) = written {
+            world.ledger.evict_ended(written);
+        }
+        evict(&mut world.ledger);
+        assert_eq!(
+            (world.ledger.entries_in_memory(), open_entries(&world.ledger)),
+            (1, 1),
+            "{stage}"
+        );
+        assert_eq!(world.state_digest(), expected.state_digest(), "{stage}");
+        check_lists(&world.ledger);
+
+        pledge::done(&mut world, PLEDGEE, pledge::release(7, None));
+        evict(&mut world.ledger);
+        assert_eq!(
+            (world.ledger.entries_in_memory(), pledge::pledge(&world).version),
+            (0, 8),
+            "{stage}"
+        );
+    }
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use registry_ledger::{
     AccountId, Command, ComplianceCommand, ControlsCommand, FreezeCommand, FreezeTarget,
-    HolderCommand, PledgeCommand, RepoCommand, Restricted,
+    HolderCommand, PledgeCommand, RepoCommand, Restricted, TradeNumber,
 };
 
 use self::Purpose::{
@@ -132,9 +132,9 @@ pub(super) struct Claims {
     freezes_imposed: u64,
     units: BTreeSet<AccountId>,
     cash: BTreeSet<AccountId>,
-    paid_by_reserve: BTreeMap<AccountId, i64>,
+    paid_by_reserve: BTreeMap<AccountId, BTreeMap<TradeNumber, i64>>,
     /// The fen that each seller received for allowances that the reserve lent.
-    proceeds_of_loans: BTreeMap<AccountId, i64>,
+    proceeds_of_loans: BTreeMap<AccountId, BTreeMap<TradeNumber, i64>>,
 }
 
 impl Claims {
@@ -186,7 +186,8 @@ impl Claims {
         claims.into_iter().filter(|(_, is_touched)| *is_touched).map(|(claim, _)| claim).collect()
     }
 
-    /// Allowances that the reserve paid for stay until the debt is repaid or the reserve takes them.
+    /// Allowances that the reserve paid for stay until the debt is repaid, the reserve takes them,
+    /// or their trade is reversed.
     fn check_security(&mut self, account: AccountId, step: &Step) -> Result<(), String> {
         let (before, after) = (step.before.of(account), step.after.of(account));
         let paid_for = self.paid_by_reserve.entry(account).or_default();
@@ -196,17 +197,21 @@ impl Claims {
         );
         let kept = after.tonnes() - after.collateral - after.holding.pending_out.0;
         if after.money_owed_to_reserve > before.money_owed_to_reserve {
-            *paid_for += step.tonnes_gained(account);
+            paid_for.insert(step.covered_trade(), step.tonnes_gained(account));
         } else if after.money_owed_to_reserve == 0 || is_taken {
-            *paid_for = 0;
+            paid_for.clear();
+        } else if let Some(trade) = step.reversed_trade() {
+            paid_for.remove(&trade);
         }
-        if kept >= *paid_for {
+        let paid_for: i64 = paid_for.values().sum();
+        if kept >= paid_for {
             return Ok(());
         }
         Err(format!("{account:?} has {kept} t of the {paid_for} t that the reserve paid for"))
     }
 
-    /// The proceeds of lent allowances stay until the debt is repaid or the reserve takes them.
+    /// The proceeds of lent allowances stay until the debt is repaid, the reserve takes them,
+    /// or their trade is reversed.
     fn check_proceeds(&mut self, account: AccountId, step: &Step) -> Result<(), String> {
         let (before, after) = (step.before.of(account), step.after.of(account));
         let proceeds = self.proceeds_of_loans.entry(account).or_default();
@@ -218,11 +223,14 @@ impl Claims {
         if lent > 0 {
             // A step settles one trade, so these differences give its price.
             let sold = before.tonnes_for_trades - after.tonnes_for_trades;
-            *proceeds += (after.money() - before.money()) / sold * lent;
+            proceeds.insert(step.covered_trade(), (after.money() - before.money()) / sold * lent);
         } else if after.tonnes_owed_to_reserve == 0 || is_taken {
-            *proceeds = 0;
+            proceeds.clear();
+        } else if let Some(trade) = step.reversed_trade() {
+            proceeds.remove(&trade);
         }
-        if after.money() >= *proceeds {
+        let proceeds: i64 = proceeds.values().sum();
+        if after.money() >= proceeds {
             return Ok(());
         }
         Err(format!(

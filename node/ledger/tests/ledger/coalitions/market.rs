@@ -291,6 +291,8 @@ impl Market {
         self.products.check(step).map_err(violated("products"))?;
         if !is_decision {
             self.values.check(self.coalition, step, inflow).map_err(violated("value"))?;
+        } else if step.reversed_trade().is_some() {
+            self.values.count_reversal(step);
         }
         self.check_punctuality().map_err(violated("punctuality"))
     }

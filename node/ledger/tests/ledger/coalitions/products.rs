@@ -72,6 +72,13 @@ impl Products {
                 require(paid == creditors, "the proceeds did not go to the holder of the claim")?;
                 require(to_insurer <= -more_claims, "the insurer recovered more than it paid")
             }
+            _ if step.reversed_trade().is_some() && more_claims > 0 => {
+                let share = before.recovered - after.recovered;
+                require(
+                    (1..=more_claims).contains(&share) && [to_banks, to_insurer] == [0, -share],
+                    "the insurer's claim was revived without the refund of its share",
+                )
+            }
             _ => require(more_claims == 0, "the insurer's claims changed"),
         }
     }

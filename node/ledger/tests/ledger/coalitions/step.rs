@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, Asset, BankId, Command, ControlsCommand, HolderCommand, Holding, Ledger, LockState,
-    PledgeFilter, PledgeId, PledgeState, TradeStatus,
+    PledgeFilter, PledgeId, PledgeState, TradeNumber, TradeStatus,
 };
 
 use super::market::{ACCOUNTS, BANKS, INSURER, YEAR};
@@ -152,6 +152,23 @@ pub(super) struct Step<'a> {
 }
 
 impl Step<'_> {
+    /// Returns the trade for which the reserve lent in this step. A run never reuses a trade
+    /// number.
+    pub(super) fn covered_trade(&self) -> TradeNumber {
+        match self.command {
+            Command::FailHeld { numbers, .. } if numbers.len() == 1 => numbers[0],
+            Command::UseReserve { number, .. } => *number,
+            other => panic!("{other:?} increased a debt to the reserve"),
+        }
+    }
+
+    pub(super) fn reversed_trade(&self) -> Option<TradeNumber> {
+        match *self.command {
+            Command::Controls(ControlsCommand::ReverseTrade { number, .. }) => Some(number),
+            _ => None,
+        }
+    }
+
     pub(super) fn tonnes_gained(&self, account: AccountId) -> i64 {
         self.after.of(account).tonnes() - self.before.of(account).tonnes()
     }

@@ -49,6 +49,15 @@ impl Values {
         }
     }
 
+    /// Counts the loans that the reversal of a trade has repaid, and the claim that it has revived.
+    pub(super) fn count_reversal(&mut self, step: &Step) {
+        self.money_lent -= step.after.reserve - step.before.reserve;
+        self.tonnes_lent -= step.tonnes_gained(RESERVE);
+        if step.tonnes_gained(BORROWER) > 0 {
+            self.due_from_borrower += step.before.recovered - step.after.recovered;
+        }
+    }
+
     /// `inflow` is the money that banks confirmed in this step.
     pub(super) fn check(
         &mut self,

@@ -62,11 +62,10 @@ fn a_late_delivery_before_the_deadline_excuses_nothing() {
     let world =
         market().after([record(BUYER, 2020, 100)]).day("2021-12-30", &[trade(1)], DayState::Closed);
     for (day, expected) in [("2021-12-31", InArrears), ("2022-01-01", Open)] {
-        assert_eq!(
-            obligation_status(&delivered_on(day, world.clone()), BUYER, "2022-01-02"),
-            expected,
-            "{day}"
-        );
+        let it = delivered_on(day, world.clone())
+            .after([open_day(date("2021-12-31"))])
+            .until(DayState::Final);
+        assert_eq!(obligation_status(&it, BUYER, "2022-01-02"), expected, "{day}");
     }
 }
 
@@ -175,5 +174,23 @@ fn an_entrusted_surrender_after_the_deadline_is_punctual_but_the_firms_own_part_
             obligation_status(&it.on("2022-01-10").after(commands.clone()), SELLER, "2022-01-10")
         });
         assert_eq!(statuses, [MetLate, expected]);
+    }
+}
+
+#[test]
+fn nobody_is_late_while_a_trading_day_up_to_the_deadline_awaits_its_opening() {
+    let cases = [
+        ("2021-12-30", "2022-01-30", Open),
+        ("2021-12-30", "2022-01-31", InArrears),
+        // The first trading day after this Friday is 27 December.
+        ("2021-12-24", "2022-01-26", Open),
+        ("2021-12-24", "2022-01-27", InArrears),
+        ("2021-12-31", "2022-01-01", InArrears),
+    ];
+    for (latest, on, expected) in cases {
+        let settled =
+            || market().after([record(BUYER, 2020, 100)]).day(latest, &[], DayState::Final);
+        let statuses = versions_15_and_16(settled).map(|it| obligation_status(&it, BUYER, on));
+        assert_eq!(statuses, [InArrears, expected], "{latest}, {on}");
     }
 }

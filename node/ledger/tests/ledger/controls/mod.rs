@@ -1,4 +1,4 @@
-//! The financial controls of versions 12 and 13 of the rules. A stricter procedure is tested under
+//! The financial controls since version 12 of the rules. A stricter procedure is tested under
 //! `basic` and `strict` side by side, and a correction under its version and the previous one.
 //!
 //! Commands run through [`Checked`]. It asserts after each command that a rejection changed
@@ -12,13 +12,16 @@ mod cover;
 mod days;
 mod debtors;
 mod delays;
+mod delivered_price;
 mod documents;
 mod excess;
+mod extra;
 mod freeze_expiry;
 mod frozen_money;
 mod golden;
 mod golden_courts_and_claims;
 mod immediate_trades;
+mod instructions;
 mod locked_proceeds;
 mod overlapping_grace;
 mod parameter_checks;
@@ -146,7 +149,12 @@ fn set_for_year(name: Name, of: u32, value: &str) -> Command {
 }
 
 pub(crate) fn reverse(event: u64, original: Reversible) -> Command {
-    Command::Controls(ControlsCommand::Reverse { event, original, document: document() })
+    Command::Controls(ControlsCommand::Reverse {
+        event,
+        original,
+        details: Box::default(),
+        document: document(),
+    })
 }
 
 fn reverse_deposit(event: u64, account: AccountId, fen: i64) -> Command {

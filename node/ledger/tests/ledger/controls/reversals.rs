@@ -1,9 +1,18 @@
-//! Two officers reverse a wrong deposit, fee or issuance.
+//! Two officers reverse a wrong deposit, fee or issuance. The submodules test the other bookings,
+//! and the debts, pledges and fees that a reversal restores.
 
-use registry_ledger::{Command, DayState, Fen, Quantity, Reason, Reversible};
+mod bookings;
+mod collateral;
+mod golden;
+mod loans;
+mod trading_fees;
 
-use super::{assert_rejected, next_event, reverse, reverse_deposit};
-use crate::cash::{fee, suspense};
+use registry_ledger::{
+    BookingDetails, Command, ControlsCommand, DayState, Fen, Quantity, Reason, Reversible,
+};
+
+use super::{assert_rejected, document, next_event, reverse, reverse_deposit};
+use crate::cash::{fee, reject};
 use crate::fees;
 use crate::fixture::*;
 
@@ -18,6 +27,17 @@ fn mistake(world: &mut World, command: Command) -> (u64, Option<Reversible>) {
 fn after_mistake(mut world: World, command: Command) -> (Checked, Command) {
     let (event, original) = mistake(&mut world, command);
     (Checked::new(world), reverse(event, original.unwrap()))
+}
+
+/// Applies a booking. Returns its reversal, with the details that a node adds since version 16.
+fn book(it: &mut Checked, booking: Command) -> Command {
+    let events = it.recorded(booking);
+    Command::Controls(ControlsCommand::Reverse {
+        event: events[0].ordinal,
+        original: Reversible::of(&events[0]).unwrap(),
+        details: Box::new(BookingDetails::of(&events)),
+        document: document(),
+    })
 }
 
 #[test]
@@ -91,8 +111,7 @@ fn an_issuance_is_reversed_only_from_registered_allowances_of_an_unfrozen_accoun
 fn other_events_and_events_that_do_not_exist_are_not_reversible() {
     let mut world = basic(market());
     let (event, _) = mistake(&mut world, deposit(POOR, 5));
-    let others =
-        [reverse_deposit(event, POOR, 5), suspense(ICBC, Fen(1)), withdraw(BUYER, ICBC, Fen(1))];
+    let others = [reverse_deposit(event, POOR, 5), withdraw(BUYER, ICBC, Fen(1)), reject(ICBC, 1)];
     for command in others {
         assert_eq!(mistake(&mut world, command).1, None);
     }

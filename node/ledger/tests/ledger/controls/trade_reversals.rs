@@ -9,7 +9,6 @@ use super::banks::difference;
 use super::repos::instructed;
 use super::{assert_needs_version_13, assert_rejected, document, next_event};
 use crate::carry_over::later_vintage;
-use crate::cash::fund;
 use crate::compliance::recall;
 use crate::default::overdue;
 use crate::fees;
@@ -24,7 +23,7 @@ pub(super) fn reversal() -> Command {
     reverse_trade("2021-12-16", 1)
 }
 
-fn objected_to(world: World, trades: &[Trade]) -> World {
+pub(super) fn objected_to(world: World, trades: &[Trade]) -> World {
     world.day("2021-12-16", trades, DayState::Final).after([object(BUYER), resolve(BUYER)])
 }
 
@@ -81,15 +80,19 @@ fn a_trade_is_reversed_after_its_day_was_evicted_to_disk() {
 
 #[test]
 fn a_refund_between_two_banks_is_instructed_on_the_next_settlement_day() {
-    let mut it = Checked::new(version_13(objected())).on("2021-12-17").after([reversal()]);
-    for (as_of, paid) in [("2021-12-16", TRADE_FEN), ("2021-12-17", 0)] {
-        assert_eq!(difference(&mut it, ICBC, as_of, MONEY.0 - paid), 0, "{as_of}");
-        assert_eq!(difference(&mut it, ABC, as_of, paid), 0, "{as_of}");
+    // Since version 16, the seller's bank holds the money until the refund is instructed.
+    for (it, still_paid) in versions_15_and_16(objected).into_iter().zip([0, TRADE_FEN]) {
+        let mut it = it.on("2021-12-17").after([reversal()]);
+        for (as_of, paid) in [("2021-12-16", TRADE_FEN), ("2021-12-17", still_paid)] {
+            assert_eq!(difference(&mut it, ICBC, as_of, MONEY.0 - paid), 0, "{as_of}");
+            assert_eq!(difference(&mut it, ABC, as_of, paid), 0, "{as_of}");
+        }
+        let mut it = it.day("2021-12-17", &[], DayState::Final);
+        assert_eq!(difference(&mut it, ABC, "2021-12-17", 0), 0);
+        let at = |bank| ["2021-12-16", "2021-12-17"].map(|day| instructed(&it, day, bank));
+        assert_eq!(at(ICBC), [[(2, -TRADE_FEN)], [(2, TRADE_FEN)]]);
+        assert_eq!(at(ABC), [[(1, TRADE_FEN)], [(1, -TRADE_FEN)]]);
     }
-    let it = it.day("2021-12-17", &[], DayState::Final);
-    let at = |bank| ["2021-12-16", "2021-12-17"].map(|day| instructed(&it, day, bank));
-    assert_eq!(at(ICBC), [[(2, -TRADE_FEN)], [(2, TRADE_FEN)]]);
-    assert_eq!(at(ABC), [[(1, TRADE_FEN)], [(1, -TRADE_FEN)]]);
 }
 
 #[test]
@@ -176,13 +179,4 @@ fn a_reversal_leaves_what_accepted_trades_need() {
         assert_eq!(it.refused(reversal()).reason, Reason::OwedForTrades);
         it.after(spare).after([reversal()]);
     }
-}
-
-#[test]
-fn the_buyer_of_a_covered_trade_gets_the_refund_and_still_owes_the_reserve() {
-    let world = overdue([fund(ICBC, Fen(TRADE_FEN))], &[purchase(1)]).after([fail(&[1])]);
-    let mut it =
-        Checked::new(version_13(world)).until(DayState::Final).after([object(POOR), reversal()]);
-    assert_eq!(available(&it.world, POOR), TRADE_FEN);
-    assert_eq!(it.refused(withdraw(POOR, ICBC, Fen(1))).reason, Reason::ReserveOwed);
 }

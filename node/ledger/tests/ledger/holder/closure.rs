@@ -62,21 +62,51 @@ fn each_obstacle_keeps_an_account_open_until_it_is_gone() {
             cash::confirm(ICBC, 1),
         ),
         ("freeze", vec![impose(FreezeTarget::Account { account: EMPTY })], crate::freeze::lift(1)),
-        ("still waits", vec![ask_help(POOR, EMPTY)], no_help.clone()),
         (
             "still waits",
             vec![record(EMPTY, 2020, 100), ask_help(EMPTY, SELLER), correct(3, 0)],
             no_help,
         ),
         ("allowances for 2020", vec![record(EMPTY, 2020, 1)], correct(3, 0)),
-        ("repo", vec![repo_offer(EMPTY, BUYER)], no_repo.clone()),
-        ("repo", vec![repo_offer(BUYER, EMPTY)], no_repo),
+        ("repo", vec![repo_offer(EMPTY, BUYER)], no_repo),
     ];
     for (obstacle, before, ends_it) in rows {
         let mut world = after(before);
         assert_in_use(&mut restarted(&mut world), EMPTY, obstacle);
         world.ok(ends_it);
         assert_closes(&mut world, EMPTY);
+    }
+}
+
+#[test]
+fn an_offer_or_a_request_of_another_firm_keeps_an_account_open_only_before_version_16() {
+    let (party, reason) = (EMPTY, "no".to_owned());
+    let no_help =
+        Command::Compliance(ComplianceCommand::DeclineHelp { party, surrender: 2, reason });
+    let rows = [
+        ("still waits", ask_help(POOR, EMPTY), no_help),
+        ("repo", repo_offer(BUYER, EMPTY), repo::decline(2, EMPTY, "no")),
+    ];
+    for (obstacle, sent, refusal) in rows {
+        let [mut old, mut new] = before_and_under(16, built_under(15, || after([sent])));
+        assert_in_use(&mut restarted(&mut old), EMPTY, obstacle);
+        assert_closes(&mut old.after([refusal]), EMPTY);
+        assert_closes(&mut new, EMPTY);
+    }
+}
+
+#[test]
+fn a_closure_declines_the_offers_and_then_the_requests_unless_it_is_rejected() {
+    let sent = [ask_help(POOR, EMPTY), repo_offer(BUYER, EMPTY), repo_offer(SELLER, EMPTY)];
+    let mut it = Checked::new(after(sent)).after([deposit(EMPTY, 1)]);
+    assert_eq!(it.refused(close(EMPTY, None)).reason, Reason::AccountInUse);
+    it.play(fee(EMPTY, ICBC, Fen(1)));
+    let events = it.recorded(close(EMPTY, None));
+    let reason = text("ACCOUNT_CLOSED");
+    assert_eq!(events.len(), 4);
+    // Repos 2 and 3 and then surrender 2, each with its parties.
+    for (event, start) in events.iter().zip(["84 02 02 06", "84 03 01 06", "68 02 03 06"]) {
+        assert_event_bytes(&event.to_bytes(), OFFICER, &format!("{start} {reason} 00"));
     }
 }
 

@@ -2,14 +2,15 @@
 
 use registry_ledger::journal::{EventKind, PledgeEvent};
 use registry_ledger::{
-    Command, Fen, FreezeTarget, PledgeCommand, PledgeId, PledgeState, Quantity, Reason, Trade,
+    Command, DayState, Fen, FreezeTarget, PledgeCommand, PledgeId, PledgeState, Quantity, Reason,
+    Trade,
 };
 
 use super::{
     ACTIVE, DEFAULTED, INSURER, assert_rejected, events_as, insured, pledge, remove_insurer,
     take_over, taken_over, waive,
 };
-use crate::controls::document;
+use crate::controls::{document, reverse_trade};
 use crate::fixture::*;
 use crate::holder::pay;
 use crate::pledge::CLAIM;
@@ -177,4 +178,38 @@ fn an_insurer_cannot_close_its_account_while_it_holds_a_claim() {
     let (pledge, document) = (DEFAULTED, document());
     world.ok(Command::Pledge(PledgeCommand::ReleaseByCourt { pledge, version: 4, document }));
     world.ok(close(FUND, None));
+}
+
+/// Sells 100 t of collateral in trade 1, to which the pledgor then objects.
+fn objected_sale(world: World) -> World {
+    let world = world.after([enforce(), sell(1, 100)]).until(DayState::Final);
+    world.after([object_on("2021-12-20", SELLER)])
+}
+
+#[test]
+fn the_insurer_returns_its_share_of_a_reversed_sale() {
+    let (world, reversal) = (objected_sale(taken_over()), reverse_trade("2021-12-20", 1));
+    let mut spent = world.clone().after([withdraw(FUND, ICBC, Fen(1))]);
+    assert_rejected(
+        &mut spent,
+        OFFICER,
+        reversal.clone(),
+        (Reason::InsufficientCash, "amount_yuan"),
+    );
+    let it = Checked::new(world).after([reversal]);
+    assert_eq!((available(&it.world, FUND), proceeds(&it.world)), (0, CLAIM));
+    let restored = pledge(&it.world, DEFAULTED);
+    assert_eq!((restored.quantity.0, restored.proceeds.0), (1_000, 0));
+}
+
+#[test]
+fn a_sale_is_final_once_the_insurer_has_paid_the_rest_of_the_claim() {
+    let mut world = objected_sale(insured());
+    ok_as(&mut world, INSURER, take_over(FUND, DEFAULTED, CLAIM - TRADE_FEN));
+    assert_rejected(
+        &mut world,
+        OFFICER,
+        reverse_trade("2021-12-20", 1),
+        (Reason::ClaimTakenOver, "trade_number"),
+    );
 }

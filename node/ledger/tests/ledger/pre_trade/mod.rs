@@ -3,7 +3,9 @@
 
 mod golden;
 mod large_snapshot;
+mod orders;
 mod outflows;
+mod proceeds;
 mod reference_exchange;
 mod reservations;
 mod subscriber;
@@ -24,7 +26,7 @@ fn open() -> World {
     version_14(market()).day("2021-12-16", &[], DayState::Open)
 }
 
-fn tonnes(quantity: i64) -> Asset {
+pub(crate) fn tonnes(quantity: i64) -> Asset {
     Asset::TradingAllowances(cea(), Quantity(quantity))
 }
 
@@ -32,7 +34,7 @@ fn fen(amount: i64) -> Asset {
     Asset::Money(ICBC, Fen(amount))
 }
 
-fn reserve(account: AccountId, asset: Asset) -> Command {
+pub(crate) fn reserve(account: AccountId, asset: Asset) -> Command {
     Command::PreTrade(PreTradeCommand::Reserve { date: today(), account, asset })
 }
 
@@ -40,7 +42,21 @@ fn release(scope: ReleaseScope) -> Command {
     Command::PreTrade(PreTradeCommand::Release { date: today(), scope })
 }
 
+fn reserve_order(account: AccountId, order: &str, asset: Asset) -> Command {
+    let (date, order) = (today(), order.to_owned());
+    Command::PreTrade(PreTradeCommand::ReserveOrder { date, account, order, asset })
+}
+
+fn release_order(account: AccountId, order: &str, part: Option<Asset>) -> Command {
+    let (date, order) = (today(), order.to_owned());
+    Command::PreTrade(PreTradeCommand::ReleaseOrder { date, account, order, part })
+}
+
 pub(crate) const ROWS: &[Row] = &[
+    (Reason::OrderExists, "order_id", || {
+        let world = at_least(16, open()).after([reserve_order(BUYER, "A", fen(1))]);
+        (world, reserve_order(BUYER, "A", fen(1)))
+    }),
     (Reason::RulesVersion, "rules_version", || {
         (built_under(13, World::open), reserve(SELLER, tonnes(1)))
     }),

@@ -1,4 +1,4 @@
-//! A reference exchange trades for 1,000 seeded days, once with reservations and once without.
+//! A reference exchange trades for 1,000 seeded days in each [`Mode`].
 //!
 //! The exchange checks every order against its copy of the pre-trade feed. Between an order and the
 //! delivery of its trade, firms withdraw money, pledge allowances and move them out of `trading`. On
@@ -27,6 +27,15 @@ const DAY: &str = "2021-12-17";
 /// Each firm starts with 700 tradable tonnes and 10,000 yuan.
 const FIRMS: [u32; 6] = [6, 7, 8, 9, 10, 11];
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    Unreserved,
+    Reserved,
+    /// Each reservation has an order id, and `sale-proceeds` is on. No court acts, because a frozen
+    /// buyer would also hold the purchases that its seller made with the proceeds.
+    OrdersAndProceeds,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Side {
     Sell,
@@ -35,6 +44,7 @@ enum Side {
 
 #[derive(Clone, Copy)]
 struct Order {
+    id: usize,
     account: AccountId,
     side: Side,
     tonnes: i64,
@@ -58,6 +68,8 @@ struct Totals {
     /// Held trades of a party whose assets a court had frozen.
     held_after_court_order: u64,
     held_otherwise: u64,
+    /// Firms whose purchases of a day cost more than their money before the delivery.
+    buyers_with_proceeds: u64,
     /// Withdrawals, pledges and moves that succeeded, and those that a reservation blocked.
     outflows: [(u64, u64); 3],
 }
@@ -66,7 +78,7 @@ struct TradingDay<'a> {
     world: World,
     random: Random,
     date: Date,
-    reserves: bool,
+    mode: Mode,
     is_replay: bool,
     copy: Subscriber,
     orders: Vec<Order>,
@@ -91,6 +103,10 @@ impl TradingDay<'_> {
         outcome
     }
 
+    fn reserves(&self) -> bool {
+        self.mode != Mode::Unreserved
+    }
+
     fn firm(&mut self) -> AccountId {
         AccountId(self.random.pick(&FIRMS))
     }
@@ -100,7 +116,7 @@ impl TradingDay<'_> {
     }
 
     /// Accepts an order if the exchange's copy of the feed, which may lag, permits it.
-    fn take_order(&mut self) {
+    fn take_order(&mut self, id: usize) {
         let (account, side) = (self.firm(), self.random.pick(&[Side::Sell, Side::Buy]));
         let figures = &self.copy.accounts[&account];
         let permitted = match side {
@@ -110,15 +126,20 @@ impl TradingDay<'_> {
             }
         };
         let committed = *self.committed.entry((account, side)).or_default();
-        let free = if self.reserves { permitted } else { permitted - committed };
+        let free = if self.reserves() { permitted } else { permitted - committed };
         let (lowest, highest) = self.copy.market.instruments[0].prices.listed.unwrap();
         let offset = self.random.below(600) as i64;
         let limit_price = if side == Side::Buy { highest.0 - offset } else { lowest.0 + offset };
-        let one_tonne = Order { account, side, tonnes: 1, limit_price };
+        let one_tonne = Order { id, account, side, tonnes: 1, limit_price };
         let order = Order { tonnes: self.part_of(free / one_tonne.size()), ..one_tonne };
         let (date, asset) = (self.date, order.asset(order.size()));
-        let reservation = Command::PreTrade(PreTradeCommand::Reserve { date, account, asset });
-        if order.size() <= free && (!self.reserves || self.send(EXCHANGE, reservation).is_ok()) {
+        let reservation = Command::PreTrade(match self.mode {
+            Mode::OrdersAndProceeds => {
+                PreTradeCommand::ReserveOrder { date, account, order: id.to_string(), asset }
+            }
+            _ => PreTradeCommand::Reserve { date, account, asset },
+        });
+        if order.size() <= free && (!self.reserves() || self.send(EXCHANGE, reservation).is_ok()) {
             self.committed.insert((account, side), committed + order.size());
             self.orders.push(order);
         }
@@ -127,10 +148,16 @@ impl TradingDay<'_> {
     /// Gives back a part of what an order needed.
     fn release(&mut self, order: Order, size: i64) {
         *self.committed.get_mut(&(order.account, order.side)).unwrap() -= size;
-        if self.reserves && size > 0 {
-            let (date, scope) = (self.date, ReleaseScope::Part(order.account, order.asset(size)));
-            self.send(EXCHANGE, Command::PreTrade(PreTradeCommand::Release { date, scope }))
-                .unwrap();
+        if self.reserves() && size > 0 {
+            let (date, account, asset) = (self.date, order.account, order.asset(size));
+            let release = match self.mode {
+                Mode::OrdersAndProceeds => {
+                    let (order, part) = (order.id.to_string(), Some(asset));
+                    PreTradeCommand::ReleaseOrder { date, account, order, part }
+                }
+                _ => PreTradeCommand::Release { date, scope: ReleaseScope::Part(account, asset) },
+            };
+            self.send(EXCHANGE, Command::PreTrade(release)).unwrap();
         }
     }
 
@@ -168,10 +195,15 @@ impl TradingDay<'_> {
             ..trade(self.trades_made)
         };
         let trade = traded_on(self.date, trade);
-        if self.random.percent(80) {
+        if self.random.percent(80) || self.relies_on_proceeds(trade.buyer) {
             return self.unsent.push(trade);
         }
         match self.send(EXCHANGE, Command::SettleTrade { date: self.date, trade }) {
+            // The registry does not know which orders a trade fills.
+            Ok(()) if self.mode == Mode::OrdersAndProceeds => {
+                self.release(sale, tonnes);
+                self.release(purchase, tonnes * trade.price.0);
+            }
             Ok(()) => {
                 *self.committed.get_mut(&(trade.seller, Side::Sell)).unwrap() -= tonnes;
                 *self.committed.get_mut(&(trade.buyer, Side::Buy)).unwrap() -=
@@ -179,9 +211,30 @@ impl TradingDay<'_> {
                 self.copy.catch_up(&mut self.world.ledger);
             }
             Err(reason) => {
-                assert!(!self.reserves || self.has_court_order(&trade), "{trade:?}: {reason:?}");
+                assert!(!self.reserves() || self.has_court_order(&trade), "{trade:?}: {reason:?}");
                 self.unsent.push(trade);
             }
+        }
+    }
+
+    /// Returns whether a buyer has reserved more than its money. Its purchases must then follow its
+    /// sales in a chunk, because the proceeds arrive only with the delivery.
+    fn relies_on_proceeds(&mut self, buyer: AccountId) -> bool {
+        if self.mode != Mode::OrdersAndProceeds {
+            return false;
+        }
+        self.copy.catch_up(&mut self.world.ledger);
+        self.copy.accounts[&buyer].money.iter().any(|it| it.reserved > it.available)
+    }
+
+    fn count_buyers_with_proceeds(&mut self) {
+        let mut records = self.world.ledger.trades_after(self.date, None, 0, usize::MAX).unwrap();
+        records.retain(|it| !it.immediate);
+        for firm in FIRMS.map(AccountId) {
+            let purchases = records.iter().filter(|it| it.trade.buyer == firm);
+            let cost: i64 = purchases.map(|it| it.trade.amount().unwrap().0).sum();
+            self.totals.buyers_with_proceeds +=
+                u64::from(cost > cash_balance(&self.world, firm, ICBC).available.0);
         }
     }
 
@@ -243,8 +296,10 @@ impl TradingDay<'_> {
         self.copy.catch_up(&mut self.world.ledger);
         for step in 0..STEPS_PER_DAY {
             match self.random.below(20) {
-                _ if step == court_step => self.court_acts(),
-                0..7 => self.take_order(),
+                _ if step == court_step && self.mode != Mode::OrdersAndProceeds => {
+                    self.court_acts()
+                }
+                0..7 => self.take_order(step),
                 7..11 => self.match_orders(),
                 11 => self.cancel_order(),
                 12 => self.send_trades(),
@@ -265,6 +320,9 @@ impl TradingDay<'_> {
             self.world = self.world.until(state);
             self.firm_acts();
         }
+        if self.mode == Mode::OrdersAndProceeds {
+            self.count_buyers_with_proceeds();
+        }
         let (date, mut from_sequence) = (self.date, 1);
         while self.world.ledger.last_day().unwrap().state == DayState::Confirmed {
             let step = Command::DeliverTrades { date, from_sequence, max_trades: 3 };
@@ -278,7 +336,7 @@ impl TradingDay<'_> {
                 if self.has_court_order(&record.trade) {
                     self.totals.held_after_court_order += 1;
                 } else {
-                    assert!(!self.reserves, "held without a court order: {record:?}");
+                    assert!(!self.reserves(), "held without a court order: {record:?}");
                     self.totals.held_otherwise += 1;
                 }
             }
@@ -301,13 +359,12 @@ impl Drop for ReplayHint {
 }
 
 /// Runs every day. Returns the totals, or `None` if only one day was replayed.
-fn run(reserves: bool, test: &'static str) -> Option<Totals> {
-    static OPENED: CachedWorld = CachedWorld::new(|| {
-        let world = version_14(market()).after([set(ParameterName::TradingFee, "0.05")]);
-        let world = world.day("2021-12-16", &[trade(1)], DayState::Final).on(DAY);
-        world.after([load(FIRMS.map(books).to_vec()), open_day(date(DAY))])
-    });
-    let mut opened = OPENED.get();
+fn run(mode: Mode, test: &'static str) -> Option<Totals> {
+    let world = version_14(market()).after([set(ParameterName::TradingFee, "0.05")]);
+    let world = world
+        .after((mode == Mode::OrdersAndProceeds).then(|| set(ParameterName::SaleProceeds, "on")));
+    let world = world.day("2021-12-16", &[trade(1)], DayState::Final).on(DAY);
+    let mut opened = world.after([load(FIRMS.map(books).to_vec()), open_day(date(DAY))]);
     opened.ledger.take_events();
     let replayed = std::env::var("EXCHANGE_SEED").ok().map(|seed| seed.parse::<u64>().unwrap());
     let mut totals = Totals::default();
@@ -317,7 +374,7 @@ fn run(reserves: bool, test: &'static str) -> Option<Totals> {
             world: opened.clone(),
             random: Random(seed),
             date: date(DAY),
-            reserves,
+            mode,
             is_replay: replayed.is_some(),
             copy: Subscriber::new(4),
             orders: Vec::new(),
@@ -336,7 +393,7 @@ fn run(reserves: bool, test: &'static str) -> Option<Totals> {
 
 #[test]
 fn with_reservations_only_a_court_order_holds_a_trade() {
-    let Some(totals) = run(true, "with_reservations_only") else { return };
+    let Some(totals) = run(Mode::Reserved, "with_reservations_only") else { return };
     assert!(totals.trades > 5 * DAYS && totals.held_after_court_order > 0, "{totals:?}");
     for (succeeded, blocked) in totals.outflows {
         assert!(succeeded > DAYS && blocked > DAYS / 2, "{totals:?}");
@@ -345,6 +402,13 @@ fn with_reservations_only_a_court_order_holds_a_trade() {
 
 #[test]
 fn without_reservations_outflows_hold_trades() {
-    let Some(totals) = run(false, "without_reservations_outflows") else { return };
+    let Some(totals) = run(Mode::Unreserved, "without_reservations_outflows") else { return };
     assert!(totals.held_otherwise > DAYS / 2, "{totals:?}");
+}
+
+#[test]
+fn with_order_ids_and_sale_proceeds_no_trade_is_held() {
+    let Some(totals) = run(Mode::OrdersAndProceeds, "with_order_ids") else { return };
+    assert_eq!((totals.held_after_court_order, totals.held_otherwise), (0, 0));
+    assert!(totals.trades > 5 * DAYS && totals.buyers_with_proceeds > DAYS / 10, "{totals:?}");
 }

@@ -1,9 +1,11 @@
 //! A certificate says how things stand at its own place in the log.
 
 use registry_ledger::journal::{EventKind, ProofEvent};
-use registry_ledger::{PledgeState, Quantity, Reason};
+use registry_ledger::{
+    CertificateSubject, Fen, Movement, PledgeState, Quantity, Reason, StatementFigures,
+};
 
-use super::{complied, of_cancellation, of_pledge, of_surrender, of_year, pledged};
+use super::{certify, complied, of_cancellation, of_pledge, of_surrender, of_year, pledged};
 use crate::fixture::*;
 use crate::pledge::release;
 
@@ -76,4 +78,31 @@ fn what_was_retired_is_certified_with_its_number() {
         [EventKind::Proof(ProofEvent::CancellationCertified { cancellation: 1, quantity: Quantity(40), beneficiary, .. })]
             if beneficiary == "第九届军运会"
     ));
+}
+
+#[test]
+fn two_callers_that_alternate_reuse_their_own_certificates_since_version_16() {
+    let events = versions_15_and_16(pledged).map(|mut it| {
+        let before = it.end().event;
+        [PLEDGEE, PLEDGOR, PLEDGEE, PLEDGOR]
+            .map(|actor| event_of(it.outcome(actor, of_pledge(1)).unwrap()) - before)
+    });
+    assert_eq!(events, [[1, 2, 3, 4], [1, 2, 1, 2]]);
+}
+
+#[test]
+fn a_statement_is_reused_if_only_its_last_event_and_its_number_of_entries_differ() {
+    let statement = |entries, fen| {
+        let (from, to, through_event) = (today(), today(), 20 + entries);
+        let money = Movement { opening: Fen(0), added: Fen(fen), taken: Fen(0), closing: Fen(fen) };
+        let (goods, cash) = (Vec::new(), vec![(ICBC, money)]);
+        let figures =
+            StatementFigures { from, to, after_event: 0, through_event, entries, goods, cash };
+        certify(CertificateSubject::Statement { account: SELLER, figures: Box::new(figures) })
+    };
+    let new_events = versions_15_and_16(pledged).map(|mut it| {
+        [statement(1, 5), statement(2, 5), statement(3, 6)]
+            .map(|command| it.events_of(command).len())
+    });
+    assert_eq!(new_events, [[1, 1, 1], [1, 0, 1]]);
 }

@@ -1,0 +1,128 @@
+//! The controls that the parameter `extra-controls` adds to `strict`.
+
+use registry_ledger::{
+    Command, DayState, ParameterName as Name, Price, Quantity, Reason, Trade, TradeKind,
+    TransferCause,
+};
+
+use super::delivered_price::assert_band_around;
+use super::{
+    assert_accepted, assert_newly_rejected, order_of_officers, proposed, set_pending_recall,
+};
+use crate::compliance::recall;
+use crate::fixture::*;
+use crate::holder::transfer;
+use crate::inclusive::{self, NAME, quota};
+use crate::{carry_over, pre_trade};
+
+/// The world with only the parameter, with only `strict`, and with both.
+fn regimes(world: World) -> [Checked; 3] {
+    let switched_on = world.clone().after([set(Name::ExtraControls, "on")]);
+    [switched_on.clone(), strict(world), strict(switched_on)].map(Checked::new)
+}
+
+/// Asserts that only the extra controls reject an officer's command. Returns that world.
+#[track_caller]
+fn assert_extra(world: World, command: Command, expected: (Reason, &str)) -> Checked {
+    let [mut basic, strict, extra] = regimes(world);
+    assert_accepted(&mut basic, OFFICER, command.clone());
+    assert_newly_rejected([strict, extra], OFFICER, command, expected)
+}
+
+#[test]
+fn the_parameter_needs_version_16() {
+    let refused = built_under(15, market).refused(set(Name::ExtraControls, "on"));
+    assert_eq!(refused.reason, Reason::RulesVersion);
+}
+
+#[test]
+fn a_window_of_less_than_thirty_minutes_needs_two_officers() {
+    let open = |topup_window_ms| Command::OpenDay { date: today(), topup_window_ms };
+    for permitted in [open(HOUR_MS / 2), order_of_officers(open(1))] {
+        assert_extra(market(), open(HOUR_MS / 2 - 1), SECOND_OFFICER).after([permitted]);
+    }
+}
+
+#[test]
+fn a_firm_cannot_sell_the_allowances_of_a_pending_recall() {
+    let all = Trade { kind: TradeKind::Block, quantity: GOODS, ..trade(1) };
+    let is_recalled = regimes(market()).map(|it| {
+        let it = it.after([set_pending_recall(SELLER, 400_000)]);
+        let mut it = it.day("2021-12-16", &[all], DayState::Delivered);
+        it.outcome(OFFICER, recall(SELLER, cea(), 400_000)).is_ok()
+    });
+    assert_eq!(is_recalled, [false, false, true]);
+}
+
+#[test]
+fn a_pending_recall_leaves_the_greater_of_the_reservation_and_the_undelivered_sales() {
+    // Firm 2 has 10 t registered, 90 t tradable and 100 t pending, and has sold 30 t.
+    let stock = [issue_of(BUYER, cea(), 100), to_trading(BUYER, Quantity(90))];
+    let sold = Trade { seller: BUYER, buyer: POOR, quantity: Quantity(30), ..trade(1) };
+    let world =
+        market().after(stock).day("2021-12-16", &[sold], DayState::Open).after([settle(trade(2))]);
+    let cases = [
+        (20, 10, ""),
+        (20, 70, "2 Trading -60, 2 Registered 60"),
+        (20, 71, "2 Trading -60, 2 Registered 60, 2 PendingIn -1, 2 Registered 1"),
+        (50, 71, "2 Trading -40, 2 Registered 40, 2 PendingIn -21, 2 Registered 21"),
+        (90, 999, "2 PendingIn -100, 2 Registered 100"),
+    ];
+    for (reserved, to_recall, expected) in cases {
+        let reservation = pre_trade::reserve(BUYER, pre_trade::tonnes(reserved));
+        let [.., mut it] = regimes(world.clone().after([reservation]));
+        assert_eq!(postings_text(&it.recorded(set_pending_recall(BUYER, to_recall))[0]), expected);
+        it.check_history();
+    }
+}
+
+#[test]
+fn a_pending_recall_blocks_each_step_of_a_carry_over() {
+    let world = carry_over::applied().after([set_pending_recall(SELLER, 1)]);
+    let steps = [
+        (carry_over::apply(SELLER, 1), "account_id"),
+        (carry_over::process(&[1]), "application_ids[0]"),
+    ];
+    for (step, field) in steps {
+        let it = assert_extra(world.clone(), step.clone(), (Reason::RecallPending, field));
+        it.after([recall(SELLER, cea(), 1), step]);
+    }
+}
+
+#[test]
+fn the_province_decides_on_a_succession_that_leaves_it() {
+    let world = market().after([issue_of(SELLER, cea(), 20)]);
+    let succession =
+        |to, province| transfer(TransferCause::Succession, [SELLER, to], province, None);
+    // Firm 3 belongs to Shanghai, and the institution has no province.
+    for successor in [POOR, FUND] {
+        let mut it = assert_extra(
+            world.clone(),
+            succession(successor, None),
+            (Reason::WrongDeciders, "province"),
+        );
+        let approval = proposed(&mut it, "province/42", succession(successor, Some(hubei())));
+        assert_accepted(&mut it, CHECKER, approval);
+        it.play(succession(BUYER, None));
+    }
+}
+
+#[test]
+fn a_platform_has_one_account_for_each_whole_kilogram_of_its_quota() {
+    let world = market().after([quota(NAME, 2_999), inclusive::open(NAME, &[1])]);
+    let two_more = inclusive::open(NAME, &[2, 3]);
+    assert_extra(world, two_more.clone(), (Reason::QuotaExceeded, "owner_ids"))
+        .after([quota(NAME, 1), two_more]);
+}
+
+#[test]
+fn the_delivered_price_changes_only_with_the_margin_volume() {
+    for (tonnes, expected) in [(999, 4_306), (1_000, 4_700)] {
+        let trades =
+            [sale(1), Trade { quantity: Quantity(tonnes), price: Price(4_700), ..trade(2) }];
+        let [_, strict, extra] = regimes(market())
+            .map(|it| it.day("2021-12-16", &trades, DayState::Delivered).with_first_trade_failed());
+        assert_band_around(&strict, 4_700);
+        assert_band_around(&extra, expected);
+    }
+}
