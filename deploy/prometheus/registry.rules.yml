@@ -505,6 +505,16 @@ groups:
           summary: "A settlement bank has reported less money than the registry's books require"
           runbook: docs/runbooks/bank-short.md
 
+      - alert: RegistryOffsetRefused
+        expr: >-
+          max by (job) (registry_alarm{code="OFFSET_REFUSED"}
+            unless on (job, instance) registry:outdated_node) == 1
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The CCER registry has refused to cancel an offset"
+          runbook: docs/runbooks/bridge-waits.md
+
       - alert: RegistryBridgeWaits
         expr: >-
           max by (job) (registry_alarm{code="BRIDGE_WAITS"}

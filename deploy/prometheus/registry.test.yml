@@ -355,6 +355,21 @@ tests:
               runbook: docs/runbooks/bridge-waits.md
       - { eval_time: 30m, alertname: RegistryBridgeWaits }
 
+  - name: a refused offset opens a ticket at once
+    interval: 1m
+    input_series:
+      - series: registry_alarm{job="registry", instance="sh-1", code="OFFSET_REFUSED"}
+        values: 0x4 1x5
+    alert_rule_test:
+      - { eval_time: 4m, alertname: RegistryOffsetRefused }
+      - eval_time: 5m
+        alertname: RegistryOffsetRefused
+        exp_alerts:
+          - exp_labels: { job: registry, severity: ticket }
+            exp_annotations:
+              summary: "The CCER registry has refused to cancel an offset"
+              runbook: docs/runbooks/bridge-waits.md
+
   - name: a short bank pages unless it corrects its report within ten minutes
     interval: 1m
     input_series:

@@ -228,6 +228,7 @@ async fn what_counts_here_is_cancelled_there_whatever_fails() -> anyhow::Result<
     let refused = surrenders.iter().filter(|it| it.reason.starts_with("under review   复核中"));
     let refused: Vec<_> = refused.map(|it| it.state()).collect();
     assert_eq!(refused, [SurrenderState::Declined; ITEMS as usize / 5]);
+    cluster.await_alarm(cluster.leader().await?.node_id, "OFFSET_REFUSED").await?;
     let met = other.fault_counts();
     let counts = [met.while_down, met.requests_lost, met.answers_lost, met.repeated, met.late];
     assert!(!counts.contains(&0), "{met:?}");

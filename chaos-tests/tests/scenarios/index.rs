@@ -2,6 +2,7 @@
 
 topic! { accounts:
     a_bank_and_a_province_find_a_closed_account
+    a_bank_cannot_search_for_a_former_customer
     a_bank_sees_obligations_only_with_consent
     a_former_name_stays_in_the_journal
     a_merged_account_is_closed
@@ -17,10 +18,15 @@ topic! { bank_import:
     a_bank_reports_its_balance_and_a_gap_is_refused
     a_batch_is_not_booked_again_after_its_total
     a_dated_payout_explains_only_its_own_day
+    a_lone_part_of_a_settlement_payment_waits
     a_payment_that_may_be_booked_waits_for_review
+    a_reference_in_another_form_is_not_booked_again
     a_reference_that_restarts_is_booked_each_day
+    a_reversed_booking_explains_no_entry
     a_settlement_payment_is_counted_once
+    a_settlement_payment_is_matched_in_one_import
     a_statement_of_another_account_is_refused
+    an_undated_booking_explains_only_one_credit
     only_the_bank_imports_under_strict_controls
     payments_are_booked_exactly_once
     payments_have_no_date_under_rules_15
@@ -35,10 +41,12 @@ topic! { cash:
     a_conflict_is_told_from_a_repetition
     a_payment_counts_from_the_banks_date
     a_payment_is_booked_once
+    a_repo_after_delivery_shows_no_difference
     a_short_bank_holds_withdrawals_on_request
     a_wrong_deposit_changes_nothing
     an_officer_corrects_a_reported_balance
     control_accounts_record_money_outside_trades
+    one_committed_account_does_not_stop_the_fees
     only_the_bank_answers_a_withdrawal
     payment_instructions_add_up_to_zero
 }
@@ -68,9 +76,14 @@ topic! { corrections:
     a_long_topup_window_is_shortened
     a_pending_recall_keeps_allowances_registered
     a_repo_appears_in_the_payment_instructions
+    a_reversal_repays_the_reserve
+    a_reversed_fee_is_charged_again
+    a_reversed_sale_restores_the_pledge
     a_steel_firm_gets_its_excess_surrender_back
     a_trade_is_reversed_after_an_objection
+    a_wrong_confirmation_reopens_the_withdrawal
     a_wrong_deposit_is_reversed_once
+    money_returns_to_suspense
     payment_instructions_omit_a_repo_under_rules_11
     the_checker_is_warned_of_a_repeated_issuance
     the_checker_sees_how_many_firms_become_late
@@ -111,6 +124,7 @@ topic! { green_finance:
 }
 
 topic! { inbox:
+    a_bank_sees_that_it_is_short
     a_day_is_settled_by_the_suggested_commands
     a_lock_waits_for_the_clearing_house
     a_pledge_waits_for_the_party_whose_turn_it_is
@@ -163,6 +177,8 @@ topic! { pledges:
 
 topic! { pre_trade:
     a_reservation_blocks_a_withdrawal
+    a_reserved_sale_backs_a_purchase
+    an_order_is_released_by_its_id
 }
 
 topic! { proofs:
@@ -176,6 +192,7 @@ topic! { publication:
 topic! { queries:
     a_bank_sees_only_the_postings_at_itself
     a_caller_lists_its_own_records_without_a_flag
+    a_caller_looks_up_its_own_request
     a_firm_sees_only_its_own_trades
     a_wrong_question_names_its_field
     an_overview_shows_each_role_its_part
@@ -212,6 +229,7 @@ topic! { strict:
     a_public_screen_does_not_see_a_surrender
     basic_controls_are_explained
     cover_is_limited_and_secured
+    extra_controls_need_their_own_decision
     one_document_issues_only_once
     only_the_bank_books_money
     proceeds_secure_lent_allowances

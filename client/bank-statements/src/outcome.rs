@@ -155,9 +155,9 @@ impl ReviewReason {
             Self::BookedAndReversed { event } => (
                 "BOOKED_AND_REVERSED",
                 format!(
-                    "Event {event} booked this payment, and officers have reversed it. Only if the \
-                     bank still has the money, book it again with its --bank-reference and, from \
-                     version 16 of the rules, its --bank-date."
+                    "Event {event} booked this payment, and officers have reversed it. It may have \
+                     been a duplicate. Only if the bank still has the money and no other reference \
+                     has booked it, book it again with its --bank-reference and --bank-date."
                 ),
             ),
             Self::PossiblyBooked { event } => (

@@ -36,6 +36,23 @@ pub(crate) const RESUME_IMPORT: &str = "run the same import again, which books o
 pub(crate) const RESUME_FILE: &str = "run the same command again: it continues where it stopped, \
      and never proposes or applies a file twice";
 
+/// Returns the advice for a message whose reason code also has other causes.
+fn for_message(id: &str) -> Option<&'static str> {
+    Some(match id {
+        "cash.payment_short" | "controls.fees_short" | "controls.booking_partly_used" => {
+            "find the bookings that used this money with `events list --bank`, and reverse a wrong one first"
+        }
+        "controls.no_objection" => "have the buyer or the seller run `day objection raise` first",
+        "pre_trade.allowances_short" | "pre_trade.money_short" => {
+            "refuse the order; `pre-trade show` has the amount that can be reserved"
+        }
+        "pre_trade.unknown_order" | "pre_trade.reserved_for_named_orders" => {
+            "see the reserved orders: `pre-trade orders`"
+        }
+        _ => return None,
+    })
+}
+
 /// Returns one sentence of advice for a failed call.
 pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
     match error {
@@ -60,6 +77,10 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
             "nothing was paid; check the outstanding claim with `insurer pledges`".to_owned()
         }
         ClientError::Rejected(rejected) => {
+            if let Some(advice) = rejected.metadata.get("message_id").and_then(|id| for_message(id))
+            {
+                return advice.to_owned();
+            }
             // Only a rejection that went through the Raft log has a log index. The ledger remembers
             // such a rejection, and returns it for every retry with the same request id.
             let refused = match rejected.metadata.contains_key("log_index") {
@@ -279,7 +300,8 @@ pub(crate) fn for_reason(
         "PAYMENT_BOOKED" => {
             "if this is the payment that was already booked, there is nothing to do. If the bank \
              has used the reference again on a later day, append that date to the reference, as in \
-             0001@2027-01-05: `bank import` recognises only that form"
+             0001@2027-01-05: `bank import` recognises only that form. If the earlier booking is wrong, \
+             officers reverse it with `cash reverse`"
         }
         "UNKNOWN_PAYMENT" => "list the payments received: `events list --bank`",
         "CLAIM_EXCEEDED" if asked.role == "firm" => {
@@ -383,6 +405,7 @@ pub(crate) fn for_reason(
              or become an offer"
         }
         "UNKNOWN_LOCK" | "LOCK_STATE" => "check the state of the locks: `lock list`",
+        "ORDER_EXISTS" => "see the reserved orders: `pre-trade orders`",
         "RESERVED_FOR_ORDERS" | "NOT_RESERVED" => "see what is reserved: `pre-trade show`",
         "BANK_SHORT" => "ask the bank or the registry when the balance will be reconciled",
         "RESERVE_OWED" => {

@@ -379,7 +379,7 @@ impl MarketCommand {
             | Self::Offset(OffsetCommand::List(_) | OffsetCommand::Instructions(_))
             | Self::CarryOver(CarryOverCommand::Limit(_) | CarryOverCommand::Applications(_))
             | Self::Lock(LockCommand::List(_))
-            | Self::PreTrade(PreTradeCommand::Show(_))
+            | Self::PreTrade(PreTradeCommand::Show(_) | PreTradeCommand::Orders(_))
             | Self::Consent(ConsentCommand::List(_) | ConsentCommand::Show(_))
             | Self::IntensityConsent(IntensityConsentCommand::List(_))
             | Self::Measure(MeasureCommand::List(_))

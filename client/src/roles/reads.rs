@@ -10,23 +10,24 @@ use registry_proto::registry::{
     GetJournalReply, GetJournalRequest, GetOverviewReply, GetOverviewRequest,
     GetPaymentInstructionsRequest, GetPeriodStatementReply, GetPeriodStatementRequest,
     GetPreTradeReply, GetPreTradeRequest, GetPriceBoardReply, GetPriceBoardRequest,
-    GetReconciliationReply, GetReconciliationRequest, GetStatementReply, GetStatementRequest,
-    GetTradeHistoryReply, GetTradeHistoryRequest, Holder, ListAccountsReply, ListAccountsRequest,
-    ListAuctionsReply, ListAuctionsRequest, ListBanksReply, ListBanksRequest, ListCandlesReply,
-    ListCandlesRequest, ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest,
-    ListCompositeIndexReply, ListCompositeIndexRequest, ListConsentsReply, ListConsentsRequest,
-    ListDailyPricesReply, ListDailyPricesRequest, ListDaysReply, ListDaysRequest, ListEventsReply,
-    ListEventsRequest, ListFreezesReply, ListFreezesRequest, ListHoldersReply, ListHoldersRequest,
+    GetReconciliationReply, GetReconciliationRequest, GetRequestOutcomeReply,
+    GetRequestOutcomeRequest, GetStatementReply, GetStatementRequest, GetTradeHistoryReply,
+    GetTradeHistoryRequest, Holder, ListAccountsReply, ListAccountsRequest, ListAuctionsReply,
+    ListAuctionsRequest, ListBanksReply, ListBanksRequest, ListCandlesReply, ListCandlesRequest,
+    ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest, ListCompositeIndexReply,
+    ListCompositeIndexRequest, ListConsentsReply, ListConsentsRequest, ListDailyPricesReply,
+    ListDailyPricesRequest, ListDaysReply, ListDaysRequest, ListEventsReply, ListEventsRequest,
+    ListFreezesReply, ListFreezesRequest, ListHoldersReply, ListHoldersRequest,
     ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentTotalsReply,
     ListInstrumentTotalsRequest, ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply,
     ListLocksRequest, ListOffsetInstructionsReply, ListOffsetInstructionsRequest, ListOffsetsReply,
-    ListOffsetsRequest, ListParametersReply, ListParametersRequest, ListPlatformsReply,
-    ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListProposalsReply,
-    ListProposalsRequest, ListReposReply, ListReposRequest, ListSurrenderStatusReply,
-    ListSurrenderStatusRequest, ListTradesReply, ListTradesRequest, ListVouchersReply,
-    ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest, Stamp, TradeRecord,
-    TradeStatus, VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply, WatchPreTradeReply,
-    Withdrawal, verify_pledges_reply,
+    ListOffsetsRequest, ListOrdersReply, ListOrdersRequest, ListParametersReply,
+    ListParametersRequest, ListPlatformsReply, ListPlatformsRequest, ListPledgesReply,
+    ListPledgesRequest, ListProposalsReply, ListProposalsRequest, ListReposReply, ListReposRequest,
+    ListSurrenderStatusReply, ListSurrenderStatusRequest, ListTradesReply, ListTradesRequest,
+    ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest, Stamp,
+    TradeRecord, TradeStatus, VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply,
+    WatchPreTradeReply, Withdrawal, verify_pledges_reply,
 };
 
 use crate::error::ClientError;
@@ -133,6 +134,8 @@ impl ReadClient {
         get_period_statement(GetPeriodStatementRequest) -> GetPeriodStatementReply;
         /// Returns the history of one trade, starting with its acceptance.
         get_trade_history(GetTradeHistoryRequest) -> GetTradeHistoryReply;
+        /// Returns the outcome of one of the caller's own writes, without sending it again.
+        get_request_outcome(GetRequestOutcomeRequest) -> GetRequestOutcomeReply;
         /// Returns one page of an instrument's holders.
         list_holders(ListHoldersRequest) -> ListHoldersReply;
         /// Returns the public totals of every instrument.
@@ -450,6 +453,8 @@ impl ReadClient {
     read_calls! { pre_trade_service:
         /// Returns what one account may sell and spend, and what is reserved on it.
         get_pre_trade(GetPreTradeRequest) -> GetPreTradeReply;
+        /// Returns an account's reservations that have an order id.
+        list_orders(ListOrdersRequest) -> ListOrdersReply;
     }
     read_calls! { lock_service:
         /// Returns one page of locks.

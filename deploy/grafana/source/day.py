@@ -113,7 +113,9 @@ COUNTS = [
 ]
 
 DAY_ALARMS = metric(
-    "alarm", 'code=~"DAY_LATE|DAY_DISPUTED|CALENDAR_MISSING|BRIDGE_WAITS|CHECKPOINTS_STALL"'
+    "alarm",
+    'code=~"DAY_LATE|DAY_DISPUTED|CALENDAR_MISSING|BANK_SHORT|BRIDGE_WAITS|OFFSET_REFUSED|'
+    'CHECKPOINTS_STALL"',
 )
 # The leader alone raises some alarms, so the alarms of all nodes count, except cut-off nodes.
 OUTDATED_NODES = f"{metric('serving')} == 0 and on () {metric('serving')} == 1"

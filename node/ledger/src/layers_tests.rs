@@ -8,8 +8,7 @@ use std::fs;
 use std::path::Path;
 
 /// Types and encodings. They use only each other.
-const BASE: &str =
-    "amount calendar collections encoding formats message rejection types uscc validation";
+const BASE: &str = "amount calendar collections correction encoding formats message rejection types uscc validation";
 /// The topics that every other topic may use.
 const FOUNDATION: &str = "balances cluster holder instrument parameters";
 /// The modules that combine all topics or serve all of them. They may use every module, and every
@@ -21,12 +20,12 @@ const COMBINING: &str = "claims command entry facts faults history invariants jo
 const TOPICS: &[(&str, &str)] = &[
     ("balances", "compliance query settlement"),
     ("cash", "compliance controls freeze repo settlement"),
-    ("cluster", "proof"),
+    ("cluster", "cash proof"),
     ("compliance", "controls emissions freeze lock pledge proof query repo settlement"),
     ("controls", "cash compliance freeze inclusive pledge query repo settlement"),
     ("emissions", "compliance controls proof"),
     ("freeze", "cash pledge"),
-    ("holder", "cash compliance settlement"),
+    ("holder", "cash compliance repo settlement"),
     ("inclusive", "cash"),
     ("instrument", "controls settlement"),
     ("lock", "compliance"),
@@ -35,7 +34,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("pre_trade", "cash freeze settlement"),
     ("proof", "compliance emissions pledge query"),
     ("query", "cash compliance settlement"),
-    ("repo", "cash settlement"),
+    ("repo", "cash"),
     ("settlement", "cash compliance freeze pledge pre_trade query"),
 ];
 

@@ -35,6 +35,7 @@ mod collections;
 mod command;
 mod compliance;
 mod controls;
+mod correction;
 mod emissions;
 mod encoding;
 mod entry;
@@ -76,9 +77,9 @@ mod validation;
 
 pub use crate::settlement::account_trades::{decode_trades, encode_trades};
 pub use cash::{
-    BANK_REFERENCE_LIMIT, BankEntry, BankReference, BookedAs, ControlAccounts, LockedProceeds,
-    OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine,
-    ReportedBalance, Security, WithdrawalFilter,
+    BANK_REFERENCE_LIMIT, BankEntry, BankReference, BookedAs, ControlAccounts, ControlPayments,
+    LockedProceeds, OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay,
+    PaymentInstructions, PaymentLine, ReportedBalance, Security, WithdrawalFilter,
 };
 pub use cluster::{
     ClusterChange, ClusterCommand, ClusterMember, CutOff, Layout, NodeDescription, OneCity,
@@ -107,8 +108,10 @@ pub use controls::maker_checker::{
     PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, Proposal,
 };
 pub use controls::{
-    ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
+    BookingDetails, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, Reversible,
+    SOLO_TOPUP_WINDOW_LIMIT_MS,
 };
+pub use correction::Correction;
 pub use emissions::{
     Activity, AllocationPlan, ClassIntensity, DECLARATIONS_PER_REQUEST_LIMIT,
     DECLARATIONS_PER_YEAR_LIMIT, Declaration, EmissionsCommand, EmissionsFlag, Estimate,
@@ -150,8 +153,9 @@ pub use pledge::{
     Substitution, SubstitutionOffer, UNDERTAKINGS_LIMIT, UndertakingTerms,
 };
 pub use pre_trade::{
-    Asset, FeedPosition, FeedUpdate, InstrumentLimits, PreTradeAccount, PreTradeCommand,
-    PreTradeFeed, PreTradeMarket, ReleaseScope, SellableAllowances, SpendableMoney,
+    Asset, FeedPosition, FeedUpdate, InstrumentLimits, ORDERS_PER_ACCOUNT_LIMIT, OrderReservation,
+    PreTradeAccount, PreTradeCommand, PreTradeFeed, PreTradeMarket, ReleaseScope,
+    SellableAllowances, SpendableMoney,
 };
 pub use proof::{
     CertificateSubject, Movement, ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole,
@@ -176,8 +180,8 @@ pub use repo::{
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZES_HAVE_TERMS, ORDERS_CAN_RESERVE, PROOFS, RULES_KNOWN, RULES_V9, TIME_CAN_BE_SET_BACK,
-    YEAR_FROM_FILES,
+    FREEZES_HAVE_TERMS, ORDERS_CAN_RESERVE, PROOFS, REVERSALS_ARE_COMPLETE, RULES_KNOWN, RULES_V9,
+    TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayStore, DayVersion, EvictedDay, FetchedDay, StoredRecords};

@@ -6,6 +6,7 @@
 
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of};
+use crate::correction::Correction;
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::facts::{Commitment, Facts};
@@ -70,6 +71,16 @@ impl LockCommand {
             Self::Accept { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::LockAcceptance]),
             Self::Take { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::LockTaking]),
             Self::Withdraw { .. } | Self::Release { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Offer { .. } => Correction::UndoneBy("WithdrawLock"),
+            Self::Withdraw { .. } => Correction::UndoneBy("OfferLock"),
+            Self::Accept { .. } => Correction::MovesNoValue,
+            Self::Release { .. } => Correction::FREES_COLLATERAL,
+            Self::Take { .. } => Correction::CounterEntry("NonTradeTransfer"),
         }
     }
 }

@@ -452,7 +452,7 @@ reasons! {
     CoverLimit = 292, "COVER_LIMIT";
     /// The document was already used to issue or allocate this instrument to this account.
     DocumentUsed = 293, "DOCUMENT_USED";
-    /// The event or trade cannot be reversed. An event must be a deposit, fee or issuance with the
+    /// The event or trade cannot be reversed. An event must be a reversible booking with the
     /// stated figures, and a trade must have been delivered.
     NotReversible = 294, "NOT_REVERSIBLE";
     /// The event has already been reversed.
@@ -499,6 +499,8 @@ reasons! {
     ClaimTakenOver = 323, "CLAIM_TAKEN_OVER";
     /// The bank has reported less money than the registry's books require.
     BankShort = 324, "BANK_SHORT";
+    /// The account already has a reservation for an order with this id.
+    OrderExists = 325, "ORDER_EXISTS";
 }
 
 pub(crate) mod messages {

@@ -277,6 +277,41 @@ pub(crate) const AUTHORITIES_GIVE_NO_COLLATERAL: u32 = 16;
 /// Since version 16, a carry-over's cut-off date cannot be set to a day after its deadline.
 pub(crate) const CUT_OFF_PRECEDES_DEADLINE: u32 = 16;
 
+/// Since version 16, every booking of money at a bank can be reversed. A reversal also restores the
+/// debts, security, pledges and fees that the booking or the trade changed.
+pub const REVERSALS_ARE_COMPLETE: u32 = 16;
+
+/// Since version 16, payment instructions follow the postings, and a payment between banks counts in
+/// their balances only once it is in their instructions.
+pub(crate) const INSTRUCTIONS_FOLLOW_POSTINGS: u32 = 16;
+
+/// Since version 16, a reservation can name its order.
+pub(crate) const RESERVATIONS_HAVE_ORDERS: u32 = 16;
+
+/// Since version 16, failed trades do not move the price that limits repos and the reserve's loans.
+pub(crate) const CREDIT_USES_DELIVERED_PRICES: u32 = 16;
+
+/// Since version 16, a province sets allowances aside for each of its auctions.
+pub(crate) const EACH_AUCTION_HAS_ALLOWANCES: u32 = 16;
+
+/// Since version 16, a closure declines the repo offers and the requests for help that other firms
+/// have sent to the account. Before, any firm could prevent the closure.
+pub(crate) const CLOSURE_DECLINES_OFFERS: u32 = 16;
+
+/// Since version 16, the collateral that remains after a default must cover the claim, instead of
+/// the principal.
+pub(crate) const REMAINDER_COVERS_CLAIM: u32 = 16;
+
+/// Since version 16, a proof certificate is reused for each caller separately.
+pub(crate) const CERTIFICATES_ARE_REUSED_PER_CALLER: u32 = 16;
+
+/// Since version 16, no firm counts as late while the next trading day before its deadline has not
+/// been opened for settlement.
+pub(crate) const UNOPENED_DAYS_ARE_AWAITED: u32 = 16;
+
+/// Since version 16, the parameter `extra-controls` exists.
+pub(crate) const EXTRA_CONTROLS: u32 = 16;
+
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.
     ///

@@ -1,8 +1,10 @@
 //! Decodes corrections, and orders that need two registry officers.
 
+use bytes::Bytes;
+use registry_ledger::journal::{CashControl, Event};
 use registry_ledger::{
-    Command, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId, Quantity, Reason,
-    Rejection, Reversible, TradeNumber, amount,
+    BookingDetails, Command, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId,
+    Quantity, Reason, Rejection, Reversible, TradeNumber, amount,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::ReversalKind;
@@ -45,13 +47,30 @@ pub(crate) fn order(message: &proto::OfficerOrder) -> Decoded {
 pub(crate) fn reversal(message: &proto::Reversal) -> Decoded {
     let (event, original) = reversed(message)?;
     let document = fields::line(&message.document, "document")?;
-    Ok(Command::Controls(ControlsCommand::Reverse { event, original, document }))
+    Ok(Command::Controls(ControlsCommand::Reverse {
+        event,
+        original,
+        details: Box::default(),
+        document,
+    }))
+}
+
+/// Decodes the events that the node attached to the approval of a reversal.
+pub(crate) fn booking_details(events: &[Bytes]) -> Result<BookingDetails, Rejection> {
+    let events = events.iter().map(|bytes| Event::from_bytes(bytes)).collect::<Result<Vec<_>, _>>();
+    events.map_or_else(
+        |_| fields::missing("reversed_events"),
+        |events| Ok(BookingDetails::of(&events)),
+    )
 }
 
 /// Decodes a reversal. Returns the number of the event to reverse, and the request's description of
-/// that event (a deposit, a fee or an issuance).
+/// that event.
 pub(crate) fn reversed(message: &proto::Reversal) -> Result<(u64, Reversible), Rejection> {
     let event = fields::number(message.event, "event")?;
+    if let Some(original) = of_control_account(message)? {
+        return Ok((event, original));
+    }
     let account = fields::account(message.account_id, "account_id")?;
     let money = || {
         Ok::<_, Rejection>((
@@ -71,15 +90,47 @@ pub(crate) fn reversed(message: &proto::Reversal) -> Result<(u64, Reversible), R
         Ok(ReversalKind::Fee) => {
             money().map(|(bank, amount)| Reversible::Fee { account, bank, amount })?
         }
+        Ok(ReversalKind::Withdrawal) => {
+            money().map(|(bank, amount)| Reversible::Withdrawal { account, bank, amount })?
+        }
+        Ok(ReversalKind::SuspenseAllocation) => money()
+            .map(|(bank, amount)| Reversible::SuspenseAllocation { account, bank, amount })?,
         Ok(ReversalKind::Issuance) => Reversible::Issuance {
             account,
             instrument: fields::instrument(&message.instrument, "instrument")?,
             quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
         },
         Ok(ReversalKind::Unspecified) => return fields::missing("kind"),
-        Err(_) => return fields::unknown_value("kind", message.kind),
+        _ => return fields::unknown_value("kind", message.kind),
     };
     Ok((event, original))
+}
+
+/// Decodes the reversal of a payment that entered or left a control account. Returns `None` for the
+/// other kinds.
+fn of_control_account(message: &proto::Reversal) -> Result<Option<Reversible>, Rejection> {
+    let (control, is_receipt) = match message.kind() {
+        ReversalKind::SuspenseDeposit => (CashControl::Suspense, true),
+        ReversalKind::ReserveFunding => (CashControl::Reserve, true),
+        ReversalKind::SuspenseReturn => (CashControl::Suspense, false),
+        ReversalKind::ReservePayout => (CashControl::Reserve, false),
+        ReversalKind::FeePayout => (CashControl::Fees, false),
+        ReversalKind::ProceedsPayout => (CashControl::Proceeds, false),
+        _ => return Ok(None),
+    };
+    if message.account_id != 0 || message.quantity_tco2e != 0 || !message.instrument.is_empty() {
+        return Err(Rejection::new(
+            Reason::Malformed,
+            "kind",
+            messages::reversal_without_account(),
+        ));
+    }
+    let (bank, amount) =
+        (fields::bank(message.bank_id, "bank_id")?, cash::positive(&message.amount_yuan)?);
+    Ok(Some(match is_receipt {
+        true => Reversible::Receipt { control, bank, amount },
+        false => Reversible::Payout { control, bank, amount },
+    }))
 }
 
 pub(crate) fn excess_return(message: &proto::ExcessReturn) -> Decoded {

@@ -52,4 +52,5 @@ registry_ledger::messages! {
         "the replacement must keep the number of the trade that it replaces";
     too_large(field: Text, value: Integer, limit: Integer) = "{field} = {value}: at most {limit}";
     invalid_hours() = "hours are those of Beijing, in order, such as 10:00-11:00";
+    reversal_without_account() = "this kind of reversal has only a bank and an amount";
 }

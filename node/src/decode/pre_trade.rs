@@ -12,7 +12,15 @@ pub(crate) fn reserve(message: &ReserveRequest) -> Result<Command, Rejection> {
     let Some(asset) = asset(allowances, (message.bank_id, &message.amount_yuan))? else {
         return fields::missing("instrument");
     };
-    Ok(Command::PreTrade(PreTradeCommand::Reserve { date, account, asset }))
+    Ok(Command::PreTrade(match message.order_id.as_str() {
+        "" => PreTradeCommand::Reserve { date, account, asset },
+        order => PreTradeCommand::ReserveOrder {
+            date,
+            account,
+            order: fields::line(order, "order_id")?,
+            asset,
+        },
+    }))
 }
 
 pub(crate) fn release(message: &ReleaseReservationsRequest) -> Result<Command, Rejection> {
@@ -21,8 +29,17 @@ pub(crate) fn release(message: &ReleaseReservationsRequest) -> Result<Command, R
     let asset = asset(allowances, (message.bank_id, &message.amount_yuan))?;
     let scope = if !message.all_accounts {
         let account = fields::account(message.account_id, "account_id")?;
+        if !message.order_id.is_empty() {
+            let order = fields::line(&message.order_id, "order_id")?;
+            return Ok(Command::PreTrade(PreTradeCommand::ReleaseOrder {
+                date,
+                account,
+                order,
+                part: asset,
+            }));
+        }
         asset.map_or(ReleaseScope::Account(account), |asset| ReleaseScope::Part(account, asset))
-    } else if message.account_id == 0 && asset.is_none() {
+    } else if message.account_id == 0 && asset.is_none() && message.order_id.is_empty() {
         ReleaseScope::AllAccounts
     } else {
         let text = messages::release_all_with_amount();

@@ -30,6 +30,8 @@ const PUBLIC: &[(Role, Scope)] = &[
 ];
 const JOURNAL_READERS: &[(Role, Scope)] =
     &[REGISTRY, EXCHANGE, BANK, FIRM, AUDITOR, PROVINCE, PLATFORM];
+const WRITERS: &[(Role, Scope)] =
+    &[REGISTRY, EXCHANGE, BANK, FIRM, OPERATOR, AUDITOR, PROVINCE, PLATFORM, BRIDGE, CLEARING];
 const DAY_READERS: &[(Role, Scope)] = &[REGISTRY, EXCHANGE, AUDITOR];
 const STAFF: &[(Role, Scope)] = &[REGISTRY, EXCHANGE, OPERATOR, AUDITOR];
 
@@ -80,6 +82,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.PledgeService/ListFreezes", &[REGISTRY, AUDITOR, FIRM_OWN]),
     client("registry.v1.PreTradeService/WatchPreTrade", DAY_READERS),
     client("registry.v1.PreTradeService/GetPreTrade", &[REGISTRY, EXCHANGE, AUDITOR, FIRM_OWN]),
+    client("registry.v1.PreTradeService/ListOrders", &[REGISTRY, EXCHANGE, AUDITOR, FIRM_OWN]),
     client("registry.v1.PriceService/GetDailyPrice", MARKET),
     client("registry.v1.PriceService/ListDailyPrices", MARKET),
     client("registry.v1.PriceService/GetPriceBoard", MARKET),
@@ -132,6 +135,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.PublicationService/ListCompositeIndex", PUBLIC),
     client("registry.v1.PublicationService/ListSurrenderStatus", PUBLIC),
     client("registry.v1.PublicationService/GetComplianceSummary", PUBLIC),
+    client("registry.v1.QueryService/GetRequestOutcome", WRITERS),
     client("registry.v1.QueryService/GetOverview", HOLDERS),
     client("registry.v1.QueryService/GetBalancesAt", HOLDERS),
     client("registry.v1.QueryService/GetPeriodStatement", HOLDERS),

@@ -1,7 +1,9 @@
 //! Decodes maker-checker requests and the commands that they contain.
 
 use prost::Message as _;
-use registry_ledger::{Approval, Command, PROPOSAL_BYTES_LIMIT, ProposalId, Reason, Rejection};
+use registry_ledger::{
+    Approval, Command, ControlsCommand, PROPOSAL_BYTES_LIMIT, ProposalId, Reason, Rejection,
+};
 use registry_proto::registry::controlled_command::Command as Content;
 use registry_proto::registry::{
     ControlledCommand, DeclineRequest, ProposeRequest, WithdrawRequest,
@@ -9,7 +11,7 @@ use registry_proto::registry::{
 use registry_proto::storage::{Approve, ExpireDue};
 
 use super::{messages, table};
-use crate::decode::fields;
+use crate::decode::{controls, fields};
 use crate::security::Party;
 
 pub(super) fn propose(message: &ProposeRequest) -> Result<Command, Rejection> {
@@ -29,7 +31,13 @@ pub(super) fn approve(message: &Approve) -> Result<Command, Rejection> {
     let content_sha256 = fields::sha256(&request.content_sha256, "content_sha256")?;
     let content = match &message.content[..] {
         [] => None,
-        content => Some((content.to_vec(), Box::new(controlled(content)?))),
+        content => {
+            let mut command = controlled(content)?;
+            if let Command::Controls(ControlsCommand::Reverse { details, .. }) = &mut command {
+                **details = controls::booking_details(&message.reversed_events)?;
+            }
+            Some((content.to_vec(), Box::new(command)))
+        }
     };
     Ok(Command::Approve(Approval { proposal, content_sha256, content }))
 }

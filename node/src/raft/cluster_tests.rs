@@ -187,7 +187,8 @@ async fn decided(leader: &Consensus, proposal_id: u64, command: Controlled) {
         ProposeRequest { request_id, content: content.clone().into(), time_to_live_ms: 0 };
     let request_id = format!("approval-{proposal_id}");
     let approval = ApproveRequest { request_id, proposal_id, content_sha256 };
-    let approve = Approve { request: Some(approval), content: content.into() };
+    let approve =
+        Approve { request: Some(approval), content: content.into(), ..Default::default() };
     for (operator, command) in [(1, Command::Propose(propose)), (2, Command::Approve(approve))] {
         let command = LogCommand {
             actor: format!("operator/{operator}"),

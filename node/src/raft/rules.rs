@@ -227,7 +227,8 @@ mod tests {
         let content_sha256 = Sha256::digest(&content).to_vec().into();
         let request_id = "used".to_owned();
         let approval = ApproveRequest { request_id, proposal_id: 1, content_sha256 };
-        let approve = Approve { request: Some(approval), content: content.into() };
+        let approve =
+            Approve { request: Some(approval), content: content.into(), ..Default::default() };
         let retention_days = ANSWER_RETENTION_MS / DAY_MS;
         let log = [
             (0, "operator/1", genesis),

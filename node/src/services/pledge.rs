@@ -286,6 +286,7 @@ events! {
         pledge: pledge, date: date, trade_number: trade, quantity_tco2e: quantity, left_tco2e: left
     };
     ProceedsPaid { pledge: pledge, amount_yuan: amount, disposed: disposed };
+    PledgeRestored { pledge: pledge, quantity_tco2e: quantity, amount_yuan: amount };
     ClaimPaid { pledge: pledge, amount_yuan: amount, left_yuan: left };
     Substituted { pledge: pledge, instrument: instrument, quantity_tco2e: quantity };
     SubstitutionEnded { pledge: pledge };

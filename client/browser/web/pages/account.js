@@ -82,6 +82,9 @@ const occasional = (isConfirmed) => [
     text(t('Instrument'), 'instrument'), text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Last day'), 'repay_by_date'),
   ]],
   ['pending_recalls', t('Pending recalls'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
+  ['reservations', t('Reserved for orders'), [
+    text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'), text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9),
+  ]],
   ['objections', t('Objections'), [text(t('Date'), 'date'), text(t('Reason'), 'text', 30)]],
   ['proposals', t('Approvals'), [text(t('Number'), 'proposal_id'), text(t('Proposed by'), 'maker', 11), text(t('Expires'), (of) => moment(of.expires_at_ms), 11)]],
 ];

@@ -104,10 +104,13 @@ pub enum CashCommand {
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
     Payout(PayOut),
-    /// Propose to reverse a wrong deposit or fee (registry).
+    /// Propose to reverse a wrong booking of money (registry).
+    ///
+    /// It reverses a deposit, a fee, the confirmation of a withdrawal, a payout, or a booking in
+    /// suspense or into the reserve.
     ///
     /// The reversal is a new entry, and both entries stay on the statement. The bank reference of a
-    /// reversed deposit can be booked again.
+    /// reversed payment can be booked again, with `--bank-date` if it arrived on an earlier day.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.

@@ -262,7 +262,7 @@ pub enum ReserveCommand {
     ///
     /// When the reserve pays for a buyer, the buyer's allowances are locked as security. This
     /// command moves enough of them to the reserve's account to cover the debt, valued at the last
-    /// closing price, and unlocks the rest. If a seller owes allowances instead, give --instrument.
+    /// delivered price, and unlocks the rest. If a seller owes allowances instead, give --instrument.
     /// The reserve then takes the seller's locked sale proceeds.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control

@@ -13,7 +13,7 @@ use registry_client::{PaymentInstructions, ReadClient, hex};
 use registry_command_context::day_arg::DaySelector;
 use registry_command_context::global::Global;
 use registry_command_context::{files, own};
-use registry_presentation::language::{say, worded};
+use registry_presentation::language::{self, say, worded};
 use registry_presentation::output::{Page, Record, title, under_titles};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
@@ -24,6 +24,8 @@ use serde_json::{Value, json};
 
 /// Maximum number of concurrent requests for account names.
 const READS_IN_FLIGHT: usize = 32;
+/// The account number of the line for the reserve and for the bank's proceeds as a pledgee.
+const CONTROL_LINE: u64 = 0;
 
 #[derive(Debug, Args)]
 pub struct Instructions {
@@ -104,6 +106,11 @@ impl Instructions {
                 Page::default().one(record.with("file", path.display().to_string()))
             }
             None => {
+                if self.format.is_some() {
+                    registry_command_context::notes::tell(
+                        "--format applies only to the file that --out names",
+                    );
+                }
                 let lines: Vec<_> = found.lines.iter().cloned().zip(holders.await?).collect();
                 Page::default().one(record).list("payments", &lines, payment)
             }
@@ -159,9 +166,9 @@ fn file_for_people(found: &PaymentInstructions, holders: &[Account]) -> Result<V
 }
 
 /// Returns the fields that appear once per file, in the order in which they are written.
-fn totals(found: &PaymentInstructions) -> [(&'static str, Value); 8] {
+fn totals(found: &PaymentInstructions) -> Vec<(&'static str, Value)> {
     let totals = &found.totals;
-    [
+    let mut fields = vec![
         ("date", totals.date.as_str().into()),
         ("bank_id", totals.bank_id.into()),
         ("received_yuan", totals.received_yuan.as_str().into()),
@@ -170,7 +177,12 @@ fn totals(found: &PaymentInstructions) -> [(&'static str, Value); 8] {
         ("interbank_yuan", totals.interbank_yuan.as_str().into()),
         ("held_trades", totals.held_trades.into()),
         ("payments_sha256", hex(&totals.payments_sha256).into()),
-    ]
+    ];
+    if found.lines.first().is_some_and(|line| line.account_id == CONTROL_LINE) {
+        fields.push(("reserve_yuan", totals.reserve_yuan.as_str().into()));
+        fields.push(("proceeds_yuan", totals.proceeds_yuan.as_str().into()));
+    }
+    fields
 }
 
 /// Builds the CSV file: one row per payment, followed by one row per total.
@@ -210,13 +222,17 @@ async fn holders(
     consistency: i32,
 ) -> Result<Vec<Account>> {
     let bank_id = found.totals.bank_id;
-    let accounts =
-        found.lines.iter().map(|line| {
-            let request = GetOverviewRequest { account_id: line.account_id, bank_id, consistency };
-            async move {
-                reads.get_overview(request).await.map(|reply| reply.account.unwrap_or_default())
+    let accounts = found.lines.iter().map(|line| {
+        let request = GetOverviewRequest { account_id: line.account_id, bank_id, consistency };
+        async move {
+            if request.account_id == CONTROL_LINE {
+                let name =
+                    language::translate("Risk reserve and proceeds of collateral").into_owned();
+                return Ok(Account { name, ..Default::default() });
             }
-        });
+            reads.get_overview(request).await.map(|reply| reply.account.unwrap_or_default())
+        }
+    });
     Ok(stream::iter(accounts).buffered(READS_IN_FLIGHT).try_collect().await?)
 }
 

@@ -19,8 +19,13 @@ use registry_support::errors::{Advice, Alarm, Usage};
 use crate::holder::account;
 
 /// Rejections that concern only one account, so that the other accounts can still be charged.
-const PER_ACCOUNT_REJECTIONS: [&str; 4] =
-    ["INSUFFICIENT_CASH", "ACCOUNT_FROZEN", "ACCOUNT_CLOSED", "RESERVED_FOR_ORDERS"];
+const PER_ACCOUNT_REJECTIONS: [&str; 5] = [
+    "INSUFFICIENT_CASH",
+    "ACCOUNT_FROZEN",
+    "ACCOUNT_CLOSED",
+    "OWED_FOR_TRADES",
+    "RESERVED_FOR_ORDERS",
+];
 
 #[derive(Debug, Args)]
 pub struct TradingFees {

@@ -25,6 +25,12 @@ pub(crate) fn pots(pots: &BankPots) -> Record {
 }
 
 pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
+    // A narrow table shows the figure from which the difference is computed.
+    let expected = if bank.expected_as_reported_yuan.is_empty() {
+        "expected_yuan"
+    } else {
+        "expected_as_reported_yuan"
+    };
     columns(
         bank,
         &[
@@ -42,12 +48,13 @@ pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
             "difference_yuan",
             "expected_as_reported_yuan",
             "reported_by",
+            "uninstructed_yuan",
         ],
     )
     .narrowed_to(&[
         "bank_id",
         "name",
-        "expected_yuan",
+        expected,
         "reported_yuan",
         "reported_as_of_date",
         "reported_by",

@@ -7,9 +7,9 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    AccountSectors, Event, ExcessReturn, ListEventsRequest, MaxSecuredAmount, PendingRecall,
-    PersonRegistration, Reversal, ReversalKind, Sector, SecurityTaking, TopupShortening,
-    TradeReversal,
+    AccountSectors, CashPot, Event, ExcessReturn, ListEventsRequest, MaxSecuredAmount,
+    PendingRecall, PersonRegistration, Reversal, ReversalKind, Sector, SecurityTaking,
+    TopupShortening, TradeReversal,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
@@ -18,7 +18,7 @@ use registry_command_context::lists::item;
 use registry_presentation::output::Page;
 use registry_presentation::say;
 use registry_support::date::Day;
-use registry_support::errors::Usage;
+use registry_support::errors::{Advice, Usage};
 use time::OffsetDateTime;
 
 use super::control;
@@ -163,14 +163,20 @@ impl Reverse {
             consistency: global.consistency(),
             ..Default::default()
         };
-        let events = global.reads()?.list_events(request).await?.events;
+        let events = match global.reads()?.list_events(request).await {
+            Err(error) if error.is_rejected_with("POSITION_AHEAD") => {
+                let advice = say!("the journal has no event {}; check the number", self.event);
+                return Err(anyhow::Error::from(error).context(Advice(advice)));
+            }
+            reply => reply?.events,
+        };
         let Some(reversal) =
             events.first().filter(|it| it.event == self.event).and_then(reversal_of)
         else {
             let event = self.event;
             bail!(Usage(say!(
-                "event {event} is not a deposit, fee or issuance; find the event with `events list \
-                 --account`"
+                "event {event} is not a booking that can be reversed; find the booking with `events \
+                 list --account`, or with `events list --bank`"
             )));
         };
         let reversal = Reversal { document: self.decision.document.clone(), ..reversal };
@@ -178,17 +184,34 @@ impl Reverse {
     }
 }
 
-/// Builds the reversal of a deposit, fee or issuance event. The caller fills in `document`. Returns
+/// Builds the reversal of a booking. The caller fills in `document`. Returns
 /// `None` for any other event.
 fn reversal_of(event: &Event) -> Option<Reversal> {
+    let first = event.postings.first()?.line.as_ref()?;
     let kind = match event.what.as_ref()? {
         What::Deposited(_) => ReversalKind::Deposit,
         What::FeeCharged(_) | What::TradingFeesCharged(_) => ReversalKind::Fee,
         What::Issued(_) => ReversalKind::Issuance,
+        What::WithdrawalConfirmed(_) => ReversalKind::Withdrawal,
+        What::SuspenseAllocated(_) => ReversalKind::SuspenseAllocation,
+        What::SuspenseDeposited(_) => ReversalKind::SuspenseDeposit,
+        What::SuspenseReturned(_) => ReversalKind::SuspenseReturn,
+        What::ReserveFunded(_) => ReversalKind::ReserveFunding,
+        What::ProceedsTaken(_) => ReversalKind::ProceedsPayout,
+        What::PaidOut(_) => match first {
+            Line::CashPot(line) if line.pot() == CashPot::Reserve => ReversalKind::ReservePayout,
+            _ => ReversalKind::FeePayout,
+        },
         _ => return None,
     };
     let reversal = Reversal { event: event.event, kind: kind.into(), ..Default::default() };
-    match event.postings.first()?.line.as_ref()? {
+    let mut lines = event.postings.iter().filter_map(|posting| posting.line.as_ref());
+    match lines.find(|line| matches!(line, Line::Cash(_))).unwrap_or(first) {
+        Line::CashPot(control) => Some(Reversal {
+            bank_id: control.bank_id,
+            amount_yuan: format_fen(parse_signed_fen(&control.amount_yuan).ok()?.abs()),
+            ..reversal
+        }),
         Line::Cash(cash) => Some(Reversal {
             account_id: cash.account_id,
             bank_id: cash.bank_id,

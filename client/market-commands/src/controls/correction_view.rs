@@ -80,7 +80,7 @@ pub(super) fn order(order: &OfficerOrder) -> String {
 }
 
 pub(super) fn reversal(of: &Reversal) -> String {
-    let Reversal { event, account_id: account, instrument, document, .. } = of;
+    let Reversal { event, account_id: account, bank_id: bank, instrument, document, .. } = of;
     let (yuan, tonnes) = (grouped(&of.amount_yuan), grouped(of.quantity_tco2e));
     match of.kind() {
         ReversalKind::Deposit => sentence!(
@@ -94,6 +94,24 @@ pub(super) fn reversal(of: &Reversal) -> String {
         ReversalKind::Issuance => sentence!(
             "reverse the issuance of event {event} and take {tonnes} t of {instrument} from \
              account {account} ({document})"
+        ),
+        ReversalKind::Withdrawal => sentence!(
+            "reverse the confirmation of event {event}, so that bank {bank} must pay or reject the \
+             withdrawal of {yuan} yuan from account {account} again ({document})"
+        ),
+        ReversalKind::SuspenseAllocation => sentence!(
+            "reverse event {event} and move {yuan} yuan from account {account} back to suspense \
+             ({document})"
+        ),
+        ReversalKind::SuspenseDeposit | ReversalKind::ReserveFunding => sentence!(
+            "reverse event {event}, in which {yuan} yuan entered the market at bank {bank} \
+             ({document})"
+        ),
+        ReversalKind::SuspenseReturn
+        | ReversalKind::ReservePayout
+        | ReversalKind::FeePayout
+        | ReversalKind::ProceedsPayout => sentence!(
+            "reverse event {event}, in which {yuan} yuan left the market at bank {bank} ({document})"
         ),
         ReversalKind::Unspecified => {
             "do what this version does not know; upgrade before you approve it".to_owned()

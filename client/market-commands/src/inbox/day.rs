@@ -37,7 +37,7 @@ fn next_step(day: &Day, role: Role) -> Option<Item> {
         DayState::Cleared => (EXCHANGE, &["confirm"], "the exchange to confirm the clearing"),
         DayState::Disputed => (
             EXCHANGE,
-            &["amend", "manifest"],
+            &["compare", "amend", "manifest"],
             "the exchange to correct the disputed trades and send a new manifest",
         ),
         DayState::Confirmed => (

@@ -4,6 +4,7 @@
 //! chooses the topics for the caller's role, and reads them concurrently.
 
 mod action;
+mod balance;
 mod carry_over;
 mod certificate;
 mod day;
@@ -79,6 +80,7 @@ enum Source {
     Surrenders,
     Obligations,
     Withdrawals,
+    Balance,
     CarryOver,
     Locks,
     Day,
@@ -100,7 +102,7 @@ impl Source {
                 Self::CarryOver,
                 Self::Locks,
             ],
-            Role::Bank(_) => &[Self::Pledges, Self::Undertakings, Self::Withdrawals],
+            Role::Bank(_) => &[Self::Pledges, Self::Undertakings, Self::Withdrawals, Self::Balance],
             Role::Province(_) => &[Self::Proposals, Self::Surrenders, Self::Obligations],
             Role::Registry => {
                 &[Self::Proposals, Self::Day, Self::Objections, Self::Pledges, Self::CarryOver]
@@ -123,6 +125,7 @@ impl Source {
             Self::Overview => Box::pin(overview::read(reader)),
             Self::Surrenders => Box::pin(surrenders::read(reader)),
             Self::Obligations => Box::pin(obligations::read(reader)),
+            Self::Balance => Box::pin(balance::read(reader)),
             Self::Withdrawals => Box::pin(withdrawals::read(reader)),
             Self::CarryOver => Box::pin(carry_over::read(reader)),
             Self::Locks => Box::pin(locks::read(reader)),
@@ -144,6 +147,7 @@ impl Source {
             }
             Self::Surrenders => ("surrenders", "the list of surrenders"),
             Self::Obligations => ("obligations", "the firms' obligations"),
+            Self::Balance => ("balance", "the reported balance"),
             Self::Withdrawals => ("withdrawals", "the open withdrawals"),
             Self::CarryOver => ("carry_over", "the carry-over applications"),
             Self::Locks => ("locks", "the list of locks"),

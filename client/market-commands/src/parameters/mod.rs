@@ -139,6 +139,10 @@ enum Name {
     PreAllocationShareIndustry,
     /// Whether withdrawals are refused at a bank whose latest report is below the books: on or off.
     ShortBankHold,
+    /// Whether the proceeds of a fully reserved sale can back a purchase on that day: on or off.
+    SaleProceeds,
+    /// Whether strict controls include the extra controls: on or off.
+    ExtraControls,
 }
 
 #[derive(Debug, Args)]
@@ -246,6 +250,8 @@ impl Name {
             Self::GraceDays => ParameterName::GraceDays,
             Self::PreAllocationShareIndustry => ParameterName::PreAllocationShareIndustry,
             Self::ShortBankHold => ParameterName::ShortBankHold,
+            Self::SaleProceeds => ParameterName::SaleProceeds,
+            Self::ExtraControls => ParameterName::ExtraControls,
         }
     }
 }

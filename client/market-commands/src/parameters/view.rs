@@ -73,6 +73,8 @@ fn described(name: Name) -> (Form, &'static str) {
             (Form::Percent, "the share of pre-allocation in industry")
         }
         Name::ShortBankHold => (Form::Switch, "the hold on withdrawals at a short bank"),
+        Name::SaleProceeds => (Form::Switch, "the use of sale proceeds for orders"),
+        Name::ExtraControls => (Form::Switch, "the set of extra controls"),
         Name::Unspecified => (Form::Unknown, "a parameter that this version does not know"),
     }
 }

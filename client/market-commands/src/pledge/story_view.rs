@@ -137,6 +137,12 @@ fn of_insurer(what: &What) -> Option<String> {
                 "the insurer, account {insurer}, paid the bank {yuan} yuan and took over the claim"
             )
         }
+        What::PledgeRestored(of) => {
+            let (tonnes, yuan) = (grouped(of.quantity_tco2e), grouped(&of.amount_yuan));
+            say!(
+                "a sale was reversed: {tonnes} t are pledged again, and {yuan} yuan are owed again"
+            )
+        }
         What::ProceedsForwarded(of) => {
             let (insurer, yuan) = (of.insurer_account_id, grouped(&of.amount_yuan));
             say!("these {yuan} yuan were passed on to the insurer, account {insurer}")

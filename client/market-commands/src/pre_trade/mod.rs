@@ -5,10 +5,12 @@ pub(crate) mod view;
 use std::ops::ControlFlow;
 
 use anyhow::Result;
+use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use registry_client::PreTradeBook;
 use registry_client::proto::{
-    GetPreTradeRequest, ReleaseReservationsRequest, ReservationReply, ReserveRequest, Stamp,
+    GetPreTradeRequest, ListOrdersRequest, ReleaseReservationsRequest, ReservationReply,
+    ReserveRequest, Stamp,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::day_arg::DaySelector;
@@ -31,13 +33,22 @@ pub enum PreTradeCommand {
     Reserve(Reserve),
     /// Release reservations before they expire (exchange, registry).
     ///
-    /// Without a quantity or an amount, all reservations of the account are released.
+    /// Without a quantity or an amount, all reservations of the account or the order are released.
     Release(Release),
+    /// List the reservations that have an order id (exchange, registry, auditor, firm).
+    Orders(Orders),
 }
 
 #[derive(Debug, Args)]
 pub struct Show {
     /// Only this account. Default: all accounts that you may see.
+    #[arg(long)]
+    account: Option<AccountArg>,
+}
+
+#[derive(Debug, Args)]
+pub struct Orders {
+    /// Account that placed the orders. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
 }
@@ -65,6 +76,9 @@ pub struct Reserve {
     /// Account that placed the order.
     #[arg(long)]
     account: AccountArg,
+    /// The exchange's id for the order, under which the reservation can be listed and released.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    order: Option<String>,
     #[command(flatten)]
     asset: Asset,
     /// Settlement day, YYYY-MM-DD.
@@ -79,8 +93,11 @@ pub struct Release {
     account: Option<AccountArg>,
     #[command(flatten)]
     asset: Asset,
+    /// Release only the reservation with this order id.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    order: Option<String>,
     /// Release every reservation of every account.
-    #[arg(long, conflicts_with_all = ["account", "instrument", "bank"])]
+    #[arg(long, conflicts_with_all = ["account", "instrument", "bank", "order"])]
     all_accounts: bool,
     /// Settlement day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
@@ -91,6 +108,7 @@ impl PreTradeCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let reply = match self {
             Self::Show(show) => return show.run(global).await,
+            Self::Orders(orders) => return orders.run(global).await,
             Self::Reserve(reserve) => reserve.run(global).await?,
             Self::Release(release) => release.run(global).await?,
         };
@@ -127,6 +145,15 @@ async fn show_all(global: &Global) -> Result<Page> {
     Ok(view::page(&book.market, &accounts).stamp(stamp(last_stamp)))
 }
 
+impl Orders {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let account_id = own::account(self.account.as_ref(), global).await?;
+        let request = ListOrdersRequest { account_id, consistency: global.consistency() };
+        let reply = global.reads()?.list_orders(request).await?;
+        Ok(Page::default().list("orders", &reply.orders, view::order).stamp(stamp(reply.stamp)))
+    }
+}
+
 impl Reserve {
     async fn run(&self, global: &Global) -> Result<ReservationReply> {
         let request = ReserveRequest {
@@ -137,6 +164,7 @@ impl Reserve {
             quantity_tco2e: self.asset.quantity.unwrap_or_default(),
             bank_id: self.asset.bank.unwrap_or_default(),
             amount_yuan: self.asset.amount.clone().unwrap_or_default(),
+            order_id: self.order.clone().unwrap_or_default(),
         };
         Ok(global.exchange()?.reserve(request).await?)
     }
@@ -156,6 +184,7 @@ impl Release {
             quantity_tco2e: self.asset.quantity.unwrap_or_default(),
             bank_id: self.asset.bank.unwrap_or_default(),
             amount_yuan: self.asset.amount.clone().unwrap_or_default(),
+            order_id: self.order.clone().unwrap_or_default(),
             all_accounts: self.all_accounts,
         };
         Ok(global.exchange()?.release_reservations(request).await?)

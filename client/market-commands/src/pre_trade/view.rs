@@ -1,7 +1,8 @@
 //! Formats pre-trade data: the day's limits, and what accounts may sell and spend.
 
 use registry_client::proto::{
-    InstrumentLimits, PreTradeAccount, PreTradeMarket, SellableAllowances, SpendableMoney,
+    InstrumentLimits, PreTradeAccount, PreTradeMarket, Reservation, SellableAllowances,
+    SpendableMoney,
 };
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::message::columns;
@@ -47,10 +48,27 @@ fn allowances((account, line): &(u64, SellableAllowances)) -> Record {
 }
 
 fn money((account, line): &(u64, SpendableMoney)) -> Record {
-    let figures = columns(line, &["bank_id", "available_yuan", "reserved_yuan", "spendable_yuan"]);
+    let figures = columns(
+        line,
+        &["bank_id", "available_yuan", "reserved_yuan", "spendable_yuan", "expected_proceeds_yuan"],
+    );
     Record::default().with("account_id", *account).and(figures)
 }
 
 fn restrictions(account: &PreTradeAccount) -> Record {
     columns(account, &["account_id", "frozen", "restricted", "closed", "sells_only_by_auction"])
+}
+
+/// Formats reserved allowances or money. The fields of the other asset stay empty.
+pub(crate) fn reservation(of: &Reservation) -> Record {
+    let is_money = of.bank_id != 0;
+    Record::default()
+        .with("instrument", (!is_money).then_some(of.instrument.as_str()))
+        .with("quantity_tco2e", (!is_money).then(|| of.quantity_tco2e.to_string()))
+        .with("bank_id", is_money.then_some(of.bank_id))
+        .with("amount_yuan", is_money.then_some(of.amount_yuan.as_str()))
+}
+
+pub(super) fn order(of: &Reservation) -> Record {
+    Record::default().with("order_id", of.order_id.as_str()).and(reservation(of))
 }

@@ -6,6 +6,7 @@ pub(crate) mod journal;
 pub(crate) mod price;
 pub(crate) mod publication_view;
 pub(crate) mod publish;
+mod request;
 mod statement;
 pub(crate) mod statement_view;
 pub(crate) mod trade_story;
@@ -54,6 +55,8 @@ pub enum QueryCommand {
     Instruments,
     /// List each settled day's open, high, low and closing prices (everybody).
     Candles(Candles),
+    /// Show whether one of your own writes was applied, without sending it again (everybody).
+    Request(request::Request),
 }
 
 #[derive(Debug, Args)]
@@ -140,6 +143,7 @@ impl QueryCommand {
             Self::Balances(balances) => balances.run(global).await,
             Self::Trade(trade) => trade.run(global).await,
             Self::Holders(holders) => holders.run(global).await,
+            Self::Request(request) => request.run(global).await,
             Self::Instruments => instruments(global).await,
             Self::Candles(candles) => candles.run(global).await,
         }
@@ -201,11 +205,13 @@ impl Trade {
             consistency: global.consistency(),
         };
         let reply = global.reads()?.get_trade_history(request).await?;
-        Ok(Page::default()
+        let mut page = Page::default()
             .one(Record::default().with("date", reply.date).with("trade_number", self.trade))
-            .told("steps", trade_story::steps(&reply.steps))
-            .note(BEIJING_TIME.to_owned())
-            .stamp(stamp(reply.stamp)))
+            .told("steps", trade_story::steps(&reply.steps));
+        if let Some(step) = &reply.reversal {
+            page = page.told("reversal", vec![trade_story::reversal(step)]);
+        }
+        Ok(page.note(BEIJING_TIME.to_owned()).stamp(stamp(reply.stamp)))
     }
 }
 

@@ -22,6 +22,12 @@ pub(crate) fn steps(steps: &[TradeStep]) -> Vec<Record> {
     steps.iter().map(line).collect()
 }
 
+pub(crate) fn reversal(step: &TradeStep) -> Record {
+    let (time, actor, event) = (moment(step.ledger_time_ms), &step.actor, step.event);
+    let told = say!("reversed by event {event}: the allowances and the money were returned");
+    view::step(step).with_text(format!("{time}  {actor}  {told}"))
+}
+
 fn sentence(record: &TradeRecord, before: Option<TradeStatus>) -> String {
     let trade = record.trade.clone().unwrap_or_default();
     let again = before == Some(TradeStatus::Held);
@@ -163,6 +169,7 @@ mod tests {
             ..Default::default()
         };
         let record = TradeRecord {
+            reversal_event: 0,
             sequence: 12,
             trade: Some(trade),
             status: status.into(),

@@ -92,7 +92,8 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Visibility) -> Page {
             })
             .list("pending_recalls", &reply.pending_recalls, |pending| {
                 columns(pending, &["instrument", "quantity_tco2e"])
-            }),
+            })
+            .list("reservations", &reply.reservations, crate::pre_trade::view::reservation),
         false => page,
     };
     let page = page.many("withdrawals", withdrawals.collect()).many("pledges", pledges.collect());

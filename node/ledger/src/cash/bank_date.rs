@@ -65,4 +65,17 @@ impl Ledger {
         self.record(CashEvent::PaymentDated { bank, date, account, amount }, Vec::new());
         Ok(receipt)
     }
+
+    /// Counts a reversal's effect on a bank's balance from the date of the reversed booking, because
+    /// the bank never made that payment.
+    pub(crate) fn backdate_reversal(&mut self, bank: BankId, date: Date, amount: Fen) {
+        let age_days = day_number(self.today()).saturating_sub(day_number(date));
+        if (1..=BANK_DATE_AGE_LIMIT_DAYS).contains(&age_days) {
+            self.backdate_balance(bank, date, amount);
+            self.record(
+                CashEvent::PaymentDated { bank, date, account: String::new(), amount },
+                Vec::new(),
+            );
+        }
+    }
 }

@@ -15,7 +15,8 @@ impl Ledger {
         let is_noted =
             self.cash.opening_balances.last_key_value().is_some_and(|(day, _)| *day == today);
         if !is_noted && self.rules_version() >= BALANCES_HAVE_DATES {
-            let balances = self.cash.banks.iter().map(|(id, bank)| (id, bank.balance())).collect();
+            let balances =
+                self.cash.banks.iter().map(|(id, _)| (id, self.instructed_balance(id))).collect();
             self.put(record::OpeningBalances(today), balances);
         }
     }
@@ -63,9 +64,15 @@ impl Ledger {
         let next_day = u32::try_from(day_number(date).saturating_add(1)).unwrap_or(u32::MAX);
         let balance = match self.cash.opening_balances.range(next_day..).next() {
             Some((_, balances)) => balances.iter().find(|(id, _)| *id == bank).map(|(_, it)| *it),
-            None => self.cash.banks.get(bank).map(|known| known.balance()),
+            None => Some(self.instructed_balance(bank)),
         };
         // A bank that was admitted after `date` held nothing on that date.
         balance.unwrap_or_default()
+    }
+
+    /// Returns the amount that a bank holds once it has executed all issued payment instructions.
+    fn instructed_balance(&self, bank: BankId) -> Fen {
+        let booked = self.cash.banks.get(bank).map_or(0, |known| known.balance().0);
+        Fen(booked.saturating_sub(self.uninstructed_interbank(bank).0))
     }
 }

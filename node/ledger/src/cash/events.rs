@@ -148,6 +148,18 @@ topic_events! {
         /// The payment's effect on the bank's balance.
         amount: Fen,
     }
+    /// A withdrawal is open again, because the previous event reversed its confirmation.
+    WithdrawalReopened = 229 {
+        withdrawal: u64,
+        account: AccountId,
+        bank: BankId,
+    }
+    /// A reversal changed the trading fees that an account owes for days that were already charged.
+    TradingFeesAdjusted = 230 {
+        account: AccountId,
+        /// The amount that is added to the next charge. It is negative for a reversed trade.
+        amount: Fen,
+    }
 }
 
 impl CashEvent {
@@ -157,6 +169,7 @@ impl CashEvent {
             | Self::ProceedsUnlocked { account, .. }
             | Self::LockedProceedsTaken { account, .. }
             | Self::TradingFeesCharged { account, .. }
+            | Self::TradingFeesAdjusted { account, .. }
             | Self::CoverSecured { account, .. }
             | Self::SecurityReleased { account, .. }
             | Self::SecurityTaken { account, .. } => vec![Subject::Account(account)],
@@ -175,6 +188,9 @@ impl CashEvent {
             | Self::ReserveFunded { .. }
             | Self::ReserveRepaid { .. }
             | Self::PaidOut { .. } => Vec::new(),
+            Self::WithdrawalReopened { account, bank, .. } => {
+                vec![Subject::Account(account), Subject::Bank(bank)]
+            }
             Self::ReserveUsed { date, .. } => vec![Subject::Day(date)],
         }
     }

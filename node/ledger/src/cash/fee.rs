@@ -56,17 +56,22 @@ impl Ledger {
             .and_then(|day| day.in_state(DayState::Final))
             .map_err(|refused| Rejection { field: THROUGH.to_owned(), ..refused })?;
         let charged = self.cash.fees_charged.get(&account).copied();
-        if let Some(charged) = charged.filter(|charged| *charged >= through) {
+        if let Some(charged) =
+            charged.filter(|charged| *charged >= through && self.fee_adjustment(account).0 <= 0)
+        {
             let message = messages::trades_paid_through(account.0, charged);
             return Err(Rejection::new(Reason::FeesCharged, THROUGH, message));
         }
-        let fee = self.trading_fees(account, charged, through).ok_or_else(|| overflow(THROUGH))?;
+        let through = charged.map_or(through, |charged| charged.max(through));
+        let owed = self.trading_fees(account, charged, through).ok_or_else(|| overflow(THROUGH))?;
+        let fee = owed.max(Fen(0));
         let (mut balance, mut postings) = (before, Vec::new());
         if fee.0 > 0 {
             (balance, postings) = self.take_fee(account, bank, fee)?;
         }
 
         self.put(record::FeesCharged(account), through);
+        self.set_fee_adjustment(account, owed.min(Fen(0)));
         self.record(CashEvent::TradingFeesCharged { account, through, fee }, postings);
         Ok(MarketReceipt::FeesCharged { fee, bank, balance }.into())
     }
@@ -75,15 +80,18 @@ impl Ledger {
     pub(crate) fn owes_trading_fees(&self, account: AccountId) -> bool {
         let charged = self.cash.fees_charged.get(&account).copied();
         let last = self.all_days().last_key_value().map(|(last, _)| *last);
-        last.is_some_and(|last| self.trading_fees(account, charged, last) != Some(Fen(0)))
+        last.is_some_and(|last| {
+            self.trading_fees(account, charged, last).is_none_or(|owed| owed.0 > 0)
+        })
     }
 
     /// Sums an account's trading fees for the days after `after`, up to and including `through`. A
     /// day's fee is that day's fee rate times the value of the account's purchases and sales,
     /// rounded half up to the fen.
+    /// The sum includes the adjustment from reversals, so it can be negative.
     fn trading_fees(&self, account: AccountId, after: Option<Date>, through: Date) -> Option<Fen> {
         let days = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Included(through));
-        self.all_days().range(days).try_fold(Fen(0), |sum, (date, day)| {
+        self.all_days().range(days).try_fold(self.fee_adjustment(account), |sum, (date, day)| {
             // Skip a day whose fee rate is zero, so that its trades are not loaded from disk.
             let Some(rate) = Some(self.trading_fee(*date)).filter(|rate| rate.0 > 0) else {
                 return Some(sum);
@@ -92,6 +100,42 @@ impl Ledger {
                 day.turnover(account).checked_sub(self.reversed_turnover(account, *date))?;
             sum.checked_add(fee_on(turnover, rate)?)
         })
+    }
+
+    fn fee_adjustment(&self, account: AccountId) -> Fen {
+        self.cash.fee_adjustments.get(&account).copied().unwrap_or_default()
+    }
+
+    fn set_fee_adjustment(&mut self, account: AccountId, adjustment: Fen) {
+        if adjustment.0 != 0 {
+            self.put(record::FeeAdjustment(account), adjustment);
+        } else if self.fee_adjustment(account).0 != 0 {
+            self.remove(record::FeeAdjustment(account));
+        }
+    }
+
+    /// Adds an amount, which may be negative, to the account's next charge of trading fees.
+    pub(crate) fn adjust_trading_fees(&mut self, account: AccountId, amount: Fen) {
+        if amount.0 != 0 {
+            let sum = self.fee_adjustment(account).0.saturating_add(amount.0);
+            self.set_fee_adjustment(account, Fen(sum));
+            self.record(CashEvent::TradingFeesAdjusted { account, amount }, Vec::new());
+        }
+    }
+
+    /// Returns the fee that an account was charged for a trade of `amount` that has just been
+    /// reversed. This is the day's rounded fee with the trade, minus the rounded fee without it.
+    pub(crate) fn fee_on_reversed_trade(
+        &self,
+        account: AccountId,
+        date: Date,
+        amount: Fen,
+    ) -> Option<Fen> {
+        self.cash.fees_charged.get(&account).filter(|charged| **charged >= date)?;
+        let (rate, turnover) =
+            (self.trading_fee(date), self.all_days().get(&date)?.turnover(account));
+        let without = turnover.checked_sub(self.reversed_turnover(account, date))?;
+        fee_on(without.checked_add(amount.0.into())?, rate)?.checked_sub(fee_on(without, rate)?)
     }
 
     /// Moves a fee from the account to the bank's fee control account. A rejection changes nothing.

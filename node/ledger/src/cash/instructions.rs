@@ -2,6 +2,7 @@
 
 use sha2::{Digest as _, Sha256};
 
+use crate::cash::ControlPayments;
 use crate::formats::count_bytes;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -15,13 +16,13 @@ pub struct PaymentLine {
     pub net: Fen,
 }
 
-/// A bank's payments for the delivered trades and the repo legs of one day.
+/// A bank's payments for the delivered trades and the other transfers of one day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PaymentInstructions {
     pub date: Date,
     pub bank: BankId,
-    /// One line for each account with a delivered trade or a repo leg at the bank, in order of
-    /// account.
+    /// One line for each account that pays or receives at the bank, in order of account. Account 0
+    /// stands for the bank's control accounts.
     pub lines: Vec<PaymentLine>,
     /// The total that accounts receive, which is the sum of the positive amounts in `lines`.
     pub received: Fen,
@@ -34,6 +35,8 @@ pub struct PaymentInstructions {
     pub held_trades: u64,
     /// SHA-256 of the lines, as specified in `docs/formats.md`.
     pub sha256: [u8; 32],
+    /// The parts of the line of account 0.
+    pub controls: ControlPayments,
 }
 
 impl PaymentInstructions {
@@ -57,6 +60,7 @@ pub struct PaymentDay {
     delivered: u64,
     /// Number of held trades, which may still be delivered.
     held: u64,
+    controls: ControlPayments,
 }
 
 impl Ledger {
@@ -71,7 +75,7 @@ impl Ledger {
     ) -> Result<PaymentInstructions, Rejection> {
         let day = self.payment_day(date, bank)?;
         let mut sides = self.payment_sides(day, 0, day.trades);
-        sides.extend(self.repo_sides(date, bank));
+        sides.extend(self.posted_sides(date, bank));
         Ok(PaymentInstructions::of(day, sides))
     }
 
@@ -88,7 +92,8 @@ impl Ledger {
             return day.not_in_state(Reason::DayState, DayState::Delivered);
         }
         let (delivered, held) = (day.delivered, day.held);
-        Ok(PaymentDay { date, bank, trades: day.last_sequence(), delivered, held })
+        let controls = self.control_payments(date, bank);
+        Ok(PaymentDay { date, bank, trades: day.last_sequence(), delivered, held, controls })
     }
 
     /// Returns the payments at one bank for a range of the day's trades: `count` trades, after
@@ -117,7 +122,7 @@ impl PaymentInstructions {
     /// Builds the instructions by netting the payments of all of a day's trades.
     #[must_use]
     pub fn of(day: PaymentDay, sides: Vec<(AccountId, Fen)>) -> Self {
-        let PaymentDay { date, bank, held, .. } = day;
+        let PaymentDay { date, bank, held, controls, .. } = day;
         // Cannot overflow: no sum exceeds the total amount of the day's trades, which was checked
         // when they were accepted.
         let interbank = sides.iter().fold(0_i64, |sum, (_, side)| sum.saturating_add(side.0));
@@ -130,6 +135,7 @@ impl PaymentInstructions {
             paid: sum(&lines, |net| net.min(0).saturating_neg()),
             interbank: Fen(interbank),
             held_trades: held,
+            controls,
             sha256: payments_sha256(date, bank, &lines),
             date,
             bank,

@@ -76,11 +76,26 @@ impl Ledger {
             record::LockedProceeds(account, instrument, bank),
             LockedProceeds { repay_by, amount: sum },
         );
+        self.mark_loan_secured(account, date, trade);
         let postings = reserve_money(account, bank, amount);
         self.post_cash(&postings);
         let trade = trade.number;
         let what = CashEvent::ProceedsLocked { date, trade, account, bank, instrument, repay_by };
         self.record(what, postings);
+    }
+
+    /// Removes the proceeds of a reversed trade from its seller's security.
+    pub(super) fn reduce_locked_proceeds(&mut self, trade: &Trade, returned: Fen) {
+        let Trade { seller, seller_bank, instrument, .. } = *trade;
+        let Some(&locked) = self.cash.locked_proceeds.get(&(seller, instrument, seller_bank))
+        else {
+            return;
+        };
+        let key = record::LockedProceeds(seller, instrument, seller_bank);
+        match locked.amount.0.saturating_sub(returned.0) {
+            rest @ 1.. => self.put(key, LockedProceeds { amount: Fen(rest), ..locked }),
+            _ => self.remove(key),
+        }
     }
 
     /// Unlocks the account's proceeds at all banks, if the account has returned all allowances of
@@ -103,7 +118,7 @@ impl Ledger {
 
     /// Seizes an account's locked sale proceeds to settle its overdue debt of allowances.
     ///
-    /// The money pays off as many of the owed tonnes as it can, at the last closing price, and that
+    /// The money pays off as many of the owed tonnes as it can, at the last delivered price, and that
     /// amount goes to the reserve. The rest of the money is unlocked.
     pub(crate) fn take_locked_proceeds(
         &mut self,
@@ -120,7 +135,8 @@ impl Ledger {
         };
         self.require_overdue(account, locked.repay_by)?;
         self.check_outflow(Outflow::new(account, Purpose::SecurityTaking), ACCOUNT)?;
-        let (price, debt) = (self.close_of(instrument).0, self.owed_tonnes(account, instrument));
+        let (price, debt) =
+            (self.credit_price(instrument).0, self.owed_tonnes(account, instrument));
         let paid = locked.amount.0.checked_div(price).unwrap_or(0).min(debt.0);
         let (taken, owed) =
             (Fen(paid.saturating_mul(price)), Quantity(debt.0.saturating_sub(paid)));
@@ -135,6 +151,7 @@ impl Ledger {
 
         self.remove(record::LockedProceeds(account, instrument, bank));
         self.set_owed_tonnes(account, instrument, owed);
+        self.mark_security_seized(account, bank, Some(instrument));
         self.set_control_accounts(bank, controls);
         self.post_cash(&postings);
         let document = document.to_owned();

@@ -199,7 +199,7 @@ impl Ledger {
 
     /// Returns a payment's record as it will be after `amount` of the payment is taken out of the
     /// suspense account.
-    fn less_in_suspense(
+    pub(crate) fn less_in_suspense(
         &self,
         bank: BankId,
         reference: &BankReference,
@@ -223,6 +223,29 @@ impl Ledger {
     pub(crate) fn forget_payment(&mut self, event: u64) {
         if let Some((&key, _)) = self.cash.payments.iter().find(|(_, it)| it.event == event) {
             self.remove(record::Payment(key));
+        }
+    }
+
+    /// Frees a known bank reference, without the search that `forget_payment` needs.
+    pub(crate) fn free_reference(&mut self, bank: BankId, reference: &BankReference) {
+        self.remove(record::Payment(PaymentKey::of(bank, reference)));
+    }
+
+    /// Adds an amount back to a payment in suspense, after its allocation or return was reversed.
+    pub(crate) fn restore_suspense(
+        &mut self,
+        bank: BankId,
+        reference: &BankReference,
+        amount: Fen,
+    ) {
+        if let Some(payment @ Payment { booked_as: BookedAs::Suspense { left }, .. }) =
+            self.payment(bank, reference)
+        {
+            let booked_as = BookedAs::Suspense { left: Fen(left.0.saturating_add(amount.0)) };
+            self.put(
+                record::Payment(PaymentKey::of(bank, reference)),
+                Payment { booked_as, ..payment },
+            );
         }
     }
 }

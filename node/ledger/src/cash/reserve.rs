@@ -12,7 +12,7 @@ use crate::journal::{CashControl, CashPosition};
 use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::outflow::Purpose;
-use crate::receipt::{CashBalance, Receipt};
+use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::delivery::SettlementSupport;
 use crate::types::{
@@ -92,6 +92,7 @@ impl Ledger {
         ];
         let document = document.to_owned();
         self.record(CashEvent::ReserveUsed { date, trade: number, claim, document }, postings);
+        self.note_loan_to_buyer(date, &trade, shortfall);
         self.secure_cover(date, &trade);
         Ok(Receipt::Covered { number, shortfall, claim })
     }
@@ -102,7 +103,7 @@ impl Ledger {
         bank: BankId,
         amount: Fen,
     ) -> Result<Receipt, Rejection> {
-        let before = self.available_cash(Purpose::ReserveRepayment, account, bank, amount)?;
+        self.available_cash(Purpose::ReserveRepayment, account, bank, amount)?;
         let claim = self.claim(account, bank);
         if claim == Fen(0) {
             let message = messages::no_reserve_debt(account.0, bank.0);
@@ -115,26 +116,28 @@ impl Ledger {
                 messages::repayment_exceeds_debt(account.0, claim, bank.0, amount),
             ));
         }
-        let balance = CashBalance { available: minus(before.available, amount)?, ..before };
-        let claim = minus(claim, amount)?;
-        let control_accounts = self.control_accounts(bank);
-        let control_accounts = ControlAccounts {
-            reserve: plus(control_accounts.reserve, amount)?,
-            ..control_accounts
-        };
 
-        self.set_cash(account, bank, balance);
-        self.set_control_accounts(bank, control_accounts);
+        self.book_repayment(account, bank, amount);
+        Ok(Receipt::Repaid {
+            bank,
+            balance: self.cash_of(account, bank),
+            claim: self.claim(account, bank),
+        })
+    }
+
+    /// Repays an amount that the account has available and owes.
+    pub(super) fn book_repayment(&mut self, account: AccountId, bank: BankId, amount: Fen) {
+        let claim = Fen(self.claim(account, bank).0.saturating_sub(amount.0));
         self.set_claim(account, bank, claim);
         let postings = vec![
             cash_debit_posting(account, bank, CashPosition::Available, amount),
             into_control_account(bank, CashControl::Reserve, amount),
         ];
+        self.post_money(&postings);
         self.record(CashEvent::ReserveRepaid { claim }, postings);
         if claim == Fen(0) {
             self.release_security(account, bank);
         }
-        Ok(Receipt::Repaid { bank, balance, claim })
     }
 
     pub(super) fn claim(&self, account: AccountId, bank: BankId) -> Fen {
@@ -144,6 +147,7 @@ impl Ledger {
     pub(super) fn set_claim(&mut self, account: AccountId, bank: BankId, claim: Fen) {
         if claim == Fen(0) {
             self.remove(record::Claim(account, bank));
+            self.forget_loans(account, |loan| (loan.bank, loan.instrument) == (bank, None));
         } else {
             self.put(record::Claim(account, bank), claim);
         }

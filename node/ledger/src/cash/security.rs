@@ -41,16 +41,27 @@ impl Ledger {
         self.cash.securities.get(&(account, bank))
     }
 
-    /// Returns an instrument's previous close on a settlement day, and the price band for block
-    /// trades around that close.
+    /// Returns an instrument's previous close on a settlement day.
+    pub(crate) fn previous_close_on(
+        &self,
+        date: Date,
+        instrument: InstrumentCode,
+    ) -> Result<Price, Rejection> {
+        Ok(self
+            .known_day(date)?
+            .prices
+            .get(&instrument)
+            .map_or(Price(0), |line| line.previous_close))
+    }
+
+    /// Returns the price band for block trades around a price.
     pub(crate) fn block_band(
         &self,
         date: Date,
         instrument: InstrumentCode,
-    ) -> Result<(Price, (Price, Price)), Rejection> {
-        let line = self.known_day(date)?.prices.get(&instrument);
-        let close = line.map_or(Price(0), |line| line.previous_close);
-        Ok((close, self.price_limits(instrument, date, close).block.unwrap_or((close, close))))
+        price: Price,
+    ) -> (Price, Price) {
+        self.price_limits(instrument, date, price).block.unwrap_or((price, price))
     }
 
     /// Checks a loan from the reserve under `strict` controls. Rejects it if the trade's price is
@@ -65,7 +76,9 @@ impl Ledger {
         if !self.is_strict() {
             return Ok(());
         }
-        let (close, (lowest, highest)) = self.block_band(date, trade.instrument)?;
+        let published = self.previous_close_on(date, trade.instrument)?;
+        let close = self.delivered_price(trade.instrument).unwrap_or(published);
+        let (lowest, highest) = self.block_band(date, trade.instrument, close);
         let (debtor, value, is_in_band) = match credit {
             Credit::ToBuyer(amount) => (trade.buyer, amount.0.into(), trade.price <= highest),
             Credit::ToSeller(lent) => (trade.seller, value_of(lent, close), trade.price >= lowest),
@@ -91,17 +104,20 @@ impl Ledger {
     }
 
     /// Returns an account's total debt to the reserve, in fen: the money that it owes at all banks,
-    /// plus the allowances that it owes, valued at their last closing price.
+    /// plus the allowances that it owes, valued at their last delivered price.
     fn debt_to_reserve(&self, account: AccountId) -> i128 {
         let claims =
             self.claims_after(None, account, BankId(0)).take_while(|(of, ..)| *of == account);
-        let lent =
-            self.tonnes_owed_by(account).map(|(code, owed)| value_of(owed, self.close_of(code)));
+        let lent = self
+            .tonnes_owed_by(account)
+            .map(|(code, owed)| value_of(owed, self.credit_price(code)));
         claims.map(|(.., claim)| claim.0.into()).chain(lent).fold(0, i128::saturating_add)
     }
 
-    pub(super) fn close_of(&self, instrument: InstrumentCode) -> Price {
-        self.all_instruments().get(&instrument).map_or(Price(0), |known| known.last_close)
+    /// Returns the price that values debts and security, and that limits repos.
+    pub(crate) fn credit_price(&self, instrument: InstrumentCode) -> Price {
+        let published = || Some(self.all_instruments().get(&instrument)?.last_close);
+        self.delivered_price(instrument).or_else(published).unwrap_or(Price(0))
     }
 
     /// Locks the allowances of a trade that the reserve has just paid for.
@@ -127,12 +143,26 @@ impl Ledger {
 
         let repay_by = security.repay_by;
         self.put(record::Security(account, bank), security);
+        self.mark_loan_secured(account, date, trade);
         let postings = vec![
             less_of(account, instrument, Position::PendingIn, quantity),
             more_of(account, instrument, Position::Pledged, quantity),
         ];
         let what = CashEvent::CoverSecured { date, trade: trade.number, account, bank, repay_by };
         self.post_and_record(what, postings);
+    }
+
+    /// Removes the allowances of a reversed trade from its buyer's security.
+    pub(super) fn reduce_security(&mut self, trade: &Trade, returned: Quantity) {
+        let Some(mut security) = self.security(trade.buyer, trade.buyer_bank).cloned() else {
+            return;
+        };
+        for (_, locked) in security.allowances.iter_mut().filter(|it| it.0 == trade.instrument) {
+            locked.0 = locked.0.saturating_sub(returned.0);
+        }
+        security.allowances.retain(|(_, locked)| locked.0 > 0);
+        let key = record::Security(trade.buyer, trade.buyer_bank);
+        if security.allowances.is_empty() { self.remove(key) } else { self.put(key, security) }
     }
 
     /// Unlocks the allowances that secured a debt to the reserve, once the debt has been repaid in
@@ -159,7 +189,7 @@ impl Ledger {
 
     /// Seizes the allowances that secure an overdue debt to the reserve.
     ///
-    /// They are valued at the last closing price. Enough of them to pay the debt move to the
+    /// They are valued at the last delivered price. Enough of them to pay the debt move to the
     /// reserve's account, which can then sell them. The rest are unlocked.
     pub(crate) fn take_security(
         &mut self,
@@ -178,7 +208,7 @@ impl Ledger {
         let reserve = self.open_reserve_account()?;
         let (mut claim, mut postings) = (self.claim(account, bank), Vec::new());
         for (instrument, Quantity(locked)) in security.allowances.iter().copied() {
-            let price = self.close_of(instrument).0.max(1);
+            let price = self.credit_price(instrument).0.max(1);
             let needed = claim.0.unsigned_abs().div_ceil(price.unsigned_abs());
             let taken = locked.min(i64::try_from(needed).unwrap_or(locked));
             claim = minus(claim, Fen(taken.saturating_mul(price).min(claim.0)))?;
@@ -197,6 +227,7 @@ impl Ledger {
 
         self.remove(record::Security(account, bank));
         self.set_claim(account, bank, claim);
+        self.mark_security_seized(account, bank, None);
         let what = CashEvent::SecurityTaken { account, bank, claim, document: document.to_owned() };
         Ok(self.record_decision(what, postings))
     }

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use super::bank::Banks;
 use super::{LockedProceeds, OpenWithdrawals, PaymentKey, Payments, Security};
+use crate::cash::ControlPayments;
+use crate::cash::loans::Loan;
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::ledger::Ledger;
 use crate::records::by_account_and_bank::ByAccountAndBank;
@@ -37,6 +39,20 @@ tables! {
     /// The proceeds that secure a seller's debt of allowances to the reserve.
     LockedProceeds(account: AccountId, instrument: InstrumentCode, bank: BankId)
         in locked_proceeds: BTreeMap<(AccountId, InstrumentCode, BankId), LockedProceeds>;
+    /// The reserve's loan to an account for one trade, until the account's debt is repaid.
+    Loan(account: AccountId, date: Date, trade: u64)
+        in loans: BTreeMap<(AccountId, Date, u64), Loan>;
+    /// The amount that reversals add to an account's next trading fee. It can be negative.
+    FeeAdjustment(account: AccountId) in fee_adjustments: BTreeMap<AccountId, Fen>;
+    /// An account's net receipts other than from trades, in the payment instructions of one day.
+    /// `day` counts settlement days from 1.
+    InstructedPayment(day: u32, bank: BankId, account: AccountId)
+        in instructed_payments: BTreeMap<(u32, BankId, AccountId), Fen>;
+    /// The net receipts of a bank's control accounts in the payment instructions of one day.
+    InstructedControls(day: u32, bank: BankId)
+        in instructed_controls: BTreeMap<(u32, BankId), ControlPayments>;
+    /// A bank's net receipts from other banks, according to all instructions that were issued.
+    InstructedInterbank(bank: BankId) in instructed_interbank: BTreeMap<BankId, Fen>;
 }
 
 impl Claimant for CashTables {

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::collections::number_index::NumberIndex;
 use crate::holder::account::overflow;
-use crate::journal::{CashControl, CashPosition};
+use crate::journal::{CashControl, CashPosition, FreezeEvent};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Receipt};
@@ -236,9 +236,7 @@ impl Ledger {
                 })?;
                 Ok((*withdrawal, balance))
             }
-            None if self.cash.withdrawals.get(record::Withdrawal(number)).is_none()
-                && (1..=self.withdrawals_requested()).contains(&number) =>
-            {
+            None if self.is_withdrawal_closed(number) => {
                 let message = messages::withdrawal_closed(number);
                 Err(Rejection::new(Reason::WithdrawalClosed, FIELD, message))
             }
@@ -252,5 +250,35 @@ impl Ledger {
     fn close_withdrawal(&mut self, withdrawal: &OpenWithdrawal, after: CashBalance) {
         self.set_cash(withdrawal.account, withdrawal.bank, after);
         self.remove(record::Withdrawal(withdrawal.number));
+    }
+
+    pub(crate) fn is_withdrawal_closed(&self, number: u64) -> bool {
+        self.cash.withdrawals.get(record::Withdrawal(number)).is_none()
+            && (1..=self.withdrawals_requested()).contains(&number)
+    }
+
+    /// Opens a withdrawal again, whose money a reversal has just returned to `pending_out`.
+    pub(crate) fn reopen_withdrawal(
+        &mut self,
+        number: u64,
+        account: AccountId,
+        bank: BankId,
+        amount: Fen,
+    ) {
+        let requested_at = self.now();
+        self.put(
+            record::Withdrawal(number),
+            OpenWithdrawal { number, account, bank, amount, requested_at },
+        );
+        self.record(
+            CashEvent::WithdrawalReopened { withdrawal: number, account, bank },
+            Vec::new(),
+        );
+        if self.is_frozen(account) {
+            self.record(
+                FreezeEvent::WithdrawalHeld { withdrawal: number, account, bank },
+                Vec::new(),
+            );
+        }
     }
 }

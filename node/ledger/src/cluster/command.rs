@@ -2,6 +2,7 @@
 //! them.
 
 use crate::cluster::voters::VoterSets;
+use crate::correction::Correction;
 use crate::facts::Facts;
 
 /// A node that is to join the cluster.
@@ -141,6 +142,23 @@ impl ClusterCommand {
             | Self::ConfirmVoters { .. }
             | Self::PreferCity { .. }
             | Self::RecordRecovery(_) => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::LeaveCity { .. }
+            | Self::ReturnCity { .. }
+            | Self::MoveRecoveryRight { .. }
+            | Self::IssueOverride { .. }
+            | Self::ActivateRules { .. }
+            | Self::AddLearner(_)
+            | Self::PromoteToVoter { .. }
+            | Self::RetireNode { .. }
+            | Self::MoveNode { .. }
+            | Self::ConfirmVoters { .. }
+            | Self::PreferCity { .. }
+            | Self::RecordRecovery(_) => Correction::MovesNoValue,
         }
     }
 }

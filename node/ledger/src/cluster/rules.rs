@@ -11,7 +11,9 @@ use crate::cluster::voters::{VoterSets, sorted};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{CITY_OUT_PROMOTES_LEARNERS, REJOINING_CITY_CAN_LEAVE};
+use crate::rules::{
+    CITY_OUT_PROMOTES_LEARNERS, INSTRUCTIONS_FOLLOW_POSTINGS, REJOINING_CITY_CAN_LEAVE,
+};
 use crate::validation::text;
 
 /// Maximum length of a node's name, in bytes.
@@ -103,6 +105,12 @@ impl Ledger {
         let recovery_epoch = after.recovery_epoch;
         let marked = self.mark(record::Topology());
         *self.cluster.topology.open(&marked) = Some(Arc::new(after));
+        if let ClusterCommand::ActivateRules {
+            rules_version: INSTRUCTIONS_FOLLOW_POSTINGS, ..
+        } = command
+        {
+            self.adopt_interbank_positions();
+        }
         let ChangeDescription { change, node_id, city, note } = told;
         let what = ClusterEvent::ClusterChanged { change, node_id, city, recovery_epoch, note };
         self.record(what, Vec::new());

@@ -2,9 +2,11 @@
 
 use super::Command;
 use crate::controls::SOLO_TOPUP_WINDOW_LIMIT_MS;
+use crate::correction::Correction;
 use crate::facts::{Commitment, Facts, Procedure};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
+use crate::settlement::shorten::TOPUP_NOTICE_MS;
 
 impl Command {
     /// Returns whether the command can take effect only through an approved proposal.
@@ -57,7 +59,9 @@ impl Command {
             | Self::FundReserve { bank, .. } => Facts::of(Procedure::Receipt(*bank)),
             Self::ReportBalance { bank, .. } => Facts::of(Procedure::Report(*bank)),
             Self::OpenDay { date, topup_window_ms }
-                if *topup_window_ms > SOLO_TOPUP_WINDOW_LIMIT_MS || ledger.skips_a_day(*date) =>
+                if *topup_window_ms > SOLO_TOPUP_WINDOW_LIMIT_MS
+                    || ledger.skips_a_day(*date)
+                    || (*topup_window_ms < TOPUP_NOTICE_MS && ledger.has_extra_controls()) =>
             {
                 Facts::SECOND_OFFICER
             }
@@ -123,6 +127,88 @@ impl Command {
             | Self::WithdrawProposal(_)
             | Self::RejectWithdrawal { .. }
             | Self::SetConsent { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    /// Returns how the command is undone if it was a mistake.
+    #[must_use]
+    pub fn correction(&self) -> Correction {
+        match self {
+            Self::Lock(command) => command.correction(),
+            Self::Pledge(command) => command.correction(),
+            Self::PledgeProduct(command) => command.correction(),
+            Self::Repo(command) => command.correction(),
+            Self::Compliance(command) => command.correction(),
+            Self::Offset(command) => command.correction(),
+            Self::CarryOver(command) => command.correction(),
+            Self::Freeze(command) => command.correction(),
+            Self::Holder(command) => command.correction(),
+            Self::Controls(command) => command.correction(),
+            Self::PreTrade(command) => command.correction(),
+            Self::File(command) => command.correction(),
+            Self::Emissions(command) => command.correction(),
+            Self::Inclusive(command) => command.correction(),
+            Self::Proof(command) => command.correction(),
+            Self::Cluster(command) => command.correction(),
+            Self::Dated { booking, .. } | Self::Payment { booking, .. } => booking.correction(),
+            Self::Approve(approval) => approval
+                .content
+                .as_ref()
+                .map_or(Correction::MovesNoValue, |(_, it)| it.correction()),
+            Self::Deposit { .. }
+            | Self::DepositToSuspense { .. }
+            | Self::AllocateSuspense { .. }
+            | Self::ReturnSuspense { .. }
+            | Self::FundReserve { .. }
+            | Self::ConfirmWithdrawal { .. }
+            | Self::ChargeFee { .. }
+            | Self::ChargeTradingFees { .. }
+            | Self::PayOut { .. }
+            | Self::Issue { .. } => Correction::Reversal,
+            Self::SettleTrade { .. }
+            | Self::DeliverTrades { .. }
+            | Self::RetryHeld { .. }
+            | Self::FailHeld { .. }
+            | Self::UseReserve { .. } => Correction::TradeReversal,
+            Self::MoveHolding { .. } | Self::AnnounceAuction { .. } => {
+                Correction::UndoneBy("MoveHolding")
+            }
+            Self::OpenDay { .. } => Correction::Final("It only makes earlier purchases tradable."),
+            Self::RequestWithdrawal { .. } => Correction::UndoneBy("RejectWithdrawal"),
+            Self::RejectWithdrawal { .. } => Correction::UndoneBy("RequestWithdrawal"),
+            Self::RepayReserve { .. } | Self::ReturnTonnes { .. } => Correction::PAYS_DEBT,
+            Self::LoadAccounts { .. } => Correction::Final(
+                "Opening balances are the former register's record, which two officers check.",
+            ),
+            Self::ExpireDue => Correction::Final(
+                "No person sends it. It executes deadlines and files that were agreed before.",
+            ),
+            Self::Genesis(_)
+            | Self::OpenAccount { .. }
+            | Self::ChangeAccount { .. }
+            | Self::OpenBank { .. }
+            | Self::RegisterInstrument { .. }
+            | Self::SetHolidays(_)
+            | Self::SubmitTrades(_)
+            | Self::SubmitManifest { .. }
+            | Self::ClearDay(_)
+            | Self::ConfirmClearing { .. }
+            | Self::AmendTrade { .. }
+            | Self::IssueStatements(_)
+            | Self::RaiseObjection { .. }
+            | Self::ResolveObjection { .. }
+            | Self::FinalizeDay(_)
+            | Self::SuspendDay(_)
+            | Self::ResumeDay(_)
+            | Self::Propose { .. }
+            | Self::Decline { .. }
+            | Self::WithdrawProposal(_)
+            | Self::SetUsableUntil { .. }
+            | Self::ReportBalance { .. }
+            | Self::SetParameter { .. }
+            | Self::SetPreviousClose { .. }
+            | Self::SetEarlierTotals(_)
+            | Self::SetConsent { .. } => Correction::MovesNoValue,
         }
     }
 }

@@ -508,7 +508,7 @@ impl Ledger {
             Command::Lock(command) => self.execute_lock_command(command),
             Command::Proof(command) => self.execute_proof_command(entry, command),
             Command::Controls(command) => self.execute_controls_command(entry, command),
-            Command::PreTrade(command) => self.execute_pre_trade_command(*command),
+            Command::PreTrade(command) => self.execute_pre_trade_command(command),
             Command::File(command) => self.execute_file_command(&entry.actor, command),
             Command::Emissions(command) => self.execute_emissions_command(command),
             Command::PledgeProduct(command) => {

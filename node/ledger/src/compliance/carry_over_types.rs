@@ -2,6 +2,7 @@
 
 use super::ProvinceCode;
 use super::book::Entry;
+use crate::correction::Correction;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::facts::Facts;
 use crate::outflow::Purpose;
@@ -31,6 +32,15 @@ impl CarryOverCommand {
             Self::Process { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::CarryOver]),
             Self::FixLimits { .. } => Facts::CHECKER,
             Self::Decline { .. } => Facts::SECOND_OFFICER,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::FixLimits { .. } => Correction::MovesNoValue,
+            Self::Apply { .. } => Correction::UndoneBy("DeclineCarryOver"),
+            Self::Decline { .. } => Correction::UndoneBy("ApplyCarryOver"),
+            Self::Process { .. } => Correction::RETIRES_VINTAGE,
         }
     }
 }

@@ -2,6 +2,7 @@
 //! and transfers.
 
 use super::types::{AllocationKind, ComplianceYear, ProvinceCode, TransferCause};
+use crate::correction::Correction;
 use crate::facts::{Commitment, Facts};
 use crate::holder::Succession;
 use crate::ledger::Ledger;
@@ -209,6 +210,30 @@ impl ComplianceCommand {
             Self::DeclineSurrender { .. } | Self::AskHelp { .. } | Self::DeclineHelp { .. } => {
                 Facts::ONE_PERSON
             }
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::AssignProvince { .. }
+            | Self::RecordEmissions { .. }
+            | Self::CorrectEmissions { .. }
+            | Self::AskHelp { .. }
+            | Self::DeclineHelp { .. } => Correction::MovesNoValue,
+            Self::Allocate { .. } => Correction::CounterEntry("RecallOrder"),
+            Self::Transfer { .. } => Correction::CounterEntry("NonTradeTransfer"),
+            Self::Recall { .. } => Correction::CounterEntry("Issuance"),
+            Self::ApplySurrender { .. } | Self::GiveHelp { .. } => {
+                Correction::UndoneBy("DeclineSurrender")
+            }
+            Self::DeclineSurrender { .. } => Correction::UndoneBy("ApplySurrender"),
+            Self::ApproveSurrender { .. } | Self::EntrustSurrender { .. } => {
+                Correction::CounterEntry("ExcessReturn")
+            }
+            Self::CarryOver { .. } => Correction::RETIRES_VINTAGE,
+            Self::Cancel { .. } => Correction::Final(
+                "The cancellation is published, and its beneficiary relies on it.",
+            ),
         }
     }
 }

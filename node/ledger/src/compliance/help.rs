@@ -17,6 +17,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
+use crate::rules::CLOSURE_DECLINES_OFFERS;
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -120,6 +121,25 @@ impl Ledger {
         let surrender = self.decide(&asked, SurrenderState::Declined, reason);
         self.record(declined(&surrender), Vec::new());
         Ok(self.surrender_receipt(surrender, party))
+    }
+
+    /// Returns whether a surrender that awaits a decision prevents an account's closure.
+    pub(super) fn is_bound_by_surrender(&self, account: AccountId) -> bool {
+        self.surrenders_waiting(account, usize::MAX).iter().any(|it| {
+            it.state != SurrenderState::Asked
+                || it.account == account
+                || self.rules_version() < CLOSURE_DECLINES_OFFERS
+        })
+    }
+
+    /// Declines the requests for help to an account that is being closed.
+    pub(crate) fn decline_help_requests(&mut self, helper: AccountId, reason: &str) {
+        for asked in
+            Vec::from_iter(self.surrenders_waiting(helper, usize::MAX).into_iter().cloned())
+        {
+            let surrender = self.decide(&asked, SurrenderState::Declined, reason);
+            self.record(declined(&surrender), Vec::new());
+        }
     }
 
     fn check_helper(&self, account: AccountId, helper: AccountId) -> Result<(), Rejection> {

@@ -6,7 +6,7 @@
 
 use super::record;
 use crate::ledger::Ledger;
-use crate::rules::DELAYS_ARE_EXCUSED;
+use crate::rules::{DELAYS_ARE_EXCUSED, UNOPENED_DAYS_ARE_AWAITED};
 use crate::types::{AccountId, Date, DayState};
 
 /// A firm's net purchase of allowances on one trading day, whose trades were delivered only after a
@@ -44,10 +44,13 @@ impl Ledger {
         self.all_days().last_key_value().is_some_and(|(date, day)| {
             let is_delivered =
                 matches!(day.underlying_state(), DayState::Delivered | DayState::Final);
-            (!is_delivered || day.held > 0)
-                && *date <= due
-                && today <= self.end_of_grace(*date)
-                && self.excuses_delays()
+            let undelivered = (!is_delivered || day.held > 0).then_some(*date);
+            // The ledger cannot know who has bought on a trading day that is not opened yet.
+            let awaits_opening = self.rules_version() >= UNOPENED_DAYS_ARE_AWAITED;
+            let unopened = awaits_opening.then(|| self.openable_day(*date, due)).flatten();
+            let mut awaited = undelivered.into_iter().chain(unopened);
+            self.excuses_delays()
+                && awaited.any(|date| date <= due && today <= self.end_of_grace(date))
         })
     }
 

@@ -54,7 +54,7 @@ use crate::journal::{GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::types::{AccountId, InstrumentCode, LedgerTime, Quantity};
 pub(crate) use book::{Book, Entry};
 pub use carry_over_limit::CarryOverStanding;
 pub use carry_over_types::{
@@ -128,6 +128,8 @@ pub(crate) struct Compliance {
     offsets_by_comparable_reference: BTreeMap<String, u64>,
     /// Index of the instructions that await the CCER registry's response.
     open_instructions: BTreeSet<u64>,
+    /// The time and the number of the latest instruction to cancel that the CCER registry refused.
+    last_refusal: Option<(LedgerTime, u64)>,
 }
 
 /// A firm's obligation for one year, and the quantities surrendered and pending against it.

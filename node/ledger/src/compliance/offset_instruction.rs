@@ -141,4 +141,10 @@ impl Ledger {
         let open = self.compliance.books.open_instructions.range(after.saturating_add(1)..);
         open.filter_map(|number| self.compliance.books.instructions.get(*number))
     }
+
+    /// Returns the latest instruction to cancel that the CCER registry has refused.
+    #[must_use]
+    pub fn last_refused_cancellation(&self) -> Option<&OffsetInstruction> {
+        self.compliance.books.instructions.get(self.compliance.books.last_refusal?.1)
+    }
 }

@@ -3,6 +3,7 @@
 
 use super::book::Entry;
 use super::{ComplianceYear, ProvinceCode};
+use crate::correction::Correction;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::facts::{Commitment, Facts};
 use crate::types::{AccountId, Date, LedgerTime, Quantity};
@@ -30,6 +31,16 @@ impl OffsetCommand {
                 Facts::limited(Commitment::tonnes(*account, *quantity))
             }
             Self::Receive(_) | Self::Release { .. } | Self::Answer { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Receive(_) => Correction::UndoneBy("ReleaseOffset"),
+            Self::Surrender { .. } => Correction::UndoneBy("DeclineSurrender"),
+            Self::Release { .. } | Self::Answer { .. } => {
+                Correction::Final("The CCER registry holds the offsets, and its record decides.")
+            }
         }
     }
 }

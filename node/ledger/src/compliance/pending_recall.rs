@@ -5,6 +5,8 @@
 //! `registered`.
 
 use super::{ComplianceEvent, QUANTITY, messages, record};
+use crate::compliance::{less_of, more_of};
+use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
@@ -50,7 +52,35 @@ impl Ledger {
         self.store_pending_recall(account, instrument, quantity);
         let document = document.to_owned();
         let what = ComplianceEvent::PendingRecallSet { account, instrument, quantity, document };
-        Ok(self.record_decision(what, Vec::new()))
+        let postings = self.withdrawn_from_trading(account, instrument, quantity);
+        Ok(self.record_decision(what, postings))
+    }
+
+    /// Under the extra controls, returns the postings that fill the `registered` position up to the
+    /// quantity to recall, so that the firm cannot sell those allowances first.
+    fn withdrawn_from_trading(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        recall: Quantity,
+    ) -> Vec<Posting> {
+        if !self.has_extra_controls() {
+            return Vec::new();
+        }
+        let held = self.holding_of(account, instrument);
+        let (mut missing, mut postings) = (recall.0.saturating_sub(held.registered.0), Vec::new());
+        let free = self.uncommitted_allowances(account, instrument);
+        for (position, available) in
+            [(Position::Trading, free), (Position::PendingIn, held.pending_in)]
+        {
+            let moved = available.min(Quantity(missing));
+            if moved.0 > 0 {
+                missing = missing.saturating_sub(moved.0);
+                postings.push(less_of(account, instrument, position, moved));
+                postings.push(more_of(account, instrument, Position::Registered, moved));
+            }
+        }
+        postings
     }
 
     /// Subtracts the `recalled` quantity from the account's pending recall, if it has one.

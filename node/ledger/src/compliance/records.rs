@@ -8,6 +8,7 @@ use super::{
     CarryOverApplication, CarryOverState, Compliance, InstructionState, Offset, OffsetInstruction,
     record,
 };
+use crate::compliance::InstructionKind;
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::journal::GoodsControl;
@@ -173,6 +174,9 @@ books! {
             true => all.open_instructions.insert(entry.number),
             false => all.open_instructions.remove(&entry.number),
         };
+        if (entry.kind, entry.state) == (InstructionKind::Cancel, InstructionState::Refused) {
+            all.last_refusal = all.last_refusal.max(entry.answered_at.zip(Some(entry.number)));
+        }
     };
     CarryOverApplication: applications, |all, before, entry| {
         let waiting = |it: &CarryOverApplication| match it.state == CarryOverState::Pending {

@@ -7,6 +7,7 @@ use super::{
     Sector,
 };
 use crate::claims::{Claim, ClaimCheck, Claimant};
+use crate::ledger::Ledger;
 use crate::records::{Opens, tables};
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
@@ -54,9 +55,7 @@ impl Claimant for ComplianceTables {
         (Claim::PendingRecall, |ledger, account| {
             ledger.pending_recalls_of(account).next().is_some()
         }),
-        (Claim::PendingSurrender, |ledger, account| {
-            !ledger.surrenders_waiting(account, 1).is_empty()
-        }),
+        (Claim::PendingSurrender, Ledger::is_bound_by_surrender),
         (Claim::UnmetObligation, |ledger, account| ledger.first_unmet_year(account).is_some()),
         (Claim::Offsets, |ledger, account| {
             let own = EntryFilter { account: Some(account), province: None };

@@ -33,7 +33,7 @@ topic_events! {
     ProposalExpired = 34 {
         proposal: ProposalId,
     }
-    /// An earlier deposit, fee or issuance was reversed. The postings are the opposite of the
+    /// An earlier booking was reversed. The postings are the opposite of the
     /// original postings.
     Reversed = 170 {
         event: u64,

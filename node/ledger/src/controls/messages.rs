@@ -75,4 +75,9 @@ crate::messages! {
         "event {event} has already reversed trade {trade} of {date}";
     no_objection(trade: Integer, date: Day) =
         "neither party of trade {trade} has objected to its statement of {date}";
+    no_closed_withdrawal(event: Integer) =
+        "event {event} did not confirm a withdrawal that is closed now";
+    booking_partly_used(balance: Yuan, amount: Yuan, bank: Integer) =
+        "only {balance} of the {amount} yuan are left at bank {bank}; first reverse the bookings \
+         that used the rest";
 }

@@ -1,6 +1,7 @@
 //! Financial controls: the stricter procedures that the parameter `controls` switches on, and the
 //! corrections that two officers can make. `docs/controls.md` explains them to an auditor.
 
+mod booking;
 mod events;
 pub(crate) mod maker_checker;
 pub(crate) mod messages;
@@ -18,6 +19,7 @@ pub use self::events::ControlsEvent;
 pub(crate) use self::tables::{ControlsTables, record};
 use crate::command::Command;
 use crate::compliance::Sector;
+use crate::correction::Correction;
 use crate::entry::Entry;
 use crate::facts::Facts;
 use crate::journal::{EventKind, Posting};
@@ -30,10 +32,10 @@ use crate::rules::FINANCIAL_CONTROLS;
 use crate::types::{
     AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity, TradeNumber,
 };
+pub use booking::{BookingDetails, Reversible};
 pub use persons::IDENTITIES_PER_PERSON_LIMIT;
 pub(crate) use persons::PersonOf;
 pub use procedure::SOLO_TOPUP_WINDOW_LIMIT_MS;
-pub use reversal::Reversible;
 pub(crate) use trade_reversal::ReversedTrade;
 
 /// A command of the financial controls. Each one needs a checker.
@@ -49,6 +51,7 @@ pub enum ControlsCommand {
         /// store past events. The node that appends the approval to the log compares them with its
         /// journal.
         original: Reversible,
+        details: Box<BookingDetails>,
         document: String,
     },
     /// Reverses a settled trade after one of its parties has objected. The seller gets the
@@ -109,6 +112,26 @@ impl ControlsCommand {
             | Self::SetTimeBack { .. } => Facts::CHECKER,
         }
     }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Order(command) => command.correction(),
+            Self::Reverse { .. } | Self::ReverseTrade { .. } | Self::ReturnExcess { .. } => {
+                Correction::Final(
+                    "It is a correction. If it was wrong, the original is booked again.",
+                )
+            }
+            Self::SetPendingRecall { .. } => Correction::UndoneBy("PendingRecall"),
+            Self::TakeSecurity { .. } | Self::TakeLockedProceeds { .. } => {
+                Correction::SEIZES_SECURITY
+            }
+            Self::ShortenTopups { .. }
+            | Self::SetPledgeCeiling { .. }
+            | Self::SetSectors { .. }
+            | Self::RegisterPerson { .. }
+            | Self::SetTimeBack { .. } => Correction::MovesNoValue,
+        }
+    }
 }
 
 impl Ledger {
@@ -120,8 +143,8 @@ impl Ledger {
         self.require_rules(FINANCIAL_CONTROLS)?;
         match command {
             ControlsCommand::Order(command) => self.execute_officers_order(entry, command),
-            ControlsCommand::Reverse { event, original, document } => {
-                self.reverse(*event, *original, document)
+            ControlsCommand::Reverse { event, original, details, document } => {
+                self.reverse(*event, *original, details, document)
             }
             ControlsCommand::ReverseTrade { date, number, document } => {
                 self.reverse_trade(*date, *number, document)

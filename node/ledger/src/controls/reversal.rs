@@ -1,64 +1,41 @@
-//! Reverses a mistaken deposit, fee or issuance with a new event that has the opposite postings.
+//! Reverses a mistaken booking with a new event that has the opposite postings.
 //! Both events stay in the journal.
 
 use super::{ControlsEvent, messages, record};
-use crate::cash::bank::from_outside;
 use crate::cash::{
-    CashEvent, ControlAccounts, cash_credit_posting, cash_debit_posting, minus,
-    out_of_control_account, plus, positive_amount,
+    cash_credit_posting, cash_debit_posting, into_control_account, out_of_control_account,
+    positive_amount,
 };
 use crate::compliance::less_of;
+use crate::controls::{BookingDetails, Reversible};
 use crate::holder::account::overflow;
-use crate::instrument::{InstrumentEvent, from_issuance};
-use crate::journal::{CashControl, CashPosition, Event, EventKind, Position, Posting};
+use crate::instrument::from_issuance;
+use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
-use crate::receipt::{CashBalance, Receipt};
+use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::REVERSALS_ARE_COMPLETE;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::validation::text;
 
 const EVENT: &str = "event";
-
-/// The postings of an event that can be reversed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reversible {
-    Deposit { account: AccountId, bank: BankId, amount: Fen },
-    Fee { account: AccountId, bank: BankId, amount: Fen },
-    Issuance { account: AccountId, instrument: InstrumentCode, quantity: Quantity },
-}
-
-impl Reversible {
-    /// Extracts the reversible postings of an event. Returns `None` for an event that cannot be
-    /// reversed.
-    #[must_use]
-    pub fn of(event: &Event) -> Option<Self> {
-        match (&event.what, *event.postings.first()?) {
-            (
-                EventKind::Cash(CashEvent::Deposited {}),
-                Posting::Cash { account, bank, amount, .. },
-            ) => Some(Self::Deposit { account, bank, amount }),
-            (
-                EventKind::Cash(CashEvent::FeeCharged { .. })
-                | EventKind::Cash(CashEvent::TradingFeesCharged { .. }),
-                Posting::Cash { account, bank, amount, .. },
-            ) => Some(Self::Fee { account, bank, amount: Fen(amount.0.checked_neg()?) }),
-            (
-                EventKind::Instrument(InstrumentEvent::Issued { .. }),
-                Posting::Goods { account, instrument, quantity, .. },
-            ) => Some(Self::Issuance { account, instrument, quantity }),
-            _ => None,
-        }
-    }
-}
 
 impl Ledger {
     pub(super) fn reverse(
         &mut self,
         event: u64,
         original: Reversible,
+        details: &BookingDetails,
         document: &str,
     ) -> Result<Receipt, Rejection> {
+        let is_of_earlier_rules = matches!(
+            original,
+            Reversible::Deposit { .. } | Reversible::Fee { .. } | Reversible::Issuance { .. }
+        );
+        if !is_of_earlier_rules || *details != BookingDetails::default() {
+            self.require_rules(REVERSALS_ARE_COMPLETE)?;
+        }
         text::check_line(document, "document")?;
         if !(1..self.next_event()).contains(&event) {
             let message = messages::unknown_event(event);
@@ -68,69 +45,156 @@ impl Ledger {
             let message = messages::event_already_reversed(reversal, event);
             return Err(Rejection::new(Reason::AlreadyReversed, EVENT, message));
         }
+        self.check_details(event, original, details)?;
         let postings = match original {
-            Reversible::Deposit { account, bank, amount } => {
-                self.reverse_deposit(event, account, bank, amount)?
-            }
-            Reversible::Fee { account, bank, amount } => self.refund_fee(account, bank, amount)?,
             Reversible::Issuance { account, instrument, quantity } => {
                 self.reverse_issuance(event, account, instrument, quantity)?
             }
+            Reversible::Deposit { account, bank, amount } => {
+                vec![self.take_back(account, bank, amount)?, self.undo_receipt(bank, amount)?]
+            }
+            Reversible::SuspenseAllocation { account, bank, amount } => vec![
+                self.take_back(account, bank, amount)?,
+                into_control_account(bank, CashControl::Suspense, amount),
+            ],
+            Reversible::Fee { account, bank, amount } => vec![
+                self.give_back(account, bank, CashPosition::Available, amount)?,
+                self.draw_on(bank, CashControl::Fees, amount)?,
+            ],
+            Reversible::Withdrawal { account, bank, amount } => vec![
+                self.give_back(account, bank, CashPosition::PendingOut, amount)?,
+                self.draw_on(bank, CashControl::Withdrawn, amount)?,
+            ],
+            Reversible::Receipt { control, bank, amount } => {
+                vec![self.draw_on(bank, control, amount)?, self.undo_receipt(bank, amount)?]
+            }
+            Reversible::Payout { control, bank, amount } => vec![
+                into_control_account(bank, control, amount),
+                self.draw_on(bank, CashControl::Withdrawn, amount)?,
+            ],
         };
 
+        self.post_money(&postings);
         self.put(record::Reversal(event), self.next_event());
         let what = ControlsEvent::Reversed { event, document: document.to_owned() };
-        Ok(self.record_decision(what, postings))
+        let receipt = self.record_decision(what, postings);
+        self.undo_details(event, original, details);
+        Ok(receipt)
     }
 
-    /// Reverses a deposit, and frees its bank reference so that the payment can be booked again
-    /// correctly.
-    fn reverse_deposit(
-        &mut self,
+    /// Checks that a withdrawal can be opened again, and that a payment in suspense is still whole.
+    fn check_details(
+        &self,
         event: u64,
+        original: Reversible,
+        details: &BookingDetails,
+    ) -> Result<(), Rejection> {
+        let is_closed = details.withdrawal.is_some_and(|it| self.is_withdrawal_closed(it));
+        if matches!(original, Reversible::Withdrawal { .. }) && !is_closed {
+            return Err(Rejection::new(
+                Reason::NotReversible,
+                EVENT,
+                messages::no_closed_withdrawal(event),
+            ));
+        }
+        if let Reversible::Receipt { control: CashControl::Suspense, bank, amount } = original
+            && let Some(reference) = &details.reference
+        {
+            self.less_in_suspense(bank, reference, amount)?;
+        }
+        Ok(())
+    }
+
+    /// Restores everything that a reversed booking changed apart from balances.
+    fn undo_details(&mut self, event: u64, original: Reversible, details: &BookingDetails) {
+        match (original, &details.reference) {
+            (
+                Reversible::Deposit { bank, .. } | Reversible::Receipt { bank, .. },
+                Some(reference),
+            ) => self.free_reference(bank, reference),
+            (Reversible::Deposit { .. }, None) if details.date.is_none() => {
+                self.forget_payment(event)
+            }
+            (
+                Reversible::SuspenseAllocation { bank, amount, .. }
+                | Reversible::Payout { bank, amount, .. },
+                Some(reference),
+            ) => self.restore_suspense(bank, reference, amount),
+            (Reversible::Fee { account, amount, .. }, _) if details.is_trading_fee => {
+                self.adjust_trading_fees(account, amount)
+            }
+            (Reversible::Withdrawal { account, bank, amount }, _) => {
+                if let Some(number) = details.withdrawal {
+                    self.reopen_withdrawal(number, account, bank, amount);
+                }
+            }
+            _ => {}
+        }
+        let Some(date) = details.date else { return };
+        match original {
+            // A bank that gives proceeds back for a reversed sale had really taken them.
+            Reversible::Payout { control: CashControl::Proceeds, .. } => {}
+            Reversible::Deposit { bank, amount, .. } | Reversible::Receipt { bank, amount, .. } => {
+                self.backdate_reversal(bank, date, Fen(amount.0.saturating_neg()))
+            }
+            Reversible::Withdrawal { bank, amount, .. }
+            | Reversible::Payout { bank, amount, .. } => self.backdate_reversal(bank, date, amount),
+            Reversible::Fee { .. }
+            | Reversible::SuspenseAllocation { .. }
+            | Reversible::Issuance { .. } => {}
+        }
+    }
+
+    /// Returns the posting that takes wrongly credited money from an account, if it is available.
+    fn take_back(
+        &self,
         account: AccountId,
         bank: BankId,
         amount: Fen,
-    ) -> Result<Vec<Posting>, Rejection> {
-        let before = self.available_cash(Purpose::Reversal, account, bank, amount)?;
-        let after = CashBalance { available: minus(before.available, amount)?, ..before };
-        let deposited = minus(self.known_bank(bank, "bank_id")?.books.deposited, amount)?;
-        if deposited.0 < 0 {
+    ) -> Result<Posting, Rejection> {
+        self.available_cash(Purpose::Reversal, account, bank, amount)?;
+        Ok(cash_debit_posting(account, bank, CashPosition::Available, amount))
+    }
+
+    /// Returns the posting that gives wrongly debited money back, if the account is still open.
+    fn give_back(
+        &self,
+        account: AccountId,
+        bank: BankId,
+        position: CashPosition,
+        amount: Fen,
+    ) -> Result<Posting, Rejection> {
+        self.known_balances(account, "account_id")?;
+        Ok(cash_credit_posting(account, bank, position, amount))
+    }
+
+    /// Returns the posting that removes an amount from a bank's total deposits.
+    fn undo_receipt(&self, bank: BankId, amount: Fen) -> Result<Posting, Rejection> {
+        if self.known_bank(bank, "bank_id")?.books.deposited < amount {
             let message = messages::amount_never_received(bank.0);
             return Err(Rejection::new(Reason::NotReversible, EVENT, message));
         }
-
-        self.set_deposited(bank, deposited);
-        self.set_cash(account, bank, after);
-        self.forget_payment(event);
-        Ok(vec![
-            cash_debit_posting(account, bank, CashPosition::Available, amount),
-            from_outside(bank, Fen(amount.0.saturating_neg())),
-        ])
+        Ok(into_control_account(bank, CashControl::Deposited, amount))
     }
 
-    fn refund_fee(
-        &mut self,
-        account: AccountId,
+    /// Returns the posting that takes an amount from a control account, if it has that much.
+    fn draw_on(
+        &self,
         bank: BankId,
+        control: CashControl,
         amount: Fen,
-    ) -> Result<Vec<Posting>, Rejection> {
-        let before = self.known_balances(account, "account_id")?.cash(bank);
-        let controls = self.known_bank(bank, "bank_id")?.own.control_accounts;
+    ) -> Result<Posting, Rejection> {
+        self.known_bank(bank, "bank_id")?;
         positive_amount(amount)?;
-        if controls.fees < amount {
-            let message = messages::fees_short(bank.0, controls.fees, amount);
+        let balance = self.control_balance(bank, control);
+        if balance < amount {
+            let message = match control == CashControl::Fees {
+                true => messages::fees_short(bank.0, balance, amount),
+                false => messages::booking_partly_used(balance, amount, bank.0),
+            };
             return Err(Rejection::new(Reason::InsufficientCash, "amount_yuan", message));
         }
-        let after = CashBalance { available: plus(before.available, amount)?, ..before };
-        let controls = ControlAccounts { fees: minus(controls.fees, amount)?, ..controls };
-
-        self.set_control_accounts(bank, controls);
-        self.set_cash(account, bank, after);
-        Ok(vec![
-            cash_credit_posting(account, bank, CashPosition::Available, amount),
-            out_of_control_account(bank, CashControl::Fees, amount),
-        ])
+        Ok(out_of_control_account(bank, control, amount))
     }
 
     /// Reverses an issuance. The caller applies the returned postings to the account.

@@ -1,10 +1,13 @@
 //! Reverses a settled trade when two officers uphold an objection to it. The trade keeps its
 //! status, and the day's clearing, prices and payment instructions do not change.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::{ControlsEvent, messages, record};
-use crate::cash::{cash_credit_posting, cash_debit_posting, minus, plus};
+use crate::cash::{
+    cash_credit_posting, cash_debit_posting, into_control_account, minus, out_of_control_account,
+};
 use crate::compliance::{less_of, more_of};
 use crate::encoding::stored::stored_struct;
 use crate::holder::account::insufficient_holding;
@@ -14,7 +17,7 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoPayment;
-use crate::rules::TRADES_CAN_BE_REVERSED;
+use crate::rules::{REVERSALS_ARE_COMPLETE, TRADES_CAN_BE_REVERSED};
 use crate::types::{AccountId, Date, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
 use crate::validation::text;
 
@@ -42,6 +45,13 @@ impl Ledger {
         self.controls.reversed_trades.get(&(date, number.0)).map(|reversed| reversed.event)
     }
 
+    /// Returns the reversed trades of a day, each with the event that reversed it.
+    #[must_use]
+    pub fn trade_reversals_on(&self, date: Date) -> BTreeMap<TradeNumber, u64> {
+        let reversed = self.controls.reversed_trades.range((date, 0)..=(date, u64::MAX));
+        reversed.map(|((_, number), it)| (TradeNumber(*number), it.event)).collect()
+    }
+
     pub(super) fn reverse_trade(
         &mut self,
         date: Date,
@@ -53,26 +63,26 @@ impl Ledger {
         let trade = self.reversible_trade(date, number)?;
         let Trade { buyer, seller, buyer_bank, seller_bank, instrument, quantity, .. } = trade;
         let amount = trade.amount().unwrap_or_default();
-        let mut postings = self.returned_allowances(&trade)?;
-        self.available_cash(Purpose::TradeReversal, seller, seller_bank, amount)?;
-        postings.push(cash_debit_posting(seller, seller_bank, CashPosition::Available, amount));
+        let (loans, sale) =
+            (self.outstanding_loans(date, &trade), self.collateral_sale(date, &trade));
+        // The allowances that go on to the reserve or into a pledge pass through `registered`.
+        let passed_on = if sale.is_some() { quantity } else { loans.seller_owes };
+        let mut postings = self.returned_allowances(&trade, loans.locked_allowances, passed_on)?;
+        let share = sale.map_or(Fen(0), |sale| sale.share);
+        postings.extend(self.returned_proceeds(
+            &trade,
+            minus(amount, share)?,
+            loans.locked_proceeds,
+        )?);
+        postings.extend(sale.map(|sale| self.check_sale_reversal(sale, &trade)).transpose()?);
         postings.push(cash_credit_posting(buyer, buyer_bank, CashPosition::Available, amount));
-        let interbank = |bank| self.known_bank(bank, TRADE).map(|known| known.books.interbank);
-        let (paying, receiving) = (interbank(seller_bank)?, interbank(buyer_bank)?);
-        let positions =
-            [(seller_bank, minus(paying, amount)?), (buyer_bank, plus(receiving, amount)?)];
-
         if buyer_bank != seller_bank {
-            self.note_opening_balances();
-            for (bank, position) in positions {
-                self.set_interbank(bank, position);
-            }
-            let control = CashControl::Interbank;
-            postings.push(Posting::CashControl { bank: seller_bank, control, amount });
-            let amount = Fen(amount.0.saturating_neg());
-            postings.push(Posting::CashControl { bank: buyer_bank, control, amount });
+            postings.push(into_control_account(seller_bank, CashControl::Interbank, amount));
+            postings.push(out_of_control_account(buyer_bank, CashControl::Interbank, amount));
         }
-        self.post_cash(&postings);
+        let lender = (loans.seller_owes.0 > 0).then(|| self.open_reserve_account()).transpose()?;
+
+        self.post_money(&postings);
         let (payer, payee) = ((seller, seller_bank), (buyer, buyer_bank));
         self.note_repo_payment(RepoPayment { payer, payee, amount });
         let event = self.next_event();
@@ -80,7 +90,18 @@ impl Ledger {
         self.put(record::ReversedTrade(date, number.0), reversed);
         let what =
             ControlsEvent::TradeReversed { date, trade: number, document: document.to_owned() };
-        Ok(self.record_decision(what, postings))
+        let receipt = self.record_decision(what, postings);
+        if self.rules_version() >= REVERSALS_ARE_COMPLETE {
+            self.unwind_loans(date, &trade, loans, lender);
+            if let Some(sale) = sale {
+                self.restore_pledge(date, &trade, sale);
+            }
+            for party in [buyer, seller] {
+                let fee = self.fee_on_reversed_trade(party, date, amount).unwrap_or_default();
+                self.adjust_trading_fees(party, Fen(fee.0.saturating_neg()));
+            }
+        }
+        Ok(receipt)
     }
 
     fn reversible_trade(&self, date: Date, number: TradeNumber) -> Result<Trade, Rejection> {
@@ -107,10 +128,18 @@ impl Ledger {
 
     /// Returns the postings that give a trade's allowances back to the seller. The allowances are
     /// taken from the buyer's `pending_in`, `trading` and `registered` positions, in that order.
-    fn returned_allowances(&self, trade: &Trade) -> Result<Vec<Posting>, Rejection> {
+    ///
+    /// The quantity `locked` comes from the buyer's security instead. The seller gets `registered` in
+    /// that position, and the rest in `trading`.
+    fn returned_allowances(
+        &self,
+        trade: &Trade,
+        locked: Quantity,
+        registered: Quantity,
+    ) -> Result<Vec<Posting>, Rejection> {
         let Trade { buyer, seller, instrument, quantity, .. } = *trade;
         let mut held = self.known_balances(buyer, TRADE)?.holding(instrument);
-        let mut missing = quantity.0;
+        let mut missing = quantity.0.saturating_sub(locked.0);
         let parts =
             [Position::PendingIn, Position::Trading, Position::Registered].map(|position| {
                 let part = held.position_mut(position).0.min(missing);
@@ -124,9 +153,35 @@ impl Ledger {
             let free = Quantity(quantity.0.saturating_sub(missing));
             return Err(insufficient_holding(buyer, instrument, free, quantity));
         }
-        let taken = parts.into_iter().filter(|(_, part)| part.0 > 0);
+        let taken =
+            parts.into_iter().chain([(Position::Pledged, locked)]).filter(|(_, part)| part.0 > 0);
         let taken = taken.map(|(position, part)| less_of(buyer, instrument, position, part));
-        Ok(taken.chain([more_of(seller, instrument, Position::Trading, quantity)]).collect())
+        let trading = Quantity(quantity.0.saturating_sub(registered.0));
+        let given = [(Position::Trading, trading), (Position::Registered, registered)].into_iter();
+        let given = given.filter(|(_, part)| part.0 > 0);
+        Ok(taken
+            .chain(given.map(|(position, part)| more_of(seller, instrument, position, part)))
+            .collect())
+    }
+
+    /// Returns the postings that take `amount` back from a trade's seller. The part `locked` comes
+    /// from the seller's security.
+    fn returned_proceeds(
+        &self,
+        trade: &Trade,
+        amount: Fen,
+        locked: Fen,
+    ) -> Result<Vec<Posting>, Rejection> {
+        let (seller, bank, available) = (trade.seller, trade.seller_bank, minus(amount, locked)?);
+        if available.0 > 0 {
+            self.available_cash(Purpose::TradeReversal, seller, bank, available)?;
+        } else {
+            self.known_balances(seller, "account_id")?;
+            self.check_outflow(Outflow::new(seller, Purpose::TradeReversal), "account_id")?;
+        }
+        let parts = [(CashPosition::Available, available), (CashPosition::PendingOut, locked)];
+        let parts = parts.into_iter().filter(|(_, part)| part.0 > 0);
+        Ok(parts.map(|(position, part)| cash_debit_posting(seller, bank, position, part)).collect())
     }
 
     fn reversed_on(&self, dates: RangeInclusive<Date>) -> impl Iterator<Item = &ReversedTrade> {

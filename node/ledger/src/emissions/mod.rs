@@ -22,6 +22,7 @@ mod tables;
 pub use self::events::EmissionsEvent;
 pub(crate) use self::tables::{EmissionsTables, record};
 use crate::compliance::ComplianceYear;
+use crate::correction::Correction;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -74,6 +75,15 @@ impl EmissionsCommand {
             Self::Declare { .. }
             | Self::SetIntensityConsent { .. }
             | Self::RecordMeasure { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::SetFactor(_)
+            | Self::Declare { .. }
+            | Self::SetIntensityConsent { .. }
+            | Self::RecordMeasure { .. } => Correction::MovesNoValue,
         }
     }
 }

@@ -3,6 +3,7 @@
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
 use super::{FreezeEvent, messages, record};
 use crate::cash::{release_money, reserve_money};
+use crate::correction::Correction;
 use crate::facts::Facts;
 use crate::holder::account::{insufficient_holding, overflow, positive_quantity};
 use crate::journal::{Position, Posting};
@@ -67,6 +68,15 @@ impl FreezeCommand {
                 Facts::CHECKER.checked_by_rule(&[Purpose::CourtOrder])
             }
             Self::Impose { .. } | Self::Renew { .. } | Self::Lift { .. } => Facts::CHECKER,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Impose { .. } => Correction::UndoneBy("FreezeLifting"),
+            Self::Lift { .. } => Correction::UndoneBy("FreezeOrder"),
+            Self::Renew { .. } => Correction::MovesNoValue,
+            Self::Execute { .. } | Self::Pay { .. } => Correction::COURT_ORDER,
         }
     }
 }

@@ -36,6 +36,8 @@ impl Ledger {
             return Err(Rejection::new(Reason::AccountInUse, ACCOUNT, message));
         }
 
+        self.decline_repo_offers(account, Reason::AccountClosed.code());
+        self.decline_help_requests(account, Reason::AccountClosed.code());
         let document = document.to_owned();
         let closure = Closure { successor, document: document.clone(), closed_at: self.now() };
         self.change_holder(account, |holder| holder.closure = Some(closure));

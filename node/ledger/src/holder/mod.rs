@@ -19,6 +19,7 @@ mod tables;
 pub use self::events::HolderEvent;
 pub(crate) use self::tables::{HolderTables, record};
 use crate::command::Command;
+use crate::correction::Correction;
 use crate::entry::Entry;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
@@ -86,6 +87,16 @@ impl HolderCommand {
             | Self::Lift { .. }
             | Self::SetLimits { .. }
             | Self::Close { .. } => Facts::CHECKER,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Order { command, .. } => command.correction(),
+            Self::Restrict { .. }
+            | Self::Lift { .. }
+            | Self::SetLimits { .. }
+            | Self::Close { .. } => Correction::MovesNoValue,
         }
     }
 }

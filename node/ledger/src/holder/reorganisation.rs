@@ -59,7 +59,7 @@ impl Ledger {
         if self.rules_version() < ACCOUNT_LIFECYCLE {
             return Ok(());
         }
-        match (self.deciding_province(cause, from), succession.province) {
+        match (self.deciding_province(cause, from, to), succession.province) {
             (needed, named) if needed == named => {}
             (Some(needed), _) => {
                 let message = messages::province_decides(needed, from.0);
@@ -139,9 +139,20 @@ impl Ledger {
         self.holder.reorganisations.range((Excluded(after), Unbounded)).map(|(_, entry)| entry)
     }
 
-    fn deciding_province(&self, cause: TransferCause, from: AccountId) -> Option<ProvinceCode> {
+    fn deciding_province(
+        &self,
+        cause: TransferCause,
+        from: AccountId,
+        to: AccountId,
+    ) -> Option<ProvinceCode> {
         let is_firm = self.account_at(from)?.kind == AccountKind::Emitter;
-        let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division);
+        let is_reviewed = match cause {
+            TransferCause::Merger | TransferCause::Division => true,
+            TransferCause::Succession => {
+                self.has_extra_controls() && self.province_of(from) != self.province_of(to)
+            }
+            TransferCause::Court => false,
+        };
         self.province_of(from).filter(|_| is_firm && is_reviewed)
     }
 }

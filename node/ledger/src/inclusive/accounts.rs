@@ -14,6 +14,9 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 
+/// Under the extra controls, a platform may open one account for each kilogram of its quota.
+const QUOTA_GRAMS_PER_ACCOUNT: i64 = 1_000;
+
 impl Ledger {
     pub(super) fn open_inclusive_accounts(
         &mut self,
@@ -25,6 +28,19 @@ impl Ledger {
         let count = check_count(owners.len(), FIELD)?;
         let last = self.inclusive.books.account_count();
         last.checked_add(count).ok_or_else(|| overflow(FIELD))?;
+        if let Some(view) =
+            self.inclusive.books.view(platform).filter(|_| self.has_extra_controls())
+        {
+            let (limit, total) =
+                (view.quota.0 / QUOTA_GRAMS_PER_ACCOUNT, view.accounts.saturating_add(count));
+            if i64::from(total) > limit {
+                return Err(Rejection::new(
+                    Reason::QuotaExceeded,
+                    FIELD,
+                    messages::accounts_exceed_quota(total, limit),
+                ));
+            }
+        }
         let mut seen = BTreeSet::new();
         for (at, owner) in owners.iter().enumerate() {
             let known = self.inclusive.books.account_of(platform, *owner);

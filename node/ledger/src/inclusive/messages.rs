@@ -36,4 +36,7 @@ crate::messages! {
         "voucher {voucher} expired at {expires_at} ms";
     not_whole_fen(grams: Integer, per_fen: Integer, suggested: Integer) =
         "{grams} g is not a whole number of fen at {per_fen} g per fen; burn {suggested} g instead";
+    accounts_exceed_quota(total: Integer, limit: Integer) =
+        "the platform would have {total} accounts, but its quota allows {limit}, one for each \
+         kilogram; ask the registry for a larger quota";
 }

@@ -18,6 +18,7 @@ mod voucher;
 
 pub use self::events::InclusiveEvent;
 pub(crate) use self::tables::{InclusiveTables, record};
+use crate::correction::Correction;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -89,6 +90,17 @@ impl InclusiveCommand {
             | Self::Credit(_)
             | Self::IssueVoucher { .. }
             | Self::RedeemVoucher { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::GrantQuota { .. } | Self::OpenAccounts { .. } => Correction::MovesNoValue,
+            Self::Credit(_) | Self::IssueVoucher { .. } | Self::RedeemVoucher { .. } => {
+                Correction::Final(
+                    "Only the platform knows the person, and it answers for credits within its quota.",
+                )
+            }
         }
     }
 }

@@ -104,6 +104,7 @@ impl Ledger {
     }
 
     fn record_kind(&mut self, what: EventKind, postings: Vec<Posting>) {
+        self.instruct_postings(&what, &postings);
         let (now, ordinal) = (self.now(), self.next_event());
         let is_salted = self.rules_version() >= SALTED_EVENTS;
         let journal = &mut self.journal;

@@ -143,6 +143,7 @@ impl Ledger {
             cell.stage == stage
                 && cell.since <= rules_version
                 && (!cell.only_strict || self.is_strict())
+                && (!cell.only_extra || self.has_extra_controls())
         });
         in_force.find_map(|cell| match cell.condition {
             Condition::Freeze => self.is_frozen(account).then_some(Blocker::Freeze),

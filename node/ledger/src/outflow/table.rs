@@ -13,7 +13,7 @@ use self::Condition::{
 };
 use crate::holder::Restricted::{self, Cash, Trading, Units};
 use crate::rules::{
-    ACCOUNT_LIFECYCLE, AUTHORITIES_GIVE_NO_COLLATERAL, AUTHORITIES_SELL_BY_AUCTION,
+    ACCOUNT_LIFECYCLE, AUTHORITIES_GIVE_NO_COLLATERAL, AUTHORITIES_SELL_BY_AUCTION, EXTRA_CONTROLS,
     FINANCIAL_CONTROLS, FIRST_RULES, FREEZE_BINDS_PROVINCES, ORDERS_CAN_RESERVE,
     RECALLS_CAN_BE_PENDING, RESTRICTIONS_BIND_EVERY_STEP, RULES_V9, TRADES_BIND_EVERY_PAYMENT,
     TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED, YEAR_FROM_FILES,
@@ -60,14 +60,16 @@ pub(super) struct Cell {
     pub(super) since: u32,
     /// Whether the condition blocks the outflow only under `strict` controls.
     pub(super) only_strict: bool,
+    /// Whether the parameter `extra-controls` must also be on.
+    pub(super) only_extra: bool,
 }
 
 const fn on_request(condition: Condition, since: u32) -> Cell {
-    Cell { condition, stage: Stage::Request, since, only_strict: false }
+    Cell { condition, stage: Stage::Request, since, only_strict: false, only_extra: false }
 }
 
 const fn on_execution(condition: Condition, since: u32) -> Cell {
-    Cell { condition, stage: Stage::Execution, since, only_strict: false }
+    Cell { condition, stage: Stage::Execution, since, only_strict: false, only_extra: false }
 }
 
 /// Builds the table entry for an account restriction. It is checked at the request stage, from the
@@ -212,7 +214,10 @@ purposes! {
     SurrenderApproval: [];
     Help: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     Cancellation: [restriction(&[Units]), FREEZE, DEBT, RECALL];
-    CarryOver: [FREEZE];
+    CarryOver: [
+        FREEZE,
+        Cell { only_strict: true, only_extra: true, ..on_execution(PendingRecall, EXTRA_CONTROLS) },
+    ];
     /// A province allocates allowances to a firm, or instructs the registry to surrender them on
     /// the firm's behalf.
     Allocation: [on_execution(Freeze, FREEZE_BINDS_PROVINCES)];

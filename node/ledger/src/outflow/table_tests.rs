@@ -79,7 +79,9 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
         Purpose::SecurityTaking => {
             ["Taking the security for a debt to the reserve", "处置欠准备金的担保配额"]
         }
-        Purpose::Reversal => ["Reversing a deposit or an issuance", "冲正入金或配额发放"],
+        Purpose::Reversal => {
+            ["Reversing a credit of money, or an issuance", "冲正资金入账或配额发放"]
+        }
         Purpose::TradeReversal => ["Reversing a trade (either party)", "冲正成交（任一方）"],
         Purpose::Recall => ["Recalling allowances", "收回配额"],
         Purpose::CourtOrder => ["Executing a court order", "执行法院裁定"],
@@ -99,6 +101,7 @@ fn table(language: usize) -> String {
         let cells = COLUMNS.map(|column| {
             let cell = purpose.row().iter().find(|cell| includes(cell.condition, column));
             cell.map_or("–".to_owned(), |cell| match cell.only_strict {
+                true if cell.only_extra => format!("{}, `extra-controls`", cell.since),
                 true => format!("{}, `strict`", cell.since),
                 false => cell.since.to_string(),
             })

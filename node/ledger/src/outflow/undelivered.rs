@@ -3,7 +3,7 @@
 use super::Blocker;
 use crate::ledger::Ledger;
 use crate::pre_trade::Asset;
-use crate::types::{AccountId, DayState, Fen, Quantity, Trade, TradeStatus};
+use crate::types::{AccountId, DayState, Fen, InstrumentCode, Quantity, Trade, TradeStatus};
 
 impl Ledger {
     /// Returns how much of an asset the account's undelivered trades need, if the outflow would
@@ -59,5 +59,21 @@ impl Ledger {
             trades.filter(|it| matches!(it.status, TradeStatus::Accepted | TradeStatus::Held(_)));
         let owed = undelivered.fold(0_i64, |sum, it| sum.saturating_add(need(&it.trade)));
         (rest < owed).then_some(owed)
+    }
+
+    /// Returns the part of an account's `trading` position that no trade and no order needs.
+    pub(crate) fn uncommitted_allowances(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) -> Quantity {
+        let trading = self.holding_of(account, instrument).trading;
+        let mut needed = self.reserved_quantity(account, instrument);
+        if let Some(Blocker::AllowancesOwed(_, owed)) =
+            self.needed_for_trades(account, Asset::TradingAllowances(instrument, trading))
+        {
+            needed = needed.max(owed);
+        }
+        Quantity(trading.0.saturating_sub(needed.0).max(0))
     }
 }

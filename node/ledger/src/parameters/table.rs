@@ -249,6 +249,12 @@ parameters! {
     /// Whether a request for a withdrawal is rejected at a bank whose latest report is below the
     /// registry's books.
     41 ShortBankHold "short-bank-hold": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    /// Whether the proceeds of an accepted sale can back the seller's later purchases on that day,
+    /// if both sides of the sale are reserved.
+    42 SaleProceeds "sale-proceeds": Form::Switch, Never, ByTradeDate, |_| Value::Switch(false);
+    /// Whether `strict` has five more controls, for top-up windows, pending recalls, the delivered
+    /// price, successions between provinces and the accounts of inclusive platforms.
+    43 ExtraControls "extra-controls": Form::Switch, Never, ByToday, |_| Value::Switch(false);
 }
 
 impl ParameterName {

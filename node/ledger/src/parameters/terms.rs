@@ -243,6 +243,16 @@ impl Ledger {
         self.switch(Name::ShortBankHold, Scope::All, self.today())
     }
 
+    /// Returns whether the proceeds of reserved sales back purchases on a settlement day.
+    pub(crate) fn counts_sale_proceeds(&self, date: Date) -> bool {
+        self.switch(Name::SaleProceeds, Scope::All, date)
+    }
+
+    /// Returns whether the extra controls apply today. They extend `strict` controls.
+    pub(crate) fn has_extra_controls(&self) -> bool {
+        self.is_strict() && self.switch(Name::ExtraControls, Scope::All, self.today())
+    }
+
     pub(crate) fn grace_days(&self, on: Date) -> i64 {
         self.whole(Name::GraceDays, Scope::All, on).into()
     }

@@ -1,6 +1,7 @@
 //! Commands about pledges.
 
 use super::PledgeState;
+use crate::correction::Correction;
 use crate::entry::Entry;
 use crate::facts::{Commitment, Facts};
 use crate::holder::is_of_firm;
@@ -180,6 +181,25 @@ impl PledgeCommand {
             | Self::DeclineSubstitution { .. }
             | Self::Default { .. }
             | Self::TakeProceeds { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Propose(_) => Correction::UndoneBy("DeclinePledge"),
+            Self::Decline { .. } => Correction::UndoneBy("ProposePledge"),
+            Self::Add { .. } => Correction::UndoneBy("ReleasePledge"),
+            Self::Substitute { .. } => Correction::UndoneBy("DeclineSubstitution"),
+            Self::DeclineSubstitution { .. } => Correction::UndoneBy("OfferSubstitution"),
+            Self::Default { .. } => Correction::UndoneBy("ReleasePledge"),
+            Self::Accept { .. } | Self::Activate { .. } | Self::Enforce { .. } => {
+                Correction::MovesNoValue
+            }
+            Self::Release { .. } | Self::AcceptSubstitution { .. } => Correction::FREES_COLLATERAL,
+            Self::ReleaseByCourt { .. } => Correction::COURT_ORDER,
+            Self::Sell { .. } => Correction::TradeReversal,
+            Self::PayClaim { .. } => Correction::PAYS_DEBT,
+            Self::TakeProceeds { .. } => Correction::Reversal,
         }
     }
 }

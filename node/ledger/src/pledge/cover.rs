@@ -73,7 +73,18 @@ fn value(quantity: Quantity, price: Price) -> i128 {
 /// Returns whether `quantity` of collateral at `price` is enough for the loan's principal, under
 /// the contract's loan-to-value ratio.
 pub(super) fn covers(terms: &PledgeTerms, quantity: Quantity, price: Price) -> bool {
-    let lent = i128::from(terms.principal.0).saturating_mul(WHOLE_BP);
+    covers_debt(terms, terms.principal, quantity, price)
+}
+
+/// Returns whether `quantity` of collateral at `price` is enough for `debt`, under the contract's
+/// loan-to-value ratio.
+pub(super) fn covers_debt(
+    terms: &PledgeTerms,
+    debt: Fen,
+    quantity: Quantity,
+    price: Price,
+) -> bool {
+    let lent = i128::from(debt.0).saturating_mul(WHOLE_BP);
     let share = i128::from(terms.loan_to_value_bp);
     // If the product overflows, it is larger than any principal, so the loan is covered.
     value(quantity, price).checked_mul(share).is_none_or(|allowed| lent <= allowed)

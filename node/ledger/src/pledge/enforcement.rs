@@ -10,10 +10,14 @@ use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, Position};
 use crate::ledger::Ledger;
 use crate::pledge::check::{FIELD, require_no_stay, require_pledgee, require_state};
+use crate::pledge::record;
+use crate::pledge::sale_reversal::CollateralSale;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ENFORCEMENT_CAN_END, ENFORCEMENT_HAS_LOWEST_PRICE, RULES_V9};
+use crate::rules::{
+    ENFORCEMENT_CAN_END, ENFORCEMENT_HAS_LOWEST_PRICE, REVERSALS_ARE_COMPLETE, RULES_V9,
+};
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 use crate::validation::text;
 
@@ -144,6 +148,12 @@ impl Ledger {
             postings,
         );
         self.forward_proceeds(of, share);
+        if self.rules_version() >= REVERSALS_ARE_COMPLETE {
+            let released = if done { left } else { Quantity(0) };
+            let sale =
+                CollateralSale { pledge: id, share, insurer: self.claim_holder(id), released };
+            self.put(record::CollateralSale(date, trade.number.0), sale);
+        }
         Ok(receipt)
     }
 
@@ -155,7 +165,8 @@ impl Ledger {
         if !self.is_strict_since(ENFORCEMENT_HAS_LOWEST_PRICE) {
             return Ok(());
         }
-        let (_, (lowest, _)) = self.block_band(date, trade.instrument)?;
+        let close = self.previous_close_on(date, trade.instrument)?;
+        let (lowest, _) = self.block_band(date, trade.instrument, close);
         if trade.price >= lowest {
             return Ok(());
         }

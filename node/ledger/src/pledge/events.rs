@@ -198,6 +198,14 @@ topic_events! {
         insurer: AccountId,
         amount: Fen,
     }
+    /// A sale of collateral was reversed, and the pledge is under enforcement again.
+    PledgeRestored = 231 {
+        pledge: PledgeRef,
+        /// The quantity that is pledged again.
+        quantity: Quantity,
+        /// The part of the claim that is owed again.
+        amount: Fen,
+    }
 }
 
 impl PledgeEvent {
@@ -216,6 +224,7 @@ impl PledgeEvent {
             | Self::MarginCured { pledge, .. }
             | Self::PledgeDefaulted { pledge, .. }
             | Self::PledgeEnforcing { pledge, .. }
+            | Self::PledgeRestored { pledge, .. }
             | Self::ProceedsPaid { pledge, .. }
             | Self::ClaimPaid { pledge, .. }
             | Self::SubstitutionOffered { pledge, .. }

@@ -42,7 +42,7 @@ impl Ledger {
     }
 
     /// Returns the insurer that has taken over a pledge's claim, if any.
-    fn claim_holder(&self, id: PledgeId) -> Option<AccountId> {
+    pub(super) fn claim_holder(&self, id: PledgeId) -> Option<AccountId> {
         let insurer = *self.pledge.insurers.get(&id)?;
         self.pledge.insurances.get(&(insurer, id))?.paid.map(|_| insurer)
     }

@@ -1,16 +1,17 @@
 //! The life of a pledge that both parties have agreed on: activation, added collateral and release.
 
 use super::{PledgeEvent, messages};
+use crate::cash::minus;
 use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::pledge::check::{FIELD, require_no_stay, require_pledgee};
-use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
+use crate::pledge::cover::{PRICE_LIFE_DAYS, covers_debt};
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ENFORCEMENT_CAN_END;
+use crate::rules::{ENFORCEMENT_CAN_END, REMAINDER_COVERS_CLAIM};
 use crate::types::{FreePosition, PledgeId, Quantity};
 use crate::validation::text;
 
@@ -138,10 +139,14 @@ impl Ledger {
             let message = messages::release_close_stale(pledge.instrument, PRICE_LIFE_DAYS);
             return Err(Rejection::new(Reason::PriceStale, FIELD, message));
         }
-        if covers(&pledge.terms, left, known.last_close) {
+        let (price, unpaid) = (known.last_close, minus(pledge.claim, pledge.proceeds)?);
+        let (debt, message) = match unpaid.0 > 0 && self.rules_version() >= REMAINDER_COVERS_CLAIM {
+            true => (unpaid, messages::remainder_below_claim(left.0, price, unpaid)),
+            false => (pledge.terms.principal, messages::remainder_too_small(left.0, price)),
+        };
+        if covers_debt(&pledge.terms, debt, left, price) {
             return Ok(());
         }
-        let message = messages::remainder_too_small(left.0, known.last_close);
         Err(Rejection::new(Reason::CoverBelowContract, "quantity_tco2e", message))
     }
 

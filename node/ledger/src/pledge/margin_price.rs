@@ -4,16 +4,14 @@
 //! average price of a day's delivered listed trades. A day has one only if that volume reaches the
 //! parameter `margin-volume`.
 
-use std::collections::BTreeMap;
-
 use super::cover::PRICE_LIFE_DAYS;
 use super::state::{Pledge, PledgeState};
 use super::{PledgeEvent, record};
 use crate::calendar::days_after;
 use crate::ledger::Ledger;
-use crate::settlement::day::Day;
+use crate::settlement::delivered_price::delivered_volumes;
 use crate::settlement::price::divide_half_up;
-use crate::types::{Date, InstrumentCode, Price, TradeKind, TradeStatus};
+use crate::types::{Date, Price};
 
 impl Ledger {
     /// Computes the margin prices of a day that has just been finalized, and makes or ends margin
@@ -54,23 +52,4 @@ impl Ledger {
         }
         latest.filter(|(date, _)| self.today() <= days_after(*date, PRICE_LIFE_DAYS))
     }
-}
-
-/// Returns the total quantity and amount of each instrument's listed trades, excluding failed
-/// trades.
-fn delivered_volumes(day: &Day) -> BTreeMap<InstrumentCode, (i64, i64)> {
-    let lines = day.prices.iter();
-    let mut volumes: BTreeMap<_, _> =
-        lines.map(|(code, line)| (*code, (line.listed_quantity.0, line.listed_amount.0))).collect();
-    if day.failed == 0 {
-        return volumes;
-    }
-    let failed =
-        day.trades.slots.iter().filter(|slot| matches!(slot.status, TradeStatus::Failed(_)));
-    for trade in failed.map(|slot| &slot.trade).filter(|trade| trade.kind == TradeKind::Listed) {
-        let (tonnes, fen) = volumes.entry(trade.instrument).or_default();
-        *tonnes = tonnes.saturating_sub(trade.quantity.0);
-        *fen = fen.saturating_sub(trade.amount().unwrap_or_default().0);
-    }
-    volumes
 }

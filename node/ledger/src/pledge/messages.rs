@@ -118,4 +118,13 @@ crate::messages! {
         "{actor} is not a party to an open undertaking {undertaking} of account {account}";
     state(state: Text) = "{state}";
     states(states: Phrase, state: Text) = "{states} or {state}";
+    claim_changed_hands(pledge: Integer) =
+        "an insurer has taken over the claim of pledge {pledge} since this sale, so the sale is \
+         final";
+    proceeds_already_taken(bank: Integer, proceeds: Yuan, share: Yuan) =
+        "bank {bank} has {proceeds} yuan of proceeds left, but must give back {share} yuan; once \
+         the bank has returned the money, reverse the event in which it took the proceeds";
+    remainder_below_claim(quantity: Integer, price: Yuan, claim: Yuan) =
+        "the remaining {quantity} t at {price} yuan would not cover the unpaid claim of {claim} \
+         yuan at the contract's loan-to-value ratio";
 }

@@ -22,6 +22,7 @@ mod payment;
 mod products;
 mod queries;
 mod records;
+mod sale_reversal;
 mod state;
 mod tables;
 mod undertaking;

@@ -1,6 +1,7 @@
 //! Commands about undertakings and insurers.
 
 use super::UndertakingTerms;
+use crate::correction::Correction;
 use crate::facts::{Commitment, Facts};
 use crate::holder::is_of_firm;
 use crate::ledger::Ledger;
@@ -58,6 +59,17 @@ impl PledgeProductCommand {
             Self::EndUndertaking { .. } | Self::NameInsurer { .. } | Self::RemoveInsurer { .. } => {
                 Facts::ONE_PERSON
             }
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::MakeUndertaking { .. }
+            | Self::EndUndertaking { .. }
+            | Self::NameInsurer { .. }
+            | Self::RemoveInsurer { .. } => Correction::MovesNoValue,
+            Self::TakeOverClaim { .. } => Correction::PAYS_DEBT,
+            Self::WaiveClaim { .. } => Correction::FREES_COLLATERAL,
         }
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::{Insurance, PledgeNumbers, Pledges, Undertaking};
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::ledger::Ledger;
+use crate::pledge::sale_reversal::CollateralSale;
 use crate::records::{single_value, tables};
 use crate::types::{AccountId, Date, Fen, InstrumentCode, PledgeId, Price};
 
@@ -27,6 +28,7 @@ tables! {
     Insurer(pledge: PledgeId) in insurers: BTreeMap<PledgeId, AccountId>;
     Insurance(insurer: AccountId, pledge: PledgeId)
         in insurances: BTreeMap<(AccountId, PledgeId), Insurance>;
+    CollateralSale(date: Date, trade: u64) in sales: BTreeMap<(Date, u64), CollateralSale>;
 }
 
 impl Claimant for PledgeTables {

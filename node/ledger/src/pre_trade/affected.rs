@@ -93,6 +93,7 @@ pub(super) fn named_accounts(event: &Event) -> Vec<AccountId> {
         | EventKind::Freeze(FreezeEvent::FreezeLifted { account, .. })
         | EventKind::Freeze(FreezeEvent::FreezeExpired { account, .. })
         | EventKind::PreTrade(PreTradeEvent::AllowancesReserved { account, .. })
+        | EventKind::PreTrade(PreTradeEvent::ProceedsExpected { account, .. })
         | EventKind::PreTrade(PreTradeEvent::MoneyReserved { account, .. })
         | EventKind::PreTrade(PreTradeEvent::ReservedAllowancesReleased { account, .. })
         | EventKind::PreTrade(PreTradeEvent::ReservedMoneyReleased { account, .. }) => {

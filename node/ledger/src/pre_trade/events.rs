@@ -43,12 +43,27 @@ topic_events! {
         /// At most 1,000 accounts, in order. Further accounts follow in further events.
         accounts: Vec<AccountId>,
     }
+    /// Names the order for which the previous event reserved or released an asset.
+    OrderNamed = 232 {
+        account: AccountId,
+        order: String,
+    }
+    /// The proceeds of fully reserved sales in the chunk that was just accepted can back orders.
+    ProceedsExpected = 233 {
+        date: Date,
+        account: AccountId,
+        bank: BankId,
+        /// The proceeds after the trading fee.
+        amount: Fen,
+    }
 }
 
 impl PreTradeEvent {
     pub(crate) fn subjects(&self) -> Vec<Subject> {
         match *self {
             Self::AllowancesReserved { account, .. }
+            | Self::OrderNamed { account, .. }
+            | Self::ProceedsExpected { account, .. }
             | Self::MoneyReserved { account, .. }
             | Self::ReservedAllowancesReleased { account, .. }
             | Self::ReservedMoneyReleased { account, .. } => vec![Subject::Account(account)],

@@ -20,4 +20,20 @@ crate::messages! {
     release_exceeds_money(reserved: Yuan, bank: Integer, account: Integer, amount: Yuan) =
         "only {reserved} yuan at bank {bank} are reserved on account {account}, so {amount} yuan \
          cannot be released";
+    invalid_order_id() =
+        "an order id must have 1 to 64 letters, digits, points, colons, hyphens or underscores";
+    order_exists(account: Integer, order: Text) =
+        "account {account} already has a reservation for order {order}; nothing more was reserved";
+    too_many_orders(account: Integer, limit: Integer) =
+        "account {account} has reached the limit of {limit} reserved orders; release an order, or \
+         reserve without an order id";
+    unknown_order(account: Integer, order: Text) =
+        "account {account} has no reservation for order {order}";
+    order_has_allowances(order: Text, quantity: Integer, instrument: Instrument) =
+        "order {order} has only {quantity} t of {instrument} reserved";
+    order_has_money(order: Text, amount: Yuan, bank: Integer) =
+        "order {order} has only {amount} yuan at bank {bank} reserved";
+    reserved_for_named_orders(account: Integer) =
+        "this would release assets that account {account} has reserved under an order id; give \
+         that order id";
 }

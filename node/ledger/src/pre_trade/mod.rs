@@ -6,16 +6,20 @@ mod events;
 mod feed;
 mod fees;
 pub(crate) mod messages;
+mod orders;
+mod proceeds;
 mod reservations;
 mod tables;
 mod view;
 
 pub use self::events::PreTradeEvent;
 pub(crate) use self::tables::{PreTradeTables, record};
+use crate::correction::Correction;
 use crate::facts::Facts;
 use crate::outflow::Purpose;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
 pub use feed::{FeedPosition, FeedUpdate, PreTradeFeed};
+pub use orders::{ORDERS_PER_ACCOUNT_LIMIT, OrderReservation};
 pub use view::{
     InstrumentLimits, PreTradeAccount, PreTradeMarket, SellableAllowances, SpendableMoney,
 };
@@ -28,21 +32,59 @@ pub enum Asset {
     Money(BankId, Fen),
 }
 
+impl Asset {
+    /// Returns the number of tonnes or fen.
+    fn size(self) -> i64 {
+        match self {
+            Self::TradingAllowances(_, Quantity(size)) | Self::Money(_, Fen(size)) => size,
+        }
+    }
+
+    /// Returns another number of tonnes of the same instrument, or of fen at the same bank.
+    fn with_size(self, size: i64) -> Self {
+        match self {
+            Self::TradingAllowances(instrument, _) => {
+                Self::TradingAllowances(instrument, Quantity(size))
+            }
+            Self::Money(bank, _) => Self::Money(bank, Fen(size)),
+        }
+    }
+
+    fn is_same_kind(self, other: Self) -> bool {
+        self.with_size(0) == other.with_size(0)
+    }
+}
+
 /// A command about the exchange's reservations.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PreTradeCommand {
     /// Adds to an account's reservation. For money, the amount is the order's value without the
     /// trading fee.
     Reserve { date: Date, account: AccountId, asset: Asset },
     /// Releases reservations before they expire.
     Release { date: Date, scope: ReleaseScope },
+    /// Reserves like `Reserve`, under the exchange's id for the order.
+    ReserveOrder { date: Date, account: AccountId, order: String, asset: Asset },
+    /// Releases a part of one order's reservation, or all of it if `part` is `None`.
+    ReleaseOrder { date: Date, account: AccountId, order: String, part: Option<Asset> },
 }
 
 impl PreTradeCommand {
     pub(crate) fn facts(&self) -> Facts {
         match self {
-            Self::Reserve { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::Reservation]),
-            Self::Release { .. } => Facts::ONE_PERSON,
+            Self::Reserve { .. } | Self::ReserveOrder { .. } => {
+                Facts::ONE_PERSON.checked_by_rule(&[Purpose::Reservation])
+            }
+            Self::Release { .. } | Self::ReleaseOrder { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Reserve { .. }
+            | Self::ReserveOrder { .. }
+            | Self::Release { .. }
+            | Self::ReleaseOrder { .. } => Correction::MovesNoValue,
         }
     }
 }

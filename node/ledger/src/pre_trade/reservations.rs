@@ -9,7 +9,7 @@
 use std::collections::BTreeSet;
 
 use super::fees::with_fee;
-use super::view::{sellable, spendable};
+use super::view::sellable;
 use super::{Asset, PreTradeCommand, PreTradeEvent, ReleaseScope, messages, record};
 use crate::cash::positive_amount;
 use crate::holder::account::positive_quantity;
@@ -34,19 +34,30 @@ const AMOUNT: &str = "amount_yuan";
 impl Ledger {
     pub(crate) fn execute_pre_trade_command(
         &mut self,
-        command: PreTradeCommand,
+        command: &PreTradeCommand,
     ) -> Result<Receipt, Rejection> {
         self.require_rules(ORDERS_CAN_RESERVE)?;
-        match command {
+        match *command {
             PreTradeCommand::Reserve { date, account, asset } => {
                 self.reserve(date, account, asset)?;
             }
             PreTradeCommand::Release { date, scope } => self.release_reservations(date, scope)?,
+            PreTradeCommand::ReserveOrder { date, account, ref order, asset } => {
+                self.reserve_order(date, account, order, asset)?;
+            }
+            PreTradeCommand::ReleaseOrder { date, account, ref order, part } => {
+                self.release_order(date, account, order, part)?;
+            }
         }
         Ok(MarketReceipt::Recorded { event: self.next_event().saturating_sub(1) }.into())
     }
 
-    fn reserve(&mut self, date: Date, account: AccountId, asset: Asset) -> Result<(), Rejection> {
+    pub(super) fn reserve(
+        &mut self,
+        date: Date,
+        account: AccountId,
+        asset: Asset,
+    ) -> Result<(), Rejection> {
         self.day_for_trades(date)?;
         let balances = self.known_balances(account, ACCOUNT)?;
         self.check_asset(asset)?;
@@ -68,9 +79,7 @@ impl Ledger {
                 })
             }
             Asset::Money(bank, amount) => {
-                let reserved = self.reserved_amount(account, bank);
-                let free =
-                    spendable(balances.cash(bank).available, self.trading_fee(date), reserved);
+                let free = self.money_for_orders(account, bank, self.trading_fee(date)).spendable;
                 if amount > free {
                     let message = messages::money_short(account.0, free, bank.0, amount);
                     return Err(Rejection::new(Reason::InsufficientCash, AMOUNT, message));
@@ -87,11 +96,7 @@ impl Ledger {
     /// Releases reservations. This also works while the day is suspended, and for a frozen or closed
     /// account, because officers must always be able to undo a wrong reservation.
     fn release_reservations(&mut self, date: Date, scope: ReleaseScope) -> Result<(), Rejection> {
-        self.known_day(date)?;
-        if self.all_days().keys().next_back() != Some(&date) || !self.has_reservations() {
-            let message = messages::instrument_not_reserved(date);
-            return Err(Rejection::new(Reason::NotReserved, "date", message));
-        }
+        self.require_reservations_on(date)?;
         let (account, assets) = match scope {
             ReleaseScope::AllAccounts => {
                 self.end_reservations(date, false);
@@ -101,6 +106,10 @@ impl Ledger {
             ReleaseScope::Part(account, asset) => {
                 self.check_asset(asset)?;
                 self.check_reserved(account, asset)?;
+                if asset.size() > self.reserved_without_order(account, asset) {
+                    let message = messages::reserved_for_named_orders(account.0);
+                    return Err(Rejection::new(Reason::NotReserved, "order_id", message));
+                }
                 (account, vec![asset])
             }
         };
@@ -109,32 +118,38 @@ impl Ledger {
             return Err(Rejection::new(Reason::NotReserved, ACCOUNT, message));
         }
 
+        if scope == ReleaseScope::Account(account) {
+            self.forget_orders(account);
+        }
         for asset in assets {
-            self.change_reservation(account, asset, i64::saturating_sub);
-            let what = match asset {
-                Asset::TradingAllowances(instrument, quantity) => {
-                    EventKind::PreTrade(PreTradeEvent::ReservedAllowancesReleased {
-                        date,
-                        account,
-                        instrument,
-                        quantity,
-                    })
-                }
-                Asset::Money(bank, amount) => {
-                    EventKind::PreTrade(PreTradeEvent::ReservedMoneyReleased {
-                        date,
-                        account,
-                        bank,
-                        amount,
-                    })
-                }
-            };
-            self.record(what, Vec::new());
+            self.release(date, account, asset);
         }
         Ok(())
     }
 
-    fn check_asset(&self, asset: Asset) -> Result<(), Rejection> {
+    pub(super) fn require_reservations_on(&self, date: Date) -> Result<(), Rejection> {
+        self.known_day(date)?;
+        if self.all_days().keys().next_back() != Some(&date) || !self.has_reservations() {
+            let message = messages::instrument_not_reserved(date);
+            return Err(Rejection::new(Reason::NotReserved, "date", message));
+        }
+        Ok(())
+    }
+
+    pub(super) fn release(&mut self, date: Date, account: AccountId, asset: Asset) {
+        self.change_reservation(account, asset, i64::saturating_sub);
+        let what = match asset {
+            Asset::TradingAllowances(instrument, quantity) => {
+                PreTradeEvent::ReservedAllowancesReleased { date, account, instrument, quantity }
+            }
+            Asset::Money(bank, amount) => {
+                PreTradeEvent::ReservedMoneyReleased { date, account, bank, amount }
+            }
+        };
+        self.record(what, Vec::new());
+    }
+
+    pub(super) fn check_asset(&self, asset: Asset) -> Result<(), Rejection> {
         match asset {
             Asset::TradingAllowances(instrument, quantity) => {
                 self.known_instrument(instrument, "instrument")?;
@@ -180,21 +195,27 @@ impl Ledger {
         }
         if !is_enforced {
             let sold = Asset::TradingAllowances(trade.instrument, trade.quantity);
-            self.change_reservation(trade.seller, sold, i64::saturating_sub);
+            self.use_reservation(trade.seller, sold);
         }
         let paid = Asset::Money(trade.buyer_bank, trade.amount().unwrap_or_default());
-        self.change_reservation(trade.buyer, paid, i64::saturating_sub);
+        self.use_reservation(trade.buyer, paid);
+    }
+
+    fn use_reservation(&mut self, account: AccountId, asset: Asset) {
+        let used = asset.size().min(self.reserved_without_order(account, asset));
+        self.change_reservation(account, asset.with_size(used), i64::saturating_sub);
     }
 
     /// Ends all reservations if the delivery of the day `date` has ended.
     pub(crate) fn expire_reservations(&mut self, date: Date) {
         if self.all_days().get(&date).is_some_and(|day| day.state == DayState::Delivered) {
             self.end_reservations(date, true);
+            self.forget_accepted_totals();
         }
     }
 
     fn end_reservations(&mut self, date: Date, expired: bool) {
-        let mut accounts = BTreeSet::new();
+        let mut accounts = BTreeSet::from_iter(self.forget_expected_proceeds());
         for (account, instrument) in
             self.pre_trade.reserved_allowances.keys().copied().collect::<Vec<_>>()
         {
@@ -204,6 +225,9 @@ impl Ledger {
         for (account, bank) in self.pre_trade.reserved_money.keys().copied().collect::<Vec<_>>() {
             self.remove(record::ReservedMoney(account, bank));
             accounts.insert(account);
+        }
+        for account in &accounts {
+            self.forget_orders(*account);
         }
         for some in Vec::from_iter(accounts).chunks(ACCOUNTS_PER_EVENT) {
             let accounts = some.to_vec();
@@ -281,10 +305,12 @@ impl Ledger {
 
     #[inline]
     fn has_reservations(&self) -> bool {
-        !self.pre_trade.reserved_allowances.is_empty() || !self.pre_trade.reserved_money.is_empty()
+        !self.pre_trade.reserved_allowances.is_empty()
+            || !self.pre_trade.reserved_money.is_empty()
+            || !self.pre_trade.expected_proceeds.is_empty()
     }
 
-    pub(super) fn reserved_quantity(&self, account: AccountId, code: InstrumentCode) -> Quantity {
+    pub(crate) fn reserved_quantity(&self, account: AccountId, code: InstrumentCode) -> Quantity {
         self.pre_trade.reserved_allowances.get(&(account, code)).copied().unwrap_or_default()
     }
 

@@ -1,6 +1,8 @@
 //! The figures that the exchange needs before it accepts an order. They are all that the exchange
 //! learns about an account.
 
+use std::collections::BTreeSet;
+
 use super::fees::affordable;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -60,6 +62,8 @@ pub struct SellableAllowances {
 pub struct SpendableMoney {
     pub bank: BankId,
     pub available: Fen,
+    /// The proceeds of fully reserved sales that can back orders, after the trading fee.
+    pub proceeds: Fen,
     /// The reserved value of orders, without the trading fee.
     pub reserved: Fen,
     /// The greatest value of orders that can still be reserved. It leaves money for the trading fee.
@@ -114,11 +118,18 @@ impl Ledger {
             let line = SellableAllowances { instrument, tradable, reserved, sellable };
             (tradable.0 > 0 || reserved.0 > 0).then_some(line)
         });
-        let money = balances.all_cash().filter_map(|(bank, balance)| {
-            let (available, reserved) = (balance.available, self.reserved_amount(account, bank));
-            let spendable = if may_trade { spendable(available, fee, reserved) } else { Fen(0) };
-            let line = SpendableMoney { bank, available, reserved, spendable };
-            (available.0 > 0 || reserved.0 > 0).then_some(line)
+        // A seller may expect proceeds at a bank at which it has no balance yet.
+        let expected = self
+            .pre_trade
+            .expected_proceeds
+            .range((account, BankId(0))..=(account, BankId(u16::MAX)));
+        let banks =
+            balances.all_cash().map(|(bank, _)| bank).chain(expected.map(|((_, bank), _)| *bank));
+        let money = BTreeSet::from_iter(banks).into_iter().filter_map(|bank| {
+            let line = self.money_for_orders(account, bank, fee);
+            let spendable = if may_trade { line.spendable } else { Fen(0) };
+            let is_used = line.available.0 > 0 || line.reserved.0 > 0 || line.proceeds.0 > 0;
+            is_used.then_some(SpendableMoney { spendable, ..line })
         });
         Some(PreTradeAccount {
             account,
@@ -130,14 +141,24 @@ impl Ledger {
             money: money.collect(),
         })
     }
+
+    /// Returns the money that an account can spend after trading fees and its reserved orders.
+    pub(super) fn money_for_orders(
+        &self,
+        account: AccountId,
+        bank: BankId,
+        fee: Percent,
+    ) -> SpendableMoney {
+        let (available, proceeds) =
+            (self.cash_of(account, bank).available, self.expected_proceeds(account, bank));
+        let reserved = self.reserved_amount(account, bank);
+        let affordable = affordable(Fen(available.0.saturating_add(proceeds.0)), fee);
+        let spendable = Fen(affordable.0.saturating_sub(reserved.0).max(0));
+        SpendableMoney { bank, available, proceeds, reserved, spendable }
+    }
 }
 
 /// Returns the allowances in the trading position that no order has reserved.
 pub(super) fn sellable(tradable: Quantity, reserved: Quantity) -> Quantity {
     Quantity(tradable.0.saturating_sub(reserved.0).max(0))
-}
-
-/// Returns the money that an account can spend after trading fees and its reserved orders.
-pub(super) fn spendable(available: Fen, fee: Percent, reserved: Fen) -> Fen {
-    Fen(affordable(available, fee).0.saturating_sub(reserved.0).max(0))
 }

@@ -18,6 +18,7 @@ use crate::market_receipt::MarketReceipt;
 use crate::pledge::PledgeRef;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::CERTIFICATES_ARE_REUSED_PER_CALLER;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
 /// If an actor requests an identical certificate again within this time, it gets the existing one
@@ -137,11 +138,8 @@ impl Ledger {
                 })
             }
         };
-        let mut content = Writer::new();
-        actor.to_owned().write(&mut content);
-        what.write(&mut content);
-        let content_sha256 = Sha256::digest(content.finish()).into();
-        let (key, at) = (about.key(), self.now());
+        let ((key, content_sha256), at) =
+            (self.identify_certificate(actor, about, &what), self.now());
         if let Some(last) = self.proof.certificates.get(&key)
             && last.content_sha256 == content_sha256
             && (0..CERTIFICATE_REUSE_INTERVAL_MS).contains(&at.0.saturating_sub(last.at.0))
@@ -152,6 +150,31 @@ impl Ledger {
         let certified = LastCertificate { event: self.next_event(), at, content_sha256 };
         self.put(record::Certificate(key.0, key.1), certified);
         Ok(self.recorded(what))
+    }
+
+    /// Returns the key of the last certificate that this request could reuse, and the hash that the
+    /// two certificates must share.
+    fn identify_certificate(
+        &self,
+        actor: &str,
+        about: &CertificateSubject,
+        what: &EventKind,
+    ) -> ((u32, u64), [u8; 32]) {
+        let (mut key, mut compared) = (about.key(), what.clone());
+        if self.rules_version() >= CERTIFICATES_ARE_REUSED_PER_CALLER {
+            // A collision of two keys only causes a new event, because the contents then differ.
+            let hash = Sha256::new_with_prefix(key.1.to_be_bytes()).chain_update(actor).finalize();
+            key.1 = u64::from_be_bytes(hash.first_chunk().copied().unwrap_or_default());
+            // Each certificate of today's statement is itself an entry of the next one.
+            if let EventKind::Proof(ProofEvent::StatementCertified { figures, .. }) = &mut compared
+            {
+                (figures.through_event, figures.entries) = (0, 0);
+            }
+        }
+        let mut content = Writer::new();
+        actor.to_owned().write(&mut content);
+        compared.write(&mut content);
+        (key, Sha256::digest(content.finish()).into())
     }
 
     pub(crate) fn code_and_name(&self, id: AccountId) -> Result<(String, String), Rejection> {

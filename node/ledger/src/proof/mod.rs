@@ -16,6 +16,7 @@ pub use self::events::ProofEvent;
 use std::collections::BTreeMap;
 
 pub(crate) use self::tables::{ProofTables, record};
+use crate::correction::Correction;
 use crate::entry::Entry;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
@@ -64,6 +65,17 @@ impl ProofCommand {
             | Self::RegisterKey { .. }
             | Self::RevokeKey { .. }
             | Self::Demand { .. } => Facts::CHECKER,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::HandOver { .. }
+            | Self::Certify(_)
+            | Self::SetPolicy { .. }
+            | Self::RegisterKey { .. }
+            | Self::RevokeKey { .. }
+            | Self::Demand { .. } => Correction::MovesNoValue,
         }
     }
 }

@@ -14,6 +14,7 @@ tables! {
     Policy(event: u64) in policies: Policies;
     /// The most recent proof certificate of a subject. The key is the number of the certificate's
     /// `EventKind` variant, and the subject's id.
+    /// From version 16 of the rules, a hash of that id and the caller replaces the id.
     Certificate(kind: u32, number: u64) in certificates: Certificates;
     SigningKey(key: [u8; 32]) in signing_keys: SigningKeys;
     /// The day from which a role must sign its requests.

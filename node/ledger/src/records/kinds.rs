@@ -116,6 +116,17 @@ kinds! {
     92 pledge::Insurer;
     93 pledge::Insurance;
     94 controls::TimeSetback;
+    95 cash::Loan;
+    96 cash::FeeAdjustment;
+    97 cash::InstructedPayment;
+    98 cash::InstructedControls;
+    99 cash::InstructedInterbank;
+    100 pledge::CollateralSale;
+    101 settlement::DeliveredPrice;
+    102 pre_trade::Order;
+    103 pre_trade::AcceptedSales;
+    104 pre_trade::AcceptedPurchases;
+    105 pre_trade::ExpectedProceeds;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

@@ -10,7 +10,9 @@ use crate::ledger::Ledger;
 use crate::outflow::Blocker;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{REPO_OPENS_BEFORE_ITS_RETURN, REPO_REJECTIONS_ARE_DISCREET, RULES_V9};
+use crate::rules::{
+    CLOSURE_DECLINES_OFFERS, REPO_OPENS_BEFORE_ITS_RETURN, REPO_REJECTIONS_ARE_DISCREET, RULES_V9,
+};
 use crate::types::{AccountId, LedgerTime};
 use crate::validation::{span, text};
 
@@ -95,9 +97,8 @@ impl Ledger {
         if crate::planted::is_disabled(crate::planted::Fix::RepoKeepsToBand) {
             return Ok(());
         }
-        let close = self.known_instrument(terms.instrument, "instrument")?.last_close;
-        let limits = self.price_limits(terms.instrument, self.today(), close).block;
-        let (lowest, highest) = limits.unwrap_or((close, close));
+        let price = self.credit_price(terms.instrument);
+        let (lowest, highest) = self.block_band(self.today(), terms.instrument, price);
         let prices = [
             (terms.opening_price, "opening_price_yuan"),
             (terms.return_price, "return_price_yuan"),
@@ -175,10 +176,31 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let repo = self.proposed_repo(self.repo_of(id, account)?)?;
         text::check_line(reason, "reason")?;
+        Ok(Receipt::Repo(Box::new(self.end_repo_offer(repo, reason))))
+    }
+
+    fn end_repo_offer(&mut self, repo: Repo, reason: &str) -> Repo {
         let (reason, RepoTerms { seller, buyer, .. }) = (reason.to_owned(), repo.terms);
         let declined = self.close_repo(repo, RepoState::Declined);
-        self.record(RepoEvent::RepoDeclined { repo: id, seller, buyer, reason }, Vec::new());
-        Ok(Receipt::Repo(Box::new(declined)))
+        self.record(RepoEvent::RepoDeclined { repo: repo.id, seller, buyer, reason }, Vec::new());
+        declined
+    }
+
+    /// Returns whether an account has an open repo, or an offer that prevents its closure.
+    pub(super) fn is_bound_by_repo(&self, account: AccountId) -> bool {
+        let mut waiting = self.repo.repos.waiting(account).filter_map(|id| self.repo.repos.get(id));
+        waiting.any(|repo| {
+            repo.state == RepoState::Open
+                || repo.terms.seller == account
+                || self.rules_version() < CLOSURE_DECLINES_OFFERS
+        })
+    }
+
+    /// Declines the offers to an account that is being closed.
+    pub(crate) fn decline_repo_offers(&mut self, account: AccountId, reason: &str) {
+        for offer in self.repos_waiting(account, usize::MAX) {
+            self.end_repo_offer(offer, reason);
+        }
     }
 
     pub(super) fn close_repo(&mut self, repo: Repo, state: RepoState) -> Repo {

@@ -17,6 +17,7 @@ mod types;
 pub use self::events::RepoEvent;
 pub(crate) use self::tables::{RepoTables, record};
 use crate::calendar::{beijing_day_end, beijing_midnight};
+use crate::correction::Correction;
 use crate::facts::{Commitment, Facts};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -100,6 +101,16 @@ impl RepoCommand {
             }
             Self::Return { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::RepoReturn]),
             Self::Decline { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Propose { .. } | Self::Decline { .. } => Correction::MovesNoValue,
+            Self::Accept { .. } => {
+                Correction::Final("Both parties agreed on the repo, and its return leg undoes it.")
+            }
+            Self::Return { .. } => Correction::PAYS_DEBT,
         }
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{RepoId, RepoPayment, Repos};
 use crate::claims::{Claim, ClaimCheck, Claimant};
+use crate::ledger::Ledger;
 use crate::records::tables;
 
 tables! {
@@ -16,6 +17,5 @@ tables! {
 }
 
 impl Claimant for RepoTables {
-    const CLAIMS: &[ClaimCheck] =
-        &[(Claim::Repo, |ledger, account| ledger.repo.repos.waiting(account).next().is_some())];
+    const CLAIMS: &[ClaimCheck] = &[(Claim::Repo, Ledger::is_bound_by_repo)];
 }

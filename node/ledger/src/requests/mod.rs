@@ -152,6 +152,18 @@ impl Ledger {
         self.answers.by_request.get(RequestKey::of(actor, request_id)).is_some()
     }
 
+    /// Returns the stored response for an actor's request id.
+    ///
+    /// # Errors
+    /// Rejects an invalid request id.
+    pub fn answer_to(&self, actor: &str, request_id: &str) -> Result<Option<Answer>, Rejection> {
+        check_id(request_id)?;
+        let ordinal = self.answers.by_request.get(RequestKey::of(actor, request_id));
+        let record = ordinal.and_then(|ordinal| self.answers.record(ordinal));
+        let mut all = record.iter().flat_map(|record| StoredAnswer::decode(record)).flatten();
+        Ok(all.find(|it| it.request_id == request_id && it.actor == actor).map(|it| it.answer))
+    }
+
     /// Returns the stored response to this request, if any. Rejects a request id that is invalid or
     /// was used for different content.
     pub(crate) fn remembered_answer(

@@ -17,7 +17,7 @@ use crate::parameters::Hours;
 use crate::query::views::TradeRecord;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
+use crate::rules::{EACH_AUCTION_HAS_ALLOWANCES, RULES_V9};
 use crate::types::{
     AccountId, AccountKind, Date, DayState, InstrumentCode, Price, Quantity, Trade, TradeKind,
     TradeNumber,
@@ -171,7 +171,8 @@ impl Ledger {
         }
         self.check_outflow(Outflow::new(applicant, Purpose::AuthorityAuction), ACCOUNT)?;
         let trading = self.known_balances(applicant, ACCOUNT)?.holding(instrument).trading;
-        let Some(lacking) = quantity.checked_sub(trading).filter(|lacking| lacking.0 > 0) else {
+        let needed = Quantity(quantity.0.saturating_add(self.unsold_in_other_auctions(notice)));
+        let Some(lacking) = needed.checked_sub(trading).filter(|lacking| lacking.0 > 0) else {
             return Ok(Vec::new());
         };
         self.registered(applicant, instrument, lacking)?;
@@ -179,6 +180,34 @@ impl Ledger {
             less_of(applicant, instrument, Position::Registered, lacking),
             more_of(applicant, instrument, Position::Trading, lacking),
         ])
+    }
+
+    /// Returns the tonnes that the applicant's other auctions of the instrument may still deliver.
+    fn unsold_in_other_auctions(&self, notice: &AuctionNotice) -> i64 {
+        if self.rules_version() < EACH_AUCTION_HAS_ALLOWANCES {
+            return 0;
+        }
+        let latest = self.settlement.days.values().next_back();
+        let is_undelivered = |other: &&AuctionNotice| {
+            latest.is_none_or(|day| {
+                let is_delivered =
+                    matches!(day.underlying_state(), DayState::Delivered | DayState::Final);
+                other.date > day.date || (other.date == day.date && (!is_delivered || day.held > 0))
+            })
+        };
+        let others =
+            self.settlement.auctions.values().rev().take_while(is_undelivered).filter(|other| {
+                (other.applicant, other.instrument) == (notice.applicant, notice.instrument)
+                    && (other.date, &other.reference) != (notice.date, &notice.reference)
+            });
+        let unsold = others.map(|other| {
+            let day = latest.filter(|day| day.date == other.date);
+            let mut trades =
+                day.map(|day| day.whole().trades_of(other.applicant)).unwrap_or_default();
+            trades.retain(|record| record.status.is_settled());
+            other.quantity.0.saturating_sub(other.traded(&trades, None).0)
+        });
+        unsold.fold(0, i64::saturating_add)
     }
 
     /// Returns whether a trade belongs to an auction whose applicant is the trade's seller.

@@ -78,6 +78,7 @@ impl Ledger {
         let trades_accepted = accepted_after(day, chunk)?;
 
         self.accept(chunk, ChunkMark { trades_accepted }, tally);
+        self.expect_proceeds(chunk);
         Ok(Receipt::Chunk { number: chunk.number, trades_accepted })
     }
 

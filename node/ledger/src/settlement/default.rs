@@ -176,6 +176,7 @@ impl Ledger {
         let lent = cover.lent.map_or(0, |(_, lent)| lent.0);
         let owed = Quantity(self.owed_tonnes(seller, instrument).0.saturating_add(lent));
         self.set_owed_tonnes(seller, instrument, owed);
+        self.note_loan_to_seller(date, trade, Quantity(lent));
         let what = SettlementEvent::TonnesCovered {
             date,
             trade: trade.number,
@@ -232,6 +233,19 @@ impl Ledger {
         };
         let lender = self.open_reserve_account()?;
 
+        self.book_tonnes_return(account, lender, instrument, quantity);
+        Ok(MarketReceipt::TonnesReturned { owed }.into())
+    }
+
+    /// Returns a quantity that the account owes and has in its registered position.
+    pub(crate) fn book_tonnes_return(
+        &mut self,
+        account: AccountId,
+        lender: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) {
+        let owed = Quantity(self.owed_tonnes(account, instrument).0.saturating_sub(quantity.0));
         self.set_owed_tonnes(account, instrument, owed);
         let postings = vec![
             less_of(account, instrument, Position::Registered, quantity),
@@ -242,7 +256,6 @@ impl Ledger {
             postings,
         );
         self.unlock_proceeds_if_repaid(account, instrument);
-        Ok(MarketReceipt::TonnesReturned { owed }.into())
     }
 
     /// Iterates over the allowances that an account owes the reserve, in order of instrument.
@@ -267,6 +280,7 @@ impl Ledger {
     ) {
         if owed.0 == 0 {
             self.remove(record::TonnesOwed(account, instrument));
+            self.forget_loans(account, |loan| loan.instrument == Some(instrument));
         } else {
             self.put(record::TonnesOwed(account, instrument), owed);
         }

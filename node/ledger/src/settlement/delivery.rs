@@ -173,6 +173,7 @@ impl Ledger {
             }
         });
         if end == last {
+            self.instruct_all_interbank();
             self.note_delivery(date);
         }
     }
@@ -298,6 +299,11 @@ impl Ledger {
             }
         });
         if matches!(before, TradeStatus::Held(_)) && status.is_settled() {
+            if let Some(&Slot { trade, .. }) =
+                self.settlement.days.get(&date).and_then(|day| day.slot(place))
+            {
+                self.instruct_held_trade(&trade);
+            }
             self.note_delivery(date);
         }
     }

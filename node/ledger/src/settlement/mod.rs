@@ -10,6 +10,7 @@ pub(crate) mod day;
 pub(crate) mod day_records;
 pub(crate) mod day_store;
 mod default;
+pub(crate) mod delivered_price;
 pub(crate) mod delivery;
 mod events;
 pub(crate) mod held;

@@ -37,6 +37,9 @@ impl Ledger {
         }
 
         self.change(record::Price(date, instrument), |line| line.previous_close = price);
+        if self.delivered_price(instrument).is_some() {
+            self.put(record::DeliveredPrice(instrument), price);
+        }
         let document = document.to_owned();
         self.record(
             SettlementEvent::PreviousCloseSet { date, instrument, price, document },

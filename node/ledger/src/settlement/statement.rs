@@ -123,6 +123,7 @@ impl Ledger {
             ));
         }
 
+        self.fix_delivered_prices(date);
         self.change(record::Day(date), |day| day.state = DayState::Final);
         self.record(SettlementEvent::DayFinal { date }, Vec::new());
         self.watch_pledges_at_margin_prices(date);

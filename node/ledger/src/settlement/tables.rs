@@ -24,6 +24,8 @@ tables! {
     /// The allowances that a seller owes the reserve. A zero debt has no record.
     TonnesOwed(account: AccountId, instrument: InstrumentCode)
         in tonnes_owed: BTreeMap<(AccountId, InstrumentCode), Quantity>;
+    DeliveredPrice(instrument: InstrumentCode)
+        in delivered_prices: BTreeMap<InstrumentCode, crate::types::Price>;
 }
 
 impl Claimant for SettlementTables {

@@ -183,7 +183,9 @@ impl<T: Evictable> Entries<T> {
 
     pub(super) fn take_ended(&mut self) -> Vec<T> {
         let ended = std::mem::take(&mut self.ended).into_iter();
-        ended.filter_map(|number| self.in_memory.get(&number)).map(|it| T::clone(it)).collect()
+        let entries = ended.filter_map(|number| self.in_memory.get(&number));
+        // A reversal can open an ended entry again.
+        entries.filter(|it| it.has_ended()).map(|it| T::clone(it)).collect()
     }
 
     /// Removes the written entries from memory, unless they have changed since they were copied.

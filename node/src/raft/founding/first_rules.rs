@@ -94,7 +94,8 @@ impl Consensus {
                 proposal_id: proposal.0,
                 content_sha256: content_sha256.to_vec().into(),
             };
-            let approve = Approve { request: Some(approval), content: content.into() };
+            let approve =
+                Approve { request: Some(approval), content: content.into(), ..Default::default() };
             self.propose_as(checker.clone(), Command::Approve(approve), BOOTSTRAP_COMMAND_TIMEOUT)
                 .await?
                 .outcome?;

@@ -155,6 +155,8 @@ codes! {
     BankShort "BANK_SHORT" "bank-short";
     /// The CCER registry has not responded to an instruction for over an hour.
     BridgeWaits "BRIDGE_WAITS" "bridge-waits";
+    /// The CCER registry has refused to cancel an offset within the last 24 hours.
+    OffsetRefused "OFFSET_REFUSED" "bridge-waits";
     /// Every node supports a newer rules version than the one in force.
     RulesBehind "RULES_BEHIND" "rolling-upgrade";
 }

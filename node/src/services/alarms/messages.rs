@@ -170,4 +170,7 @@ registry_ledger::messages! {
          (`registryctl runbook node-replaced`): writes stop if a city loses a majority of its \
          voters";
     key_module_fails(cause: Text) = "{cause}";
+    offset_refused(instruction: Integer, surrender: Integer) =
+        "the CCER registry refused instruction {instruction} to cancel an offset, so surrender \
+         {surrender} is declined: tell the firm and its province, and reconcile both registries";
 }

@@ -1,4 +1,4 @@
-//! Alarm about the CCER bridge. Offsets do not reduce an obligation until the CCER registry
+//! Alarms about the CCER bridge. Offsets do not reduce an obligation until the CCER registry
 //! responds.
 
 use registry_ledger::{LedgerTime, OffsetInstruction};
@@ -8,6 +8,16 @@ use super::{Alarm, Code, messages};
 /// An alarm is raised when an instruction is unanswered for this long (one hour). That is longer
 /// than a restart of the bridge or of the CCER registry takes.
 const INSTRUCTION_TIMEOUT_MS: i64 = 3_600_000;
+
+/// A refusal is reported for this long (24 hours). No later command marks it as dealt with.
+const REFUSAL_TIMEOUT_MS: i64 = 24 * 3_600_000;
+
+/// Returns an alarm if the CCER registry has recently refused to cancel an approved offset.
+pub(super) fn of_refusal(refused: &OffsetInstruction, now: LedgerTime) -> Option<Alarm> {
+    let message = messages::offset_refused(refused.number, refused.surrender?);
+    (now.0.saturating_sub(refused.answered_at?.0) < REFUSAL_TIMEOUT_MS)
+        .then(|| Alarm::new(Code::OffsetRefused, message))
+}
 
 /// Returns an alarm if the oldest open instruction has waited too long.
 pub(super) fn of(oldest: &OffsetInstruction, now: LedgerTime) -> Option<Alarm> {

@@ -36,4 +36,6 @@ events! {
     PaymentDated { bank_id: bank, bank_date: date, bank_account: account, amount_yuan: amount };
     PaidOut { document: document };
     TradingFeesCharged { account_id: account, through_date: through, fee_yuan: fee };
+    WithdrawalReopened { withdrawal_id: withdrawal, account_id: account, bank_id: bank };
+    TradingFeesAdjusted { account_id: account, amount_yuan: amount };
 }

@@ -82,7 +82,7 @@ pub(in crate::services) async fn reconciliation(
             let more = claims.len() > limit;
             claims.truncate(limit);
             let claims: Vec<_> = claims.into_iter().map(|it| claim(ledger, it)).collect();
-            Ok((banks.map(reconciled).collect::<Vec<_>>(), claims, more))
+            Ok((banks.map(|bank| reconciled(ledger, bank)).collect::<Vec<_>>(), claims, more))
         })
         .await?;
     let last = claims.last().filter(|_| more);
@@ -135,8 +135,9 @@ async fn added_up(
     };
     let (turn, _held) = gateway.fetch_day(&message.date).await?;
     for _ in 0..TRIES {
-        let begin =
-            |ledger: &Ledger| asked(ledger).map(|day| (day, ledger.repo_sides(day.date, day.bank)));
+        let begin = |ledger: &Ledger| {
+            asked(ledger).map(|day| (day, ledger.posted_sides(day.date, day.bank)))
+        };
         let (stamp, (day, mut sides)) = gateway.scan_step(&turn, basis, begin).await?;
         for after in (0..day.trades).step_by(TRADES_PER_SCAN) {
             let step =
@@ -181,6 +182,8 @@ fn part(
         net_yuan: format_yuan(found.net()),
         interbank_yuan: format_yuan(found.interbank),
         held_trades: found.held_trades,
+        reserve_yuan: format_yuan(found.controls.reserve),
+        proceeds_yuan: format_yuan(found.controls.proceeds),
         payments_sha256: encode::digest(found.sha256),
         lines: lines
             .iter()
@@ -192,7 +195,7 @@ fn part(
     }
 }
 
-fn reconciled(bank: BankView) -> proto::Reconciliation {
+fn reconciled(ledger: &Ledger, bank: BankView) -> proto::Reconciliation {
     let reported = bank.reported;
     proto::Reconciliation {
         bank_id: bank.id.0.into(),
@@ -208,6 +211,7 @@ fn reconciled(bank: BankView) -> proto::Reconciliation {
         difference_yuan: bank.difference().map(format_yuan).unwrap_or_default(),
         expected_as_reported_yuan: bank.expected_as_reported.map(format_yuan).unwrap_or_default(),
         reported_by: bank.reported_by.unwrap_or_default(),
+        uninstructed_yuan: format_yuan(ledger.uninstructed_interbank(bank.id)),
         name: bank.name,
     }
 }
@@ -222,6 +226,7 @@ mod tests {
         let count = 2 * LINES_PER_MESSAGE as u32 + 1;
         let lines = (1..=count).map(|n| PaymentLine { account: AccountId(n), net: Fen(1) });
         let mut found = PaymentInstructions {
+            controls: Default::default(),
             date: Date::from_yyyymmdd(20211216).unwrap_or_else(|| unreachable!()),
             bank: BankId(102),
             lines: lines.collect(),

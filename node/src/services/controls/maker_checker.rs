@@ -70,6 +70,7 @@ impl ControlService for Control {
         if !content.is_empty() {
             require_own_matter(&caller, ProposalAuthority::of(decoded.as_ref()))?;
         }
+        let mut reversed_events = Vec::new();
         match decoded {
             Some(Content::CarryOverLimits(order)) => {
                 carry_over::check_holdings(&self.0, order).await?
@@ -77,10 +78,12 @@ impl ControlService for Control {
             Some(Content::FileApproval(order)) => {
                 files::check_before_approval(&self.0, &order).await?
             }
-            Some(Content::Reversal(order)) => reversal::check_original(&self.0, order).await?,
+            Some(Content::Reversal(order)) => {
+                reversed_events = reversal::check_original(&self.0, order).await?
+            }
             _ => {}
         }
-        let approve = Approve { request: Some(message), content: content.into() };
+        let approve = Approve { request: Some(message), content: content.into(), reversed_events };
         let (stamp, receipt) = self.0.write(&caller, Command::Approve(approve)).await?;
         let result = match receipt {
             Receipt::Holding(instrument, holding) => {

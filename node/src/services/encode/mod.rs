@@ -214,6 +214,7 @@ pub(super) fn trade_result(result: &TradeResult) -> proto::TradeResult {
 pub(super) fn trade_record(record: &TradeRecord) -> proto::TradeRecord {
     let (status, reason) = trade_status(record.status);
     proto::TradeRecord {
+        reversal_event: 0,
         sequence: record.sequence,
         trade: Some(trade(&record.trade)),
         status,
@@ -231,7 +232,12 @@ pub(super) fn statement(stamp: proto::Stamp, statement: &Statement) -> proto::Ge
             .iter()
             .map(|record| {
                 let (status, reason) = trade_status(record.status);
-                proto::StatementLine { trade: Some(trade(&record.trade)), status, reason }
+                proto::StatementLine {
+                    trade: Some(trade(&record.trade)),
+                    status,
+                    reason,
+                    reversal_event: 0,
+                }
             })
             .collect(),
         bought_yuan: format_yuan(statement.bought),

@@ -2,7 +2,8 @@
 //! batches, and the ledger's lock is released between batches.
 
 use registry_ledger::{
-    AccountId, BankId, FoundAccounts, Ledger, PledgeFilter, PledgeId, ProvinceCode, SearchText,
+    AccountId, BankId, CashBalance, FoundAccounts, Ledger, PledgeFilter, PledgeId, ProvinceCode,
+    SearchText,
 };
 use registry_proto::registry::{Account, Closure, FindAccountsReply, FindAccountsRequest, Stamp};
 use tonic::Status;
@@ -63,6 +64,17 @@ impl SearchScope {
         }
     }
 
+    /// Returns whether a search by name finds the account. A bank finds a former customer only by
+    /// its credit code, which the bank must know to book that firm's next payment.
+    fn shows_by_name(self, ledger: &Ledger, account: AccountId) -> bool {
+        match self {
+            Self::CustomersOf(bank) => {
+                has_business(ledger, account, bank, |cash| *cash != CashBalance::default())
+            }
+            _ => self.shows(ledger, account),
+        }
+    }
+
     /// Returns the parts of the account that the caller may see.
     fn shown(self, ledger: &Ledger, account: AccountId) -> Option<Account> {
         let view = ledger.account(account)?;
@@ -89,8 +101,18 @@ impl SearchScope {
 /// Returns whether the account has a cash balance at the bank, even of zero, or an open pledge to
 /// the bank.
 pub(in crate::services) fn is_customer(ledger: &Ledger, account: AccountId, bank: BankId) -> bool {
+    has_business(ledger, account, bank, |_| true)
+}
+
+/// Returns whether the account has an open pledge to the bank, or a balance there that `counts`.
+fn has_business(
+    ledger: &Ledger,
+    account: AccountId,
+    bank: BankId,
+    counts: fn(&CashBalance) -> bool,
+) -> bool {
     let pledged = PledgeFilter { pledgor: Some(account), pledgee: Some(bank), open_only: true };
-    let has_money = |cash: &[(BankId, _)]| cash.iter().any(|(of, _)| *of == bank);
+    let has_money = |cash: &[(BankId, _)]| cash.iter().any(|(of, it)| *of == bank && counts(it));
     ledger.account(account).is_some_and(|view| has_money(&view.cash))
         || !ledger.pledge_ids_after(pledged, PledgeId(0), 1).is_empty()
 }
@@ -158,7 +180,7 @@ impl Search<'_> {
     }
 
     fn named(&self, ledger: &Ledger, after: u32, limit: usize) -> (Vec<Account>, Option<u32>) {
-        let is_shown = |account| self.sees.shows(ledger, account);
+        let is_shown = |account| self.sees.shows_by_name(ledger, account);
         let FoundAccounts { accounts, next_after } =
             ledger.accounts_named(self.text, after, limit, NAMES_PER_SCAN, is_shown);
         let shown = accounts.into_iter().filter_map(|id| self.sees.shown(ledger, id));

@@ -1,6 +1,6 @@
 //! Converts pre-trade figures to proto messages.
 
-use registry_ledger::{InstrumentLimits, PreTradeAccount, PreTradeMarket, Price};
+use registry_ledger::{Asset, InstrumentLimits, PreTradeAccount, PreTradeMarket, Price};
 use registry_proto::registry as proto;
 
 use crate::services::encode::day_state;
@@ -43,6 +43,7 @@ pub(super) fn account(account: &PreTradeAccount) -> proto::PreTradeAccount {
     let money = account.money.iter().map(|line| proto::SpendableMoney {
         bank_id: line.bank.on_wire(),
         available_yuan: line.available.on_wire(),
+        expected_proceeds_yuan: line.proceeds.on_wire(),
         reserved_yuan: line.reserved.on_wire(),
         spendable_yuan: line.spendable.on_wire(),
     });
@@ -54,5 +55,20 @@ pub(super) fn account(account: &PreTradeAccount) -> proto::PreTradeAccount {
         sells_only_by_auction: account.sells_only_by_auction,
         allowances: allowances.collect(),
         money: money.collect(),
+    }
+}
+
+pub(in crate::services) fn reservation(asset: Asset) -> proto::Reservation {
+    match asset {
+        Asset::TradingAllowances(instrument, quantity) => proto::Reservation {
+            instrument: instrument.on_wire(),
+            quantity_tco2e: quantity.0,
+            ..Default::default()
+        },
+        Asset::Money(bank, amount) => proto::Reservation {
+            bank_id: bank.on_wire(),
+            amount_yuan: amount.on_wire(),
+            ..Default::default()
+        },
     }
 }

@@ -14,4 +14,6 @@ events! {
     };
     ReservedMoneyReleased { date: date, account_id: account, bank_id: bank, amount_yuan: amount };
     ReservationsEnded { date: date, expired: expired, account_ids: accounts };
+    OrderNamed { account_id: account, order_id: order };
+    ProceedsExpected { date: date, account_id: account, bank_id: bank, amount_yuan: amount };
 }

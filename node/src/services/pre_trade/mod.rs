@@ -1,14 +1,15 @@
 //! The pre-trade service: what accounts may sell and spend, and reservations for orders.
 
 mod cursor;
-mod encode;
+pub(super) mod encode;
 mod events;
 mod watch;
 
 use futures::stream::BoxStream;
 use registry_proto::registry::pre_trade_service_server::PreTradeService;
 use registry_proto::registry::{
-    GetPreTradeReply, GetPreTradeRequest, WatchPreTradeReply, WatchPreTradeRequest,
+    GetPreTradeReply, GetPreTradeRequest, ListOrdersReply, ListOrdersRequest, Reservation,
+    WatchPreTradeReply, WatchPreTradeRequest,
 };
 use tonic::{Request, Response, Status};
 
@@ -54,5 +55,24 @@ impl PreTradeService for PreTrade {
             market: Some(encode::market(&market)),
             account: Some(encode::account(&account)),
         }))
+    }
+
+    async fn list_orders(
+        &self,
+        request: Request<ListOrdersRequest>,
+    ) -> Result<Response<ListOrdersReply>, Status> {
+        let ListOrdersRequest { account_id, consistency } = *request.get_ref();
+        let _caller = Caller::of_account(request.extensions(), account_id)?;
+        let read = self.0.read(consistency, |ledger| {
+            let id = fields::account(account_id, "account_id")?;
+            ledger.account(id).ok_or_else(|| unknown_account(id))?;
+            Ok(Vec::from_iter(ledger.orders_of(id).cloned()))
+        });
+        let (stamp, mut orders) = read.await?;
+        orders.sort_unstable_by(|one, other| one.order.cmp(&other.order));
+        let orders = orders
+            .into_iter()
+            .map(|it| Reservation { order_id: it.order, ..encode::reservation(it.asset) });
+        Ok(Response::new(ListOrdersReply { stamp: Some(stamp), orders: orders.collect() }))
     }
 }

@@ -5,6 +5,7 @@ use registry_ledger::history::{About, AccountBalances, AccountEntry, TradeStep};
 use registry_ledger::journal::{Event, EventKind, Posting, RepoEvent};
 use registry_ledger::{
     AccountOverview, BankId, Candle, Fen, HoldingValue, InstrumentTotals, Ledger, LedgerTime,
+    TradeRecord,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::posting::Line;
@@ -98,6 +99,19 @@ pub(super) fn step(step: &TradeStep) -> proto::TradeStep {
         ledger_time_ms: step.ledger_time.0,
         actor: step.actor.clone(),
         record: Some(encode::trade_record(&step.trade)),
+    }
+}
+
+pub(super) fn reversal(event: Event, trade: &TradeRecord) -> proto::TradeStep {
+    proto::TradeStep {
+        event: event.ordinal,
+        log_index: event.log_index,
+        ledger_time_ms: event.ledger_time.0,
+        actor: event.actor,
+        record: Some(proto::TradeRecord {
+            reversal_event: event.ordinal,
+            ..encode::trade_record(trade)
+        }),
     }
 }
 

@@ -9,6 +9,7 @@ mod events;
 pub(super) mod indexer;
 pub(super) mod price;
 pub(super) mod publication;
+mod request_outcome;
 mod source;
 mod statement;
 mod unlocked;
@@ -194,6 +195,16 @@ impl QueryService for Queries {
             next_from_date: next.unwrap_or_default(),
         }))
     }
+
+    async fn get_request_outcome(
+        &self,
+        request: Request<proto::GetRequestOutcomeRequest>,
+    ) -> Result<Response<proto::GetRequestOutcomeReply>, Status> {
+        let caller = Caller::of(request.extensions())?;
+        request_outcome::get(&self.0, &caller, &request.get_ref().write_request_id)
+            .await
+            .map(Response::new)
+    }
 }
 
 impl Queries {
@@ -271,8 +282,9 @@ impl Queries {
         asked: TradeQuery,
     ) -> Result<GetTradeHistoryReply, Status> {
         let TradeQuery { date, number, only_of } = asked;
-        let last = |ledger: &Ledger| Ok(ledger.journal().leaves());
-        let (stamp, last) = self.0.look(basis, last).await?;
+        let last =
+            |ledger: &Ledger| Ok((ledger.journal().leaves(), ledger.trade_reversal(date, number)));
+        let (stamp, (last, reversed_by)) = self.0.look(basis, last).await?;
         let look = move |source: &LiveHistory| {
             let Some(own) = only_of else { return history::trade_steps(source, date, number) };
             match history::own_trade_steps(
@@ -302,7 +314,14 @@ impl Queries {
                 return Err(self.0.refused(basis, &foreign).await);
             }
         }
+        let mut reversal = None;
+        if let Some((event, settled)) = reversed_by.zip(steps.last()) {
+            let read = move |source: &LiveHistory| history::Source::event(source, event);
+            let event = LiveHistory::of(&self.0, basis).look_up(read).await?;
+            reversal = Some(encode_history::reversal(event, &settled.trade));
+        }
         Ok(GetTradeHistoryReply {
+            reversal,
             stamp: Some(stamp),
             date: date.to_string(),
             steps: steps.into_iter().map(encode_history::step).collect(),

@@ -5,12 +5,13 @@ use registry_ledger::{AccountId, Ledger};
 use registry_proto::registry::{GetOverviewReply, LockedProceeds, RecallOwed, TonnesOwed};
 
 use crate::services::encode::obligations;
+use crate::services::pre_trade::encode::reservation;
 use crate::services::repo;
 
 /// Maximum items of each kind in one overview.
 const MOST: usize = 100;
 
-/// Adds obligations, pending surrenders, repos, allowances owed and pending recalls.
+/// Adds obligations, pending surrenders, repos, allowances owed, pending recalls and reservations.
 pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply) {
     let obligations = ledger.obligations_of(account);
     to.obligations = obligations.iter().map(|line| obligations::obligation(ledger, line)).collect();
@@ -37,4 +38,5 @@ pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply
         quantity_tco2e: quantity.0,
     });
     to.pending_recalls = recalls.collect();
+    to.reservations = ledger.reservations_of(account).into_iter().map(reservation).collect();
 }

@@ -181,7 +181,7 @@ pub(crate) fn is_not_known_here(status: &Status) -> bool {
 
 /// Returns the message that the caller sees. Some of the ledger's messages are replaced, because
 /// they name another party or reveal its balance.
-fn visible_message(rejection: &Rejection) -> Message {
+pub(in crate::services) fn visible_message(rejection: &Rejection) -> Message {
     match (rejection.reason, &*rejection.field) {
         (Reason::NotCounterparty, "pledge_id") => messages::pledge_step_of_other_party(),
         (Reason::NotMaker, _) => messages::proposal_of_other_user(),
@@ -306,6 +306,7 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::RequestIdReused
         | Reason::AccountExists
         | Reason::BankExists
+        | Reason::OrderExists
         | Reason::KeyUsed
         | Reason::InstrumentExists
         | Reason::ChunkConflict

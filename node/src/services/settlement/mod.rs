@@ -13,6 +13,7 @@ use std::sync::Arc;
 use futures::{StreamExt as _, TryStreamExt as _};
 use registry_ledger::{Date, DaySummary, Reason, Rejection, StatusFilter};
 use registry_proto::registry as proto;
+use registry_proto::registry::TradeRecord;
 use registry_proto::registry::settlement_service_server::SettlementService;
 use registry_proto::storage::log_command::Command;
 use tonic::codegen::BoxStream;
@@ -190,7 +191,13 @@ impl SettlementService for Settlement {
                     .ok_or_else(|| unknown_day(date))?;
                 let more = records.len() > limit;
                 records.truncate(limit);
-                Ok((records.iter().map(encode::trade_record).collect::<Vec<_>>(), more))
+                let trades = records.iter().map(|record| TradeRecord {
+                    reversal_event: ledger
+                        .trade_reversal(date, record.trade.number)
+                        .unwrap_or_default(),
+                    ..encode::trade_record(record)
+                });
+                Ok((trades.collect::<Vec<_>>(), more))
             })
             .await?;
         let last = trades.last().map_or(0, |record| record.sequence);

@@ -45,14 +45,19 @@ async fn page(
     let after = request.after_sequence;
     let read = move |source: &LiveHistory| {
         history::index_day(source, date);
-        let (stamp, trades) = source.stamped(|ledger| ledger.own_trades(date, account));
+        let (stamp, (trades, reversals)) = source
+            .stamped(|ledger| (ledger.own_trades(date, account), ledger.trade_reversals_on(date)));
         let mut statement = Statement::of(date, account, trades.read(source)?);
         statement.lines.retain(|line| line.sequence > after);
         let has_more = statement.lines.len() > limit;
         statement.lines.truncate(limit);
         let last = statement.lines.last().filter(|_| has_more);
         let next_after_sequence = last.map_or(0, |line| line.sequence);
-        Ok(GetStatementReply { next_after_sequence, ..encode::statement(stamp, &statement) })
+        let mut reply = encode::statement(stamp, &statement);
+        for (line, record) in reply.lines.iter_mut().zip(&statement.lines) {
+            line.reversal_event = reversals.get(&record.trade.number).copied().unwrap_or_default();
+        }
+        Ok(GetStatementReply { next_after_sequence, ..reply })
     };
     LiveHistory::of(gateway, basis).read(read).await
 }

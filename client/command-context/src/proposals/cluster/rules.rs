@@ -135,6 +135,12 @@ const CHANGES: [&[&str]; 15] = [
          booked it, and is then followed by the new event payment_dated.",
         "A closed account cannot object to a statement. A provincial account can neither pledge nor \
          lock allowances. A carry-over's cut-off date cannot be after its deadline.",
+        "Every booking of money at a bank can be reversed. Reversing a trade also restores debts, \
+         security, pledges and fees. A reversed trading fee is owed again.",
+        "Payment instructions include the reserve's loans and a pledgee's proceeds, in a line for \
+         account 0. Upgrade the banks' registryctl first, and check their own programs.",
+        "A reservation can name its order. Failed trades no longer move the price that limits repos \
+         and the reserve's loans.",
     ],
 ];
 

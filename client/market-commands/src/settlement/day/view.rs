@@ -2,12 +2,13 @@
 
 use registry_client::proto::{
     BankClearing, ClearingReply, Day, DayReply, StatementLine, Trade, TradeRecord, TradeResult,
+    TradeStatus,
 };
 use registry_client::workflow::HeldTrade;
 use registry_presentation::output::{Page, Record};
-use registry_presentation::sentence;
 use registry_presentation::views::message::columns;
-use registry_presentation::views::stamp;
+use registry_presentation::views::{stamp, word};
+use registry_presentation::{say, sentence};
 
 /// The fields of a settlement day that a node sends as 0 if the caller may not see market figures.
 /// In that case `amount_yuan` is empty too.
@@ -129,14 +130,24 @@ pub(crate) fn trade_record(record: &TradeRecord) -> Record {
     Record::default()
         .with("sequence", record.sequence)
         .and(trade(&record.trade.clone().unwrap_or_default()))
-        .with_state("status", record.status().as_str_name(), STATUS)
+        .and(status(record.status(), record.reversal_event))
         .with("reason", record.reason.as_str())
         .narrowed_to(&NARROW)
 }
 
+/// Formats a trade's status. People see a reversal instead, with the number of its event.
+fn status(status: TradeStatus, event: u64) -> Record {
+    let name = status.as_str_name();
+    let record = match event {
+        0 => Record::default().with_state("status", name, STATUS),
+        _ => Record::default().with_words("status", word(name, STATUS), say!("reversed ({event})")),
+    };
+    record.with_detail("reversal_event", event)
+}
+
 pub(crate) fn statement_line(line: &StatementLine) -> Record {
     trade(&line.trade.clone().unwrap_or_default())
-        .with_state("status", line.status().as_str_name(), STATUS)
+        .and(status(line.status(), line.reversal_event))
         .with("reason", line.reason.as_str())
         .narrowed_to(&NARROW)
 }

@@ -1,6 +1,7 @@
 //! The types of compliance files.
 
 use crate::compliance::{ComplianceYear, ProvinceCode};
+use crate::correction::Correction;
 use crate::emissions::{Activity, EmissionsFlag, Installation};
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::facts::Facts;
@@ -35,6 +36,13 @@ impl FileCommand {
         match self {
             Self::Approve { .. } => Facts::CHECKER,
             Self::Begin(_) | Self::Upload { .. } | Self::Discard { .. } => Facts::ONE_PERSON,
+        }
+    }
+
+    pub(crate) fn correction(&self) -> Correction {
+        match self {
+            Self::Begin(_) | Self::Upload { .. } | Self::Discard { .. } => Correction::MovesNoValue,
+            Self::Approve { .. } => Correction::CounterEntry("FileApproval"),
         }
     }
 }

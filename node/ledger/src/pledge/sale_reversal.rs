@@ -1,0 +1,87 @@
+//! Restores a pledge when a sale of its collateral is reversed.
+
+use super::check::require_no_stay;
+use super::{PledgeEvent, PledgeState, messages, record};
+use crate::cash::{cash_debit_posting, out_of_control_account};
+use crate::compliance::{less_of, more_of};
+use crate::encoding::stored::stored_struct;
+use crate::journal::{CashControl, CashPosition, Position, Posting};
+use crate::ledger::Ledger;
+use crate::outflow::Purpose;
+use crate::rejection::{Reason, Rejection};
+use crate::types::{AccountId, Date, Fen, PledgeId, Quantity, Trade};
+
+const TRADE: &str = "trade_number";
+
+/// The effects of one sale of collateral on its pledge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct CollateralSale {
+    pub(super) pledge: PledgeId,
+    /// The part of the price that paid the claim.
+    pub(crate) share: Fen,
+    /// The insurer that held the claim, and therefore received the share.
+    pub(super) insurer: Option<AccountId>,
+    /// The unsold collateral that returned to the pledgor, because the sale paid the claim in full.
+    pub(super) released: Quantity,
+}
+
+stored_struct!(CollateralSale: pledge, share, insurer, released);
+
+impl Ledger {
+    pub(crate) fn collateral_sale(&self, date: Date, trade: &Trade) -> Option<CollateralSale> {
+        self.pledge.sales.get(&(date, trade.number.0)).copied()
+    }
+
+    /// Checks that the pledge can be restored. Returns the posting with which the holder of the
+    /// claim gives its share of the price back.
+    pub(crate) fn check_sale_reversal(
+        &self,
+        sale: CollateralSale,
+        trade: &Trade,
+    ) -> Result<Posting, Rejection> {
+        let (bank, share) = (trade.seller_bank, sale.share);
+        require_no_stay(&*self.known_pledge(sale.pledge)?)?;
+        if self.claim_holder(sale.pledge) != sale.insurer {
+            let message = messages::claim_changed_hands(sale.pledge.0);
+            return Err(Rejection::new(Reason::ClaimTakenOver, TRADE, message));
+        }
+        if sale.released.0 > 0 {
+            self.registered(trade.seller, trade.instrument, sale.released)?;
+        }
+        if let Some(insurer) = sale.insurer {
+            self.available_cash(Purpose::TradeReversal, insurer, bank, share)?;
+            return Ok(cash_debit_posting(insurer, bank, CashPosition::Available, share));
+        }
+        if self.proceeds(bank) < share {
+            let message = messages::proceeds_already_taken(bank.0, self.proceeds(bank), share);
+            return Err(Rejection::new(Reason::InsufficientCash, TRADE, message));
+        }
+        Ok(out_of_control_account(bank, CashControl::Proceeds, share))
+    }
+
+    /// Pledges the returned allowances again, and revives the part of the claim that the sale paid.
+    pub(crate) fn restore_pledge(&mut self, date: Date, trade: &Trade, sale: CollateralSale) {
+        let Some(pledge) = self.pledge_parties(sale.pledge) else {
+            return self.report_missing(sale.pledge);
+        };
+        let quantity = Quantity(trade.quantity.0.saturating_add(sale.released.0));
+        self.remove(record::CollateralSale(date, trade.number.0));
+        self.change_pledge(sale.pledge, |pledge| {
+            // The rest of a released claim was paid or given up, so only the share is owed again.
+            if pledge.state == PledgeState::Released {
+                pledge.claim = pledge.proceeds;
+            }
+            pledge.state = PledgeState::Enforcing;
+            pledge.quantity.0 = pledge.quantity.0.saturating_add(quantity.0);
+            pledge.proceeds.0 = pledge.proceeds.0.saturating_sub(sale.share.0);
+        });
+        let postings = vec![
+            less_of(trade.seller, trade.instrument, Position::Registered, quantity),
+            more_of(trade.seller, trade.instrument, Position::Pledged, quantity),
+        ];
+        self.post_and_record(
+            PledgeEvent::PledgeRestored { pledge, quantity, amount: sale.share },
+            postings,
+        );
+    }
+}
