@@ -10,11 +10,13 @@ use registry_chaos_tests::model::{Model, Workload};
 use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay, What};
 use registry_client::proto;
 use registry_ledger::{
-    Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, FileCommand,
-    InclusiveCommand, Ledger, PledgeCommand, ProofCommand, Receipt, TradeKind, TradeRecord,
+    Approval, CarryOverCommand, ClusterCommand, Command, ControlsCommand, Date, Entry, FileCommand,
+    InclusiveCommand, Ledger, PledgeCommand, ProofCommand, REVERSALS_ARE_COMPLETE, Receipt,
+    TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
+use crate::markets::number_from;
 use crate::signing;
 
 /// Markets, and commands in each.
@@ -93,9 +95,19 @@ impl Audited {
         let mut workload = Workload::new(self.seed);
         for _ in 0..COMMANDS {
             let entry = workload.next_entry(&self.model);
-            self.play(with_encoded_file_approval(entry, &workload));
+            if !self.lacks_booking_details(&entry.command) {
+                self.play(with_encoded_file_approval(entry, &workload));
+            }
         }
         assert_eq!(self.auditor.root(), self.ledger.journal().root(), "{}", replay(self.seed));
+    }
+
+    /// A node adds the details to every reversal that was proposed under version 16 of the rules.
+    fn lacks_booking_details(&self, command: &Command) -> bool {
+        let Command::Controls(ControlsCommand::Reverse { details, .. }) = command else {
+            return false;
+        };
+        details.date.is_none() && self.ledger.rules_version() >= REVERSALS_ARE_COMPLETE
     }
 
     /// Who has no key gets one first. The naive model is not told of signatures.
@@ -250,155 +262,172 @@ fn line(record: &TradeRecord) -> TradeLine {
     }
 }
 
-fn seeds() -> std::ops::Range<u64> {
-    let first = std::env::var("REGISTRY_MODEL_SEED").map_or(1, |seed| seed.parse().unwrap());
-    first..first + MARKETS
+/// Plays the markets. `play` returns whether all required cases have occurred. Each change of the
+/// workload moves the rare cases to other seeds, so further markets follow while a case is missing.
+fn play_seeds(mut play: impl FnMut(u64) -> bool) {
+    let first = number_from("REGISTRY_MODEL_SEED", 1);
+    for market in 0..5 * MARKETS {
+        if play(first + market) && market + 1 >= MARKETS {
+            return;
+        }
+    }
 }
 
 #[test]
 fn whatever_the_ledger_takes_with_a_signature_is_what_the_auditor_finds_signed() {
     let (mut signed, mut changed_first) = (BTreeSet::new(), [false; 2]);
-    for seed in seeds() {
+    let signable = BTreeSet::from([19, 20, 41, 51, 54, 56, 58]);
+    play_seeds(|seed| {
         let mut audited = Audited { signers: Some(BTreeSet::new()), ..Audited::new(seed) };
         audited.play_market();
         signed.extend(audited.signed);
         changed_first = [0, 1].map(|how| changed_first[how] || audited.changed_first[how]);
-    }
-    assert_eq!(Vec::from_iter(signed), [19, 20, 41, 51, 54, 56, 58], "all that can be signed");
+        signed == signable && changed_first == [true; 2]
+    });
+    assert_eq!(signed, signable, "all that can be signed");
     assert_eq!(changed_first, [true; 2], "the markets lack a case");
 }
+
+/// The kinds of events that the markets must write.
+const EVENT_KINDS: &[&str] = &[
+    "AccountsLoaded",
+    "Issued",
+    "DaySuspended",
+    "DayResumed",
+    "ReserveUsed",
+    "Allocated",
+    "EmissionsCorrected",
+    "CarriedOver",
+    "Transferred",
+    "InclusiveQuotaGranted",
+    "PledgeProposed",
+    "PledgeAccepted",
+    "PledgeDeclined",
+    "PledgeExpired",
+    "PledgeActivated",
+    "PledgeAdded",
+    "PledgeReleased",
+    "MarginCalled",
+    "MarginCured",
+    "PledgeDefaulted",
+    "PledgeEnforcing",
+    "PledgedSold",
+    "ProceedsPaid",
+    "SubstitutionOffered",
+    "Substituted",
+    "SubstitutionEnded",
+    "ProceedsTaken",
+    "Frozen",
+    "FreezeLifted",
+    "FreezeExecuted",
+    "UsableUntilSet",
+    "ClusterChanged",
+    "ParameterSet",
+    "HelpAsked",
+    "HelpGiven",
+    "HelpApproved",
+    "HelpDeclined",
+    "SurrenderEntrusted",
+    "AccountRestricted",
+    "RestrictionLifted",
+    "LimitsSet",
+    "AccountClosed",
+    "Reorganised",
+    "ClaimPaid",
+    "ReserveToppedUp",
+    "TonnesCovered",
+    "TonnesReturned",
+    "PaidOut",
+    "TradingFeesCharged",
+    "AuctionAnnounced",
+    "PreviousCloseSet",
+    "EarlierTotalsSet",
+    "LockOffered",
+    "LockAccepted",
+    "LockReleased",
+    "LockTaken",
+    "ConsentSet",
+    "OffsetReceived",
+    "OffsetApplied",
+    "OffsetInstructed",
+    "OffsetAnswered",
+    "CarryOverLimitFixed",
+    "CarryOverApplied",
+    "CarryOverProcessed",
+    "CarryOverDeclined",
+    "PolicySet",
+    "PledgeCertified",
+    "ComplianceCertified",
+    "CancellationCertified",
+    "SurrenderCertified",
+    "SigningKeyRegistered",
+    "SigningKeyRevoked",
+    "Reversed",
+    "ExcessReturned",
+    "CoverSecured",
+    "SecurityReleased",
+    "SecurityTaken",
+    "TopupsShortened",
+    "PledgeCeilingSet",
+    "MarginPricesSet",
+    "SectorsSet",
+    "PersonRegistered",
+    "TimeSetBack",
+    "FreezeExpirySet",
+    "FreezeQueued",
+    "FreezeAdvanced",
+    "FreezeExpired",
+    "FrozenMoneyPaid",
+    "WithdrawalHeld",
+    "WithdrawalResumed",
+    "TradeReversed",
+    "ProceedsLocked",
+    "ProceedsUnlocked",
+    "LockedProceedsTaken",
+    "PendingRecallSet",
+    "AllowancesReserved",
+    "MoneyReserved",
+    "ReservedAllowancesReleased",
+    "ReservedMoneyReleased",
+    "ReservationsEnded",
+    "FileBegun",
+    "FilePartUploaded",
+    "FileDiscarded",
+    "FileApproved",
+    "FilePartStarted",
+    "FilePartApplied",
+    "DeductionOrdered",
+    "DeductionWithheld",
+    "AllocationFinalized",
+    "ComplianceNoticeIssued",
+    "ComplianceCertificateIssued",
+    "UndertakingMade",
+    "UndertakingEnded",
+    "UndertakingFulfilled",
+    "UndertakingPostponed",
+    "InsurerNamed",
+    "InsurerRemoved",
+    "ClaimTakenOver",
+    "ProceedsForwarded",
+    "WithdrawalReopened",
+    "TradingFeesAdjusted",
+    "PledgeRestored",
+    "OrderNamed",
+    "ProceedsExpected",
+];
 
 #[test]
 fn random_markets_leave_a_journal_that_adds_up() {
     let mut kinds = BTreeMap::<&str, u64>::new();
-    for seed in seeds() {
+    play_seeds(|seed| {
         let mut audited = Audited::new(seed);
         audited.play_market();
         for (kind, count) in &audited.auditor.counts().kinds {
             *kinds.entry(kind).or_default() += count;
         }
-    }
-    let wanted = [
-        "AccountsLoaded",
-        "Issued",
-        "DaySuspended",
-        "DayResumed",
-        "ReserveUsed",
-        "Allocated",
-        "EmissionsCorrected",
-        "CarriedOver",
-        "Transferred",
-        "InclusiveQuotaGranted",
-        "PledgeProposed",
-        "PledgeAccepted",
-        "PledgeDeclined",
-        "PledgeExpired",
-        "PledgeActivated",
-        "PledgeAdded",
-        "PledgeReleased",
-        "MarginCalled",
-        "MarginCured",
-        "PledgeDefaulted",
-        "PledgeEnforcing",
-        "PledgedSold",
-        "ProceedsPaid",
-        "SubstitutionOffered",
-        "Substituted",
-        "SubstitutionEnded",
-        "ProceedsTaken",
-        "Frozen",
-        "FreezeLifted",
-        "FreezeExecuted",
-        "UsableUntilSet",
-        "ClusterChanged",
-        "ParameterSet",
-        "HelpAsked",
-        "HelpGiven",
-        "HelpApproved",
-        "HelpDeclined",
-        "SurrenderEntrusted",
-        "AccountRestricted",
-        "RestrictionLifted",
-        "LimitsSet",
-        "AccountClosed",
-        "Reorganised",
-        "ClaimPaid",
-        "ReserveToppedUp",
-        "TonnesCovered",
-        "TonnesReturned",
-        "PaidOut",
-        "TradingFeesCharged",
-        "AuctionAnnounced",
-        "PreviousCloseSet",
-        "EarlierTotalsSet",
-        "LockOffered",
-        "LockAccepted",
-        "LockReleased",
-        "LockTaken",
-        "ConsentSet",
-        "OffsetReceived",
-        "OffsetApplied",
-        "OffsetInstructed",
-        "OffsetAnswered",
-        "CarryOverLimitFixed",
-        "CarryOverApplied",
-        "CarryOverProcessed",
-        "CarryOverDeclined",
-        "PolicySet",
-        "PledgeCertified",
-        "ComplianceCertified",
-        "CancellationCertified",
-        "SurrenderCertified",
-        "SigningKeyRegistered",
-        "SigningKeyRevoked",
-        "Reversed",
-        "ExcessReturned",
-        "CoverSecured",
-        "SecurityReleased",
-        "SecurityTaken",
-        "TopupsShortened",
-        "PledgeCeilingSet",
-        "MarginPricesSet",
-        "SectorsSet",
-        "PersonRegistered",
-        "TimeSetBack",
-        "FreezeExpirySet",
-        "FreezeQueued",
-        "FreezeAdvanced",
-        "FreezeExpired",
-        "FrozenMoneyPaid",
-        "WithdrawalHeld",
-        "WithdrawalResumed",
-        "TradeReversed",
-        "ProceedsLocked",
-        "ProceedsUnlocked",
-        "LockedProceedsTaken",
-        "PendingRecallSet",
-        "AllowancesReserved",
-        "MoneyReserved",
-        "ReservedAllowancesReleased",
-        "ReservedMoneyReleased",
-        "ReservationsEnded",
-        "FileBegun",
-        "FilePartUploaded",
-        "FileDiscarded",
-        "FileApproved",
-        "FilePartStarted",
-        "FilePartApplied",
-        "DeductionOrdered",
-        "DeductionWithheld",
-        "AllocationFinalized",
-        "ComplianceNoticeIssued",
-        "ComplianceCertificateIssued",
-        "UndertakingMade",
-        "UndertakingEnded",
-        "UndertakingFulfilled",
-        "UndertakingPostponed",
-        "InsurerNamed",
-        "InsurerRemoved",
-        "ClaimTakenOver",
-        "ProceedsForwarded",
-    ];
-    let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
+        EVENT_KINDS.iter().all(|kind| kinds.contains_key(kind))
+    });
+
+    let missing: Vec<_> = EVENT_KINDS.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");
 }

@@ -5,6 +5,7 @@
 
 mod audited;
 mod audited_emissions;
+mod corrections;
 mod emission_commands;
 mod history;
 mod markets;

@@ -17,7 +17,7 @@ const COMMANDS_PER_SEED: u64 = 2_000;
 const CHECK_EVERY: u64 = 250;
 const COMMANDS: u64 = 1_000_000;
 
-fn number_from(variable: &str, otherwise: u64) -> u64 {
+pub(super) fn number_from(variable: &str, otherwise: u64) -> u64 {
     match std::env::var(variable) {
         Ok(text) => text.parse().unwrap_or_else(|_| panic!("{variable}={text} is no number")),
         Err(_) => otherwise,
@@ -51,6 +51,17 @@ fn ledger_answers_and_state_are_what_the_naive_model_expects() {
     });
     // A replay of few commands need not see everything.
     if commands >= COMMANDS {
+        // Each change of the workload moves the rare cases to other seeds.
+        for seed in first_seed + markets..first_seed + 2 * markets {
+            if required_cases().iter().all(|name| seen.contains_key(*name)) {
+                break;
+            }
+            let mut run = Run::new(seed, Model::new(), CHECK_EVERY);
+            add(
+                &mut seen,
+                run.play(COMMANDS_PER_SEED).unwrap_or_else(|failure| panic!("{failure}")),
+            );
+        }
         assert_everything_was_seen(&seen);
     }
 }
@@ -234,10 +245,41 @@ const CASES: &[&str] = &[
     "order TakeOver: done",
     "order Waiver: done",
     "proceeds: forwarded",
+    "reversed: deposit",
+    "reversed: trading fees",
+    "reversed: fee",
+    "reversed: issuance",
+    "reversed: withdrawal",
+    "reversed: allocation from suspense",
+    "reversed: suspense",
+    "reversed: funding",
+    "reversed: return",
+    "reversed: taken proceeds",
+    "reversed: payout",
+    "reversed trade: locked allowances",
+    "reversed trade: locked proceeds",
+    "reversed trade: lent money",
+    "reversed trade: lent allowances",
+    "reversed trade: sale of collateral",
+    "controls Reverse: RULES_VERSION",
+    "controls Reverse: SUSPENSE_SHORT",
+    "fees: owed again",
+    "fees: credited",
+    "pre-trade ReserveOrder: done",
+    "pre-trade ReserveOrder: MALFORMED",
+    "pre-trade ReleaseOrder: done",
+    "pre-trade ReleaseOrder: NOT_RESERVED",
+    "proceeds: expected",
+    "reservation: backed by proceeds",
+    "closure: declined a repo",
+    "closure: declined help",
+    "pending recall: allowances set aside",
+    "carry-over Apply: RECALL_PENDING",
+    "platform: too many accounts",
 ];
 
 /// Comparing says something only about answers that were given.
-fn assert_everything_was_seen(seen: &Seen) {
+fn required_cases() -> Vec<&'static str> {
     // Said before a command reaches the ledger, or about sums that always balance.
     let elsewhere = [
         Reason::NotADecimal,
@@ -331,7 +373,11 @@ fn assert_everything_was_seen(seen: &Seen) {
         "offset Declined",
         "day put away",
     ];
-    let wanted = reasons.map(|reason| reason.code()).chain(receipts).chain(CASES.iter().copied());
+    reasons.map(|reason| reason.code()).chain(receipts).chain(CASES.iter().copied()).collect()
+}
+
+fn assert_everything_was_seen(seen: &Seen) {
+    let wanted = required_cases().into_iter();
     let mut counts: Vec<_> =
         wanted.map(|name| (seen.get(name).copied().unwrap_or(0), name)).collect();
     counts.sort_unstable();
@@ -348,7 +394,7 @@ fn assert_everything_was_seen(seen: &Seen) {
 
 /// The first market in which a broken rule shows.
 fn notice(planted: Planted) -> Option<Box<Failure>> {
-    (1..=100).find_map(|seed| {
+    (1..=300).find_map(|seed| {
         Run::new(seed, Model::with_planted(planted), CHECK_EVERY).play(COMMANDS_PER_SEED).err()
     })
 }

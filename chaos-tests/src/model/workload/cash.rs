@@ -2,10 +2,11 @@
 
 use registry_ledger::{
     AccountId, BankEntry, BankId, BankReference, Command, Date, Fen, HeldReason, OpenWithdrawal,
-    TradeStatus,
+    ParameterName, TradeStatus,
 };
 
 use super::calls::last_day;
+use super::parameters::switch;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{beijing_day, date_of};
@@ -292,5 +293,20 @@ impl Workload {
         let (date, number) = (day.date, deal.trade.number);
         let for_cash = deal.status == TradeStatus::Held(HeldReason::CashShort);
         (!for_cash).then(|| Command::UseReserve { date, number, document: "x".to_owned() })
+    }
+
+    /// A bank reports its balance, or one fen less, while `short-bank-hold` is on.
+    pub(super) fn withdrawal_at_short_bank(&mut self, model: &Model) -> Option<Asked> {
+        let (account, bank, amount) = self.some_money(model)?;
+        let as_of = self.day_from_today(model, 0)?;
+        let expected = i64::try_from(model.had_to_hold(bank, as_of)).ok()?;
+        let balance = Fen(expected - self.rng.between(0, 1));
+        let calls = vec![
+            (self.officer(), switch(ParameterName::ShortBankHold, "on")),
+            (format!("bank/{}", bank.0), Command::ReportBalance { bank, as_of, balance }),
+            (self.officer(), Command::RequestWithdrawal { account, bank, amount }),
+            (self.officer(), switch(ParameterName::ShortBankHold, "off")),
+        ];
+        self.in_a_row(calls)
     }
 }

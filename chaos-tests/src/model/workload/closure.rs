@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, AccountKind, Command, ComplianceCommand, FreezeCommand, FreezeTarget, FreezeTerms,
-    HolderCommand, ProvinceCode, Quantity, Restricted,
+    HolderCommand, ProvinceCode, Quantity, RepoCommand, Restricted,
 };
 
 use super::restrictions::trade_in;
@@ -53,6 +53,9 @@ impl Workload {
 
     /// Something other than tonnes, which most accounts have.
     fn hinder(&mut self, model: &Model, account: AccountId) -> Option<Asked> {
+        if model.has_sixteenth_rules() && self.rng.chance(20) {
+            return (0..20).find_map(|_| self.repo_offer_to(model, account));
+        }
         if model.has_thirteenth_rules() && self.rng.chance(20) {
             let (province, document) = (self.some_province()?, self.document());
             let assignment = ComplianceCommand::AssignProvince { account, province, document };
@@ -83,6 +86,13 @@ impl Workload {
             }
             _ => self.put_in_province(model, account),
         }
+    }
+
+    fn repo_offer_to(&mut self, model: &Model, buyer: AccountId) -> Option<Asked> {
+        let (actor, mut command) = self.repo_call(model)?;
+        let Command::Repo(RepoCommand::Propose { terms, .. }) = &mut command else { return None };
+        terms.buyer = buyer;
+        (terms.seller != buyer).then_some((actor, command))
     }
 
     pub(super) fn freeze(&mut self, account: AccountId) -> Asked {

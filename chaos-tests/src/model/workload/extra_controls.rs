@@ -15,12 +15,12 @@ impl Workload {
         if !model.is_on(ParameterName::ExtraControls) {
             return self
                 .rng
-                .chance(25)
+                .chance(60)
                 .then(|| (self.officer(), switch(ParameterName::ExtraControls, "on")));
         }
         match self.rng.below(10) {
             0..3 => self.recall_of_tradable_allowances(model),
-            3 => self.small_platform(model),
+            3..6 if model.is_strict() => self.small_platform(model),
             _ => None,
         }
     }

@@ -288,6 +288,9 @@ impl Workload {
             30..90 => self.contest_trade(model),
             90..93 => self.late_trade_reversal(model),
             93..96 => self.release_after_default(model),
+            96..106 => self.reserved_chunk(model),
+            106..108 => self.reversal_of_used_suspense(model),
+            108 => self.withdrawal_at_short_bank(model),
             _ => None,
         }
     }

@@ -9,7 +9,7 @@ use super::parameters::switch;
 use super::pre_trade::by_exchange;
 use super::{Asked, Workload};
 use crate::model::Model;
-use crate::model::day::Day;
+use crate::model::day::amount;
 use crate::model::pre_trade::Reservable;
 
 impl Workload {
@@ -18,10 +18,10 @@ impl Workload {
         let is_open = day.state == DayState::Open;
         match self.rng.below(10) {
             0..3 => self.order_release(model, day.date),
-            3 if !model.counts_sale_proceeds(day.date) => {
+            3..7 if !model.counts_sale_proceeds(day.date) => {
                 Some((self.officer(), switch(ParameterName::SaleProceeds, "on")))
             }
-            3..7 if is_open => self.reserved_chunk(model, day),
+
             _ if is_open || self.rng.chance(5) => {
                 let (account, what) = match self.rng.pick(&model.expected_proceeds) {
                     Some((account, bank, _)) => (*account, Reservable::Money(*bank)),
@@ -49,7 +49,9 @@ impl Workload {
     }
 
     /// Reserves for both parties of a trade, sometimes one unit too little, and submits the trade.
-    fn reserved_chunk(&mut self, model: &Model, day: &Day) -> Option<Asked> {
+    /// The seller then reserves most of its proceeds, or all of them without regard to the fee.
+    pub(super) fn reserved_chunk(&mut self, model: &Model) -> Option<Asked> {
+        let day = last_day(model).filter(|day| day.state == DayState::Open)?;
         let (date, trade) = (day.date, self.trade(model, day)?);
         let mut calls = Vec::new();
         for (account, what, sum) in model.sums_with(&trade) {
@@ -61,6 +63,10 @@ impl Workload {
         }
         let chunk = Chunk { date, number: day.chunks.len() as u32 + 1, trades: vec![trade] };
         calls.push(("exchange/sh".to_owned(), Command::SubmitTrades(chunk)));
+        let money = Reservable::Money(trade.seller_bank);
+        let proceeds = amount(&trade) * self.rng.pick(&[8, 10])? / 10;
+        let size = i64::try_from(model.largest_order(trade.seller, money) + proceeds).ok()?;
+        calls.push(self.order_reservation(date, trade.seller, money.with(size)));
         self.in_a_row(calls)
     }
 

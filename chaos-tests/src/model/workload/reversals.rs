@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use registry_ledger::{BookingDetails, Command, ControlsCommand, DayState, Reversible, Trade};
+use registry_ledger::{BookingDetails, Command, ControlsCommand, DayState, Fen, Reversible, Trade};
 
 use super::calls::last_day;
 use super::{Asked, Workload};
@@ -111,5 +111,19 @@ impl Workload {
         }
         let ((date, number), document) = (*self.rng.pick(&contested)?, self.document());
         Some(self.decided(ControlsCommand::ReverseTrade { date, number, document }))
+    }
+
+    /// Returns one fen of a payment in suspense, and then tries to reverse the whole payment.
+    pub(super) fn reversal_of_used_suspense(&mut self, model: &Model) -> Option<Asked> {
+        let paid = model.payments.iter().rfind(|it| it.waits().is_some_and(|left| left > 0))?;
+        let (bank, reference) = (paid.bank, paid.reference.clone());
+        let mut all = model.controls.bookings.iter();
+        let receipt = all.find(|it| it.details.reference.as_ref() == Some(&reference))?;
+        let reversal = self.reversal_command(model, receipt.event?, receipt);
+        let booking =
+            Box::new(Command::ReturnSuspense { bank, amount: Fen(1), document: self.document() });
+        let calls =
+            vec![(self.officer(), Command::Payment { reference, booking }), self.decided(reversal)];
+        self.in_a_row(calls)
     }
 }
