@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use registry_chaos_tests::market::credit_code;
 use registry_client::ReadClient;
 use registry_client::proto::event::What;
 use registry_client::proto::event_filter::About;
@@ -102,7 +103,7 @@ async fn a_bank_and_a_province_do_not_see_the_details_of_a_closure() -> Result<(
         .await?;
     for user in ["bank-103", "province-42"] {
         let reads = scene.reads(user)?;
-        let text = "Holder".to_owned();
+        let text = credit_code(7);
         let request = FindAccountsRequest { text, ..Default::default() };
         let closure = reads.find_accounts(request).await?.accounts.remove(0).closure;
         let closure = closure.context("the account is not closed")?;

@@ -28,6 +28,7 @@ const TEXTS: &[&str] = &[
     "instrument",
     "name",
     "node_name",
+    "order_id",
     "patent",
     "payee",
     "peer_address",

@@ -50,7 +50,9 @@ pub(super) async fn check(session: &Session, user: &str, inbox: &Value) -> anyho
         word.len() > 1 && word.chars().all(char::is_lowercase) && !NAMES.contains(&word)
     };
     for line in chinese.stdout.lines().filter(|it| !it.trim_start().starts_with("registryctl ")) {
-        let mut words = line.split(|letter: char| !letter.is_ascii_alphabetic());
+        // A command stands between backticks, and is the same in both languages.
+        let prose: String = line.split('`').step_by(2).collect();
+        let mut words = prose.split(|letter: char| !letter.is_ascii_alphabetic());
         ensure!(!words.any(is_english), "the Chinese inbox has English text: {line}");
     }
     Ok(())

@@ -163,9 +163,11 @@ impl InstructedDay {
             None => self.received_fen.values().any(|received| *received == fen),
         };
         let has_known_amount = is_an_accounts || self.interbank_fen == fen;
-        // With `--accept-gap`, released scripts expect a small credit to go to suspense.
+        // Only a complete statement shows that the payment has not arrived in another entry.
+        let has_balances = evidence.statements[item.statement].balances.is_some();
+        let is_complete = has_balances && !evidence.accepts_gaps;
         let is_anonymous = self.is_anonymous_credit(item)
-            && (!evidence.accepts_gaps || self.anonymous_fen >= self.interbank_fen);
+            && (is_complete || self.anonymous_fen >= self.interbank_fen);
         let may_be_part = (is_marked(item) || is_anonymous) && self.interbank_fen > 0;
         (has_known_amount && self.precedes(item))
             || (may_be_part && self.is_awaited_by(item, evidence.history.agreed()))
