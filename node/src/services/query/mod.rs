@@ -216,6 +216,12 @@ impl Queries {
         sees_proposals: bool,
     ) -> Result<GetOverviewReply, Status> {
         let look = |ledger: &Ledger| {
+            // Released programs read the overview of every line in a bank's payment instructions,
+            // so the line for account 0 has an empty one.
+            if account_id == 0 && bank != 0 {
+                let account = Some(proto::Account::default());
+                return Ok((GetOverviewReply { account, ..Default::default() }, None));
+            }
             let asked = asked(ledger, account_id, bank)?;
             let found = ledger.overview(asked.account);
             let found = found.ok_or_else(|| unknown_account(asked.account))?;
