@@ -77,7 +77,7 @@ impl Model {
         self.must_hold(bank) - booked + self.instructed_interbank.get(&bank).unwrap_or(&0)
     }
 
-    /// What a bank pays and receives for a day, added up from its trades and other payments.
+    /// Returns a bank's payment instructions for a day, summed from its trades and other payments.
     pub(super) fn instructions(&self, date: Date, bank: BankId) -> PaymentInstructions {
         let day = &self.days[&date];
         let (mut nets, mut interbank) = (BTreeMap::<AccountId, i128>::new(), 0);

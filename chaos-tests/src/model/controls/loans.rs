@@ -55,7 +55,7 @@ impl Model {
         }
     }
 
-    /// Takes the trade's own security away, and repays the loans from what the parties got back.
+    /// Removes a reversed trade's security, and repays its loans with the returned assets.
     pub(super) fn end_loans(&mut self, trade: &Trade, loans: Loans, lender: Option<AccountId>) {
         let Trade { buyer, seller, instrument, .. } = *trade;
         if loans.locked_tonnes > 0 {

@@ -43,7 +43,7 @@ pub(super) const FREE_ASSETS_TOGETHER: Grouping = |item| {
     })
 };
 
-/// Compares what each party owns, whether it is free or set aside.
+/// Compares each party's debts and total assets, adding up its free and locked balances.
 pub(super) const TOTAL_ASSETS: Grouping = |item| match item {
     Item::Allowances(account, of, _) => Some(Item::Allowances(account, of, "total")),
     Item::Money(account, bank, _) => Some(Item::Money(account, bank, "total")),
