@@ -6,6 +6,8 @@ BIN := $(CARGO_TARGET_DIR)/release
 CARGO := . $(REGISTRY_CACHE)/build.env && cargo
 QUICK_BIN := $(CARGO_TARGET_DIR)/debug
 QUICK := . $(REGISTRY_CACHE)/quick.env &&
+# Records the sources of a finished build, so that another clone can reuse that build.
+SHARE := .ci/share-build $(CARGO_TARGET_DIR)
 CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
@@ -23,6 +25,7 @@ setup-quick: ## Installs the quick build's dependencies (C++ compiler, libclang,
 RELEASE_PROGRAMS := registry-node registryctl conformance-driver link-emulator demo bench simulate nemesis
 build: setup ## Builds the programs and the test tools with the release build
 	@$(CARGO) build --locked --release --workspace $(RELEASE_PROGRAMS:%=--bin %)
+	@$(SHARE)
 
 DEMO_PROGRAMS := --locked --workspace --bin registry-node --bin link-emulator --bin registryctl --bin demo
 demo: $(if $(RELEASE),setup,setup-quick) ## Settles the record trading day of 2021-12-16 on six nodes in two cities (ARGS=--keep adds a year of prices and leaves the nodes running; RELEASE=1 uses the release build)
@@ -41,6 +44,7 @@ drill: build ## Runs every drill on a six-node cluster and a witnessed cluster, 
 
 test: setup-quick ## Runs the Rust tests (ARGS="--test market pledge" selects tests as for "cargo test"; AT="2026-12-31 23:58 +0800" sets the clock; REWRITE=1 rewrites the results in scenarios)
 	@$(QUICK) AT="$(AT)" .ci/test $(ARGS)
+	@$(SHARE)
 
 coverage: setup-quick ## Writes the lines of the ledger and the services that real nodes execute to target/coverage.txt (ARGS as for "make test")
 	@$(QUICK) .ci/coverage target/coverage.txt .ci/test $(or $(ARGS),--test market --test proofs --test transcripts)
@@ -48,6 +52,7 @@ coverage: setup-quick ## Writes the lines of the ledger and the services that re
 RELEASE_TESTS := --test drill --test processes --test simulation --test model --test transcripts
 test-release: build ## Runs the drills, the nemesis, the long random searches and the replays of all releases on the release build (ARGS as for "make test")
 	@. $(REGISTRY_CACHE)/build.env && AT="$(AT)" .ci/test --release $(or $(ARGS),$(RELEASE_TESTS))
+	@$(SHARE)
 
 planted-controls: setup-quick ## Disables each financial control, and shows the property that a coalition then violates
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --features planted --test ledger -- disabled_fixes --nocapture
@@ -216,6 +221,7 @@ lint-scripts: setup-quick
 
 lint-rust: setup-quick
 	@$(QUICK) cargo clippy --locked --workspace --all-targets -- -D warnings
+	@$(SHARE)
 
 lint-api-docs: setup-quick
 	@$(QUICK) RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --document-private-items --quiet

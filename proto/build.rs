@@ -3,7 +3,7 @@
 #[path = "build/methods.rs"]
 mod methods;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::{env, fs};
 
@@ -50,10 +50,12 @@ const PROTOS: &[&str] = &[
 ];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    for folder in ["registry", "peer", "storage", "ccer"] {
-        println!("cargo:rerun-if-changed={folder}");
-    }
     let descriptors = protox::compile(PROTOS, ["."])?;
+    // Folders are not named here, because their times differ in every clone. The compiler's built-in
+    // imports have no file.
+    for file in descriptors.file.iter().filter(|file| Path::new(file.name()).exists()) {
+        println!("cargo:rerun-if-changed={}", file.name());
+    }
     let out = PathBuf::from(env::var("OUT_DIR")?);
     let mut served = descriptors.clone();
     served.file.retain(|file| file.name() != CCER_PROTO);

@@ -1,7 +1,7 @@
 //! Compiles the part of etcd's protos that the comparison calls, without protoc.
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    println!("cargo:rerun-if-changed=proto");
+    println!("cargo:rerun-if-changed=proto/etcd.proto");
     let descriptors = protox::compile(["etcd.proto"], ["proto"])?;
     tonic_prost_build::configure().build_server(false).compile_fds(descriptors)?;
     Ok(())

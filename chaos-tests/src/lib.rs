@@ -40,6 +40,8 @@ pub mod proving;
 mod rpc_stack_tests;
 pub mod sample_day;
 pub mod scratch;
+#[cfg(test)]
+mod shared_build_tests;
 pub mod wait;
 pub mod year;
 

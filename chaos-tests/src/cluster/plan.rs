@@ -194,15 +194,20 @@ impl ClusterPlan {
     }
 }
 
-/// The repository: the working directory if it is one, else where this was built.
+/// Returns the clone that contains the working directory, or else the clone that built this program.
+/// The path is not compiled in, because clones share their compiled programs (`.ci/share-build`).
 #[must_use]
 pub fn repository_root() -> PathBuf {
     let here = std::env::current_dir().unwrap_or_default();
-    let built_in =
-        Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(".")).to_owned();
-    here.ancestors()
-        .find(|folder| folder.join("deploy/shanghai").is_dir())
-        .map_or(built_in, Path::to_owned)
+    let program = std::env::current_exe().unwrap_or_default();
+    let builders = program
+        .ancestors()
+        .filter_map(|folder| std::fs::read_to_string(folder.join("built-by")).ok());
+    let folders = here.ancestors().chain(program.ancestors()).map(Path::to_owned);
+    let found = folders
+        .chain(builders.map(PathBuf::from))
+        .find(|folder| folder.join("deploy/shanghai").is_dir());
+    found.unwrap_or(here)
 }
 
 /// The settings of every node of a layout, in the order of their ids.

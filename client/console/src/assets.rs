@@ -137,7 +137,7 @@ mod tests {
     #[test]
     fn the_program_carries_every_file_of_the_pages() {
         let mut found = BTreeSet::new();
-        files_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../browser/web"), "", &mut found);
+        files_in(&Path::new("../browser/web").canonicalize().expect("a path"), "", &mut found);
         // Type declarations are only for the type checker.
         found.retain(|path| !path.ends_with(".d.ts"));
         assert_eq!(found, FILES.iter().map(|(path, _)| (*path).to_owned()).collect());

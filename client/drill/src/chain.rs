@@ -363,7 +363,7 @@ mod tests {
     #[test]
     fn a_chain_that_the_first_release_began_is_verified_and_goes_on() {
         let folder = tempfile::tempdir().expect("a folder");
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/src/testdata");
+        let path = "src/testdata";
         for file in fs::read_dir(path).expect("reports") {
             let file = file.expect("a report");
             fs::copy(file.path(), folder.path().join(file.file_name())).expect("copied");

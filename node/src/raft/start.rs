@@ -366,7 +366,7 @@ mod tests {
 
     #[test]
     fn a_ledger_from_elsewhere_is_refused() {
-        let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
+        let deploy = Path::new("../deploy/shanghai/sh-1.toml").canonicalize().expect("a path");
         let config = Config::load(&deploy).expect("a shipped configuration");
         let genesis = |cluster_id: &str, node_id| Genesis {
             cluster_id: cluster_id.to_owned(),

@@ -157,7 +157,7 @@ mod tests {
     /// Runs the real `promtool` on a test of the shipped rules. Returns its output if the test
     /// fails.
     async fn complaint(test: &Value) -> Option<String> {
-        let setup = concat!(env!("CARGO_MANIFEST_DIR"), "/../../.ci/setup-promtool");
+        let setup = "../../.ci/setup-promtool";
         let found = Command::new(setup).output().await.expect("the script runs");
         assert!(found.status.success(), "{}", String::from_utf8_lossy(&found.stderr));
         let promtool = String::from_utf8(found.stdout).expect("a path");

@@ -104,7 +104,7 @@ mod tests {
     use crate::storage::recovery::epoch::EpochId;
 
     fn config() -> Config {
-        let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
+        let deploy = Path::new("../deploy/shanghai/sh-1.toml").canonicalize().expect("a path");
         Config::load(&deploy).expect("a shipped configuration")
     }
 

@@ -94,7 +94,7 @@ mod tests {
     #[test]
     fn a_membership_without_a_city_is_not_as_the_layout_demands() {
         let path =
-            std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
+            std::path::Path::new("../deploy/shanghai/sh-1.toml").canonicalize().expect("a path");
         let config = Config::load(&path).expect("a shipped configuration");
         let is_as_layout = |of: &[&[u64]]| is_as_layout(&config, None, &sets(of));
         assert!(is_as_layout(&[&[21, 22, 23], &[11, 12, 13]]));
