@@ -6,7 +6,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::mem::take;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -73,12 +73,44 @@ struct QueuedRequest<Q: StreamedRequest> {
     ticket: Ticket,
 }
 
-/// The request queue of an open stream, and the time at which the stream was opened.
-type Open<Q> = (mpsc::Sender<QueuedRequest<Q>>, Instant);
+/// The callers' end of a stream.
+struct OpenStream<Q: StreamedRequest> {
+    queue: mpsc::Sender<QueuedRequest<Q>>,
+    opened_at: Instant,
+    /// The status that ended the stream. It is set before the queue closes.
+    failure: Arc<OnceLock<Status>>,
+}
+
+impl<Q: StreamedRequest> OpenStream<Q> {
+    fn share(&self) -> Self {
+        Self {
+            queue: self.queue.clone(),
+            opened_at: self.opened_at,
+            failure: Arc::clone(&self.failure),
+        }
+    }
+
+    async fn ask(self, request: Q, ticket: Ticket) -> Result<Response<Q::Reply>, Status> {
+        let Self { queue, failure, .. } = self;
+        let (answer, answered) = oneshot::channel();
+        // A node can deny the stream before the request is queued. The caller must then get that
+        // denial, because any other failure would make the outcome look unknown.
+        let failure = || {
+            failure
+                .get()
+                .cloned()
+                .unwrap_or_else(|| Status::unavailable("the stream to the node broke"))
+        };
+        queue.send(QueuedRequest { request, answer, ticket }).await.map_err(|_| failure())?;
+        // A waiting caller must not keep a replaced stream open.
+        drop(queue);
+        answered.await.map_err(|_| failure())?
+    }
+}
 
 /// The open streams of a connector, by node.
 pub(crate) struct SharedStreams<Q: StreamedRequest> {
-    by_node: Mutex<HashMap<usize, Open<Q>>>,
+    by_node: Mutex<HashMap<usize, OpenStream<Q>>>,
 }
 
 impl<Q: StreamedRequest> Default for SharedStreams<Q> {
@@ -105,28 +137,23 @@ impl<Q: StreamedRequest> SharedStreams<Q> {
         attempt: Attempt,
         request: Q,
     ) -> Result<Response<Q::Reply>, Status> {
-        let (answer, answered) = oneshot::channel();
-        let asked = QueuedRequest { request, answer, ticket: attempt.channel.ticket().clone() };
-        // If the stream breaks, the request may already have been sent. The caller finds out by
-        // retrying with the same request id.
-        let broken = || Status::unavailable("the stream to the node broke");
-        self.stream_to(&attempt).send(asked).await.map_err(|_| broken())?;
-        answered.await.map_err(|_| broken())?
+        self.stream_to(&attempt).ask(request, attempt.channel.ticket().clone()).await
     }
 
     /// Returns the stream to a node, and opens a new one if there is no usable stream.
-    fn stream_to(&self, attempt: &Attempt) -> mpsc::Sender<QueuedRequest<Q>> {
+    fn stream_to(&self, attempt: &Attempt) -> OpenStream<Q> {
         let mut streams = self.by_node.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((open, since)) = streams.get(&attempt.node)
-            && !open.is_closed()
-            && since.elapsed() < STREAM_RENEWAL_INTERVAL
+        if let Some(open) = streams.get(&attempt.node)
+            && !open.queue.is_closed()
+            && open.opened_at.elapsed() < STREAM_RENEWAL_INTERVAL
         {
-            return open.clone();
+            return open.share();
         }
-        let (asked, requests) = mpsc::channel(QUEUE);
-        streams.insert(attempt.node, (asked.clone(), Instant::now()));
-        tokio::spawn(run(attempt.clone(), requests));
-        asked
+        let (queue, requests) = mpsc::channel(QUEUE);
+        let open = OpenStream { queue, opened_at: Instant::now(), failure: Arc::default() };
+        streams.insert(attempt.node, open.share());
+        tokio::spawn(run(attempt.clone(), requests, Arc::clone(&open.failure)));
+        open
     }
 }
 
@@ -139,7 +166,11 @@ struct PendingRequests<Q: StreamedRequest> {
 }
 
 /// Drives one stream until it breaks or all its senders are dropped.
-async fn run<Q: StreamedRequest>(attempt: Attempt, asked: mpsc::Receiver<QueuedRequest<Q>>) {
+async fn run<Q: StreamedRequest>(
+    attempt: Attempt,
+    asked: mpsc::Receiver<QueuedRequest<Q>>,
+    failure: Arc<OnceLock<Status>>,
+) {
     let questions = Arc::new(Mutex::new(PendingRequests { asked, unanswered: VecDeque::new() }));
     let sending = Arc::clone(&questions);
     let (closing, mut closed) = oneshot::channel::<()>();
@@ -162,7 +193,8 @@ async fn run<Q: StreamedRequest>(attempt: Attempt, asked: mpsc::Receiver<QueuedR
             }
         }
     });
-    let failure = broken(receive(&attempt, Requests(Box::pin(requests)), &questions).await);
+    let status = receive(&attempt, Requests(Box::pin(requests)), &questions).await;
+    let failure = failure.get_or_init(|| broken(status));
     drop(closing);
     for answer in lock(&questions).close() {
         drop(answer.send(Err(failure.clone())));
@@ -233,5 +265,43 @@ async fn receive<Q: StreamedRequest>(
         // The send fails if the caller has stopped waiting. That is harmless, because the caller
         // retries the request itself.
         drop(answer.send(Q::reply(reply).map(told)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Connector;
+    use crate::transport::connect::Route;
+    use crate::transport::fake_node::{FakeNode, Script};
+    use crate::transport::leader::{Attempts, Call};
+
+    struct ForbiddenRequest;
+
+    impl StreamedRequest for ForbiddenRequest {
+        type Item = ();
+        type Reply = ();
+
+        fn open(_: AttemptChannel, _: Request<Requests<Self>>) -> BoxFuture<'static, Opened<Self>> {
+            Box::pin(std::future::ready(Err(Status::permission_denied("another role is needed"))))
+        }
+
+        fn reply((): ()) -> Result<(), Status> {
+            Ok(())
+        }
+    }
+
+    #[tokio::test]
+    async fn a_request_that_is_queued_after_the_denial_of_its_stream_is_denied() {
+        let (node, timeout) = (FakeNode::start(Script::default()).await, Duration::from_secs(20));
+        let connector =
+            Connector::plaintext_with(std::slice::from_ref(&node.address), timeout, timeout);
+        let mut attempts =
+            Attempts::new(&connector, Call::write("settle_trade", "id"), Route::Leader);
+        let stream = SharedStreams::<ForbiddenRequest>::default()
+            .stream_to(&attempts.next().await.expect("a node"));
+        stream.queue.closed().await;
+        let refusal = stream.ask(ForbiddenRequest, Ticket::default()).await.expect_err("a denial");
+        assert_eq!(refusal.code(), Code::PermissionDenied);
     }
 }
