@@ -114,8 +114,8 @@ const UNSPLIT_BATCH: &str = "This is the total of a batch, whose payments may al
     together with the file that lists all of them. Do not book the total.";
 const OUTSIDE_PERIOD: &str = "The entry's date is outside the statement's period, or has not begun. Import the \
     statement of that date when the bank issues it.";
-const UNEXPLAINED_DEBIT: &str = "No withdrawal or payout in the registry matches this debit. Compare it with `cash \
-    instructions`, or ask the bank.";
+const UNEXPLAINED_DEBIT: &str = "No withdrawal or payout in the registry matches this debit. If it pays a day's `cash \
+     instructions`, import it again with all statements since that day. Otherwise ask the bank.";
 
 impl ReviewReason {
     /// Returns the reason code and its explanation. No explanation may suggest a booking without
@@ -172,8 +172,9 @@ impl ReviewReason {
                 "POSSIBLY_SETTLEMENT",
                 format!(
                     "This may be a payment for settlement day {day}, which is already counted. \
-                     Compare it with `cash instructions`. Only if it is new money, book it with \
-                     `cash deposit` and its --bank-reference."
+                     Import it again with all statements since that day, or compare it with `cash \
+                     instructions` for that day and later days. Only if it is new money, book it \
+                     with `cash deposit` and its --bank-reference."
                 ),
             ),
             Self::PeriodReconciled { reported } => (

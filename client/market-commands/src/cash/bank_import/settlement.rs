@@ -107,7 +107,9 @@ impl Instructions {
             }
         }
         for item in items.iter_mut().filter(|item| item.outcome.is_booking()) {
-            if let Some(day) = self.0.iter().find(|day| day.may_explain(item, evidence)) {
+            // A clerk who is shown a day with another amount may take the credit for new money.
+            let candidates = self.0.iter().filter(|day| day.may_explain(item, evidence));
+            if let Some(day) = candidates.min_by_key(|day| !day.has_amount_of(item)) {
                 item.outcome = Outcome::Review(ReviewReason::PossiblySettlement { day: day.date });
             }
         }
@@ -155,21 +157,25 @@ impl InstructedDay {
         self.precedes(item) && !self.is_matched && !is_paid
     }
 
-    /// Returns whether a credit resembles this day's payment, or a part of it.
-    fn may_explain(&self, item: &Item<'_>, evidence: &Evidence<'_>) -> bool {
+    /// Returns whether a credit equals the bank's net amount, or the net amount of its account.
+    fn has_amount_of(&self, item: &Item<'_>) -> bool {
         let fen = item.entry.fen;
         let is_an_accounts = match item.account {
             Some(account) => self.received_fen.get(&account) == Some(&fen),
             None => self.received_fen.values().any(|received| *received == fen),
         };
-        let has_known_amount = is_an_accounts || self.interbank_fen == fen;
+        is_an_accounts || self.interbank_fen == fen
+    }
+
+    /// Returns whether a credit resembles this day's payment, or a part of it.
+    fn may_explain(&self, item: &Item<'_>, evidence: &Evidence<'_>) -> bool {
         // Only a complete statement shows that the payment has not arrived in another entry.
         let has_balances = evidence.statements[item.statement].balances.is_some();
         let is_complete = has_balances && !evidence.accepts_gaps;
         let is_anonymous = self.is_anonymous_credit(item)
             && (is_complete || self.anonymous_fen >= self.interbank_fen);
         let may_be_part = (is_marked(item) || is_anonymous) && self.interbank_fen > 0;
-        (has_known_amount && self.precedes(item))
+        (self.has_amount_of(item) && self.precedes(item))
             || (may_be_part && self.is_awaited_by(item, evidence.history.agreed()))
     }
 }
