@@ -25,7 +25,8 @@ impl Model {
     }
 
     /// The noted situations, and the excuses without which a punctual firm would be late.
-    pub(super) fn situations(&self) -> Vec<String> {
+    #[must_use]
+    pub fn situations(&self) -> Vec<String> {
         let mut names = self.situations.clone();
         for (name, planted) in EXCUSES.into_iter().filter(|_| self.has_thirteenth_rules()) {
             let without = Self { planted: Some(planted), ..self.clone() };

@@ -48,11 +48,11 @@ impl Model {
             }
             Asked::Allocate { province, account, .. } => {
                 self.check_no_deduction(*province, *account)?;
-                self.allocate(command)
+                self.allocate(command).inspect(|_| self.note_allocation())
             }
-            Asked::Recall { account, instrument, quantity, document } => {
-                self.recall(*account, *instrument, *quantity, document)
-            }
+            Asked::Recall { account, instrument, quantity, document } => self
+                .recall(*account, *instrument, *quantity, document)
+                .inspect(|_| self.note_allocation()),
             Asked::RecordEmissions { by, account, year, verified, report_sha256 } => {
                 let province = self.firm_province(*account)?;
                 if by.is_some_and(|by| by != province) {
@@ -72,9 +72,9 @@ impl Model {
             Asked::ApplySurrender { account, year, instrument, quantity } => {
                 self.apply_surrender(*account, *year, *instrument, *quantity)
             }
-            Asked::ApproveSurrender { province, surrender } => {
-                self.approve_surrender(*province, *surrender)
-            }
+            Asked::ApproveSurrender { province, surrender } => self
+                .approve_surrender(*province, *surrender)
+                .inspect(|_| self.note_approved_surrender(*surrender)),
             Asked::DeclineSurrender { province, surrender, reason } => {
                 self.decline_surrender(*province, *surrender, reason)
             }
@@ -200,7 +200,7 @@ impl Model {
         let mut earlier = (2019..year).rev().filter_map(ComplianceYear::from_year);
         let verified = earlier.find_map(|year| self.counting(firm, year))?.verified;
         let mut has = 0;
-        let all = self.compliance.allocations.iter();
+        let all = self.lasting_allocations();
         for entry in all.filter(|entry| (entry.account, entry.instrument) == (firm, of)) {
             match entry.kind {
                 AllocationKind::PreAllocation => has += i128::from(entry.quantity.0),

@@ -281,6 +281,7 @@ impl Model {
             delivered_late_on: None,
         };
         self.days.insert(date, day);
+        self.secure_pending_recalls();
         self.day_receipt(date)
     }
 

@@ -57,6 +57,7 @@ impl Model {
             ..self.application(account, province, year, instrument, Quantity(fits(surrendered)))
         };
         self.compliance.surrenders.push(surrender.clone());
+        self.note_entrusted_surrender(&surrender, quantity);
         let shortfall = Quantity(fits(missing - surrendered));
         Ok(ComplianceReceipt::Entrusted { surrender, surplus, shortfall }.into())
     }

@@ -55,6 +55,7 @@ impl Model {
                 }
                 self.refuse_frozen(lock.account, LOCK)?;
                 check_text(document, 200, "document")?;
+                self.note_lock_taking(&lock, to, quantity);
                 self.unlock(
                     quantity,
                     to,

@@ -295,10 +295,13 @@ pub enum Planted {
     ProceedsOfUnreservedPurchase,
     /// Under the extra controls, a pending recall moves nothing to `registered`.
     RecallLeavesAllowancesTradable,
+    /// A lock's taken quantity still includes a reversed taking.
+    ReversedTakingStillCounts,
 }
 
 impl Planted {
-    /// All of them.
+    /// The wrong rules that the default workload can reveal. It reverses no taken lock, so
+    /// [`Self::ReversedTakingStillCounts`] has its own test.
     pub const ALL: &[Self] = &[
         Self::CloseRoundedDown,
         Self::SameDayResale,

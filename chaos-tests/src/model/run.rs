@@ -84,6 +84,12 @@ impl Run {
         }
     }
 
+    /// Replaces the seed's default workload, before the first command.
+    #[must_use]
+    pub fn with_workload(self, workload: Workload) -> Self {
+        Self { workload, ..self }
+    }
+
     /// Plays so many commands, then compares the state.
     ///
     /// # Errors

@@ -91,8 +91,7 @@ impl Audited {
         }
     }
 
-    fn play_market(&mut self) {
-        let mut workload = Workload::new(self.seed);
+    fn play_market(&mut self, mut workload: Workload) {
         for _ in 0..COMMANDS {
             let entry = workload.next_entry(&self.model);
             if !self.lacks_booking_details(&entry.command) {
@@ -199,6 +198,15 @@ impl Audited {
     }
 }
 
+/// Audits one market. Returns the kinds of its events, and the situations that the model noted.
+pub(super) fn audit_market(seed: u64, workload: Workload) -> Vec<String> {
+    let mut audited = Audited::new(seed);
+    audited.play_market(workload);
+    let mut cases = audited.model.situations();
+    cases.extend(audited.auditor.counts().kinds.keys().map(|kind| (*kind).to_owned()));
+    cases
+}
+
 /// The auditor recomputes the hash of a proposal to approve a file, so its content must be the real
 /// encoding. The workload's contents are only descriptions.
 fn with_encoded_file_approval(mut entry: Entry, workload: &Workload) -> Entry {
@@ -279,7 +287,7 @@ fn whatever_the_ledger_takes_with_a_signature_is_what_the_auditor_finds_signed()
     let signable = BTreeSet::from([19, 20, 41, 51, 54, 56, 58]);
     play_seeds(|seed| {
         let mut audited = Audited { signers: Some(BTreeSet::new()), ..Audited::new(seed) };
-        audited.play_market();
+        audited.play_market(Workload::new(seed));
         signed.extend(audited.signed);
         changed_first = [0, 1].map(|how| changed_first[how] || audited.changed_first[how]);
         signed == signable && changed_first == [true; 2]
@@ -421,7 +429,7 @@ fn random_markets_leave_a_journal_that_adds_up() {
     let mut kinds = BTreeMap::<&str, u64>::new();
     play_seeds(|seed| {
         let mut audited = Audited::new(seed);
-        audited.play_market();
+        audited.play_market(Workload::new(seed));
         for (kind, count) in &audited.auditor.counts().kinds {
             *kinds.entry(kind).or_default() += count;
         }

@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may stop at a surprise")]
 
+mod allowance_reversals;
 mod audited;
 mod audited_emissions;
 mod corrections;

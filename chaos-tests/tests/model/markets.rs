@@ -12,9 +12,9 @@ use registry_chaos_tests::model::{
 use registry_ledger::{Entry, Ledger, LedgerTime, Reason};
 
 /// Commands under one seed; then a new market begins.
-const COMMANDS_PER_SEED: u64 = 2_000;
+pub(super) const COMMANDS_PER_SEED: u64 = 2_000;
 /// The whole state is compared after so many commands.
-const CHECK_EVERY: u64 = 250;
+pub(super) const CHECK_EVERY: u64 = 250;
 const COMMANDS: u64 = 1_000_000;
 
 pub(super) fn number_from(variable: &str, otherwise: u64) -> u64 {

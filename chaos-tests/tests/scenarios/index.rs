@@ -18,6 +18,7 @@ topic! { bank_import:
     a_bank_reports_its_balance_and_a_gap_is_refused
     a_batch_is_not_booked_again_after_its_total
     a_dated_payout_explains_only_its_own_day
+    a_doubtful_credit_names_the_day_with_its_amount
     a_lone_part_of_a_settlement_payment_waits
     a_payment_that_may_be_booked_waits_for_review
     a_reference_in_another_form_is_not_booked_again
@@ -74,11 +75,15 @@ topic! { compliance_files:
 
 topic! { corrections:
     a_long_topup_window_is_shortened
+    a_pending_recall_captures_a_later_purchase
     a_pending_recall_keeps_allowances_registered
     a_repo_appears_in_the_payment_instructions
     a_reversal_repays_the_reserve
+    a_reversed_allocation_returns_to_the_province
     a_reversed_fee_is_charged_again
     a_reversed_sale_restores_the_pledge
+    a_reversed_surrender_is_owed_again
+    a_reversed_taking_restores_the_lock
     a_steel_firm_gets_its_excess_surrender_back
     a_trade_is_reversed_after_an_objection
     a_wrong_confirmation_reopens_the_withdrawal

@@ -342,6 +342,7 @@ impl Auditor {
         let just_held = self.just_held.take();
         self.pass_days(event.ledger_time_ms);
         self.note_effect(event)?;
+        self.note_allowance_booking(event);
         let waiver = self.pledges.waiver(event, awaited.as_ref());
         waiver.map_or(Ok(()), |waiver| self.check_waiver(event, waiver))?;
         if rules_version >= RULES_V9 {
@@ -403,7 +404,7 @@ impl Auditor {
             Topic::Proposals => self.check_proposals_event(event, step)?,
             Topic::Corrections => self.check_corrections_event(event, step)?,
             Topic::Compliance => self.check_compliance_event(event, step)?,
-            Topic::Recall => self.check_recall_event(event)?,
+            Topic::Recall => self.check_recall_event(event, step)?,
             Topic::Offset => self.check_offset_event(event, step)?,
             Topic::CarryOver => self.check_carry_over_event(event, step)?,
             Topic::Pledge => self.check_pledge_event(event, step)?,

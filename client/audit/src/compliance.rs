@@ -18,6 +18,7 @@ mod offsets;
 mod pending_recall;
 mod punctuality;
 mod reorganisation;
+mod reversal;
 mod sectors;
 mod standing;
 mod surrender;

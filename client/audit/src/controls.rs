@@ -2,6 +2,7 @@
 //! and corrections.
 
 pub(crate) mod actors;
+pub(crate) mod allowance_bookings;
 pub(crate) mod awaited;
 mod balances;
 mod bookings;
@@ -64,13 +65,15 @@ pub(crate) struct Controls {
     loans: loans::Loans,
     /// The delivered price of each instrument for which an event has set that price.
     delivered_prices_fen: BTreeMap<Instrument, i64>,
+    pub(crate) allowances: allowance_bookings::AllowanceBookings,
 }
 
 kept!(
     Controls: reversals, documents, identities, securities, ceilings, balances;
     added trade_reversals, locked_proceeds;
     then reservations;
-    lastly bookings, loans, delivered_prices_fen
+    lastly bookings, loans, delivered_prices_fen;
+    newest allowances
 );
 
 impl Auditor {
@@ -103,6 +106,9 @@ impl Auditor {
             EventKind::ExcessReturned { surrender, account, .. } => {
                 self.compliance.return_excess(event, *surrender, *account)?;
             }
+            EventKind::AllocationReversed { .. }
+            | EventKind::SurrenderReversed { .. }
+            | EventKind::LockRestored { .. } => self.restore_record(event, awaited)?,
             EventKind::CoverSecured { .. } => self.secure_cover(event, awaited)?,
             EventKind::SecurityReleased { account, bank } => {
                 self.release_security(event, (*account, *bank), awaited)?;

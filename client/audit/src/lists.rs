@@ -189,6 +189,10 @@ impl Lists {
         self.note_parameter(event);
     }
 
+    pub(crate) fn lock(&self, number: u64) -> Option<&Lock> {
+        self.locks.get(number)
+    }
+
     fn note_consent(&mut self, event: &Event) {
         let EventKind::ConsentSet { account, bank, until } = event.what else { return };
         self.consents_set += 1;

@@ -9,6 +9,7 @@ use registry_proto::registry as proto;
 use crate::books::Books;
 use crate::compliance::goods::passed;
 use crate::controls::actors::{by_firm, is_of_firm, is_officer};
+use crate::controls::allowance_bookings::Restoration;
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::code::{HolderKind, Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind, topic_events};
@@ -106,6 +107,30 @@ impl Locks {
         }
     }
 
+    /// Locks the allowances of a reversed taking again. Only the lock's `row` describes an ended
+    /// lock, and books saved by an older release can lack that row.
+    pub(crate) fn restore(
+        &mut self,
+        restored: Restoration,
+        parties: LockParties,
+        left: i64,
+        row: Option<&proto::Lock>,
+    ) -> CheckResult {
+        let (Restoration { instrument, tonnes, .. }, number) = (restored, parties.lock);
+        let ended = Lock { parties, instrument, tonnes: 0, is_accepted: true };
+        let lock = self.standing.entry(number).or_insert(ended);
+        let fits = (1..=self.offered).contains(&number)
+            && (lock.parties, lock.instrument, lock.is_accepted) == (parties, instrument, true)
+            && row.is_none_or(|row| {
+                (row.account_id, row.house_account_id) == (parties.holder, parties.house)
+                    && row.instrument == instrument.to_string()
+                    && row.taken_tco2e >= tonnes
+            });
+        same(format!("whether lock {number} matches the reversal"), true, fits)?;
+        lock.tonnes = lock.tonnes.saturating_add(tonnes);
+        same(format!("quantity that remains in lock {}", parties.lock), lock.tonnes, left)
+    }
+
     /// Returns whether any lock holds allowances for this clearing house.
     pub(crate) fn has_for(&self, house: u64) -> bool {
         self.standing.values().any(|lock| lock.parties.house == house)
@@ -186,6 +211,11 @@ impl Rows<proto::Lock> {
             EventKind::LockReleased { parties, left } => {
                 self.change(parties.lock, |row| leave(row, left));
             }
+            EventKind::LockRestored { parties, left } => self.change(parties.lock, |row| {
+                row.taken_tco2e -= left - row.quantity_tco2e;
+                row.quantity_tco2e = left;
+                row.set_state(proto::LockState::Locked);
+            }),
             EventKind::LockTaken { parties, left, .. } => self.change(parties.lock, |row| {
                 row.taken_tco2e += row.quantity_tco2e - left;
                 leave(row, left);

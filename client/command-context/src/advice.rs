@@ -42,6 +42,12 @@ fn for_message(id: &str) -> Option<&'static str> {
         "cash.payment_short" | "controls.fees_short" | "controls.booking_partly_used" => {
             "find the bookings that used this money with `events list --bank`, and reverse a wrong one first"
         }
+        "compliance.allocation_being_recalled" => {
+            "use `compliance pending-recall --quantity 0`, then approve the reversal again"
+        }
+        "controls.event_already_reversed" => {
+            "do not book anything; the checker declines this proposal with `control decline`"
+        }
         "controls.no_objection" => "have the buyer or the seller run `day objection raise` first",
         "pre_trade.allowances_short" | "pre_trade.money_short" => {
             "refuse the order; `pre-trade show` has the amount that can be reserved"

@@ -30,7 +30,10 @@ pub enum InstrumentCommand {
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
     Issue(Issue),
-    /// Propose to reverse a wrong issuance (registry).
+    /// Propose to reverse a wrong booking of allowances (registry).
+    ///
+    /// This reverses an issuance, an allocation, a recall, an approved or entrusted surrender, or the
+    /// taking of a lock. For a trade, use `day reverse-trade`.
     ///
     /// The allowances must be in the registered position. Both entries stay on the statement.
     ///

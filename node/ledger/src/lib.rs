@@ -108,8 +108,8 @@ pub use controls::maker_checker::{
     PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, Proposal,
 };
 pub use controls::{
-    BookingDetails, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, Reversible,
-    SOLO_TOPUP_WINDOW_LIMIT_MS,
+    AllowanceBooking, AllowanceBookingKind, AllowanceRecords, BookingDetails, ControlsCommand,
+    IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
 };
 pub use correction::Correction;
 pub use emissions::{

@@ -6,6 +6,7 @@
 
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of};
+use crate::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
 use crate::correction::Correction;
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::{stored_numbers, stored_struct};
@@ -80,7 +81,7 @@ impl LockCommand {
             Self::Withdraw { .. } => Correction::UndoneBy("OfferLock"),
             Self::Accept { .. } => Correction::MovesNoValue,
             Self::Release { .. } => Correction::FREES_COLLATERAL,
-            Self::Take { .. } => Correction::CounterEntry("NonTradeTransfer"),
+            Self::Take { .. } => Correction::Reversal,
         }
     }
 }
@@ -148,6 +149,13 @@ topic_events! {
         left: Quantity,
         document: String,
     }
+    /// The allowances of a reversed taking are locked again.
+    LockRestored = 236 {
+        lock: u64,
+        account: AccountId,
+        house: AccountId,
+        left: Quantity,
+    }
 }
 
 impl LockEvent {
@@ -156,6 +164,7 @@ impl LockEvent {
             Self::LockOffered { account, house, .. }
             | Self::LockAccepted { account, house, .. }
             | Self::LockReleased { account, house, .. }
+            | Self::LockRestored { account, house, .. }
             | Self::LockTaken { account, house, .. } => {
                 vec![Subject::Account(account), Subject::Account(house)]
             }
@@ -304,6 +313,35 @@ impl Ledger {
         self.post_and_record(what, postings);
         // Cannot overflow: the total taken is at most the quantity that was originally offered.
         Ok(Lock { taken: lock.taken.checked_add(quantity).unwrap_or_default(), ..after })
+    }
+
+    /// Locks wrongly taken allowances again, even if the lock has ended since.
+    pub(crate) fn undo_lock_taking(
+        &mut self,
+        booking: AllowanceBooking,
+        records: AllowanceRecords,
+    ) -> Result<UndoneBooking, Rejection> {
+        let AllowanceBooking { account: receiver, instrument, quantity, .. } = booking;
+        let found = self.lock.locks.get(records.number).filter(|it| {
+            (it.account, it.instrument) == (records.source, instrument) && it.taken >= quantity
+        });
+        let lock = found.cloned().ok_or_else(UndoneBooking::mismatch)?;
+        let Lock { number, account, house, .. } = lock;
+        self.known_balances(house, HOUSE)?;
+        let debit = self.take_back_allowances(receiver, instrument, quantity)?;
+        // Cannot overflow: both parts add up to at most the quantity that was originally offered.
+        let left = lock.quantity.checked_add(quantity).unwrap_or_default();
+        let taken = lock.taken.checked_sub(quantity).unwrap_or_default();
+        self.put(
+            record::Lock(number),
+            Lock { quantity: left, taken, state: LockState::Locked, ..lock },
+        );
+        Ok(UndoneBooking {
+            postings: vec![more_of(account, instrument, Position::PendingOut, quantity), debit],
+            consequences: vec![
+                LockEvent::LockRestored { lock: number, account, house, left }.into(),
+            ],
+        })
     }
 
     /// Returns a lock that is in one of `states`. Another party's lock is reported as unknown.

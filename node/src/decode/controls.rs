@@ -3,8 +3,9 @@
 use bytes::Bytes;
 use registry_ledger::journal::{CashControl, Event};
 use registry_ledger::{
-    BookingDetails, Command, ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId,
-    Quantity, Reason, Rejection, Reversible, TradeNumber, amount,
+    AllowanceBooking, AllowanceBookingKind, BookingDetails, Command, ControlsCommand,
+    IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId, Quantity, Reason, Rejection, Reversible,
+    TradeNumber, amount,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::ReversalKind;
@@ -78,6 +79,16 @@ pub(crate) fn reversed(message: &proto::Reversal) -> Result<(u64, Reversible), R
             cash::positive(&message.amount_yuan)?,
         ))
     };
+    let allowances = |kind| {
+        let instrument = fields::instrument(&message.instrument, "instrument")?;
+        let quantity = fields::quantity(message.quantity_tco2e, "quantity_tco2e")?;
+        Ok::<_, Rejection>(Reversible::Allowances(AllowanceBooking {
+            kind,
+            account,
+            instrument,
+            quantity,
+        }))
+    };
     let has_money = message.bank_id != 0 || !message.amount_yuan.is_empty();
     if has_money && (message.quantity_tco2e != 0 || !message.instrument.is_empty()) {
         let message = messages::reversal_of_both();
@@ -100,6 +111,13 @@ pub(crate) fn reversed(message: &proto::Reversal) -> Result<(u64, Reversible), R
             instrument: fields::instrument(&message.instrument, "instrument")?,
             quantity: fields::quantity(message.quantity_tco2e, "quantity_tco2e")?,
         },
+        Ok(ReversalKind::Allocation) => allowances(AllowanceBookingKind::Allocation)?,
+        Ok(ReversalKind::Recall) => allowances(AllowanceBookingKind::Recall)?,
+        Ok(ReversalKind::Surrender) => allowances(AllowanceBookingKind::Surrender)?,
+        Ok(ReversalKind::EntrustedSurrender) => {
+            allowances(AllowanceBookingKind::EntrustedSurrender)?
+        }
+        Ok(ReversalKind::LockTaking) => allowances(AllowanceBookingKind::LockTaking)?,
         Ok(ReversalKind::Unspecified) => return fields::missing("kind"),
         _ => return fields::unknown_value("kind", message.kind),
     };

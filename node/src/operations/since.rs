@@ -72,7 +72,11 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.FundReserveRequest", numbers: &[6], since: 16 },
     Later { of: "registry.v1.ConfirmWithdrawalRequest", numbers: &[4], since: 16 },
     Later { of: "registry.v1.ParameterName", numbers: &[41, 42, 43], since: 16 },
-    Later { of: "registry.v1.ReversalKind", numbers: &[4, 5, 6, 7, 8, 9, 10, 11], since: 16 },
+    Later {
+        of: "registry.v1.ReversalKind",
+        numbers: &[4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16],
+        since: 16,
+    },
     Later { of: "storage.v1.Approve", numbers: &[3], since: 16 },
     // The order's id.
     Later { of: "registry.v1.ReserveRequest", numbers: &[8], since: 16 },

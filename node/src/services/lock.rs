@@ -69,6 +69,7 @@ events! {
     };
     LockAccepted { lock_id: lock, account_id: account, house_account_id: house };
     LockReleased { lock_id: lock, account_id: account, house_account_id: house, left_tco2e: left };
+    LockRestored { lock_id: lock, account_id: account, house_account_id: house, left_tco2e: left };
     LockTaken {
         lock_id: lock, account_id: account, house_account_id: house, left_tco2e: left,
         document: document

@@ -61,7 +61,7 @@ impl Model {
         entry: (AccountId, InstrumentCode, AllocationKind),
         document: &str,
     ) -> Result<(), Refused> {
-        self.refuse_used(self.compliance.allocations.iter().any(|it| {
+        self.refuse_used(self.lasting_allocations().any(|it| {
             (it.account, it.instrument, it.kind) == entry
                 && is_same_document(&it.document, document)
         }))

@@ -1,5 +1,6 @@
 //! The financial controls of versions 12 and 13 of the rules, one topic in each file.
 
+mod allowance_reversals;
 mod balances;
 mod ceilings;
 mod collateral_sales;
@@ -41,8 +42,14 @@ use security::Collateral;
 /// Everything that the financial controls have recorded.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ControlsBook {
-    /// Every booking that can be reversed, the oldest first.
+    /// Every booking of money and every issuance, the oldest first.
     pub(super) bookings: Vec<Booking>,
+    /// The other bookings that can be reversed. The default workload does not choose from them.
+    pub(super) allowance_bookings: Vec<Booking>,
+    /// The numbers of the reversed allocations and recalls, and of their negative entries.
+    cancelled_allocations: Vec<u64>,
+    /// The part of a pending recall that each recall has collected since version 16 of the rules.
+    collected_recalls: BTreeMap<u64, Quantity>,
     /// The number of events in the ledger's journal after the last command.
     events: u64,
     pub(super) collateral: Vec<Collateral>,

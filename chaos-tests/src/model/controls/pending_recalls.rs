@@ -61,13 +61,32 @@ impl Model {
         quantity: Quantity,
     ) {
         self.controls.recalls.insert((account, instrument), quantity);
-        if self.has_extra_controls() && !self.plants(Planted::RecallLeavesAllowancesTradable) {
-            self.fill_registered(account, instrument, quantity);
+        if self.fill_registered(account, instrument, quantity) {
+            self.note("pending recall: allowances set aside");
         }
     }
 
-    /// Moves allowances that no order or trade needs to `registered`, until it has this quantity.
-    fn fill_registered(&mut self, account: AccountId, of: InstrumentCode, quantity: Quantity) {
+    /// Keeps later purchases off the market when a day opens.
+    pub(in crate::model) fn secure_pending_recalls(&mut self) {
+        for ((account, instrument), quantity) in self.controls.recalls.clone() {
+            if self.fill_registered(account, instrument, quantity) {
+                self.note("pending recall: secured at an opening");
+            }
+        }
+    }
+
+    /// Under the extra controls, moves allowances that no order or trade needs to `registered`,
+    /// until it has this quantity. Returns whether any allowances moved.
+    fn fill_registered(
+        &mut self,
+        account: AccountId,
+        of: InstrumentCode,
+        quantity: Quantity,
+    ) -> bool {
+        if !self.has_extra_controls() || self.plants(Planted::RecallLeavesAllowancesTradable) {
+            return false;
+        }
+        let mut has_moved = false;
         let tradable =
             self.spare_tonnes(account, of).min(self.unreserved(account, Reservable::Tonnes(of)));
         let bought = self.positions.goods(account, of, Position::PendingIn);
@@ -76,9 +95,10 @@ impl Model {
             let tonnes = free.min(i128::from(quantity.0) - registered);
             if tonnes > 0 {
                 self.shift(account, of, tonnes, (source, Position::Registered));
-                self.note("pending recall: allowances set aside");
+                has_moved = true;
             }
         }
+        has_moved
     }
 
     pub(in crate::model) fn check_recall_allows_carry_over(
@@ -89,6 +109,7 @@ impl Model {
         if self.has_extra_controls() { self.check_no_recall(account, field) } else { Ok(()) }
     }
 
+    /// The recall's entry must be the next allocation.
     pub(in crate::model) fn reduce_pending_recall(
         &mut self,
         account: AccountId,
@@ -97,7 +118,12 @@ impl Model {
     ) {
         let claim = self.controls.recalls.get_mut(&(account, instrument));
         if let Some(claim) = claim.filter(|claim| claim.0 > 0) {
-            claim.0 = (claim.0 - recalled.0).max(0);
+            let collected = Quantity(claim.0.min(recalled.0));
+            claim.0 -= collected.0;
+            if self.has_sixteenth_rules() {
+                let number = self.compliance.allocations.len() as u64 + 1;
+                self.controls.collected_recalls.insert(number, collected);
+            }
             self.note("pending recall: reduced by a recall");
         }
     }

@@ -1,15 +1,15 @@
-//! Bookings of money and issuances as a list, and their reversal.
+//! The lists of reversible bookings, and the reversal of payments and issuances.
 
 use registry_ledger::journal::CashControl;
 use registry_ledger::{
-    AccountId, BankId, BankReference, BookingDetails, Fen, Ledger, Reason, Reversible,
+    AccountId, AllowanceBookingKind, BankId, BankReference, BookingDetails, Fen, Ledger, Reason,
+    Reversible,
 };
 
 use super::recorded;
 use crate::model::calendar::{beijing_day, date_of};
 use crate::model::cash::ControlAccount;
 use crate::model::payments::Paid;
-use crate::model::positions::Position;
 use crate::model::pre_trade::Reservable;
 use crate::model::{Model, Outcome, Planted, Refused, check_text, refuse};
 
@@ -44,6 +44,13 @@ impl Booking {
             Reversible::Payout { control: CashControl::Suspense, .. } => "reversed: return",
             Reversible::Payout { control: CashControl::Proceeds, .. } => "reversed: taken proceeds",
             Reversible::Payout { .. } => "reversed: payout",
+            Reversible::Allowances(booking) => match booking.kind {
+                AllowanceBookingKind::Allocation => "reversed: allocation",
+                AllowanceBookingKind::Recall => "reversed: recall",
+                AllowanceBookingKind::Surrender => "reversed: surrender",
+                AllowanceBookingKind::EntrustedSurrender => "reversed: entrusted surrender",
+                AllowanceBookingKind::LockTaking => "reversed: lock taking",
+            },
         }
     }
 }
@@ -57,13 +64,27 @@ pub(in crate::model) fn needs_details(figures: Reversible) -> bool {
 }
 
 impl Model {
-    /// Adds a booking to the list. The caller can complete the returned details.
+    fn booking_list(&mut self, figures: Reversible) -> &mut Vec<Booking> {
+        match figures {
+            Reversible::Allowances(_) => &mut self.controls.allowance_bookings,
+            _ => &mut self.controls.bookings,
+        }
+    }
+
+    /// The booking that the current command has made.
+    fn new_booking(&mut self) -> Option<&mut Booking> {
+        let newest =
+            [self.controls.bookings.last_mut(), self.controls.allowance_bookings.last_mut()];
+        newest.into_iter().flatten().find(|it| it.event.is_none())
+    }
+
+    /// Adds a booking to its list. The caller can complete the returned details.
     pub(in crate::model) fn note_booking(
         &mut self,
         figures: Reversible,
         document: Option<&str>,
     ) -> &mut BookingDetails {
-        self.controls.bookings.push(Booking {
+        let booking = Booking {
             event: None,
             events_after: 0,
             figures,
@@ -74,18 +95,20 @@ impl Model {
                 ..BookingDetails::default()
             },
             is_reversed: false,
-        });
-        self.new_booking_details().expect("the booking was just added")
+        };
+        let list = self.booking_list(figures);
+        list.push(booking);
+        &mut list.last_mut().expect("the booking was just added").details
     }
 
     /// The details of the booking that the current command has made.
     pub(super) fn new_booking_details(&mut self) -> Option<&mut BookingDetails> {
-        self.controls.bookings.last_mut().filter(|it| it.event.is_none()).map(|it| &mut it.details)
+        self.new_booking().map(|it| &mut it.details)
     }
 
     /// Notes that the command ends with one more event: a bank's reference, or else an approval.
     pub(in crate::model) fn note_closing_event(&mut self, reference: Option<&BankReference>) {
-        if let Some(booking) = self.controls.bookings.last_mut().filter(|it| it.event.is_none()) {
+        if let Some(booking) = self.new_booking() {
             booking.events_after += 1;
             booking.details.reference = reference.cloned().or(booking.details.reference.take());
         }
@@ -93,8 +116,9 @@ impl Model {
 
     pub(in crate::model) fn learn_booking_event(&mut self, ledger: &Ledger) {
         self.controls.events = ledger.next_event() - 1;
-        if let Some(booking) = self.controls.bookings.last_mut() {
-            booking.event.get_or_insert_with(|| self.controls.events - booking.events_after);
+        let last = self.controls.events;
+        if let Some(booking) = self.new_booking() {
+            booking.event = Some(last - booking.events_after);
         }
     }
 
@@ -110,11 +134,11 @@ impl Model {
             self.check_sixteenth_rules()?;
         }
         check_text(document, 200, "document")?;
-        let Some(place) = self.controls.bookings.iter().position(|it| it.event == Some(event))
+        let Some(place) = self.booking_list(stated).iter().position(|it| it.event == Some(event))
         else {
             return refuse(Reason::NotReversible, "event");
         };
-        let booking = self.controls.bookings[place].clone();
+        let booking = self.booking_list(stated)[place].clone();
         if booking.is_reversed && !self.plants(Planted::ReversedTwice) {
             return refuse(Reason::AlreadyReversed, "event");
         }
@@ -136,7 +160,7 @@ impl Model {
                 self.adjust_fees(account, amount.0.into());
             }
         }
-        self.controls.bookings[place].is_reversed = true;
+        self.booking_list(stated)[place].is_reversed = true;
         self.note(booking.kind());
         recorded()
     }
@@ -180,10 +204,14 @@ impl Model {
                 self.positions.post_cash(account, bank, amount.0.into());
             }
             Reversible::Issuance { account, instrument, quantity } => {
-                let tonnes = self.check_registered(account, instrument, quantity)?;
-                self.refuse_frozen(account, "account_id")?;
-                self.post(account, instrument, Position::Registered, -tonnes);
-                self.issues.push((instrument, -tonnes));
+                self.take_back_allowances(account, instrument, quantity)?;
+                self.issues.push((instrument, -i128::from(quantity.0)));
+            }
+            Reversible::Allowances(figures) => {
+                self.undo_allowance_booking(
+                    figures,
+                    booking.details.records.expect("its records"),
+                )?;
             }
         }
         Ok(())

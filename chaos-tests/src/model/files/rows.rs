@@ -1,8 +1,8 @@
 //! What one row of a compliance file does. A refused row changes nothing.
 
 use registry_ledger::{
-    AccountId, AccountKind, ComplianceCommand, ComplianceStep as Step, FileHeader, FirmRow, Reason,
-    SurrenderState,
+    AccountId, AccountKind, ComplianceCommand, ComplianceStep as Step, ComplianceYear, FileHeader,
+    FirmRow, Reason, SurrenderState,
 };
 
 use crate::model::calendar::{beijing_day, date_of};
@@ -147,6 +147,13 @@ impl Model {
         let is_new = !self.files.documents.contains(&document);
         self.files.documents.push(document);
         Ok(is_new)
+    }
+
+    /// Returns whether a file has ever issued a firm's compliance certificate for a year.
+    #[must_use]
+    pub fn has_compliance_certificate(&self, firm: AccountId, year: ComplianceYear) -> bool {
+        let mut own = self.emissions().iter().filter(|it| (it.account, it.year) == (firm, year));
+        own.any(|it| self.files.documents.contains(&(Step::Certificates, it.number)))
     }
 
     fn decide_application(

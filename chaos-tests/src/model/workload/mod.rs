@@ -2,6 +2,7 @@
 //!
 //! A wrong command carries one fault only, so that only one answer is right.
 
+mod allowance_reversals;
 mod auctions;
 mod books;
 mod calls;
@@ -86,6 +87,7 @@ pub struct Workload {
     forgetting_until: u64,
     /// The version of the rules by which the market begins.
     first_rules: u32,
+    reverses_allowances: bool,
     /// What each content proposed so far stands for.
     proposed: BTreeMap<Vec<u8>, Command>,
     /// What is asked next, whatever happens.
@@ -128,6 +130,7 @@ impl Workload {
             sent: Vec::new(),
             forgetting_until: 0,
             first_rules,
+            reverses_allowances: false,
             proposed: BTreeMap::new(),
             queued: Vec::new(),
             favourite: None,
@@ -141,6 +144,14 @@ impl Workload {
     #[must_use]
     pub fn with_newest_rules(seed: u64) -> Self {
         Self { first_rules: RULES_KNOWN, ..Self::new(seed) }
+    }
+
+    /// Returns a workload under the newest rules that also reverses allocations, recalls,
+    /// surrenders and taken locks. The other workloads omit these reversals, because every
+    /// additional random choice moves their rare cases to other seeds.
+    #[must_use]
+    pub fn with_allowance_reversals(seed: u64) -> Self {
+        Self { reverses_allowances: true, ..Self::with_newest_rules(seed) }
     }
 
     /// Lets bytes decide what comes next: [`Rng::steer`].
@@ -198,6 +209,11 @@ impl Workload {
         if let Some(asked) = self.end_delay(model) {
             return asked;
         }
+        if self.reverses_allowances
+            && let Some(asked) = self.allowance_reversal_call(model)
+        {
+            return asked;
+        }
         if let Some(asked) = self.eighth_rules_call(model) {
             return asked;
         }
@@ -224,6 +240,11 @@ impl Workload {
         {
             return asked;
         }
+        self.ordinary_call(model)
+    }
+
+    /// Chooses among the commands of the first seven versions of the rules.
+    fn ordinary_call(&mut self, model: &Model) -> Asked {
         let roll = self.rng.below(114);
         let fault = match roll {
             0..4 => self.pledge_fault(model),
@@ -282,7 +303,7 @@ impl Workload {
     fn sixteenth_rules_call(&mut self, model: &Model) -> Option<Asked> {
         match self.rng.below(if model.has_sixteenth_rules() { 600 } else { 30_000 }) {
             0..4 if model.has_sixteenth_rules() => self.time_setback(model),
-            4..10 => self.reversal_of_any_kind(model),
+            4..10 => self.reversal_of_any_kind(model, &model.controls.bookings),
             10..24 => self.order_call(model),
             24..30 => self.extra_controls_call(model),
             30..90 => self.contest_trade(model),

@@ -30,8 +30,12 @@ impl Workload {
     }
 
     /// Gives each kind of booking the same chance, so that rare kinds are reversed too.
-    pub(super) fn reversal_of_any_kind(&mut self, model: &Model) -> Option<Asked> {
-        let lasting = model.controls.bookings.iter().filter(|it| !it.is_reversed);
+    pub(super) fn reversal_of_any_kind(
+        &mut self,
+        model: &Model,
+        bookings: &[Booking],
+    ) -> Option<Asked> {
+        let lasting = bookings.iter().filter(|it| !it.is_reversed);
         let newest: BTreeMap<_, _> = lasting.map(|it| (it.kind(), it)).collect();
         let booking = *self.rng.pick(&Vec::from_iter(newest.into_values()))?;
         self.reverse_and_repeat(model, booking)
@@ -55,7 +59,7 @@ impl Workload {
     }
 
     /// Reverses a booking. The reversal or the booking is then often sent again.
-    fn reverse_and_repeat(&mut self, model: &Model, booking: &Booking) -> Option<Asked> {
+    pub(super) fn reverse_and_repeat(&mut self, model: &Model, booking: &Booking) -> Option<Asked> {
         let event = self.or_unknown(booking.event?);
         let reverse = self.reversal_command(model, event, booking);
         let mut calls = vec![self.decided(reverse.clone())];

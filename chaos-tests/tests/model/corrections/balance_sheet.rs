@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, BankId, InstrumentCode, Ledger, PlatformId, PledgeFilter, PledgeId, PledgeState,
+    AccountId, AllocationKind, BankId, ComplianceYear, EntryFilter, InstrumentCode, Ledger,
+    PlatformId, PledgeFilter, PledgeId, PledgeState,
 };
 
-/// One figure. A text names the position or the control account.
+/// One figure. A text names the position, the control account or the kind of units.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Item {
     Allowances(AccountId, InstrumentCode, &'static str),
@@ -22,7 +23,13 @@ pub(super) enum Item {
     /// The unpaid claim of a pledge in default.
     Claim(PledgeId),
     Lock(u64),
+    TakenFromLock(u64),
     Withdrawal(u64),
+    Surrendered(AccountId, ComplianceYear, &'static str),
+    PendingSurrender(AccountId, ComplianceYear, &'static str),
+    /// A firm's allocations minus its recalls.
+    NetAllocation(AccountId, InstrumentCode),
+    Instrument(InstrumentCode, &'static str),
 }
 
 /// Maps a figure to the sum in which it is compared, or to `None` if it may change.
@@ -44,10 +51,18 @@ pub(super) const FREE_ASSETS_TOGETHER: Grouping = |item| {
 };
 
 /// Compares each party's debts and total assets, adding up its free and locked balances.
+/// Also compares the totals of completed bookings, such as the surrendered tonnes.
 pub(super) const TOTAL_ASSETS: Grouping = |item| match item {
     Item::Allowances(account, of, _) => Some(Item::Allowances(account, of, "total")),
     Item::Money(account, bank, _) => Some(Item::Money(account, bank, "total")),
-    Item::Bank(..) | Item::Grams(_) | Item::OwedMoney(..) | Item::OwedAllowances(..) => Some(item),
+    Item::Bank(..)
+    | Item::Grams(_)
+    | Item::OwedMoney(..)
+    | Item::OwedAllowances(..)
+    | Item::TakenFromLock(_)
+    | Item::Surrendered(..)
+    | Item::NetAllocation(..)
+    | Item::Instrument(..) => Some(item),
     _ => None,
 };
 
@@ -59,6 +74,8 @@ impl BalanceSheet {
         let mut sheet = Self::default();
         sheet.add_accounts(ledger);
         sheet.add_encumbrances(ledger);
+        sheet.add_allocations(ledger);
+        sheet.add_instruments(ledger);
         for bank in ledger.banks() {
             let own = bank.control_accounts;
             for (name, amount) in [
@@ -114,6 +131,42 @@ impl BalanceSheet {
             for (of, owed) in ledger.pending_recalls_of(id) {
                 self.add(Item::PendingRecall(id, of), owed.0);
             }
+            self.add_surrenders(ledger, id);
+        }
+    }
+
+    fn add_surrenders(&mut self, ledger: &Ledger, firm: AccountId) {
+        for line in ledger.obligations_of(firm) {
+            for (units, surrendered, pending) in [
+                ("allowances", line.surrendered.allowances, line.pending.allowances),
+                ("reductions", line.surrendered.reductions, line.pending.reductions),
+            ] {
+                self.add(Item::Surrendered(firm, line.year, units), surrendered.0);
+                self.add(Item::PendingSurrender(firm, line.year, units), pending.0);
+            }
+        }
+    }
+
+    /// Adds one figure for each entry. A comparison sums the figures of the same item.
+    fn add_allocations(&mut self, ledger: &Ledger) {
+        for entry in ledger.allocations_after(EntryFilter::default(), 0, usize::MAX) {
+            let sign = if entry.kind == AllocationKind::Recall { -1 } else { 1 };
+            self.add(Item::NetAllocation(entry.account, entry.instrument), sign * entry.quantity.0);
+        }
+    }
+
+    fn add_instruments(&mut self, ledger: &Ledger) {
+        for instrument in ledger.instruments() {
+            for (name, total) in [
+                ("issued", instrument.issued),
+                ("held", instrument.held),
+                ("surrendered", instrument.retired.surrendered),
+                ("cancelled", instrument.retired.cancelled),
+                ("carried out", instrument.retired.carried_out),
+                ("recalled", instrument.retired.recalled),
+            ] {
+                self.add(Item::Instrument(instrument.code, name), total.0);
+            }
         }
     }
 
@@ -130,6 +183,7 @@ impl BalanceSheet {
         }
         for lock in ledger.locks_after(None, 0, usize::MAX) {
             self.add(Item::Lock(lock.number), lock.quantity.0);
+            self.add(Item::TakenFromLock(lock.number), lock.taken.0);
         }
         for withdrawal in ledger.withdrawals_after(Default::default(), 0, usize::MAX) {
             self.add(Item::Withdrawal(withdrawal.number), withdrawal.amount.0);

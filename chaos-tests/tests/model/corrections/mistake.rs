@@ -4,13 +4,13 @@ use registry_chaos_tests::model::Model;
 use registry_ledger::journal::Event;
 use registry_ledger::{
     AccountId, Command, ComplianceReceipt, Correction, Date, Entry, Ledger, Quantity, Reason,
-    Receipt, Rejection, Surrender, TradeNumber,
+    Receipt, Rejection, TradeNumber,
 };
 
 use super::balance_sheet::{
     BalanceSheet, EXACT, FREE_ASSETS_TOGETHER, Grouping, Item, TOTAL_ASSETS,
 };
-use super::officers::{Officers, document};
+use super::officers::Officers;
 use super::unwrapped;
 
 pub(super) struct Mistake<'a> {
@@ -42,7 +42,7 @@ impl From<Rejection> for Problem {
 }
 
 impl Mistake<'_> {
-    /// Returns whether there was anything to check.
+    /// Returns whether a correction was checked.
     pub(super) fn check(&self) -> Result<bool, Problem> {
         let changes_nothing = || self.after.changes_since(self.before, EXACT).is_empty();
         match self.entry.command.correction() {
@@ -50,15 +50,16 @@ impl Mistake<'_> {
             Correction::Final(_) => return Ok(false),
             _ if changes_nothing() => return Ok(false),
             Correction::UndoneBy(_) => self.compare(self.after, TOTAL_ASSETS)?,
+            Correction::Reversal if self.is_certified_surrender() => {
+                self.check_reversal_is_refused()?;
+                return Ok(false);
+            }
             Correction::Reversal => self.check_reversal()?,
             Correction::TradeReversal => self.check_trade_reversal()?,
-            Correction::CounterEntry(operation) => match self.check_counter_entry(operation) {
-                // While `ccer-bridge` is on, nobody can issue recalled CCER again.
-                Err(Problem::Refused(it)) if it.reason == Reason::NotIssuedHere => {
-                    return Ok(false);
-                }
-                checked => checked?,
-            },
+            Correction::CounterEntry("NonTradeTransfer") => self.check_transfer_back()?,
+            Correction::CounterEntry(operation) => {
+                return Err(Problem::Wrong(format!("this test cannot book {operation}")));
+            }
         }
         Ok(true)
     }
@@ -96,6 +97,25 @@ impl Mistake<'_> {
         Ok(())
     }
 
+    /// A firm can surrender after its compliance certificate if its emissions were corrected.
+    fn is_certified_surrender(&self) -> bool {
+        let Receipt::Compliance(receipt) = self.receipt else { return false };
+        match &**receipt {
+            ComplianceReceipt::Surrender { surrender, .. }
+            | ComplianceReceipt::Entrusted { surrender, .. } => {
+                self.model.has_compliance_certificate(surrender.account, surrender.year)
+            }
+            _ => false,
+        }
+    }
+
+    fn check_reversal_is_refused(&self) -> Result<(), Problem> {
+        match Officers::after(self.entry, self.ledger).reverse_bookings(self.events) {
+            Err(rejection) if rejection.reason == Reason::NotReversible => Ok(()),
+            other => Err(Problem::Wrong(format!("a final booking's reversal returned {other:?}"))),
+        }
+    }
+
     /// Finishing the day settles further trades, so the officers reverse those trades too.
     fn check_trade_reversal(&self) -> Result<(), Problem> {
         let mut officers = Officers::after(self.entry, self.ledger);
@@ -114,8 +134,8 @@ impl Mistake<'_> {
         self.compare_fees(&mut officers, trade.seller, date)
     }
 
-    /// Books the named operation for every quantity that an account has gained or lost.
-    fn check_counter_entry(&self, operation: &str) -> Result<(), Problem> {
+    /// Transfers back every quantity that an account has gained.
+    fn check_transfer_back(&self) -> Result<(), Problem> {
         let mut officers = Officers::after(self.entry, self.ledger);
         let mut moves = Vec::new();
         for (item, change) in self.after.changes_since(self.before, TOTAL_ASSETS) {
@@ -125,21 +145,9 @@ impl Mistake<'_> {
         }
         let loser = moves.iter().find(|(.., change)| *change < 0).map(|(account, ..)| *account);
         for (account, instrument, change) in moves {
-            let (quantity, document) = (Quantity(change.abs()), document());
-            match (operation, change > 0) {
-                ("NonTradeTransfer", true) => {
-                    officers.transfer(account, loser.unwrap(), (instrument, quantity))
-                }
-                ("Issuance", false) => {
-                    officers.decide(Command::Issue { account, instrument, quantity, document })
-                }
-                // An entrusted surrender allocates its surplus to the firm.
-                ("RecallOrder" | "ExcessReturn", true) => {
-                    officers.undo_allocation(account, loser.unwrap(), (instrument, quantity))
-                }
-                ("ExcessReturn", false) => officers.return_surrender(surrender_in(self.receipt)),
-                _ => continue,
-            }?;
+            if change > 0 {
+                officers.transfer(account, loser.unwrap(), (instrument, Quantity(change)))?;
+            }
         }
         self.compare(&BalanceSheet::of(&officers.ledger), TOTAL_ASSETS)
     }
@@ -154,14 +162,4 @@ fn settled_by(receipt: &Receipt) -> Vec<TradeNumber> {
         _ => &[],
     };
     results.iter().filter(|it| it.status.is_settled()).map(|it| it.number).collect()
-}
-
-fn surrender_in(receipt: &Receipt) -> &Surrender {
-    if let Receipt::Compliance(receipt) = receipt
-        && let ComplianceReceipt::Surrender { surrender, .. }
-        | ComplianceReceipt::Entrusted { surrender, .. } = &**receipt
-    {
-        return surrender;
-    }
-    panic!("{receipt:?} names no surrender")
 }

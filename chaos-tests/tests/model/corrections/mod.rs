@@ -23,8 +23,9 @@ use mistake::{Mistake, Problem};
 const MARKETS: u64 = 40;
 const COMMANDS: u64 = 2_000;
 
-/// A court's freeze and the exchange's reservations block a correction until they end.
-const OBSTACLES: [Reason; 2] = [Reason::AccountFrozen, Reason::ReservedForOrders];
+/// A court's freeze, the exchange's reservations and a pending recall block a correction until they end.
+const OBSTACLES: [Reason; 3] =
+    [Reason::AccountFrozen, Reason::ReservedForOrders, Reason::RecallPending];
 
 /// The operations whose corrections move assets between parties.
 const CORRECTED_OPERATIONS: [&str; 23] = [
@@ -208,5 +209,14 @@ fn every_command_is_corrected_as_it_declares() {
 /// The short form for `make test`.
 #[test]
 fn a_few_markets_have_their_commands_corrected() {
-    assert_each_kind_was_exercised(&play_markets(1..5));
+    let mut coverage = play_markets(1..5);
+    // Only transfers have a counter-entry. They are rare, so they may need further markets.
+    for seed in 5..=MARKETS {
+        let is_checked = |case: &str| coverage.checked.contains_key(case);
+        if is_checked("CounterEntry under basic") && is_checked("CounterEntry under strict") {
+            break;
+        }
+        play_market(seed, &mut coverage);
+    }
+    assert_each_kind_was_exercised(&coverage);
 }

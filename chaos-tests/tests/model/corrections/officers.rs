@@ -7,7 +7,7 @@ use registry_ledger::{
     AccountId, Approval, BankReference, BookingDetails, Command, ComplianceCommand,
     ControlsCommand, Date, DayState, Entry, Fen, InstrumentCode, Ledger, LedgerTime, MarketReceipt,
     ParameterName, Quantity, Receipt, Rejection, Reversible, Scope, Setting, StatusFilter,
-    Succession, Surrender, Trade, TradeNumber, TransferCause,
+    Succession, Trade, TradeNumber, TransferCause,
 };
 
 /// Longer than every top-up window and every party's own deadline.
@@ -15,7 +15,7 @@ const DEFAULT_DELAY_MS: i64 = 8 * 24 * 3_600_000;
 /// More than the fees of any account in the workload.
 const FEE_DEPOSIT: Fen = Fen(1_000_000_000_000_000);
 
-pub(super) fn document() -> String {
+fn document() -> String {
     "correction notice".to_owned()
 }
 
@@ -42,7 +42,7 @@ impl Officers {
     }
 
     /// One officer proposes a command, and another officer approves it.
-    pub(super) fn decide(&mut self, command: Command) -> Result<Receipt, Rejection> {
+    fn decide(&mut self, command: Command) -> Result<Receipt, Rejection> {
         let content = document().into_bytes();
         let propose = Command::Propose { content: content.clone(), time_to_live_ms: 1_000 };
         let Receipt::Proposed { proposal, content_sha256, .. } = self.send(propose)? else {
@@ -175,41 +175,6 @@ impl Officers {
             document: document(),
             document_sha256: [1; 32],
             succession: Succession::default(),
-        }))
-    }
-
-    /// A recall retires the firm's allowances, so the province needs a new issuance.
-    pub(super) fn undo_allocation(
-        &mut self,
-        firm: AccountId,
-        province: AccountId,
-        (instrument, quantity): (InstrumentCode, Quantity),
-    ) -> Result<Receipt, Rejection> {
-        let recall =
-            ComplianceCommand::Recall { account: firm, instrument, quantity, document: document() };
-        self.decide(Command::Compliance(recall))?;
-        self.decide(Command::Issue {
-            account: province,
-            instrument,
-            quantity,
-            document: document(),
-        })
-    }
-
-    /// Corrects the firm's emissions to zero, so that a whole surrender is an excess, and returns it.
-    pub(super) fn return_surrender(&mut self, entry: &Surrender) -> Result<Receipt, Rejection> {
-        let corrects = self.ledger.obligation(entry.account, entry.year, None)?.emissions;
-        self.decide(Command::Compliance(ComplianceCommand::CorrectEmissions {
-            corrects,
-            verified: Quantity(0),
-            report_sha256: [1; 32],
-            document: document(),
-        }))?;
-        let (surrender, quantity, document) = (entry.number, entry.quantity, document());
-        self.decide(Command::Controls(ControlsCommand::ReturnExcess {
-            surrender,
-            quantity,
-            document,
         }))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Auditor, Step, without_check};
 use crate::compliance::{self, in_force};
-use crate::controls::awaited::Awaited;
+use crate::controls::awaited::{Awaited, without_cause};
 use crate::finding::CheckResult;
 use crate::journal::event::{Event, EventKind};
 use crate::pledge::must_post;
@@ -42,7 +42,11 @@ impl Auditor {
         Ok(())
     }
 
-    pub(super) fn check_recall_event(&mut self, event: &Event) -> CheckResult {
+    pub(super) fn check_recall_event(&mut self, event: &Event, step: &Step<'_>) -> CheckResult {
+        if matches!(event.what, EventKind::RecallSecured { .. }) {
+            // The day's opening has determined the account and the postings.
+            return step.awaited.map(|_| ()).ok_or_else(without_cause);
+        }
         let EventKind::PendingRecallSet { account, instrument, tonnes, .. } = &event.what else {
             return Err(without_check(event));
         };

@@ -82,7 +82,9 @@ impl Auditor {
         let rules_version = self.cluster.rules_version();
         match &event.what {
             EventKind::DayOpened { date, topup_window_ms } => {
-                self.open_day(*date, *topup_window_ms)?
+                self.open_day(*date, *topup_window_ms)?;
+                // These events precede the approval of the opening.
+                step.follows.splice(..0, self.recalls_to_secure(event));
             }
             EventKind::DayClosed { date, trades, tonnes, fen, trades_sha256, closes } => {
                 let totals =

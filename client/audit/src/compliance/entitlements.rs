@@ -61,6 +61,10 @@ fn add<K: Ord>(sums: &mut BTreeMap<K, i64>, key: K, tonnes: i64) -> i64 {
 }
 
 impl Entitlements {
+    pub(super) fn receive(&mut self, holding: (u64, Instrument), tonnes: i64) {
+        add(&mut self.received, holding, tonnes);
+    }
+
     pub(super) fn ordered_under(&self, account: u64, document: &str) -> Option<i64> {
         self.orders.get(&(account, compared_text(document))).copied()
     }

@@ -128,4 +128,6 @@ topic_events! {
     214 ComplianceCertificateIssued (Notice, since 15, None, Alone) {
         account: u64, year: u64, obligation: i64, in_time: i64, document: String,
     }
+    /// Allowances were moved to `registered` for a pending recall when a settlement day opened.
+    237 RecallSecured (Recall, since 16, Derived, Alone) { account: u64, }
 }

@@ -2,7 +2,7 @@
 
 use registry_proto::registry::Obligation;
 
-use super::surrender::Stage;
+use super::surrender::{Application, Stage};
 use super::{Compliance, Owed, goods_of};
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::code::{GoodsPot, PositionPart};
@@ -17,7 +17,8 @@ impl Owed {
 }
 
 impl Compliance {
-    pub(crate) fn return_excess(&mut self, event: &Event, number: u64, firm: u64) -> CheckResult {
+    /// Returns an approved surrender that uses no offset, with its index in `surrenders`.
+    pub(super) fn approved_surrender(&self, number: u64) -> CheckResult<(usize, Application)> {
         let is_returnable = !self.declined.contains(&number) && !self.offsets.has_surrender(number);
         let place = usize::try_from(number.wrapping_sub(1)).unwrap_or(usize::MAX);
         let found =
@@ -29,7 +30,11 @@ impl Compliance {
                 number,
             )
         };
-        let approved = *found.ok_or_else(none)?;
+        Ok((place, *found.ok_or_else(none)?))
+    }
+
+    pub(crate) fn return_excess(&mut self, event: &Event, number: u64, firm: u64) -> CheckResult {
+        let (place, approved) = self.approved_surrender(number)?;
         same(format!("firm whose obligation surrender {number} covers"), approved.account, firm)?;
 
         let (receiver, _, tonnes) = goods_of(&event.postings)?;

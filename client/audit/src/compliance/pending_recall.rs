@@ -30,7 +30,16 @@ impl Compliance {
         }
     }
 
-    fn store_pending_recall(&mut self, claim: (u64, Instrument), tonnes: i64) {
+    pub(crate) fn pending_recall(&self, claim: (u64, Instrument)) -> i64 {
+        self.pending_recalls.get(&claim).copied().unwrap_or(0)
+    }
+
+    /// Returns the tonnes of every pending recall, in order of account and instrument.
+    pub(crate) fn pending_recalls(&self) -> impl Iterator<Item = ((u64, Instrument), i64)> {
+        self.pending_recalls.iter().map(|(claim, tonnes)| (*claim, *tonnes))
+    }
+
+    pub(super) fn store_pending_recall(&mut self, claim: (u64, Instrument), tonnes: i64) {
         match tonnes {
             1.. => self.pending_recalls.insert(claim, tonnes),
             _ => self.pending_recalls.remove(&claim),

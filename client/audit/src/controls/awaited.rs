@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 
+use super::allowance_bookings::Restoration;
 use crate::cluster::needs_approval;
 use crate::compliance::is_published;
 use crate::finding::{CheckResult, Violation, same};
@@ -95,6 +96,10 @@ pub(crate) enum Awaited {
     MaybeDate,
     /// The reopening of a withdrawal. Its number is `None` if the saved audit state lacks it.
     Reopening { withdrawal: Option<u64>, account: u64, bank: u64, fen: i64 },
+    /// The event that restores a record after the reversal of a booking of allowances.
+    Restoration(Restoration),
+    /// The move of allowances to `registered` for a pending recall, after a settlement day opens.
+    SecuredRecall { account: u64, postings: Vec<Posting> },
     /// The repayment of the money that the reserve lent for a reversed trade.
     Repayment { debit: Posting },
     /// The adjustment of fees that were charged for a reversed trade.
@@ -140,12 +145,16 @@ impl Awaited {
         }
     }
 
-    /// Returns whether an event is the expected follow-up of a reversal, a reservation or a
-    /// closure.
+    /// Returns whether an event is the expected follow-up of a reversal, a reservation, a
+    /// day's opening or a closure.
     fn is_completed_by(&self, event: &Event) -> bool {
         use EventKind as E;
         match (self, &event.what) {
             (Self::AfterReversal { what, .. }, found) => **what == *found,
+            (Self::Restoration(restoration), what) => restoration.is_made_by(what),
+            (Self::SecuredRecall { account: of, postings }, E::RecallSecured { account }) => {
+                of == account && *postings == event.postings
+            }
             (Self::MaybeDate, E::PaymentDated { account, .. }) => account.is_empty(),
             (
                 Self::Reopening { withdrawal: known, account: of, bank: at, .. },

@@ -21,7 +21,7 @@ pub(super) struct Documents {
     /// The latest event that used each document.
     used_by: BTreeMap<Key, u64>,
     /// For each event that reused a document, the number of the previous event that used the same
-    /// document. Recorded from version 13 of the rules on.
+    /// document. Issuances are recorded from version 13 of the rules on.
     previous_user: BTreeMap<u64, u64>,
 }
 
@@ -41,10 +41,11 @@ impl Documents {
     /// Records the event's document. Issuances before version 12 of the rules are skipped, because
     /// the ledger does not store their documents.
     pub(super) fn note(&mut self, event: &Event, rules_version: u32) {
-        if (rules_version >= FINANCIAL_CONTROLS || !matches!(event.what, EventKind::Issued { .. }))
+        let is_issuance = matches!(event.what, EventKind::Issued { .. });
+        if (rules_version >= FINANCIAL_CONTROLS || !is_issuance)
             && let Some(key) = key_of(event)
             && let Some(previous) = self.used_by.insert(key, event.number)
-            && rules_version >= FURTHER_CORRECTIONS
+            && (rules_version >= FURTHER_CORRECTIONS || !is_issuance)
         {
             self.previous_user.insert(event.number, previous);
         }

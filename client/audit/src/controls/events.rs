@@ -15,7 +15,7 @@ topic_events! {
     33 ProposalWithdrawn (Proposals, since 1, None, Alone) { proposal: u64, }
     /// A proposal expired without approval.
     34 ProposalExpired (Proposals, since 1, None, Alone) { proposal: u64, }
-    /// An earlier booking of money or an issuance was reversed with the opposite postings.
+    /// An earlier booking of money or allowances was reversed with the opposite postings.
     170 Reversed (Corrections, since 12, Derived, Checker) { reversed: u64, document: String, }
     /// Allowances surrendered in excess of the corrected emissions were returned.
     171 ExcessReturned (Corrections, since 12, Derived, Checker) {
@@ -70,4 +70,14 @@ topic_events! {
     }
     /// Ledger time was set back from `from_ms` to the time of this event.
     227 TimeSetBack (Corrections, since 16, None, Checker) { from_ms: i64, document: String, }
+    /// The negative entry `allocation` was added for a reversed allocation or recall.
+    234 AllocationReversed (Corrections, since 16, None, Alone) {
+        allocation: u64, reversed: u64, account: u64, pending_recall: i64,
+    }
+    /// A reversed surrender no longer counts as surrendered.
+    235 SurrenderReversed (Corrections, since 16, None, Alone) {
+        surrender: u64, account: u64, year: u64, tonnes: i64, is_pending: bool,
+    }
+    /// The allowances of a reversed taking are locked again.
+    236 LockRestored (Corrections, since 16, None, Alone) { parties: LockParties, left: i64, }
 }

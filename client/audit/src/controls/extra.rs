@@ -1,5 +1,6 @@
 //! Audits the controls that the parameter `extra-controls` adds to `strict`.
 
+use super::awaited::Awaited;
 use super::outflows::needed_for_trades;
 use crate::auditor::Auditor;
 use crate::finding::{CheckResult, same};
@@ -67,5 +68,14 @@ impl Auditor {
         [(Trading, tradable), (PendingIn, bought)]
             .map(|(from, tonnes)| moved(account, instrument, (from, Registered), tonnes))
             .concat()
+    }
+
+    /// Returns the events that must secure the pending recalls after a settlement day has opened.
+    pub(crate) fn recalls_to_secure(&self, opening: &Event) -> Vec<Awaited> {
+        let secured = self.compliance.pending_recalls().filter_map(|(claim, tonnes)| {
+            let postings = self.recall_postings(opening, claim, tonnes);
+            (!postings.is_empty()).then_some(Awaited::SecuredRecall { account: claim.0, postings })
+        });
+        secured.collect()
     }
 }

@@ -80,6 +80,8 @@ impl Proposals {
             | Awaited::AfterReversal { .. }
             | Awaited::MaybeDate
             | Awaited::Reopening { .. }
+            | Awaited::Restoration(_)
+            | Awaited::SecuredRecall { .. }
             | Awaited::Repayment { .. }
             | Awaited::FeeCredit { .. }
             | Awaited::OrderId { .. }

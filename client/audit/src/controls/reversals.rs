@@ -1,6 +1,7 @@
 //! A reversal posts the exact opposite of one earlier booking, and only once.
 //!
-//! This module checks deposits, fees and issuances. `bookings.rs` checks the other bookings.
+//! This module checks deposits, fees and issuances. `bookings.rs` checks the other bookings of
+//! money, and `allowance_bookings.rs` checks the other bookings of allowances.
 
 use std::collections::BTreeSet;
 
@@ -141,11 +142,14 @@ impl Auditor {
         let is_first = self.controls.reversals.reversed.insert(reversed);
         same(format!("whether event {reversed} was reversed before"), false, !is_first)?;
         let original = self.controls.reversals.original(reversed);
-        if self.cluster.rules_version() >= COMPLETE_REVERSALS
-            && !matches!(original, Ok(Some(_)))
-            && let Some(follows) = self.reverse_movement(event, reversed)?
-        {
-            return Ok(follows);
+        if self.cluster.rules_version() >= COMPLETE_REVERSALS && !matches!(original, Ok(Some(_))) {
+            if let Some(follows) = self.reverse_movement(event, reversed)? {
+                return Ok(follows);
+            }
+            if let Some(follows) = self.reverse_allowances(event, reversed)? {
+                self.controls.documents.free(&self.controls.reversals.reversed);
+                return Ok(follows);
+            }
         }
         self.reverse_line(event, reversed, original?)?;
         Ok(Vec::from_iter(self.controls.bookings.after_deposit_or_fee(event, reversed)))

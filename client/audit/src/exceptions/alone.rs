@@ -59,6 +59,7 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::FreezeAdvanced { .. }
             | E::WithdrawalHeld { .. }
             | E::WithdrawalResumed { .. }
+            | E::RecallSecured { .. }
             | E::OrderNamed { .. }
             | E::ProceedsExpected { .. }
             | E::ProceedsLocked { .. }

@@ -62,6 +62,7 @@ impl Command {
             | E::PaymentDated { .. }
             | E::Reorganised { .. }
             | E::CoverSecured { .. }
+            | E::RecallSecured { .. }
             | E::SecurityReleased { .. }
             | E::FreezeQueued { .. }
             | E::FreezeAdvanced { .. }

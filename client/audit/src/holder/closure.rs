@@ -88,6 +88,7 @@ impl Holders {
             | EventKind::LimitsSet { account, .. }
             | EventKind::SectorsSet { account, .. }
             | EventKind::PendingRecallSet { account, .. }
+            | EventKind::SurrenderReversed { account, .. }
             | EventKind::AccountClosed { account, .. }
             | EventKind::Frozen { account, .. }
             | EventKind::ProvinceAssigned { account, .. }
@@ -104,7 +105,9 @@ impl Holders {
             | EventKind::UndertakingMade { account, .. }
             | EventKind::InsurerNamed { insurer: account, .. }
             | EventKind::HelpAsked { helper: account, .. } => self.check_open(*account),
-            EventKind::LockOffered { parties, .. } => self.check_open(parties.house),
+            EventKind::LockOffered { parties, .. } | EventKind::LockRestored { parties, .. } => {
+                self.check_open(parties.house)
+            }
             EventKind::AuctionAnnounced { notice, .. } => self.check_open(notice.applicant),
             EventKind::RepoProposed { terms, .. } => {
                 self.check_open(terms.seller)?;

@@ -74,6 +74,15 @@ impl Lists {
             }),
             EventKind::SurrenderApproved { surrender }
             | EventKind::HelpApproved { surrender, .. } => self.decide(surrender, None, now_ms),
+            EventKind::SurrenderReversed { surrender, is_pending: true, .. } => {
+                self.surrenders.change(surrender, |row| {
+                    row.set_state(SurrenderState::Pending);
+                    row.decided_at_ms = 0;
+                });
+            }
+            EventKind::SurrenderReversed { surrender, .. } => {
+                self.surrenders.change(surrender, |row| row.quantity_tco2e = 0);
+            }
             EventKind::ExcessReturned { surrender, .. } => {
                 let tonnes = in_account(&event.postings).map_or(0, |(.., tonnes)| tonnes);
                 self.surrenders.change(surrender, |row| row.quantity_tco2e -= tonnes);

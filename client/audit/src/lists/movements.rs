@@ -21,12 +21,20 @@ fn moved(event: &Event, is_credit: bool) -> Option<(u64, Instrument, i64)> {
 }
 
 impl Lists {
+    pub(crate) fn allocation(&self, number: u64) -> Option<&Allocation> {
+        self.allocations.get(number)
+    }
+
+    pub(crate) fn allocations(&self) -> impl Iterator<Item = &Allocation> {
+        self.allocations.0.values()
+    }
+
     pub(super) fn note_movement(&mut self, event: &Event, compliance: &Compliance) {
         if let EventKind::CarryOverLimitFixed { limit } = &event.what {
             let sales = (limit.sold_from, limit.cut_off, limit.net_sold_tonnes);
             self.carry_over_sales.insert((limit.account, limit.instrument), sales);
         }
-        if let Some(row) = allocation(event) {
+        if let Some(row) = allocation(event).or_else(|| self.negative_entry(event)) {
             self.allocations.add(row);
         }
         if let Some(row) = self.carry_over(event, compliance) {
@@ -35,6 +43,19 @@ impl Lists {
         if let Some(row) = cancellation(event) {
             self.cancellations.add(row);
         }
+    }
+
+    fn negative_entry(&self, event: &Event) -> Option<Allocation> {
+        let EventKind::AllocationReversed { allocation, reversed, .. } = event.what else {
+            return None;
+        };
+        let original = self.allocation(reversed)?;
+        Some(Allocation {
+            allocation_id: allocation,
+            quantity_tco2e: -original.quantity_tco2e,
+            decided_at_ms: event.ledger_time_ms,
+            ..original.clone()
+        })
     }
 
     fn carry_over(&self, event: &Event, compliance: &Compliance) -> Option<CarryOver> {

@@ -22,7 +22,7 @@ use crate::{
 };
 
 const LEADER: &str = "node/11";
-const DOCUMENT: &str = "鄂环发 15";
+pub(super) const DOCUMENT: &str = "鄂环发 15";
 /// The finding about an event that differs from what its row demands.
 const WRONG_EFFECT: &str = "effect of line 2 of the file";
 
@@ -50,13 +50,13 @@ fn figure(text: &str) -> Figure {
 }
 
 /// Returns `SELLER`'s row.
-fn row(tonnes: i64) -> FirmRow {
+pub(super) fn row(tonnes: i64) -> FirmRow {
     FirmRow { line: 2, uscc: SELLER_CODE.into(), tonnes, ..FirmRow::default() }
 }
 
 /// A compliance file of Hubei with one part.
 #[derive(Clone)]
-struct File {
+pub(super) struct File {
     step: Step,
     year: u64,
     document: &'static str,
@@ -65,7 +65,7 @@ struct File {
     refused: Vec<u32>,
 }
 
-fn file(step: Step, row: FirmRow, effects: Vec<Change>) -> File {
+pub(super) fn file(step: Step, row: FirmRow, effects: Vec<Change>) -> File {
     File { step, year: 2020, document: DOCUMENT, rows: vec![row], effects, refused: vec![] }
 }
 
@@ -111,7 +111,7 @@ impl File {
     }
 
     /// Appends four entries: the file's beginning, its upload, its approval and its application.
-    fn after(&self, before: &[Entry]) -> Vec<Entry> {
+    pub(super) fn after(&self, before: &[Entry]) -> Vec<Entry> {
         let (file, rows) = (next_event(before), self.rows.clone());
         all![
             before.to_vec(),
@@ -123,16 +123,21 @@ impl File {
     }
 }
 
-fn allocated(allocation: u64, allocated: AllocationKind, account: u64, tonnes: i64) -> Change {
+pub(super) fn allocated(
+    allocation: u64,
+    allocated: AllocationKind,
+    account: u64,
+    tonnes: i64,
+) -> Change {
     let what = E::Allocated { allocation, province: HUBEI, allocated, document: DOCUMENT.into() };
     (what, handed_over(POOR, account, tonnes))
 }
 
-fn pre_allocated(allocation: u64, tonnes: i64) -> Change {
+pub(super) fn pre_allocated(allocation: u64, tonnes: i64) -> Change {
     allocated(allocation, AllocationKind::PreAllocation, SELLER, tonnes)
 }
 
-fn finalized(tonnes: i64) -> Change {
+pub(super) fn finalized(tonnes: i64) -> Change {
     let (account, instrument, document) = (SELLER, cea(), DOCUMENT.into());
     plain(E::AllocationFinalized { account, instrument, tonnes, document })
 }

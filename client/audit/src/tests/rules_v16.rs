@@ -1,5 +1,6 @@
 //! Version 16 of the rules. This file tests disputed days, the banks' balances and short banks.
 
+mod allowances;
 mod bookings;
 mod controls;
 mod orders;

@@ -88,7 +88,7 @@ pub enum ComplianceCommand {
     /// The allowances are set aside immediately. The province decides with `compliance approve` or
     /// `compliance decline`.
     Apply(Apply),
-    /// Approve a surrender; this cannot be undone (province).
+    /// Approve a surrender; you cannot undo this (province).
     Approve(Decision),
     /// Decline a surrender and return the allowances to their holder (province).
     Decline(Decline),

@@ -7,9 +7,9 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    AccountSectors, CashPot, Event, ExcessReturn, ListEventsRequest, MaxSecuredAmount,
-    PendingRecall, PersonRegistration, Reversal, ReversalKind, Sector, SecurityTaking,
-    TopupShortening, TradeReversal,
+    AccountSectors, AllocationKind, CashPot, Event, ExcessReturn, ListEventsRequest,
+    MaxSecuredAmount, PendingRecall, PersonRegistration, Reversal, ReversalKind, Sector,
+    SecurityTaking, TopupShortening, TradeReversal,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
@@ -198,6 +198,11 @@ fn reversal_of(event: &Event) -> Option<Reversal> {
         What::SuspenseReturned(_) => ReversalKind::SuspenseReturn,
         What::ReserveFunded(_) => ReversalKind::ReserveFunding,
         What::ProceedsTaken(_) => ReversalKind::ProceedsPayout,
+        What::Allocated(it) if it.kind() == AllocationKind::Recall => ReversalKind::Recall,
+        What::Allocated(_) => ReversalKind::Allocation,
+        What::SurrenderApproved(_) | What::HelpApproved(_) => ReversalKind::Surrender,
+        What::SurrenderEntrusted(_) => ReversalKind::EntrustedSurrender,
+        What::LockTaken(_) => ReversalKind::LockTaking,
         What::PaidOut(_) => match first {
             Line::CashPot(line) if line.pot() == CashPot::Reserve => ReversalKind::ReservePayout,
             _ => ReversalKind::FeePayout,
@@ -219,13 +224,24 @@ fn reversal_of(event: &Event) -> Option<Reversal> {
             ..reversal
         }),
         Line::Goods(goods) => Some(Reversal {
-            account_id: goods.account_id,
+            account_id: beneficiary_of(event).unwrap_or(goods.account_id),
             instrument: goods.instrument.clone(),
-            quantity_tco2e: goods.quantity_tco2e,
+            quantity_tco2e: goods.quantity_tco2e.abs(),
             ..reversal
         }),
         _ => None,
     }
+}
+
+/// Returns the account that received a booking's allowances, or for which a province surrendered.
+fn beneficiary_of(event: &Event) -> Option<u64> {
+    if let Some(What::SurrenderEntrusted(surrender)) = &event.what {
+        return Some(surrender.account_id);
+    }
+    event.postings.iter().find_map(|posting| match &posting.line {
+        Some(Line::Goods(goods)) if goods.quantity_tco2e > 0 => Some(goods.account_id),
+        _ => None,
+    })
 }
 
 impl ReverseTrade {

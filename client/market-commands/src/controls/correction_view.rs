@@ -95,6 +95,26 @@ pub(super) fn reversal(of: &Reversal) -> String {
             "reverse the issuance of event {event} and take {tonnes} t of {instrument} from \
              account {account} ({document})"
         ),
+        ReversalKind::Allocation => sentence!(
+            "reverse the allocation of event {event} and return {tonnes} t of {instrument} from \
+             account {account} to the province ({document})"
+        ),
+        ReversalKind::Recall => sentence!(
+            "reverse the recall of event {event} and return {tonnes} t of {instrument} to account \
+             {account} ({document})"
+        ),
+        ReversalKind::Surrender => sentence!(
+            "reverse the approval of event {event}, so that the province must decide again on the \
+             surrender of {tonnes} t of {instrument} from account {account} ({document})"
+        ),
+        ReversalKind::EntrustedSurrender => sentence!(
+            "reverse the surrender of event {event} for account {account} and return {tonnes} t \
+             of {instrument} to the province ({document})"
+        ),
+        ReversalKind::LockTaking => sentence!(
+            "reverse event {event}, take {tonnes} t of {instrument} from account {account} and \
+             lock them again for the clearing house ({document})"
+        ),
         ReversalKind::Withdrawal => sentence!(
             "reverse the confirmation of event {event}, so that bank {bank} must pay or reject the \
              withdrawal of {yuan} yuan from account {account} again ({document})"

@@ -88,6 +88,8 @@ const SURRENDER: Wording = Wording {
          emissions.",
         "Count each surrender number only once: all certificates with that number refer to the \
          same surrender.",
+        "This certificate does not reflect later corrections. The registry can reverse a mistaken \
+         surrender, or return an excess.",
         "This certificate does not prove the price paid for the allowances, or that another \
          country or scheme recognises the surrender.",
     ],

@@ -1,8 +1,8 @@
 //! Allocation from a province's account to its firms, and recall of excess allocations.
 
 use super::{
-    Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, EntryFilter, ProvinceCode,
-    QUANTITY, into_control_account, less_of, messages, minus, more_of, plus, record,
+    Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, ProvinceCode, QUANTITY,
+    into_control_account, less_of, messages, minus, more_of, plus, record,
 };
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -113,16 +113,13 @@ impl Ledger {
         let Some(vintage) = instrument.vintage_year() else { return Ok(()) };
         let mut earlier = self.obligations_of(account).into_iter().rev();
         let Some(last) = earlier.find(|line| line.year < vintage) else { return Ok(()) };
-        let filter = EntryFilter { account: Some(account), province: None };
-        let entries = self.allocations_after(filter, 0, usize::MAX).into_iter();
-        let before =
-            entries.filter(|entry| entry.instrument == instrument).fold(0_i128, |sum, entry| {
-                match entry.kind {
-                    AllocationKind::PreAllocation => sum.saturating_add(entry.quantity.0.into()),
-                    AllocationKind::Recall => sum.saturating_sub(entry.quantity.0.into()).max(0),
-                    AllocationKind::TrueUp => sum,
-                }
-            });
+        let before = self.allocations_in_force(account, instrument).fold(0_i128, |sum, entry| {
+            match entry.kind {
+                AllocationKind::PreAllocation => sum.saturating_add(entry.quantity.0.into()),
+                AllocationKind::Recall => sum.saturating_sub(entry.quantity.0.into()).max(0),
+                AllocationKind::TrueUp => sum,
+            }
+        });
         let share = self.pre_allocation_share(vintage, self.sectors_of(account));
         let (all, limit) =
             (before.saturating_add(quantity.0.into()), share.of(last.verified.0.into()));

@@ -220,16 +220,16 @@ impl ComplianceCommand {
             | Self::CorrectEmissions { .. }
             | Self::AskHelp { .. }
             | Self::DeclineHelp { .. } => Correction::MovesNoValue,
-            Self::Allocate { .. } => Correction::CounterEntry("RecallOrder"),
+            // Approving an offset moves nothing here. It only instructs the CCER registry.
+            Self::Allocate { .. }
+            | Self::Recall { .. }
+            | Self::ApproveSurrender { .. }
+            | Self::EntrustSurrender { .. } => Correction::Reversal,
             Self::Transfer { .. } => Correction::CounterEntry("NonTradeTransfer"),
-            Self::Recall { .. } => Correction::CounterEntry("Issuance"),
             Self::ApplySurrender { .. } | Self::GiveHelp { .. } => {
                 Correction::UndoneBy("DeclineSurrender")
             }
             Self::DeclineSurrender { .. } => Correction::UndoneBy("ApplySurrender"),
-            Self::ApproveSurrender { .. } | Self::EntrustSurrender { .. } => {
-                Correction::CounterEntry("ExcessReturn")
-            }
             Self::CarryOver { .. } => Correction::RETIRES_VINTAGE,
             Self::Cancel { .. } => Correction::Final(
                 "The cancellation is published, and its beneficiary relies on it.",

@@ -302,6 +302,30 @@ topic_events! {
         in_time: Quantity,
         document: String,
     }
+    /// A negative entry was added for a reversed allocation or recall.
+    AllocationReversed = 234 {
+        /// The number of the negative entry.
+        allocation: u64,
+        /// The number of the reversed entry.
+        reverses: u64,
+        account: AccountId,
+        /// The account's pending recall of the instrument after the reversal.
+        pending_recall: Quantity,
+    }
+    /// A reversed surrender no longer counts as surrendered.
+    SurrenderReversed = 235 {
+        surrender: u64,
+        /// The firm that has the obligation.
+        account: AccountId,
+        year: ComplianceYear,
+        quantity: Quantity,
+        /// Whether the application awaits a new decision. An entrusted surrender does not.
+        is_pending: bool,
+    }
+    /// Allowances were moved to `registered` for a pending recall when a settlement day opened.
+    RecallSecured = 237 {
+        account: AccountId,
+    }
 }
 
 impl ComplianceEvent {
@@ -332,6 +356,9 @@ impl ComplianceEvent {
             | Self::EmissionsCorrected { account, .. }
             | Self::OffsetApplied { account, .. }
             | Self::ExcessReturned { account, .. }
+            | Self::AllocationReversed { account, .. }
+            | Self::SurrenderReversed { account, .. }
+            | Self::RecallSecured { account }
             | Self::SectorsSet { account, .. } => vec![Subject::Account(account)],
             // A file's rows name many firms, so no firm may see these events.
             Self::FileBegun { .. }

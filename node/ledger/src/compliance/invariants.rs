@@ -97,6 +97,7 @@ impl Compliance {
             add(&mut retired.entry(entry.from).or_default().carried_out, entry.quantity);
             add(carried_into.entry((entry.account, entry.to)).or_default(), entry.quantity);
         }
+        retired.retain(|_, sums| *sums != Retired::default());
         ensure(retired == self.retired, || {
             format!("retired {:?}, the entries give {retired:?}", self.retired)
         })?;

@@ -229,4 +229,13 @@ crate::messages! {
     self_transfer(account: Integer) = "account {account} cannot transfer to itself";
     nothing_registered(account: Integer) =
         "account {account} has no allowances available in its registered position";
+    allocation_recalled(recall: Integer) =
+        "allowances were recalled from this firm after the allocation, in entry {recall}; reverse \
+         that recall first, so that the firm does not return them twice";
+    surrender_certified(account: Integer, year: Integer) =
+        "the surrender is final, because the province has issued the compliance certificate of \
+         account {account} for {year}";
+    allocation_being_recalled(owed: Integer) =
+        "{owed} t of this vintage are still to be recalled from the firm; set that pending recall \
+         to 0 before the reversal, so that the firm does not return them twice";
 }

@@ -38,6 +38,7 @@ mod queries;
 mod receipt;
 mod records;
 mod report;
+mod reversal;
 mod sectors;
 mod standing;
 mod surrender;
@@ -267,6 +268,10 @@ impl Compliance {
         };
         // This cannot overflow, because the sum is at most the quantity issued.
         *sum = sum.checked_add(quantity).unwrap_or_default();
+        // A reversal must leave the same index as loading the records does.
+        if *retired == Retired::default() {
+            self.retired.remove(&instrument);
+        }
     }
 
     pub(crate) fn retired(&self, instrument: InstrumentCode) -> Retired {

@@ -10,7 +10,7 @@ use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RECALLS_CAN_BE_PENDING;
+use crate::rules::{RECALLS_CAN_BE_PENDING, REVERSALS_ARE_COMPLETE};
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -25,6 +25,14 @@ impl Ledger {
             Some((*code, *self.compliance.pending_recalls.get(&(account, *code))?))
         };
         self.all_instruments().keys().filter_map(pending)
+    }
+
+    pub(super) fn pending_recall(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) -> Quantity {
+        self.compliance.pending_recalls.get(&(account, instrument)).copied().unwrap_or_default()
     }
 
     pub(crate) fn set_pending_recall(
@@ -56,6 +64,23 @@ impl Ledger {
         Ok(self.record_decision(what, postings))
     }
 
+    /// Under the extra controls, keeps the allowances that firms must return off the market. A day's
+    /// opening calls this function, because the previous day's purchases have just become tradable.
+    pub(crate) fn secure_pending_recalls(&mut self) {
+        for ((account, instrument), owed) in self
+            .compliance
+            .pending_recalls
+            .iter()
+            .map(|(key, owed)| (*key, *owed))
+            .collect::<Vec<_>>()
+        {
+            let postings = self.withdrawn_from_trading(account, instrument, owed);
+            if !postings.is_empty() {
+                self.post_and_record(ComplianceEvent::RecallSecured { account }, postings);
+            }
+        }
+    }
+
     /// Under the extra controls, returns the postings that fill the `registered` position up to the
     /// quantity to recall, so that the firm cannot sell those allowances first.
     fn withdrawn_from_trading(
@@ -84,15 +109,22 @@ impl Ledger {
     }
 
     /// Subtracts the `recalled` quantity from the account's pending recall, if it has one.
+    /// The recall's entry must be the next allocation.
     pub(super) fn collect_pending_recall(
         &mut self,
         account: AccountId,
         instrument: InstrumentCode,
         recalled: Quantity,
     ) {
-        if let Some(pending) = self.compliance.pending_recalls.get(&(account, instrument)) {
+        if let Some(&pending) = self.compliance.pending_recalls.get(&(account, instrument)) {
             let rest = Quantity(pending.0.saturating_sub(recalled.0));
             self.store_pending_recall(account, instrument, rest);
+            if self.rules_version() >= REVERSALS_ARE_COMPLETE {
+                self.put(
+                    record::CollectedRecall(self.compliance.books.allocations.next()),
+                    pending.min(recalled),
+                );
+            }
         }
     }
 

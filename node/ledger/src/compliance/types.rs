@@ -103,7 +103,7 @@ pub enum AllocationKind {
     PreAllocation,
     /// An additional allocation after emissions are verified (多退少补).
     TrueUp,
-    /// A recall of excess allowances, which are retired permanently.
+    /// A recall of excess allowances, which are retired.
     Recall,
 }
 
@@ -114,7 +114,7 @@ stored_numbers!(AllocationKind, "kind of allocation": PreAllocation = 1, TrueUp 
 pub enum SurrenderState {
     /// Awaiting the province's decision.
     Pending,
-    /// Approved. The units are retired permanently.
+    /// Approved. The units are retired.
     Approved,
     /// Declined. Any units set aside were returned to their holder.
     Declined,
@@ -179,7 +179,7 @@ pub struct Allocation {
     pub instrument: InstrumentCode,
     /// Whether this is a pre-allocation, an additional allocation after verification, or a recall.
     pub kind: AllocationKind,
-    /// The quantity, which is positive.
+    /// The quantity. It is negative only if the entry reverses an earlier entry.
     pub quantity: Quantity,
     /// Reference of the decision.
     pub document: String,
@@ -219,7 +219,7 @@ pub struct Surrender {
     pub province: ProvinceCode,
     pub year: ComplianceYear,
     pub instrument: InstrumentCode,
-    /// The quantity, which is positive.
+    /// The quantity. A correction can reduce it to zero.
     pub quantity: Quantity,
     pub state: SurrenderState,
     /// Ledger time of the application. If another holder provides the allowances, this changes to

@@ -1,6 +1,7 @@
 //! Describes a booking that can be reversed. The ledger stores no past events, so a reversal brings
 //! this description with it.
 
+use super::{AllowanceBooking, AllowanceRecords};
 use crate::calendar::beijing_date;
 use crate::cash::BankReference;
 use crate::journal::{
@@ -26,6 +27,7 @@ pub enum Reversible {
         instrument: InstrumentCode,
         quantity: Quantity,
     },
+    Allowances(AllowanceBooking),
     /// A bank's confirmation that it has paid a withdrawal.
     Withdrawal {
         account: AccountId,
@@ -91,7 +93,7 @@ impl Reversible {
                 Instrument(InstrumentEvent::Issued { .. }),
                 &[Posting::Goods { account, instrument, quantity, .. }, ..],
             ) => Self::Issuance { account, instrument, quantity },
-            _ => return None,
+            _ => Self::Allowances(AllowanceBooking::of(event)?.0),
         })
     }
 }
@@ -107,6 +109,7 @@ pub struct BookingDetails {
     /// The withdrawal that the booking confirmed.
     pub withdrawal: Option<u64>,
     pub is_trading_fee: bool,
+    pub records: Option<AllowanceRecords>,
 }
 
 impl BookingDetails {
@@ -129,6 +132,7 @@ impl BookingDetails {
                 booking.what,
                 EventKind::Cash(CashEvent::TradingFeesCharged { .. })
             ),
+            records: AllowanceBooking::of(booking).map(|(_, records)| records),
             ..Self::default()
         };
         if let EventKind::Cash(CashEvent::WithdrawalConfirmed { withdrawal }) = booking.what {

@@ -80,4 +80,7 @@ crate::messages! {
     booking_partly_used(balance: Yuan, amount: Yuan, bank: Integer) =
         "only {balance} of the {amount} yuan are left at bank {bank}; first reverse the bookings \
          that used the rest";
+    booking_changed() =
+        "the booking cannot be reversed, because its record has changed since, for example \
+         through the return of an excess";
 }

@@ -1,6 +1,7 @@
 //! Financial controls: the stricter procedures that the parameter `controls` switches on, and the
 //! corrections that two officers can make. `docs/controls.md` explains them to an auditor.
 
+mod allowance_booking;
 mod booking;
 mod events;
 pub(crate) mod maker_checker;
@@ -32,10 +33,12 @@ use crate::rules::FINANCIAL_CONTROLS;
 use crate::types::{
     AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity, TradeNumber,
 };
+pub use allowance_booking::{AllowanceBooking, AllowanceBookingKind, AllowanceRecords};
 pub use booking::{BookingDetails, Reversible};
 pub use persons::IDENTITIES_PER_PERSON_LIMIT;
 pub(crate) use persons::PersonOf;
 pub use procedure::SOLO_TOPUP_WINDOW_LIMIT_MS;
+pub(crate) use reversal::UndoneBooking;
 pub(crate) use trade_reversal::ReversedTrade;
 
 /// A command of the financial controls. Each one needs a checker.

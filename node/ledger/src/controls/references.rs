@@ -4,7 +4,7 @@
 use sha2::{Digest as _, Sha256};
 
 use super::{messages, record};
-use crate::compliance::{AllocationKind, EntryFilter};
+use crate::compliance::AllocationKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{EVERY_ISSUANCE_USES_ITS_DOCUMENT, FINANCIAL_CONTROLS};
@@ -90,11 +90,10 @@ impl Ledger {
         if !self.is_strict() {
             return Ok(());
         }
-        let (filter, document) =
-            (EntryFilter { account: Some(account), province: None }, comparable(document));
-        let earlier = self.allocations_after(filter, 0, usize::MAX).into_iter().find(|it| {
-            (it.instrument, it.kind) == (instrument, kind) && comparable(&it.document) == document
-        });
+        let document = comparable(document);
+        let earlier = self
+            .allocations_in_force(account, instrument)
+            .find(|it| it.kind == kind && comparable(&it.document) == document);
         let Some(earlier) = earlier else { return Ok(()) };
         let message = messages::allocation_document_used(earlier.number, instrument, account.0);
         Err(Rejection::new(Reason::DocumentUsed, "document", message))

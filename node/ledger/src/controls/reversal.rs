@@ -7,10 +7,10 @@ use crate::cash::{
     positive_amount,
 };
 use crate::compliance::less_of;
-use crate::controls::{BookingDetails, Reversible};
+use crate::controls::{AllowanceBooking, AllowanceBookingKind, BookingDetails, Reversible};
 use crate::holder::account::overflow;
 use crate::instrument::from_issuance;
-use crate::journal::{CashControl, CashPosition, Position, Posting};
+use crate::journal::{CashControl, CashPosition, EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
@@ -20,6 +20,21 @@ use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::validation::text;
 
 const EVENT: &str = "event";
+
+/// The result of restoring the records of a booking of allowances.
+pub(crate) struct UndoneBooking {
+    /// The reversal's postings, which are not applied yet.
+    pub(crate) postings: Vec<Posting>,
+    /// The events that follow the reversal, and name the restored records.
+    pub(crate) consequences: Vec<EventKind>,
+}
+
+impl UndoneBooking {
+    /// Returns the rejection of a reversal whose figures differ from the booking's records.
+    pub(crate) fn mismatch() -> Rejection {
+        Rejection::new(Reason::NotReversible, EVENT, messages::booking_changed())
+    }
+}
 
 impl Ledger {
     pub(super) fn reverse(
@@ -46,7 +61,13 @@ impl Ledger {
             return Err(Rejection::new(Reason::AlreadyReversed, EVENT, message));
         }
         self.check_details(event, original, details)?;
+        let mut consequences = Vec::new();
         let postings = match original {
+            Reversible::Allowances(booking) => {
+                let undone = self.undo_allowance_booking(booking, details)?;
+                consequences = undone.consequences;
+                undone.postings
+            }
             Reversible::Issuance { account, instrument, quantity } => {
                 self.reverse_issuance(event, account, instrument, quantity)?
             }
@@ -78,8 +99,42 @@ impl Ledger {
         self.put(record::Reversal(event), self.next_event());
         let what = ControlsEvent::Reversed { event, document: document.to_owned() };
         let receipt = self.record_decision(what, postings);
+        for consequence in consequences {
+            self.record(consequence, Vec::new());
+        }
         self.undo_details(event, original, details);
         Ok(receipt)
+    }
+
+    fn undo_allowance_booking(
+        &mut self,
+        booking: AllowanceBooking,
+        details: &BookingDetails,
+    ) -> Result<UndoneBooking, Rejection> {
+        let records = details.records.ok_or_else(UndoneBooking::mismatch)?;
+        self.known_balances(booking.account, "account_id")?;
+        self.known_balances(records.source, "account_id")?;
+        match booking.kind {
+            AllowanceBookingKind::Allocation => self.undo_allocation(booking, records),
+            AllowanceBookingKind::Recall => self.undo_recall(booking, records),
+            AllowanceBookingKind::Surrender => self.undo_surrender(booking, records),
+            AllowanceBookingKind::EntrustedSurrender => {
+                self.undo_entrusted_surrender(booking, records)
+            }
+            AllowanceBookingKind::LockTaking => self.undo_lock_taking(booking, records),
+        }
+    }
+
+    /// Returns the posting that takes wrongly credited allowances from an account, if they are free.
+    pub(crate) fn take_back_allowances(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) -> Result<Posting, Rejection> {
+        self.registered(account, instrument, quantity)?;
+        self.check_outflow(Outflow::new(account, Purpose::Reversal), "account_id")?;
+        Ok(less_of(account, instrument, Position::Registered, quantity))
     }
 
     /// Checks that a withdrawal can be opened again, and that a payment in suspense is still whole.
@@ -141,6 +196,7 @@ impl Ledger {
             | Reversible::Payout { bank, amount, .. } => self.backdate_reversal(bank, date, amount),
             Reversible::Fee { .. }
             | Reversible::SuspenseAllocation { .. }
+            | Reversible::Allowances(_)
             | Reversible::Issuance { .. } => {}
         }
     }
@@ -205,8 +261,7 @@ impl Ledger {
         instrument: InstrumentCode,
         quantity: Quantity,
     ) -> Result<Vec<Posting>, Rejection> {
-        self.registered(account, instrument, quantity)?;
-        self.check_outflow(Outflow::new(account, Purpose::Reversal), "account_id")?;
+        let debit = self.take_back_allowances(account, instrument, quantity)?;
         let mut known = *self.known_instrument(instrument, "instrument")?;
         let less =
             |sum: Quantity| sum.checked_sub(quantity).ok_or_else(|| overflow("quantity_tco2e"));
@@ -214,9 +269,6 @@ impl Ledger {
 
         self.change_instrument(instrument, |totals| *totals = known);
         self.forget_issuance(event);
-        Ok(vec![
-            less_of(account, instrument, Position::Registered, quantity),
-            from_issuance(instrument, Quantity(quantity.0.saturating_neg())),
-        ])
+        Ok(vec![debit, from_issuance(instrument, Quantity(quantity.0.saturating_neg()))])
     }
 }

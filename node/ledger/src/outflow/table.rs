@@ -224,7 +224,7 @@ purposes! {
     /// A merger, a division or a succession.
     Reorganisation: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     SecurityTaking: [on_execution(Freeze, FINANCIAL_CONTROLS)];
-    /// The reversal of a deposit or an issuance. Undelivered trades do not block it, because money
+    /// The reversal of a booking. Undelivered trades do not block it, because money
     /// that was never paid in must not pay for trades. A reservation blocks it only until an officer
     /// releases the reservation, which the exchange then sees in its feed.
     Reversal: [on_execution(Freeze, FINANCIAL_CONTROLS), ORDERS_ON_EXECUTION];

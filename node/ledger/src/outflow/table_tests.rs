@@ -79,9 +79,7 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
         Purpose::SecurityTaking => {
             ["Taking the security for a debt to the reserve", "处置欠准备金的担保配额"]
         }
-        Purpose::Reversal => {
-            ["Reversing a credit of money, or an issuance", "冲正资金入账或配额发放"]
-        }
+        Purpose::Reversal => ["Reversing a credit of money or allowances", "冲正资金或配额入账"],
         Purpose::TradeReversal => ["Reversing a trade (either party)", "冲正成交（任一方）"],
         Purpose::Recall => ["Recalling allowances", "收回配额"],
         Purpose::CourtOrder => ["Executing a court order", "执行法院裁定"],

@@ -127,6 +127,8 @@ kinds! {
     103 pre_trade::AcceptedSales;
     104 pre_trade::AcceptedPurchases;
     105 pre_trade::ExpectedProceeds;
+    106 compliance::ReversedAllocation;
+    107 compliance::CollectedRecall;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

@@ -27,6 +27,7 @@ impl Ledger {
         }
         self.release_pending_in();
         self.record(SettlementEvent::DayOpened { date, topup_window_ms }, Vec::new());
+        self.secure_pending_recalls();
         self.day_receipt(date)
     }
 

@@ -6,6 +6,15 @@ events! {
     ComplianceEvent;
 
     ExcessReturned { surrender_id: surrender, account_id: account, document: document };
+    AllocationReversed {
+        allocation_id: allocation, reversed_allocation_id: reverses, account_id: account,
+        pending_recall_tco2e: pending_recall
+    };
+    SurrenderReversed {
+        surrender_id: surrender, account_id: account, year: year, quantity_tco2e: quantity,
+        awaits_decision: is_pending
+    };
+    RecallSecured { account_id: account };
     SectorsSet { account_id: account, sectors: sectors, document: document };
     PendingRecallSet {
         account_id: account, instrument: instrument, quantity_tco2e: quantity, document: document

@@ -51,16 +51,13 @@ impl Obligations {
             E::OffsetApplied { surrender, account, year, tonnes, .. } => {
                 self.submit(surrender, (account, year), tonnes);
             }
-            // The event does not name the year, so use the first year whose excess is at least the
-            // returned quantity.
             E::ExcessReturned { account, .. } => {
-                let tonnes = set_aside(event).map_or(0, |(_, tonnes)| tonnes);
-                let has_excess = |(_, it): &(u64, Obligation)| {
-                    it.submitted_tonnes.saturating_sub(it.verified_tonnes) >= tonnes
-                };
-                let year = self.of_account(account).find(has_excess);
-                if let Some((year, _)) = year {
-                    self.add((account, year), tonnes.saturating_neg());
+                self.return_excess(account, set_aside(event).map_or(0, |(_, tonnes)| tonnes));
+            }
+            E::SurrenderReversed { surrender, account, year, tonnes, is_pending } => {
+                self.add((account, year), tonnes.saturating_neg());
+                if is_pending {
+                    self.submit(surrender, (account, year), tonnes);
                 }
             }
             // A surrender by another holder counts only once that holder provides the allowances.
@@ -96,6 +93,18 @@ impl Obligations {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// Subtracts a returned excess. Its event does not name the year, so this uses the first year
+    /// whose excess is at least the returned quantity.
+    fn return_excess(&mut self, account: u64, tonnes: i64) {
+        let has_excess = |(_, it): &(u64, Obligation)| {
+            it.submitted_tonnes.saturating_sub(it.verified_tonnes) >= tonnes
+        };
+        let year = self.of_account(account).find(has_excess);
+        if let Some((year, _)) = year {
+            self.add((account, year), tonnes.saturating_neg());
         }
     }
 

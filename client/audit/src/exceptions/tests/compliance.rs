@@ -150,3 +150,29 @@ fn an_upload_is_not_listed_because_it_has_no_effect() {
     journal.add(OFFICER, E::FilePartUploaded { file: 7, part: 1, rows: vec![] });
     assert_eq!(journal.add(OFFICER, E::FileDiscarded { file: 7 }).listed(), NOTHING);
 }
+
+#[test]
+fn a_reversed_surrender_counts_as_submitted_only_while_it_is_pending() {
+    for (is_pending, is_declined) in [(true, false), (true, true), (false, false)] {
+        let (mut journal, surrender) = (verified(PROVINCE), 1);
+        apply(&mut journal, surrender, 60).add(PROVINCE, E::SurrenderApproved { surrender });
+        let what =
+            E::SurrenderReversed { surrender, account: 2, year: 2025, tonnes: 60, is_pending };
+        journal.by_two(what, vec![]);
+        if is_declined {
+            journal.add(PROVINCE, E::SurrenderDeclined { surrender, reason: String::new() });
+        }
+        let mut expected = vec!["reversal -90 t"];
+        expected.extend((is_pending && !is_declined).then_some("excess_surrender 50 t"));
+        assert_eq!(correct(&mut journal, 10).listed(), expected);
+    }
+}
+
+#[test]
+fn a_secured_recall_belongs_to_the_opening_of_its_day() {
+    let opening = E::DayOpened { date: date(WEDNESDAY), topup_window_ms: 7_200_000 };
+    let mut journal = Journal::new();
+    journal.add(CHECKER, opening).add(CHECKER, E::RecallSecured { account: 2 }).in_same_entry();
+    assert_eq!(journal.report(WEDNESDAY).lines.len(), 1);
+    assert_eq!(journal.approve().report(WEDNESDAY).lines.len(), 0);
+}

@@ -15,7 +15,7 @@ fn extra(first: u64) -> Vec<Entry> {
     ]
 }
 
-fn recall(account: u64, tonnes: i64, postings: Vec<Posting>) -> Entry {
+pub(super) fn recall(account: u64, tonnes: i64, postings: Vec<Posting>) -> Entry {
     officers((
         EventKind::PendingRecallSet { account, instrument: cea(), tonnes, document: document() },
         postings,
@@ -106,6 +106,26 @@ fn a_pending_recall_collects_the_allowances_that_no_order_or_trade_needs() {
     forged(&[strict(), taking(550)], "postings");
     let both = [moved(BUYER, Trading, Registered, 300), moved(BUYER, PendingIn, Registered, 100)];
     sound(&all![extra(1), settled(traded(SELLER, BUYER)), recall(BUYER, 999, both.concat())]);
+}
+
+#[test]
+fn an_opening_secures_the_purchases_that_a_pending_recall_needs() {
+    let secured = |tonnes| {
+        (EventKind::RecallSecured { account: BUYER }, moved(BUYER, Trading, Registered, tonnes))
+    };
+    // The buyer has 300 t in `trading`, and then buys 100 t. The seller's claim is covered.
+    let claim = recall(BUYER, 360, moved(BUYER, Trading, Registered, 300));
+    let before = all![extra(1), recall(SELLER, 5, vec![]), claim, final_day()];
+    let opening = || day_opened(MONDAY).by_two(MAKER, OFFICER);
+    let blocked = all![frozen(BUYER), restricted(BUYER, crate::RestrictionScope::All)];
+    sound(&all![before, blocked, opening().and(secured(60))]);
+    let routine = plain(EventKind::DayOpened { date: date(MONDAY), topup_window_ms: HOUR_MS });
+    sound(&all![before, routine.and(secured(60))]);
+    sound(&all![recall(BUYER, 360, vec![]), final_day(), opening()]);
+    forged(&all![before, opening()], "SecuredRecall");
+    forged(&all![before, opening().and(secured(61))], "SecuredRecall");
+    forged(&all![before, opening().and(secured(60)).by(OFFICER)], "Approval");
+    forged(&[alone(OFFICER, secured(60))], NO_CAUSE);
 }
 
 #[test]

@@ -12,7 +12,7 @@ pub(super) fn offered_to(house: u64) -> Entry {
     offer_of(LockParties { house, ..PARTIES })
 }
 
-pub(super) fn offer_of(parties: LockParties) -> Entry {
+pub(in crate::tests) fn offer_of(parties: LockParties) -> Entry {
     let reference = document();
     let what = EventKind::LockOffered { parties, instrument: cea(), tonnes: 100, reference };
     alone(A, (what, moved(SELLER, Registered, PendingOut, 100)))
@@ -31,7 +31,7 @@ pub(super) fn released(tonnes: i64, left: i64) -> Entry {
     alone(HOUSE, (EventKind::LockReleased { parties: PARTIES, left }, lines))
 }
 
-pub(super) fn taken(receiver: u64, tonnes: i64, left: i64) -> Entry {
+pub(in crate::tests) fn taken(receiver: u64, tonnes: i64, left: i64) -> Entry {
     let lines = vec![goods(SELLER, PendingOut, -tonnes), goods(receiver, Registered, tonnes)];
     alone(HOUSE, (EventKind::LockTaken { parties: PARTIES, left, document: document() }, lines))
 }

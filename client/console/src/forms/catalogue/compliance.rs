@@ -76,7 +76,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .showing(&["compliance province --province={province}"]),
     form("compliance approve", "ApproveSurrender", "Approve a surrender")
         .inputs(&[OWN_PROVINCE, SURRENDER])
-        .effect("The allowances of application {surrender} are surrendered. An offset counts only once the CCER registry has confirmed it. The approval cannot be undone."),
+        .effect("The allowances of application {surrender} are surrendered. An offset counts only once the CCER registry has confirmed it. You cannot undo the approval."),
     form("compliance decline", "DeclineSurrender", "Decline a surrender")
         .inputs(&[OWN_PROVINCE, SURRENDER, REASON])
         .effect("The allowances of application {surrender} return to their holder."),

@@ -79,7 +79,7 @@ const EVENT: Input = input("event", "Event number")
     .hint("The number of the wrong entry, as the events page shows it.");
 
 pub(super) const CORRECTIONS: &[Operation] = &[
-    form("cash reverse", "Reversal", "Reverse a booking of money or an issuance")
+    form("cash reverse", "Reversal", "Reverse a booking of money or allowances")
         .inputs(&[EVENT, DOCUMENT])
         .effect("Event {event} is reversed in full once a second officer approves."),
     form("day reverse-trade", "TradeReversal", "Reverse a delivered trade")

@@ -196,5 +196,5 @@ pub(super) const REPOS_AND_LOCKS: &[Operation] = &[
         .effect("{quantity} of lock {lock} return to their holder."),
     form("lock take", "TakeLock", "Take locked allowances")
         .inputs(&[LOCK, QUANTITY, input("to", "Receiving account number").hint("Your own account if you leave it empty."), DOCUMENT])
-        .effect("{quantity} of lock {lock} are taken from their holder. This cannot be undone."),
+        .effect("{quantity} of lock {lock} are taken from their holder. Only the registry can reverse this."),
 ];

@@ -15,13 +15,14 @@ mod market;
 mod order;
 mod parameter;
 mod pledge;
+mod reversal;
 mod surrender;
 
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     Account, AccountSectors, GetAccountRequest, OfficerOrder, PendingRecall, Reversal,
-    ReversalKind, SecurityTaking,
+    SecurityTaking,
 };
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
@@ -29,7 +30,6 @@ use registry_command_context::proposals::cluster;
 use registry_command_context::proposals::display::{Effects, with_looked_up};
 use registry_presentation::output::Page;
 use registry_presentation::sentence;
-use registry_presentation::words::grouped;
 
 use crate::compliance::files::checker;
 use crate::settlement::calendar::skipped_days;
@@ -139,22 +139,6 @@ impl EffectLookup<'_> {
             _ => return Ok(Vec::new()),
         };
         self.concerns(account_id).await
-    }
-
-    async fn reversal(&self, order: &Reversal) -> Effects {
-        let (who, yuan) =
-            (named(&self.account(order.account_id).await?), grouped(&order.amount_yuan));
-        Ok(vec![match order.kind() {
-            ReversalKind::Deposit => sentence!(
-                "{who} loses {yuan} yuan; if the payment is booked again, it needs its original \
-                 bank date"
-            ),
-            ReversalKind::Withdrawal => sentence!(
-                "the bank is asked again to pay {yuan} yuan to {who}; approve this only if the bank \
-                 has not paid, or it may pay twice"
-            ),
-            _ => sentence!("this concerns {who}"),
-        }])
     }
 
     async fn concerns(&self, account_id: u64) -> Effects {

@@ -3,8 +3,9 @@
 //! A description is translated piece by piece, so that text from users, such as the name of a
 //! document, is never translated.
 
+use registry_client::proto::event::What;
 use registry_client::proto::statement_entry::About;
-use registry_client::proto::{AccountTrade, Event, StatementEntry, TradeStatus};
+use registry_client::proto::{AccountTrade, AllocationKind, Event, StatementEntry, TradeStatus};
 use registry_presentation::language::{self, Language, say};
 use registry_presentation::output::{Record, grouped, title};
 use registry_presentation::say;
@@ -14,13 +15,16 @@ use super::{Asset, Part};
 use crate::settlement::day::view::STATUS;
 
 /// The fields of an event by which a holder finds the business behind an entry.
-const REFERENCES: [&str; 14] = [
+const REFERENCES: [&str; 17] = [
+    "reversed_event",
     "pledge_id",
     "repo_id",
     "lock_id",
     "freeze_id",
     "surrender_id",
     "allocation_id",
+    "reversed_allocation_id",
+    "order_id",
     "withdrawal_id",
     "trade_number",
     "date",
@@ -99,6 +103,9 @@ fn of_event(event: &Event) -> String {
     let what = match kind.as_str() {
         "accounts_loaded" => say("balance brought into the registry").into_owned(),
         "holding_moved" => say("moved between positions").into_owned(),
+        _ if matches!(&event.what, Some(What::Allocated(it)) if it.kind() == AllocationKind::Recall) => {
+            say("allowances recalled").into_owned()
+        }
         _ => title(&kind),
     };
     let references = REFERENCES.iter().filter_map(|key| {

@@ -86,10 +86,6 @@ impl Ledger {
         Ok((kept, plus(kept, self.withheld(account, vintage))?))
     }
 
-    fn pending_recall(&self, account: AccountId, vintage: InstrumentCode) -> Quantity {
-        self.compliance.pending_recalls.get(&(account, vintage)).copied().unwrap_or_default()
-    }
-
     /// Divides a further allocation into what is withheld for deductions and what the firm receives.
     fn check_addition(
         &self,
@@ -172,6 +168,11 @@ impl Ledger {
         }
         if result.recalled.0 > 0 {
             self.recall(account, instrument, result.recalled, document)?;
+            // The pending recall is restored below, so a reversal must not restore it again.
+            let number = self.compliance.books.allocations.last();
+            if self.compliance.collected_recalls.contains_key(&number) {
+                self.remove(record::CollectedRecall(number));
+            }
         }
         // The recall above also counted towards an earlier pending recall, which is still owed.
         if pending != self.pending_recall(account, instrument) {

@@ -77,6 +77,29 @@ fn a_pending_recall_leaves_the_greater_of_the_reservation_and_the_undelivered_sa
 }
 
 #[test]
+fn the_next_opening_keeps_later_purchases_off_the_market_for_a_pending_recall() {
+    // Firms 2 and 3 buy 100 t each. Firm 1's pending recall is covered from the start.
+    let recalls =
+        [(POOR, 30), (BUYER, 150), (SELLER, 5)].map(|(of, tonnes)| set_pending_recall(of, tonnes));
+    let [basic, strict, extra] = regimes(market().after([deposit(POOR, TRADE_FEN)])).map(|it| {
+        let it =
+            it.after(recalls.clone()).day("2021-12-16", &[trade(1), purchase(2)], DayState::Final);
+        let mut it = it.on("2021-12-17");
+        let events = it.recorded(open_day(date("2021-12-17")));
+        it.check_history();
+        events
+    });
+    assert_eq!(
+        [kinds(&basic), kinds(&strict), kinds(&extra)],
+        [vec![9], vec![9], vec![9, 237, 237]]
+    );
+    assert_eq!(postings_text(&extra[1]), "2 Trading -100, 2 Registered 100");
+    assert_eq!(postings_text(&extra[2]), "3 Trading -30, 3 Registered 30");
+    let golden = format!("ed 03 02 01 03 {CEA_HEX} 02 3b 01 03 {CEA_HEX} 01 3c");
+    assert_event_bytes(&extra[2].to_bytes(), OFFICER, &golden);
+}
+
+#[test]
 fn a_pending_recall_blocks_each_step_of_a_carry_over() {
     let world = carry_over::applied().after([set_pending_recall(SELLER, 1)]);
     let steps = [

@@ -45,6 +45,7 @@ use registry_ledger::{
 pub(crate) use self::court_queue::impose_with;
 pub(crate) use self::frozen_money::pay as pay_frozen_money;
 pub(crate) use self::pending_recalls::set_pending as set_pending_recall;
+pub(crate) use self::reversals::reversal_of;
 pub(crate) use self::trade_reversals::reverse_trade;
 use crate::cash::{self, fee, fund};
 use crate::compliance::cancel;

@@ -19,7 +19,7 @@ pub(crate) fn set_pending(account: AccountId, tonnes: i64) -> Command {
     Command::Controls(ControlsCommand::SetPendingRecall { account, instrument, quantity, document })
 }
 
-fn pending(it: &Checked) -> Vec<i64> {
+pub(super) fn pending(it: &Checked) -> Vec<i64> {
     it.world.ledger.pending_recalls_of(SELLER).map(|(_, tonnes)| tonnes.0).collect()
 }
 

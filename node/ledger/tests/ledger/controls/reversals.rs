@@ -1,12 +1,14 @@
 //! Two officers reverse a wrong deposit, fee or issuance. The submodules test the other bookings,
 //! and the debts, pledges and fees that a reversal restores.
 
+mod allowances;
 mod bookings;
 mod collateral;
 mod golden;
 mod loans;
 mod trading_fees;
 
+use registry_ledger::journal::Event;
 use registry_ledger::{
     BookingDetails, Command, ControlsCommand, DayState, Fen, Quantity, Reason, Reversible,
 };
@@ -31,11 +33,15 @@ fn after_mistake(mut world: World, command: Command) -> (Checked, Command) {
 
 /// Applies a booking. Returns its reversal, with the details that a node adds since version 16.
 fn book(it: &mut Checked, booking: Command) -> Command {
-    let events = it.recorded(booking);
+    reversal_of(&it.recorded(booking))
+}
+
+/// Returns the reversal of the booking with which `events` begin.
+pub(crate) fn reversal_of(events: &[Event]) -> Command {
     Command::Controls(ControlsCommand::Reverse {
         event: events[0].ordinal,
         original: Reversible::of(&events[0]).unwrap(),
-        details: Box::new(BookingDetails::of(&events)),
+        details: Box::new(BookingDetails::of(events)),
         document: document(),
     })
 }

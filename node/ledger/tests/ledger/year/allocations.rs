@@ -13,7 +13,7 @@ use crate::compliance::{apply, approve};
 use crate::fixture::*;
 
 /// Returns what a row allocated, withheld, recalled, left to be recalled, and left to be deducted.
-fn moved(result: &RowResult) -> [i64; 5] {
+pub(super) fn moved(result: &RowResult) -> [i64; 5] {
     assert_eq!(result.refusal, None);
     [
         result.allocated,
@@ -25,7 +25,7 @@ fn moved(result: &RowResult) -> [i64; 5] {
     .map(|it| it.0)
 }
 
-fn verified_market() -> World {
+pub(super) fn verified_market() -> World {
     let mut world = market();
     world.apply_row(VerifiedEmissions, 2025, verified(1, 600, &[]));
     world

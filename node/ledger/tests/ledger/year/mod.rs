@@ -8,6 +8,7 @@ mod files;
 mod forecasts;
 mod golden;
 mod plan;
+mod reversals;
 
 use registry_ledger::{
     AccountId, Activity, Command, ComplianceStep, Declaration, EmissionsCommand, Factor,

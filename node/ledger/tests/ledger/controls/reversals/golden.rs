@@ -1,14 +1,17 @@
-//! Bytes of the events 229 to 231 and the records 95, 96 and 100, field by field.
+//! Bytes of the events 229 to 231 and 234 to 236, and of the records 95, 96, 100, 106 and 107.
 
 use registry_ledger::{DayState, Fen};
 
+use super::allowances::{entrust, stocked};
 use super::{book, collateral};
 use crate::cash::confirm;
+use crate::compliance::{approve, recall};
 use crate::controls::cover::short_buyer;
 use crate::controls::locked_proceeds::short_seller;
+use crate::controls::set_pending_recall;
 use crate::controls::trade_reversals::reversal;
 use crate::fixture::*;
-use crate::{fees, pledge};
+use crate::{fees, locks, pledge};
 
 #[test]
 fn a_reopened_withdrawal_is_golden() {
@@ -45,4 +48,33 @@ fn a_sale_of_collateral_and_its_reversal_are_golden() {
         &["", &format!("e7 01 01 66 d00f {share} {postings}")],
     );
     assert!(!has_record(world, 100));
+}
+
+#[test]
+fn a_reversed_recall_is_golden() {
+    let mut it = Checked::new(stocked()).after([set_pending_recall(SELLER, 20)]);
+    let reversal = book(&mut it, recall(SELLER, cea(), 5));
+    let world = &mut it.world.later(HOUR_MS);
+    assert_record(world, &format!("6b {FIRST_HEX}"), "0a");
+    assert_events(world, reversal, &["", "ea 02 01 01 28 00"]);
+    assert_record(world, &format!("6a {FIRST_HEX}"), "02");
+    let entry =
+        format!("02 2a 01 {CEA_HEX} 03 09 {} {}", text(&province_document()), signed(world.now.0));
+    assert_record(world, "1f 0000000000000002", &entry);
+    assert!(!has_record(world, 107));
+}
+
+#[test]
+fn reversed_surrenders_and_a_restored_lock_are_golden() {
+    let cases: [(_, &[&str]); 4] = [
+        (approve(hubei(), 1), &["", "eb 01 01 e40f c801 01 00"]),
+        (approve(hubei(), 2), &["", "eb 02 01 e40f d804 01 00"]),
+        (entrust(670), &["", "eb 03 01 e40f b009 00 00", "ea 02 01 01 00 00"]),
+        (locks::take(FUND, 70, BUYER), &["", "ec 01 03 05 c801 00"]),
+    ];
+    for (booking, golden) in cases {
+        let mut it = Checked::new(stocked());
+        let reversal = book(&mut it, booking);
+        assert_events(&mut it.world, reversal, golden);
+    }
 }

@@ -1,0 +1,120 @@
+//! Restores the compliance books after the reversal of an allocation, a recall or a surrender.
+
+use registry_proto::registry::{Allocation, AllocationKind};
+
+use super::surrender::Stage;
+use super::{Compliance, next};
+use crate::auditor::Auditor;
+use crate::controls::allowance_bookings::{Record, Restoration};
+use crate::finding::{CheckResult, same};
+use crate::journal::code::ComplianceStep;
+
+impl Auditor {
+    /// Books the `negative` entry for the allocation or recall `reversed`.
+    pub(crate) fn reverse_allocation(
+        &mut self,
+        restored: Restoration,
+        (reversed, negative): (u64, u64),
+        pending_recall: i64,
+    ) -> CheckResult {
+        self.check_allocation_reversible(restored, reversed)?;
+        next("allocation", &mut self.compliance.allocations, negative)?;
+        self.controls.allowances.void_allocations.extend([reversed, negative]);
+        let holding = (restored.account, restored.instrument);
+        let (change, collected) = match restored.record {
+            Record::Recall { collected } => (restored.tonnes, collected),
+            _ => (-restored.tonnes, 0),
+        };
+        let pending = self.compliance.pending_recall(holding).saturating_add(collected);
+        same("quantity that is still to be recalled, in tonnes", pending, pending_recall)?;
+        self.compliance.store_pending_recall(holding, pending);
+        self.compliance.entitlements.receive(holding, change);
+
+        let recounted =
+            self.allocations_in_force(restored).fold(0_i128, |sum, row| match row.kind() {
+                AllocationKind::PreAllocation => sum + i128::from(row.quantity_tco2e),
+                AllocationKind::Recall => (sum - i128::from(row.quantity_tco2e)).max(0),
+                _ => sum,
+            });
+        // Books saved by an older release lack the earliest rows, so the recount can be too low.
+        // The sum cannot fall by more than the firm has given back.
+        let sum = self.compliance.pre_allocated.entry(holding).or_default();
+        *sum = recounted.max(*sum + i128::from(change.min(0)));
+        Ok(())
+    }
+
+    fn check_allocation_reversible(&self, restored: Restoration, number: u64) -> CheckResult {
+        let is_recall = restored.record != Record::Allocation;
+        let fits = (1..=self.compliance.allocations).contains(&number)
+            && !self.controls.allowances.void_allocations.contains(&number)
+            && self.lists.allocation(number).is_none_or(|row| {
+                (row.account_id, row.quantity_tco2e) == (restored.account, restored.tonnes)
+                    && row.instrument == restored.instrument.to_string()
+                    && (row.kind() == AllocationKind::Recall) == is_recall
+            });
+        same(format!("whether allocation {number} matches the reversal"), true, fits)?;
+        let account = restored.account;
+        let is_owed =
+            !is_recall && self.compliance.pending_recall((account, restored.instrument)) > 0;
+        same(format!("whether account {account} has a pending recall"), false, is_owed)?;
+        let is_blocked = !is_recall
+            && self
+                .allocations_in_force(restored)
+                .any(|row| row.allocation_id > number && row.kind() == AllocationKind::Recall);
+        same(format!("whether a recall followed allocation {number}"), false, is_blocked)
+    }
+
+    /// Returns the firm's allocations and recalls of the instrument that are not reversed.
+    fn allocations_in_force(&self, of: Restoration) -> impl Iterator<Item = &Allocation> {
+        let instrument = of.instrument.to_string();
+        self.lists.allocations().filter(move |row| {
+            row.account_id == of.account
+                && row.instrument == instrument
+                && !self.controls.allowances.void_allocations.contains(&row.allocation_id)
+        })
+    }
+}
+
+impl Compliance {
+    /// Makes an approved surrender pending again, or reduces an entrusted surrender to zero.
+    pub(crate) fn reverse_surrender(
+        &mut self,
+        restored: Restoration,
+        number: u64,
+        (firm, year): (u64, u64),
+        is_pending: bool,
+    ) -> CheckResult {
+        let Restoration { record, account: source, instrument, tonnes, .. } = restored;
+        let (place, approved) = self.approved_surrender(number)?;
+        let province = self.entrusted_from.get(&number);
+        let has_source = match record {
+            Record::EntrustedSurrender { true_up_for } => {
+                let is_possible =
+                    self.may_be_entrusted(number) && self.allocators.contains(&source);
+                province.map_or(is_possible, |known| *known == source)
+                    && true_up_for.is_none_or(|receiver| receiver == firm)
+            }
+            _ => province.is_none() && approved.helper.unwrap_or(firm) == source,
+        };
+        let fits = has_source
+            && (approved.account, approved.year, approved.instrument) == (firm, year, instrument)
+            && is_pending == (record == Record::Surrender);
+        same(format!("whether surrender {number} matches the reversal"), true, fits)?;
+        // The quantities differ if an excess was returned.
+        same(format!("quantity returned from surrender {number}"), approved.tonnes, tonnes)?;
+        let certificate = (firm, year, ComplianceStep::Certificates);
+        let what = format!("whether account {firm} has a compliance certificate for {year}");
+        same(what, false, self.issued_documents.contains_key(&certificate))?;
+
+        let owed = self.owed_for(&approved)?;
+        owed.surrendered[approved.kind()] -= i128::from(tonnes);
+        if is_pending {
+            owed.pending[approved.kind()] += i128::from(tonnes);
+            self.surrenders[place].stage = Stage::Pending;
+        } else {
+            self.surrenders[place].tonnes = 0;
+            self.entitlements.receive((firm, instrument), -tonnes);
+        }
+        Ok(())
+    }
+}
