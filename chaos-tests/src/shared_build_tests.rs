@@ -72,6 +72,18 @@ fn a_new_clone_reuses_the_output_of_identical_sources() {
 }
 
 #[test]
+fn a_reused_build_follows_the_included_file_of_the_new_clone() {
+    const INCLUDE: &str = "include_str!(\"../../name.txt\")";
+    let folder = TempDir::new().expect("a folder");
+    Checkout::new(&folder, "first", INCLUDE).make();
+    let second = Checkout::new(&folder, "second clone", INCLUDE);
+    second.write("name.txt", "first");
+    assert_eq!(second.make(), ("first".to_owned(), false));
+    second.write("name.txt", "edited");
+    assert_eq!(second.make(), ("edited".to_owned(), true));
+}
+
+#[test]
 fn an_older_clone_compiles_its_own_sources() {
     let folder = TempDir::new().expect("a folder");
     let (older, newer) =
