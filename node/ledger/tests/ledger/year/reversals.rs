@@ -1,4 +1,5 @@
-//! Officers reverse a file's bookings, and a later file books the difference from what is left.
+//! Officers reverse a compliance file's bookings. A later file then books the difference between its
+//! target and the firm's remaining allocation.
 
 use registry_ledger::ComplianceStep::{
     self, Certificates, Deductions, FinalAllocation, Notices, PreAllocation, SurrenderDecisions,
