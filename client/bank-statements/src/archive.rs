@@ -4,6 +4,7 @@ use std::io::{Cursor, Read};
 
 use anyhow::{Error, Result};
 use encoding_rs::GB18030;
+use registry_presentation::say;
 use zip::ZipArchive;
 
 use crate::statement::Position;
@@ -32,7 +33,7 @@ pub(crate) fn unpack(bytes: &[u8], file: &Position) -> Result<Option<Vec<Member>
         return Ok(None);
     }
     if archive.len() > MEMBER_LIMIT {
-        let cause = format!("an archive can have at most {MEMBER_LIMIT} files");
+        let cause = say!("an archive can have at most {MEMBER_LIMIT} files");
         return Err(file.refuse(cause, UNPACK_IT));
     }
     let (mut members, mut room) = (Vec::new(), UNPACKED_LIMIT_MIB << 20);
@@ -97,7 +98,7 @@ fn extract(
     file: &Position,
 ) -> Result<Vec<u8>> {
     let too_large = || {
-        let cause = format!("an archive can unpack to at most {UNPACKED_LIMIT_MIB} MiB");
+        let cause = say!("an archive can unpack to at most {UNPACKED_LIMIT_MIB} MiB");
         file.refuse(cause, "import fewer files at a time, or export a shorter period")
     };
     let member = archive.by_index(index).map_err(|_| unreadable(file))?;

@@ -9,6 +9,7 @@ use std::collections::HashMap;
 use anyhow::Result;
 use registry_client::amount::format_fen;
 use registry_client::sample::BEIJING;
+use registry_presentation::say;
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
 use time::{Date, OffsetDateTime};
@@ -36,7 +37,7 @@ pub(crate) fn read(root: &Element) -> Result<Vec<Statement>> {
             Some("camt.054") => ("BkToCstmrDbtCdtNtfctn", "Ntfctn"),
             _ => {
                 let kind = excerpt(kind.unwrap_or(&document.name));
-                let cause = format!("{kind:?} is not a supported kind of statement");
+                let cause = say!("{kind:?} is not a supported kind of statement");
                 return Err(document.position().refuse(cause, ASK_FOR_SUPPORTED_FORMAT));
             }
         };
@@ -117,7 +118,7 @@ fn balances(statement: &Element, entries: &[Entry], is_partial: bool) -> Result<
     let expected = opening.fen + entries.iter().map(Entry::movement_fen).sum::<i64>();
     if expected != closing.fen {
         let [expected, stated] = [expected, closing.fen].map(format_fen);
-        let cause = format!(
+        let cause = say!(
             "the opening balance and the booked entries add up to {expected} yuan, but the \
              closing balance is {stated} yuan"
         );
@@ -147,14 +148,14 @@ fn balance<'e>(statement: &'e Element, code: &str) -> Result<Option<Balance<'e>>
             continue;
         }
         if found.is_some() {
-            let cause = format!("the statement has more than one balance of the type {code}");
+            let cause = say!("the statement has more than one balance of the type {code}");
             return Err(element.position().refuse(cause, ASK_FOR_NEW_FILE));
         }
         let amount = element.required("Amt")?;
         let currency = currency(amount)?;
         if currency != CNY {
             return Err(amount.position().refuse(
-                format!("the bank account is kept in {currency}, not in CNY"),
+                say!("the bank account is kept in {currency}, not in CNY"),
                 "import only statements of the registry's settlement account at one bank",
             ));
         }
@@ -193,7 +194,7 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
     }
     check_entry_count(listed, &whole.position)?;
     if announced > 0 && announced != listed as u64 {
-        let cause = format!("the batch announces {announced} transactions but lists {listed}");
+        let cause = say!("the batch announces {announced} transactions but lists {listed}");
         return Err(whole.position.refuse(cause, ASK_FOR_NEW_FILE));
     }
     // The batch's own text is not copied to its transactions, because it may name an account that
@@ -204,7 +205,7 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
     let sum: i64 = parts.iter().map(|part| part.fen).sum();
     if sum != whole.fen && !charges::apply(&whole, element, &mut parts)? {
         let [sum, total] = [sum, whole.fen].map(format_fen);
-        let cause = format!("the transactions add up to {sum}, but the batch's total is {total}");
+        let cause = say!("the transactions add up to {sum}, but the batch's total is {total}");
         return Err(whole.position.refuse(cause, ASK_FOR_NEW_FILE));
     }
     drop_shared_references(&mut parts);
@@ -246,7 +247,7 @@ fn part(whole: &Entry, batch: &Element, transaction: &Element) -> Result<Entry> 
     let amount = amount.ok_or_else(|| transaction.missing("Amt"))?;
     let (own, expected) = (currency(amount)?, &whole.currency);
     if own != expected {
-        let cause = format!("the transaction is in {own}, but its batch is in {expected}");
+        let cause = say!("the transaction is in {own}, but its batch is in {expected}");
         return Err(amount.position().refuse(cause, ASK_FOR_NEW_FILE));
     }
     let direction = transaction.optional("CdtDbtInd")?;

@@ -6,6 +6,7 @@
 
 use anyhow::Error;
 use registry_client::amount::format_fen;
+use registry_presentation::say;
 use time::Date;
 
 use crate::statement::{Balances, Position, Statement};
@@ -91,7 +92,7 @@ pub fn gaps(statements: &[Statement]) -> Vec<Gap> {
         let continues = opening.fen == previous_balances.closing_fen;
         let overlaps = passes_through(previous, previous_balances, opening);
         let cause = match (previous.sequence, next.sequence) {
-            _ if !continues && !overlaps => Some(format!(
+            _ if !continues && !overlaps => Some(say!(
                 "the statement from {} opens with {} yuan, but the previous statement closes \
                  with {} yuan on {}",
                 balances.from,
@@ -101,7 +102,7 @@ pub fn gaps(statements: &[Statement]) -> Vec<Gap> {
             )),
             // Matching balances do not rule out a missing statement, because its entries may add up
             // to zero. So check the sequence numbers too.
-            (Some(before), Some(after)) if after.saturating_sub(before) > 1 => Some(format!(
+            (Some(before), Some(after)) if after.saturating_sub(before) > 1 => Some(say!(
                 "statements are missing between statement number {before} and statement \
                      number {after}"
             )),
@@ -143,7 +144,7 @@ pub fn gap_after_report(statements: &[Statement], reported: Option<DatedBalance>
     if agrees(first) || covering.any(agrees) {
         return None;
     }
-    let cause = format!(
+    let cause = say!(
         "the statement from {} does not continue from the bank's last reported balance of {} \
          yuan on {}",
         first.1.from,

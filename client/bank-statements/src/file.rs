@@ -4,6 +4,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
+use registry_presentation::say;
 use registry_support::reporter::Reporter;
 use registry_support::table_file;
 
@@ -44,7 +45,7 @@ fn append(statements: &mut Vec<Statement>, more: Vec<Statement>) -> Result<()> {
         check_entry_count(entries, &statement.position)?;
         if statements.len() == STATEMENT_LIMIT {
             return Err(statement.position.refuse(
-                format!("one import can have at most {STATEMENT_LIMIT} statements"),
+                say!("one import can have at most {STATEMENT_LIMIT} statements"),
                 "import fewer files at a time, or export a shorter period",
             ));
         }
@@ -74,7 +75,7 @@ pub fn parse_in_layout(
     let file = Position { file: path.display().to_string().into(), ..Position::default() };
     if bytes.len() as u64 > FILE_LIMIT_MIB << 20 {
         return Err(file.refuse(
-            format!("a statement file can have at most {FILE_LIMIT_MIB} MiB"),
+            say!("a statement file can have at most {FILE_LIMIT_MIB} MiB"),
             "import fewer files at a time, or export a shorter period",
         ));
     }
@@ -100,7 +101,7 @@ fn check_one_account(statements: &[Statement]) -> Result<()> {
     match accounts.find(|(_, account)| *account != first) {
         None => Ok(()),
         Some((statement, other)) => Err(statement.position.refuse(
-            format!("the statements are for different bank accounts, {first} and {other}"),
+            say!("the statements are for different bank accounts, {first} and {other}"),
             "import only statements of the registry's settlement account at one bank",
         )),
     }

@@ -11,6 +11,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use encoding_rs::{GB18030, UTF_8};
+use registry_presentation::say;
 use registry_support::table_file;
 use registry_tables::{DateOrder, Dialect};
 use serde::Deserialize;
@@ -130,14 +131,14 @@ impl Layout {
             let names = names().collect::<Vec<_>>().join(", ");
             return Err(file.refuse(
                 "there is no layout with this name, and no such file",
-                &format!("give the path of a layout file, or one of the layouts {names}"),
+                &say!("give the path of a layout file, or one of the layouts {names}"),
             ));
         }
         let mut bytes = Vec::new();
         let mut input = table_file::open(name_or_file)?.take((FILE_LIMIT_KIB << 10) + 1);
         input.read_to_end(&mut bytes).with_context(|| name.clone())?;
         if bytes.len() as u64 > FILE_LIMIT_KIB << 10 {
-            let cause = format!("a layout file can have at most {FILE_LIMIT_KIB} KiB");
+            let cause = say!("a layout file can have at most {FILE_LIMIT_KIB} KiB");
             return Err(file.refuse(cause, "check that this is the right file"));
         }
         // Notepad saves a file as UTF-8, as UTF-16 with a byte-order mark, or as GB18030.

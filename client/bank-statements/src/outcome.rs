@@ -1,5 +1,6 @@
 //! The outcome of importing an entry, as codes for programs and as sentences for people.
 
+use registry_presentation::sentence;
 use time::Date;
 
 /// The import's decision about one statement entry. Only `Deposit` and `Suspense` cause a write to
@@ -132,14 +133,14 @@ impl ReviewReason {
             Self::UnexplainedDebit => ("UNEXPLAINED_DEBIT", UNEXPLAINED_DEBIT.to_owned()),
             Self::UnconfirmedWithdrawal { withdrawal } => (
                 "UNCONFIRMED_WITHDRAWAL",
-                format!(
+                sentence!(
                     "The open withdrawal {withdrawal} has the same amount. If this debit paid it, \
                      the bank must run `cash confirm-withdrawal` and must not pay it again."
                 ),
             ),
             Self::BookedDifferently { event } => (
                 "BOOKED_DIFFERENTLY",
-                format!(
+                sentence!(
                     "Event {event} booked this reference with another amount, account or date. \
                      Only if the bank confirms a second payment, book it with the date appended \
                      to the reference, as in --bank-reference 0001@2027-01-05."
@@ -147,14 +148,14 @@ impl ReviewReason {
             ),
             Self::BookedUnderOtherReference { reference } => (
                 "BOOKED_UNDER_OTHER_REFERENCE",
-                format!(
+                sentence!(
                     "This money is already booked under the related reference {reference}. Do not \
                      book it again."
                 ),
             ),
             Self::BookedAndReversed { event } => (
                 "BOOKED_AND_REVERSED",
-                format!(
+                sentence!(
                     "Event {event} booked this payment, and officers have reversed it. It may have \
                      been a duplicate. Only if the bank still has the money and no other reference \
                      has booked it, book it again with its --bank-reference and --bank-date."
@@ -162,7 +163,7 @@ impl ReviewReason {
             ),
             Self::PossiblyBooked { event } => (
                 "POSSIBLY_BOOKED",
-                format!(
+                sentence!(
                     "Event {event} may have booked this payment without its date, or under another \
                      reference. Only if that was a different payment, book this one with the date \
                      appended to the reference, as in --bank-reference 0001@2027-01-05."
@@ -170,7 +171,7 @@ impl ReviewReason {
             ),
             Self::PossiblySettlement { day } => (
                 "POSSIBLY_SETTLEMENT",
-                format!(
+                sentence!(
                     "This may be a payment for settlement day {day}, which is already counted. \
                      Import it again with all statements since that day, or compare it with `cash \
                      instructions` for that day and later days. Only if it is new money, book it \
@@ -179,7 +180,7 @@ impl ReviewReason {
             ),
             Self::PeriodReconciled { reported } => (
                 "PERIOD_RECONCILED",
-                format!(
+                sentence!(
                     "The bank's balance for {reported} agrees with the registry without this \
                      payment, so its money is probably booked under another reference. Check \
                      `events list` before you book it."

@@ -4,6 +4,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use anyhow::{Result, bail};
+use registry_presentation::say;
 use registry_support::errors::Usage;
 use registry_support::reporter::Reporter;
 use time::Date;
@@ -101,7 +102,7 @@ fn apply_skips(items: &mut [Item<'_>], skip: &[String]) -> Result<()> {
             (item.outcome, is_found) = (Outcome::Skipped, true);
         }
         if !is_found {
-            bail!(Usage(format!("--skip names the bank reference {typed}, which no entry has")));
+            bail!(Usage(say!("--skip names the bank reference {typed}, which no entry has")));
         }
     }
     Ok(())
@@ -132,7 +133,7 @@ fn merge_duplicates(items: &mut [Item<'_>], reporter: Reporter) -> Result<()> {
             let other = first.entry.position.place().0;
             let other = (reporter.translate)(&other);
             return Err(entry.position.refuse(
-                format!("the bank reference {reference} is also used by another credit ({other})"),
+                say!("the bank reference {reference} is also used by another credit ({other})"),
                 "if the bank's references restart every day, import one day at a time. Otherwise \
                  ask the bank, and use --skip to import the other entries meanwhile",
             ));

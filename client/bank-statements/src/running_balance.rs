@@ -6,6 +6,7 @@
 
 use anyhow::Result;
 use registry_client::amount::format_fen;
+use registry_presentation::say;
 use time::Date;
 
 use crate::statement::{Balances, Position};
@@ -43,7 +44,7 @@ pub(super) fn check(steps: &[Step]) -> Result<CheckedTable> {
     let amounts = result.map_err(|mismatch| {
         let [expected, stated] = [mismatch.expected_fen, mismatch.stated_fen].map(format_fen);
         mismatch.step.position.refuse(
-            format!(
+            say!(
                 "the previous balance and the amounts since then add up to {expected} yuan, but \
                  the stated balance is {stated} yuan"
             ),

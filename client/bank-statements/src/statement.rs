@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use anyhow::{Error, Result};
 use registry_client::amount::parse_signed_fen;
+use registry_presentation::say;
 use registry_support::errors::{Advice, Place};
 use registry_support::table_file;
 use registry_support::text::{self, narrow};
@@ -115,7 +116,7 @@ impl Statement {
     pub fn check_issuer(&self, bank: u32) -> Result<()> {
         match self.issuer {
             Some(issuer) if issuer != bank => Err(self.position.refuse(
-                format!("the statement was issued by bank {issuer}, not by bank {bank}"),
+                say!("the statement was issued by bank {issuer}, not by bank {bank}"),
                 "check the file and --bank",
             )),
             _ => Ok(()),
@@ -137,7 +138,7 @@ pub(super) fn parse_amount(text: &str, position: impl Fn() -> Position) -> Resul
     };
     parse_signed_fen(&number).ok().filter(|fen| fen.abs() < AMOUNT_LIMIT_FEN).ok_or_else(|| {
         position().refuse(
-            format!("{:?} is not a valid amount", excerpt(text)),
+            say!("{:?} is not a valid amount", excerpt(text)),
             "an amount has at most 12 digits before the point and 2 after it, such as 1200.50",
         )
     })
@@ -164,7 +165,7 @@ pub(super) fn parse_reference(
     let reference = normalise(text);
     if reference.len() > REFERENCE_LIMIT_BYTES || text::plain(&reference) != reference {
         return Err(position().refuse(
-            format!("{:?} is not a valid bank reference", excerpt(text)),
+            say!("{:?} is not a valid bank reference", excerpt(text)),
             "a bank reference has at most 64 bytes and no invisible characters",
         ));
     }
@@ -179,7 +180,7 @@ pub(super) fn check_entry_count(count: usize, position: &Position) -> Result<()>
         return Ok(());
     }
     Err(position.refuse(
-        format!("one import can have at most {ENTRY_LIMIT} entries"),
+        say!("one import can have at most {ENTRY_LIMIT} entries"),
         "import fewer files at a time, or export a shorter period",
     ))
 }

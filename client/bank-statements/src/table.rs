@@ -9,6 +9,7 @@ mod totals;
 use std::path::Path;
 
 use anyhow::Result;
+use registry_presentation::say;
 use registry_support::reporter::Reporter;
 use registry_support::table_file;
 use registry_tables::{Column, Fault, Holds, Margins, Problem, Row};
@@ -105,7 +106,7 @@ pub fn read(
     let statement = read?;
     if statement.balances.is_none() {
         let file = &statement.position.file;
-        let note = format!(
+        let note = say!(
             "the opening and closing balances of {file} cannot be determined, so missing entries \
              would not be noticed"
         );
@@ -127,7 +128,7 @@ fn read_in_any_layout(
         let rows = registry_tables::first_rows(bytes);
         let layout = choice::choose(&rows, &standard, &file)?.ok_or(error)?;
         let (file, name) = (&file.file, &layout.name);
-        *warnings = vec![format!("the layout {name} was chosen for {file}")];
+        *warnings = vec![say!("the layout {name} was chosen for {file}")];
         read_in(&layout, path, bytes, warnings, reporter)
     })
 }
@@ -174,15 +175,15 @@ fn read_in(
     let unchecked = totals::check(&margins, layout, &turnover, &file)?;
     let file = &file.file;
     warnings.extend(unchecked.map(|line| {
-        format!("the totals in line {line} of {file} could not be read, and were not checked")
+        say!("the totals in line {line} of {file} could not be read, and were not checked")
     }));
     if derives {
-        warnings.push(format!(
+        warnings.push(say!(
             "{file} has no reference column, so references were derived from dates, amounts and \
              balances"
         ));
     } else if lacks_references {
-        warnings.push(format!(
+        warnings.push(say!(
             "{file} has no reference column, so its credits need review. A layout can name that \
              column, or allow derived references"
         ));

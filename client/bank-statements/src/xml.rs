@@ -11,6 +11,7 @@ use quick_xml::escape::resolve_xml_entity;
 use quick_xml::events::{BytesRef, BytesStart, Event};
 use quick_xml::name::ResolveResult;
 use quick_xml::{NsReader, Reader, XmlVersion};
+use registry_presentation::say;
 
 use crate::statement::{Position, excerpt};
 
@@ -63,7 +64,7 @@ impl Element {
             [only] => Ok(Some(only)),
             [_, second, ..] => Err(second
                 .position()
-                .refuse(format!("the element {path} occurs more than once"), ASK_FOR_NEW_FILE)),
+                .refuse(say!("the element {path} occurs more than once"), ASK_FOR_NEW_FILE)),
         }
     }
 
@@ -77,13 +78,13 @@ impl Element {
     }
 
     pub(super) fn missing(&self, path: &str) -> Error {
-        let cause = format!("the element {path} is missing from {}", self.name);
+        let cause = say!("the element {path} is missing from {}", self.name);
         self.position().refuse(cause, ASK_FOR_NEW_FILE)
     }
 
     pub(super) fn invalid(&self) -> Error {
         let cause =
-            format!("{:?} is not a valid value of the element {}", excerpt(self.text()), self.name);
+            say!("{:?} is not a valid value of the element {}", excerpt(self.text()), self.name);
         self.position().refuse(cause, ASK_FOR_NEW_FILE)
     }
 }
@@ -109,7 +110,7 @@ pub(crate) fn parse(bytes: &[u8], file: &Arc<str>) -> Result<Element> {
         cursor.advance_to(reader.buffer_position());
         let here = || position(file, cursor.line, cursor.column);
         let malformed = |detail: &str| {
-            here().refuse(format!("the XML is malformed near {detail:?}"), ASK_FOR_NEW_FILE)
+            here().refuse(say!("the XML is malformed near {detail:?}"), ASK_FOR_NEW_FILE)
         };
         let malformed = || malformed(excerpt(cursor.rest().lines().next().unwrap_or_default()));
         let (namespace, event) = reader.read_resolved_event().map_err(|_| malformed())?;
@@ -118,7 +119,7 @@ pub(crate) fn parse(bytes: &[u8], file: &Arc<str>) -> Result<Element> {
             Event::Start(start) => {
                 elements += 1;
                 if open.len() >= DEPTH_LIMIT || elements > ELEMENT_LIMIT {
-                    let cause = format!(
+                    let cause = say!(
                         "an XML file can have at most {DEPTH_LIMIT} levels and {ELEMENT_LIMIT} \
                          elements"
                     );
@@ -195,7 +196,7 @@ fn decode<'b>(bytes: &'b [u8], file: &Arc<str>) -> Result<Cow<'b, str>> {
     let mut cursor = Cursor { text: &text, offset: 0, line: 1, column: 1 };
     cursor.advance_to(text.find(char::REPLACEMENT_CHARACTER).unwrap_or_default() as u64);
     Err(position(file, cursor.line, cursor.column).refuse(
-        format!("the file is not valid text in the encoding {}", encoding.name()),
+        say!("the file is not valid text in the encoding {}", encoding.name()),
         "use the file as the bank sent it, or name its encoding in the XML declaration",
     ))
 }

@@ -5,15 +5,15 @@ use std::path::Path;
 /// The layers from the lowest to the highest. The libraries of one layer do not use each other.
 const LAYERS: [&[&str]; 7] = [
     &["support"],
-    &["drill", "offsite", "bank-statements"],
+    &["drill", "offsite"],
     &["presentation"],
-    &["command-context"],
+    &["bank-statements", "command-context"],
     &["market-commands", "operator-commands"],
     &["console"],
     &["registryctl"],
 ];
-/// The number of layers whose libraries neither parse a command line nor print.
-const PLAIN_LAYERS: usize = 2;
+/// The libraries that neither parse a command line nor print.
+const PLAIN_LIBRARIES: [&str; 4] = ["support", "drill", "offsite", "bank-statements"];
 
 /// Returns a library's manifest without the dependencies of its tests.
 fn manifest(library: &str) -> String {
@@ -38,7 +38,7 @@ fn a_library_uses_only_lower_layers() {
 
 #[test]
 fn a_plain_library_has_no_command_line_and_no_terminal() {
-    for library in LAYERS[..PLAIN_LAYERS].iter().copied().flatten() {
+    for library in PLAIN_LIBRARIES {
         for dependency in ["\nclap", "\nconsole", "\nindicatif"] {
             assert!(!manifest(library).contains(dependency), "{library} uses {dependency}");
         }

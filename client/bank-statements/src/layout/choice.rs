@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use anyhow::Result;
+use registry_presentation::say;
 use registry_tables::{Dialect, TextRow};
 
 use super::{GENERAL, Layout, MissingReference, names};
@@ -35,7 +36,7 @@ pub(crate) fn choose(
         let names: Vec<&str> = of_banks.iter().map(|(_, layout)| layout.name.as_str()).collect();
         let names = names.join(", ");
         return Err(Position { line: Some(line), ..file.clone() }.refuse(
-            format!("the headings fit several layouts: {names}"),
+            say!("the headings fit several layouts: {names}"),
             "choose one of these layouts with --layout",
         ));
     }

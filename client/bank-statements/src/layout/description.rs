@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use anyhow::Result;
+use registry_presentation::say;
 use registry_tables::{DateOrder, Dialect};
 use serde::Deserialize;
 
@@ -65,12 +66,12 @@ pub(super) fn parse(name: &str, text: &str) -> Result<Layout> {
     let description: Description = toml_edit::de::from_str(text).map_err(|error| {
         let detail = error.message().trim().replace('\n', ", ");
         let position = source.at(error.span().map(|span| span.start));
-        position.refuse(format!("the layout is not valid ({detail})"), CORRECT_THE_LAYOUT)
+        position.refuse(say!("the layout is not valid ({detail})"), CORRECT_THE_LAYOUT)
     })?;
     let mut layout = match &description.based_on {
         None => Layout::default(),
         Some(base) => Layout::built_in(base).ok_or_else(|| {
-            let cause = format!("there is no built-in layout named {base}");
+            let cause = say!("there is no built-in layout named {base}");
             source.find(base).refuse(cause, CORRECT_THE_LAYOUT)
         })?,
     };
@@ -80,10 +81,8 @@ pub(super) fn parse(name: &str, text: &str) -> Result<Layout> {
     for (name, headings) in description.columns {
         let Some(column) = COLUMNS.iter().find(|column| column.name == name) else {
             let words = COLUMNS.iter().map(|column| column.name).collect::<Vec<_>>().join(", ");
-            let cause = format!("a statement has no column named {name}");
-            return Err(source
-                .find(&name)
-                .refuse(cause, &format!("replace it with one of {words}")));
+            let cause = say!("a statement has no column named {name}");
+            return Err(source.find(&name).refuse(cause, &say!("replace it with one of {words}")));
         };
         columns.insert(column.name, headings);
     }
@@ -127,7 +126,7 @@ fn check_one_meaning<'l>(
     let mut earlier = HashSet::new();
     for list in lists {
         if let Some(text) = list.iter().find(|text| earlier.contains(&key(text))) {
-            let cause = format!("the layout gives {text:?} two meanings");
+            let cause = say!("the layout gives {text:?} two meanings");
             return Err(source.find(text).refuse(cause, CORRECT_THE_LAYOUT));
         }
         earlier.extend(list.iter().map(|text| key(text)));

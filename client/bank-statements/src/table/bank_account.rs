@@ -1,6 +1,7 @@
 //! Finds the number of the bank account that a table belongs to.
 
 use anyhow::Result;
+use registry_presentation::say;
 use registry_tables::looks_rounded;
 
 use crate::statement::{Position, normalise};
@@ -15,7 +16,7 @@ pub(super) fn find<'t>(texts: impl Iterator<Item = (Position, &'t str)>) -> Resu
     match accounts.find(|(_, account)| *account != first) {
         None => Ok(Some(first)),
         Some((position, other)) => Err(position.refuse(
-            format!("the table has entries of different bank accounts, {first} and {other}"),
+            say!("the table has entries of different bank accounts, {first} and {other}"),
             "import only statements of the registry's settlement account at one bank",
         )),
     }

@@ -1,6 +1,7 @@
 //! Interprets the cells of one row of a table.
 
 use anyhow::{Error, Result};
+use registry_presentation::say;
 use registry_support::date::Day;
 use registry_tables::looks_rounded;
 use time::Date;
@@ -31,7 +32,7 @@ pub(super) fn check_references_are_intact(lines: &[Line<'_>]) -> Result<()> {
     }
     let (line, reference) = long[0];
     Err(line.at("bank_reference").refuse(
-        format!("a spreadsheet seems to have rounded the bank references, such as {reference}"),
+        say!("a spreadsheet seems to have rounded the bank references, such as {reference}"),
         "import the file as the bank exported it, without saving it in a spreadsheet",
     ))
 }
@@ -162,7 +163,7 @@ impl<'t> Line<'t> {
         // A small number in a cell with a date format has a date around 1900.
         let date = day.and_then(|day| Date::parse(&day, format).ok()).filter(|d| d.year() >= 2000);
         date.ok_or_else(|| {
-            self.at(column).refuse(format!("{:?} is not a valid date", excerpt(text)), remedy)
+            self.at(column).refuse(say!("{:?} is not a valid date", excerpt(text)), remedy)
         })
     }
 
@@ -220,8 +221,8 @@ impl<'t> Line<'t> {
         let words = words.iter().flat_map(|(word, also)| [Some(*word), chinese(also)]).flatten();
         let words = words.collect::<Vec<_>>().join(", ");
         self.at(column).refuse(
-            format!("the value {:?} is not recognised", excerpt(self.cell(column))),
-            &format!("replace it with one of {words}"),
+            say!("the value {:?} is not recognised", excerpt(self.cell(column))),
+            &say!("replace it with one of {words}"),
         )
     }
 }

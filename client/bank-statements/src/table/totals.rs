@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use registry_client::amount::format_fen;
+use registry_presentation::say;
 use registry_tables::{Margins, plain_amount};
 
 use super::labels::{self, LabelledValue};
@@ -115,10 +116,10 @@ fn is_count(label: Label) -> bool {
 fn mismatch(figure: &Figure<'_>, expected: i64) -> String {
     if is_count(figure.label) {
         let stated = figure.value;
-        return format!("the stated number of entries is {stated}, but the table has {expected}");
+        return say!("the stated number of entries is {stated}, but the table has {expected}");
     }
     let [stated, expected] = [figure.value.abs(), expected].map(format_fen);
-    format!("the stated total is {stated} yuan, but the entries add up to {expected} yuan")
+    say!("the stated total is {stated} yuan, but the entries add up to {expected} yuan")
 }
 
 /// Returns the figures of the titles and the summaries, by line.

@@ -122,8 +122,8 @@ fn size_depth_and_number_of_elements_are_bounded() {
 fn another_banks_statement_is_refused() {
     let statement = read(STATEMENT_08);
     statement.check_issuer(102).expect("its own bank");
-    let error = statement.check_issuer(105).expect_err("another bank");
-    assert_refusal(&error, &place_of(STATEMENT_08, "<Stmt>"), "issued by bank 102");
+    let error = || statement.check_issuer(105).expect_err("another bank");
+    assert_refusal(error, &place_of(STATEMENT_08, "<Stmt>"), "issued by bank 102");
 }
 
 #[test]

@@ -41,9 +41,9 @@ fn statements_may_come_in_any_order_overlap_and_skip_quiet_days() {
 
 #[test]
 fn a_missing_statement_is_a_gap() {
-    let error = gaps(&sorted(&[FRIDAY, MONDAY])).remove(0).into_error();
+    let error = || gaps(&sorted(&[FRIDAY, MONDAY])).remove(0).into_error();
     assert_refusal(
-        &error,
+        error,
         "f",
         "opens with 135.00 yuan, but the previous statement closes with 115",
     );

@@ -9,17 +9,6 @@ fn read_in(layout: &str, content: &str) -> Result<Vec<Statement>> {
     crate::file::parse_in_layout(path, bytes, Some(&layout), notes, Reporter::SILENT)
 }
 
-/// Returns the notes about a file. The notes about the whole file must be translated.
-fn notes(content: &str) -> Vec<String> {
-    let mut notes = Vec::new();
-    crate::file::parse(Path::new("f"), content.as_bytes(), &mut notes, Reporter::SILENT)
-        .expect(content);
-    for note in notes.iter().filter(|note| !note.starts_with("f: ")) {
-        assert_ne!(Language::Zh.say(note), note.as_str());
-    }
-    notes
-}
-
 #[test]
 fn each_built_in_layout_is_chosen_by_its_headings() {
     let derived = "AUTO-20240305-C80.00-B1080.00";
@@ -99,8 +88,8 @@ fn a_file_that_the_standard_layout_reads_keeps_its_references() {
     let content = "日期,流水号,核心唯一流水号,收入,账户余额\n2024-03-05,OLD,NEW,80,80\n";
     assert_eq!(planned(&[read(content)]), ["OLD 80.00 SUSPENSE NO_ACCOUNT"]);
     // A total must not make the import switch to the other column.
-    let error = try_read(format!("{content}合计,,,80,\n")).expect_err("two references");
-    assert_refusal(&error, "line 1 of f", "two columns have the same meaning");
+    let error = || try_read(format!("{content}合计,,,80,\n")).expect_err("two references");
+    assert_refusal(error, "line 1 of f", "two columns have the same meaning");
 }
 
 #[test]
@@ -130,11 +119,11 @@ fn a_faulty_layout_is_refused_with_its_line_and_column() {
         ("[words]\ncredit = [\"1\"]\ndebit = [\"1\"]", "line 3, column 10", "two meanings"),
     ];
     for (layout, place, cause) in cases {
-        let error = Layout::parse("l", layout).expect_err(layout);
-        assert_refusal(&error, &format!("{place} of l"), cause);
+        let error = || Layout::parse("l", layout).expect_err(layout);
+        assert_refusal(error, &format!("{place} of l"), cause);
     }
-    let error = Layout::load(Path::new("no-such-layout")).expect_err("no layout");
-    assert_refusal(&error, "no-such-layout", "no layout with this name");
+    let error = || Layout::load(Path::new("no-such-layout")).expect_err("no layout");
+    assert_refusal(error, "no-such-layout", "no layout with this name");
 }
 
 #[test]
@@ -149,9 +138,9 @@ fn a_layout_file_is_read_as_notepad_saves_it() {
         assert_eq!(Layout::load(&path).expect("a layout").dialect().headings, expected);
     }
     std::fs::write(&path, vec![b' '; 65 << 10]).expect("a file");
-    let error = Layout::load(&path).expect_err("too large");
+    let error = || Layout::load(&path).expect_err("too large");
+    assert_refusal(error, &path.display().to_string(), "at most 64 KiB");
     std::fs::remove_file(&path).expect("the file");
-    assert_refusal(&error, &path.display().to_string(), "at most 64 KiB");
 }
 
 #[test]

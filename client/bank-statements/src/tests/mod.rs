@@ -14,7 +14,7 @@ use std::path::Path;
 
 use anyhow::{Error, Result};
 use registry_client::amount::format_fen;
-use registry_presentation::language::Language;
+use registry_presentation::language::{Language, reading};
 use registry_support::errors::{Advice, Place};
 use registry_support::reporter::Reporter;
 
@@ -31,6 +31,21 @@ fn try_read(content: impl AsRef<[u8]>) -> Result<Vec<Statement>> {
 
 fn read(content: impl AsRef<[u8]>) -> Statement {
     try_read(content).expect("a valid statement").remove(0)
+}
+
+/// Returns the notes about a file. The notes about the whole file must be translated.
+fn notes(content: &str) -> Vec<String> {
+    let parse = || {
+        let mut notes = Vec::new();
+        super::file::parse(Path::new("f"), content.as_bytes(), &mut notes, Reporter::SILENT)
+            .expect(content);
+        notes
+    };
+    let notes = parse();
+    for (note, chinese) in notes.iter().zip(reading(Language::Zh, parse)) {
+        assert!(note.starts_with("f: ") || *note != chinese, "{note}");
+    }
+    notes
 }
 
 /// Replaces the first occurrence of a text that must be there.
@@ -65,17 +80,17 @@ fn balances(statement: &Statement) -> String {
 
 /// Checks a refusal's place and cause, and that cause and remedy are translated.
 #[track_caller]
-fn assert_refusal(error: &Error, place: &str, cause: &str) {
+fn assert_refusal(refuse: impl Fn() -> Error, place: &str, cause: &str) {
+    let (error, chinese) = (refuse(), reading(Language::Zh, refuse));
     let found = error.root_cause().to_string();
     assert!(found.contains(cause), "{found}");
     assert_eq!(error.downcast_ref::<Place>().expect("a place").0, place, "{found}");
-    let remedy = &error.downcast_ref::<Advice>().expect("a remedy").0;
-    for text in [&found, remedy] {
-        assert_ne!(Language::Zh.say(text), text.as_str());
-    }
+    let remedy = |error: &Error| error.downcast_ref::<Advice>().expect("a remedy").0.clone();
+    assert_ne!(Language::Zh.say(&chinese.root_cause().to_string()), found);
+    assert_ne!(Language::Zh.say(&remedy(&chinese)), remedy(&error));
 }
 
 #[track_caller]
 fn assert_refused(content: impl AsRef<[u8]>, place: &str, cause: &str) {
-    assert_refusal(&try_read(content).expect_err("a refusal"), place, cause);
+    assert_refusal(|| try_read(content.as_ref()).expect_err("a refusal"), place, cause);
 }

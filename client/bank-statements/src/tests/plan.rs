@@ -1,3 +1,5 @@
+use registry_presentation::language::{Reader, read_by};
+
 use super::*;
 use crate::outcome::{Outcome, ReviewReason};
 use crate::plan::decide;
@@ -24,8 +26,8 @@ fn two_different_credits_with_one_reference_are_refused() {
         (vec![table(first), table("2021-12-17,A,1,,\n")], "line 2 of f"),
     ];
     for (statements, place) in cases {
-        let error = decide(&statements, &[], Reporter::SILENT).expect_err("a conflict");
-        assert_refusal(&error, place, "also used by another credit (line 2 of f)");
+        let error = || decide(&statements, &[], Reporter::SILENT).expect_err("a conflict");
+        assert_refusal(error, place, "also used by another credit (line 2 of f)");
         let skipped =
             decide(&statements, &["a".to_owned()], Reporter::SILENT).expect("no conflict");
         assert!(skipped.iter().all(|item| item.outcome == Outcome::Skipped));
@@ -65,15 +67,17 @@ fn a_credit_that_a_reversal_may_cancel_is_withheld() {
 }
 
 #[test]
-fn explanations_with_arguments_are_translated() {
+fn explanations_with_arguments_are_translated_only_for_people() {
     let reasons = [
         ReviewReason::UnconfirmedWithdrawal { withdrawal: 7 },
         ReviewReason::BookedDifferently { event: 7 },
-        ReviewReason::BookedUnderOtherReference { reference: "7".to_owned() },
+        ReviewReason::BookedUnderOtherReference { reference: "7: A; B".to_owned() },
     ];
     for reason in reasons {
-        let (_, text) = Outcome::Review(reason).reason().expect("an explanation");
-        let chinese = Language::Zh.say(&text);
+        let outcome = Outcome::Review(reason);
+        let explain = || outcome.reason().expect("an explanation").1;
+        assert_eq!(read_by(Reader::Spreadsheet(Language::Zh), explain), explain());
+        let chinese = reading(Language::Zh, explain);
         assert!(chinese.contains('7') && !chinese.contains(" the "), "{chinese}");
     }
 }

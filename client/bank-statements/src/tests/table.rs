@@ -118,11 +118,12 @@ fn ambiguous_cells_are_refused_with_line_and_column() {
         (ENGLISH, "direction", "side", "line 2, column amount_yuan", "credit or a debit"),
     ];
     for (sample, from, to, place, cause) in cases {
-        let error = try_read(edited(sample, from, to)).expect_err(to);
+        let refuse = || try_read(edited(sample, from, to)).expect_err(to);
+        let error = refuse();
         assert_eq!(error.downcast_ref::<Place>().expect(to).0, format!("{place} of f"), "{to}");
         assert!(format!("{error:#}").contains(cause), "{error:#}");
         if !error.is::<registry_tables::Fault>() {
-            assert_refusal(&error, &format!("{place} of f"), cause);
+            assert_refusal(refuse, &format!("{place} of f"), cause);
         }
     }
 }

@@ -54,11 +54,8 @@ fn an_entry_that_mentions_a_total_stays_an_entry() {
 
 #[test]
 fn an_unreadable_total_is_noted() {
-    let (content, mut notes) = (table("合计,,约1200,,\n"), Vec::new());
-    crate::file::parse(Path::new("f"), content.as_bytes(), &mut notes, Reporter::SILENT)
-        .expect("a statement");
-    let note = notes.iter().find(|note| note.contains("totals in line 5")).expect("a note");
-    assert_ne!(Language::Zh.say(note), note.as_str());
+    let notes = notes(&table("合计,,约1200,,\n"));
+    assert!(notes.iter().any(|note| note.starts_with("the totals in line 5")), "{notes:?}");
 }
 
 #[test]

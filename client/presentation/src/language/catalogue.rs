@@ -12,16 +12,15 @@ use super::template::{ENDS, Template};
 use super::{Language, messages, system};
 
 /// The Chinese catalogues of sentences. There is one each for help, the commands, the libraries,
-/// the nodes, the readers of bank statements and the exceptions report.
+/// the nodes and the exceptions report.
 ///
 /// The last two catalogues are edited by hand. One has the sentences that only nodes of older
 /// releases send, and the other has the sentences that are composed from single words.
-pub const SENTENCES: [(&str, &str); 8] = [
+pub const SENTENCES: [(&str, &str); 7] = [
     ("help.po", include_str!("../../zh/help.po")),
     (COMMANDS, include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
-    ("bank-import.po", include_str!("../../zh/bank-import.po")),
     ("exceptions.po", include_str!("../../zh/exceptions.po")),
     (OLDER_NODES, include_str!("../../zh/older-nodes.po")),
     ("composed.po", include_str!("../../zh/composed.po")),

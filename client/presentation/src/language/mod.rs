@@ -234,6 +234,19 @@ mod tests {
     }
 
     #[test]
+    fn a_path_with_a_separator_stays_as_typed() {
+        let cases = [
+            ("cannot read a: b.csv", "无法读取 a: b.csv"),
+            ("line 2 of a: b.csv", "a: b.csv 第 2 行"),
+            ("line 2, column credit of a: b; c.csv", "a: b; c.csv 第 2 行第 credit 列"),
+            ("line 2, column credit of a.csv: 1.5", "a.csv 第 2 行第 credit 列: 1.5"),
+        ];
+        for (english, chinese) in cases {
+            assert_eq!(Language::Zh.say(english), chinese);
+        }
+    }
+
+    #[test]
     fn a_locale_says_its_language_first() {
         for zh in ["zh_CN.UTF-8", "zh", "zh-Hans-CN", "ZH_tw"] {
             assert_eq!(Language::of_locale(zh), Language::Zh, "{zh}");

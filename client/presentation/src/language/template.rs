@@ -1,5 +1,7 @@
 //! Matches a formatted text against its `format!` template, to recover the arguments.
 
+use std::path::Path;
+
 /// The maximum length of a text to match, in bytes. No real sentence is longer.
 const LONGEST: usize = 16 << 10;
 
@@ -121,9 +123,14 @@ impl Template {
         is_known: impl Fn(&str) -> bool,
     ) -> bool {
         // The text matched to a placeholder may contain "; " or ": " only if that text is itself
-        // translated. Otherwise the template has wrongly matched across two sentences.
+        // translated, or is a path. Otherwise the template has wrongly matched across two sentences.
         let ends = |value: &str| ENDS.iter().any(|end| value.contains(end));
-        if arguments.iter().any(|(name, value)| ends(value) && !zh.translates(name)) {
+        let last = self.0.last().and_then(Part::name);
+        let is_whole = |name: &str, value: &str| {
+            let is_final_file = name == "file" && last == Some(name);
+            zh.translates(name) || (is_final_file && is_one_path(value) && !is_known(value))
+        };
+        if arguments.iter().any(|(name, value)| ends(value) && !is_whole(name, value)) {
             return false;
         }
         if self.own_bytes().max(zh.own_bytes()) > WEAK || self.has_sure_beginning(arguments) {
@@ -187,6 +194,14 @@ impl Part {
             Self::Argument(argument) => Some(&argument.name),
         }
     }
+}
+
+/// Returns whether the separators in a text belong to a path, as in `bank: june.csv`. In that case,
+/// only the last part has an extension.
+fn is_one_path(text: &str) -> bool {
+    let has_extension = |part: &str| Path::new(part).extension().is_some();
+    let mut parts = text.rsplit(ENDS[0]).flat_map(|part| part.rsplit(ENDS[1]));
+    parts.next().is_some_and(has_extension) && !parts.any(has_extension)
 }
 
 fn is_word(text: &str) -> bool {

@@ -29,6 +29,7 @@ const COMMAND_LINE: &[&str] = &[
     "client/market-commands/src",
     "client/operator-commands/src",
     "client/console/src",
+    "client/bank-statements/src",
 ];
 /// The sources of each catalogue of sentences.
 const SOURCES: [(&str, &[&str]); 3] = [
@@ -43,7 +44,6 @@ const SOURCES: [(&str, &[&str]); 3] = [
             "client/proof/src",
             "client/tables/src",
             "client/support/src",
-            "client/bank-statements/src",
             "client/drill/src",
             "client/offsite/src",
         ],
@@ -124,19 +124,12 @@ fn told() -> Vec<(&'static str, Found)> {
         }
         told.push((name, found));
     }
-    // Two subjects have their own files. The commands' texts stay together, because they are the
-    // only templates that are not matched.
-    let subjects = [
-        ("bank-import.po", ["bank import", "bank-statements"].as_slice()),
-        ("exceptions.po", &["exceptions"]),
-    ];
-    for (name, places) in subjects {
-        let is_about =
-            |_: &String, source: &mut String| places.iter().any(|it| source.contains(it));
-        let others = told.iter_mut().filter(|(file, _)| *file != COMMANDS);
-        let found = others.flat_map(|(_, found)| found.extract_if(.., is_about)).collect();
-        told.push((name, found));
-    }
+    // The exceptions report has its own file. The commands' texts stay together, because they are
+    // the only templates that are not matched.
+    let is_about = |_: &String, source: &mut String| source.contains("exceptions");
+    let others = told.iter_mut().filter(|(file, _)| *file != COMMANDS);
+    let found = others.flat_map(|(_, found)| found.extract_if(.., is_about)).collect();
+    told.push(("exceptions.po", found));
     told
 }
 
@@ -219,6 +212,32 @@ fn a_command_formats_its_sentences_with_the_translating_macros() {
     }
     found.retain(|text, _| Template::parse(text).is_some_and(|it| !it.arguments().is_empty()));
     assert_eq!(found, Found::new(), "use say! or sentence!");
+}
+
+/// A generated catalogue has exactly the texts of its sources, so the sources decide what is matched.
+#[test]
+fn no_crate_that_can_translate_has_its_templates_matched() {
+    let can_translate = |sources: &Path| {
+        let manifest = std::fs::read_to_string(sources.with_file_name("Cargo.toml"));
+        let manifest = manifest.unwrap_or_default();
+        let mut lines = manifest.lines().take_while(|line| *line != "[dev-dependencies]");
+        lines.any(|line| line.starts_with("registry-presentation"))
+    };
+    for (name, folders) in SOURCES {
+        for folder in folders {
+            assert_eq!(can_translate(&root().join(folder)), name == COMMANDS, "{folder} in {name}");
+        }
+    }
+}
+
+#[test]
+fn no_template_of_a_command_is_added_to_the_composed_sentences() {
+    let [commands, composed] = [COMMANDS, "composed.po"].map(|wanted| {
+        let (_, file) = SENTENCES.into_iter().find(|(name, _)| *name == wanted).expect(wanted);
+        let texts = catalogue::entries(file).into_iter().map(|(english, _)| english);
+        texts.filter(|text| text.contains('{')).collect::<BTreeSet<_>>()
+    });
+    assert_eq!(&commands & &composed, BTreeSet::new());
 }
 
 /// An argument with one of these names is a sentence from a library or a node.
