@@ -91,10 +91,13 @@ impl Model {
                 let mut all = self.surrenders().iter();
                 match all
                     .find(|it| (it.number, it.account) == (*number, *account))
-                    .map(|it| it.state)
+                    .map(|it| (it.state, it.quantity.0))
                 {
                     None => refuse(Reason::UnknownSurrender, "surrender_id"),
-                    Some(SurrenderState::Approved) => Ok(()),
+                    Some((_, 0)) if self.has_sixteenth_rules() => {
+                        refuse(Reason::NotSurrendered, "surrender_id")
+                    }
+                    Some((SurrenderState::Approved, _)) => Ok(()),
                     Some(_) if self.plants(Planted::ApplicationCertified) => Ok(()),
                     Some(_) => refuse(Reason::NotSurrendered, "surrender_id"),
                 }

@@ -328,8 +328,11 @@ pub(super) fn compare_surrenders(model: &Model, ledger: &Ledger) -> Result<(), D
 
 fn compare_standing(model: &Model, ledger: &Ledger, line: &Obligation) -> Result<(), Difference> {
     let wanted = (line.account, line.year, SurrenderState::Approved);
-    let approved =
-        || model.surrenders().iter().filter(|it| (it.account, it.year, it.state) == wanted);
+    let least = i64::from(model.has_sixteenth_rules());
+    let approved = || {
+        let all = model.surrenders().iter();
+        all.filter(|it| (it.account, it.year, it.state) == wanted && it.quantity.0 >= least)
+    };
     let mut by_instrument = BTreeMap::<InstrumentCode, Quantity>::new();
     for entry in approved() {
         by_instrument.entry(entry.instrument).or_default().0 += entry.quantity.0;

@@ -1,8 +1,8 @@
 //! Undertakings to pledge, as a list of those that are open.
 
 use registry_ledger::{
-    AccountId, Command, FreePosition, InstrumentCode, Ledger, LedgerTime, PledgeCommand,
-    PledgeOffer, PledgeTerms, Price, Reason, UndertakingTerms,
+    AccountId, AllocationKind, Command, FreePosition, InstrumentCode, Ledger, LedgerTime,
+    PledgeCommand, PledgeOffer, PledgeTerms, Price, Reason, UndertakingTerms,
 };
 
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, day_number};
@@ -22,6 +22,8 @@ pub(super) struct Undertaking {
     pub(super) attempt_at: Option<LedgerTime>,
     /// The failed attempts since the last allocation.
     failures: u32,
+    /// The number of allocations that preceded the undertaking, or 0 before version 16 of the rules.
+    preceding: u64,
 }
 
 impl Undertaking {
@@ -54,7 +56,16 @@ impl Model {
         }
         let attempt_at = self.plants(Planted::UndertakingDueImmediately).then_some(self.now);
         let terms = terms.clone();
-        self.undertakings.push(Undertaking { id: 0, account, terms, attempt_at, failures: 0 });
+        let preceding =
+            if self.has_sixteenth_rules() { self.compliance.allocations.len() as u64 } else { 0 };
+        self.undertakings.push(Undertaking {
+            id: 0,
+            account,
+            terms,
+            attempt_at,
+            failures: 0,
+            preceding,
+        });
         recorded()
     }
 
@@ -102,6 +113,20 @@ impl Model {
                 (it.attempt_at, it.failures) = (Some(self.now), 0);
             }
         }
+    }
+
+    /// Stops the attempts of every undertaking that no lasting allocation has followed.
+    pub(super) fn stop_unfounded_attempts(&mut self) {
+        let mut all = std::mem::take(&mut self.undertakings);
+        for it in &mut all {
+            let is_allocated = self.lasting_allocations().any(|entry| {
+                (entry.account, entry.instrument) == (it.account, it.terms.instrument)
+                    && entry.kind != AllocationKind::Recall
+                    && entry.number > it.preceding
+            });
+            it.attempt_at = it.attempt_at.filter(|_| is_allocated);
+        }
+        self.undertakings = all;
     }
 
     pub(super) fn next_undertaking_due(&self) -> Option<LedgerTime> {

@@ -45,6 +45,9 @@ fn for_message(id: &str) -> Option<&'static str> {
         "compliance.allocation_being_recalled" => {
             "use `compliance pending-recall --quantity 0`, then approve the reversal again"
         }
+        "compliance.reversal_short" => {
+            "have the allowances returned to the registered position, then approve the reversal again"
+        }
         "controls.event_already_reversed" => {
             "do not book anything; the checker declines this proposal with `control decline`"
         }
@@ -52,9 +55,9 @@ fn for_message(id: &str) -> Option<&'static str> {
         "pre_trade.allowances_short" | "pre_trade.money_short" => {
             "refuse the order; `pre-trade show` has the amount that can be reserved"
         }
-        "pre_trade.unknown_order" | "pre_trade.reserved_for_named_orders" => {
-            "see the reserved orders: `pre-trade orders`"
-        }
+        "pre_trade.unknown_order"
+        | "pre_trade.order_at_other_bank"
+        | "pre_trade.reserved_for_named_orders" => "see the reserved orders: `pre-trade orders`",
         _ => return None,
     })
 }
@@ -527,8 +530,8 @@ fn reused(asked: &AdviceContext) -> &'static str {
         }
         _ if asked.may(&["exchange"]) => {
             "an earlier request used this request id, and the error message gives its outcome. \
-             First see whether your operation was already applied (`day show`, `day trades`). \
-             Only if it was not, send it under a new id"
+             First see whether your operation was already applied (`query request`, `day show`, \
+             `day trades`). Only if it was not, send it under a new id"
         }
         _ if asked.may(&["platform"]) => {
             "an earlier request used this request id, and the error message gives its outcome. \
@@ -621,6 +624,7 @@ mod tests {
             ("REQUEST_ID_REUSED", Task::Submit, "exchange", "--chunk-trades", "--request-id"),
             ("REQUEST_ID_REUSED", Task::Write, "registry", "`events list`", "leave"),
             ("REQUEST_ID_REUSED", Task::SettleTrade, "exchange", "`day trades`", "events list"),
+            ("REQUEST_ID_REUSED", Task::Write, "exchange", "`query request`", "events list"),
         ];
         for (reason, task, role, has, has_not) in cases {
             let hint = hint(reason, task, role);

@@ -124,18 +124,29 @@ impl Model {
     fn take_back_allocation(&mut self, number: u64) -> Result<(), Refused> {
         let Allocation { account, instrument, quantity, .. } =
             self.compliance.allocations[number as usize - 1];
+        self.refuse_recalled(account, instrument, |it| it.number > number)?;
+        self.take_back_allowances(account, instrument, quantity)?;
+        self.add_negative_entry(number);
+        self.stop_unfounded_attempts();
+        Ok(())
+    }
+
+    fn refuse_recalled(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        follows: impl Fn(&Allocation) -> bool,
+    ) -> Result<(), Refused> {
         let recall = (account, instrument, AllocationKind::Recall);
         if self
             .lasting_allocations()
-            .any(|it| it.number > number && (it.account, it.instrument, it.kind) == recall)
+            .any(|it| follows(it) && (it.account, it.instrument, it.kind) == recall)
         {
             return refuse(Reason::NotReversible, "event");
         }
         if self.controls.recalls.get(&(account, instrument)).is_some_and(|owed| owed.0 > 0) {
             return refuse(Reason::RecallPending, "event");
         }
-        self.take_back_allowances(account, instrument, quantity)?;
-        self.add_negative_entry(number);
         Ok(())
     }
 
@@ -188,6 +199,10 @@ impl Model {
         self.check_surrender_is_reversible(records.number, Quantity(withheld.0 - surplus))?;
         if let Some(number) = true_up {
             self.take_back_allocation(number)?;
+        } else {
+            let Surrender { account, instrument, applied_at, .. } =
+                self.surrenders()[records.number as usize - 1];
+            self.refuse_recalled(account, instrument, |it| it.decided_at >= applied_at)?;
         }
         self.compliance.surrenders[records.number as usize - 1].quantity = Quantity(0);
         Ok(())

@@ -40,6 +40,15 @@ impl Auditor {
         // The sum cannot fall by more than the firm has given back.
         let sum = self.compliance.pre_allocated.entry(holding).or_default();
         *sum = recounted.max(*sum + i128::from(change.min(0)));
+
+        // Without the earliest rows, an unknown allocation may keep an undertaking due.
+        if self.lists.allocation(1).is_some() {
+            let newest = self
+                .allocations_in_force(restored)
+                .filter(|row| row.kind() != AllocationKind::Recall)
+                .fold(0, |newest, row| row.allocation_id.max(newest));
+            self.review_undertakings(holding, newest);
+        }
         Ok(())
     }
 
@@ -53,15 +62,44 @@ impl Auditor {
                     && (row.kind() == AllocationKind::Recall) == is_recall
             });
         same(format!("whether allocation {number} matches the reversal"), true, fits)?;
+        if is_recall {
+            return Ok(());
+        }
+        let what = format!("whether a recall followed allocation {number}");
+        self.check_not_recalled(restored, what, |row| row.allocation_id > number)
+    }
+
+    /// Checks the recalls that block the reversal of an entrusted surrender without a true-up.
+    pub(crate) fn check_entrusted_reversible(
+        &self,
+        mut restored: Restoration,
+        number: u64,
+        firm: u64,
+    ) -> CheckResult {
+        if !matches!(restored.record, Record::EntrustedSurrender { true_up_for: None }) {
+            return Ok(());
+        }
+        restored.account = firm;
+        let made_at_ms = self.lists.surrender(number).map(|row| row.decided_at_ms);
+        let what = format!("whether a recall followed surrender {number}");
+        self.check_not_recalled(restored, what, |row| {
+            made_at_ms.is_some_and(|at_ms| row.decided_at_ms >= at_ms)
+        })
+    }
+
+    fn check_not_recalled(
+        &self,
+        restored: Restoration,
+        what: String,
+        follows: impl Fn(&Allocation) -> bool,
+    ) -> CheckResult {
         let account = restored.account;
-        let is_owed =
-            !is_recall && self.compliance.pending_recall((account, restored.instrument)) > 0;
+        let is_owed = self.compliance.pending_recall((account, restored.instrument)) > 0;
         same(format!("whether account {account} has a pending recall"), false, is_owed)?;
-        let is_blocked = !is_recall
-            && self
-                .allocations_in_force(restored)
-                .any(|row| row.allocation_id > number && row.kind() == AllocationKind::Recall);
-        same(format!("whether a recall followed allocation {number}"), false, is_blocked)
+        let is_blocked = self
+            .allocations_in_force(restored)
+            .any(|row| row.kind() == AllocationKind::Recall && follows(row));
+        same(what, false, is_blocked)
     }
 
     /// Returns the firm's allocations and recalls of the instrument that are not reversed.

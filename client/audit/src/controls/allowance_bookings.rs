@@ -23,9 +23,11 @@ pub(crate) struct AllowanceBookings {
     by_event: BTreeMap<u64, AllowanceBooking>,
     /// The numbers of the reversed allocations and recalls, and of their negative entries.
     pub(crate) void_allocations: BTreeSet<u64>,
+    /// For each open undertaking made since version 16, the number of allocations before it.
+    pub(crate) before_undertakings: BTreeMap<u64, u64>,
 }
 
-kept!(AllowanceBookings: known_from, by_event, void_allocations);
+kept!(AllowanceBookings: known_from, by_event, void_allocations, before_undertakings);
 
 #[derive(Clone, Debug)]
 struct AllowanceBooking {
@@ -194,6 +196,7 @@ impl Auditor {
                 self.reverse_allocation(restored, (reversed, allocation), pending_recall)
             }
             EventKind::SurrenderReversed { surrender, account, year, is_pending, .. } => {
+                self.check_entrusted_reversible(restored, surrender, account)?;
                 self.compliance.reverse_surrender(restored, surrender, (account, year), is_pending)
             }
             EventKind::LockRestored { parties, left } => {

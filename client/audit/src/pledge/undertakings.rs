@@ -3,10 +3,11 @@
 
 use super::{DAY_MS, holds};
 use crate::auditor::Auditor;
+use crate::cluster::COMPLETE_REVERSALS;
 use crate::controls::actors::{by_firm, by_role};
 use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, between, same};
-use crate::journal::code::{AllocationKind, FreePart, HolderKind, beijing_days};
+use crate::journal::code::{AllocationKind, FreePart, HolderKind, Instrument, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
 use crate::journal::terms::{PledgeParties, PledgeTerms, UndertakingTerms};
@@ -79,6 +80,10 @@ impl Auditor {
                 self.check_undertaking(event, account, terms)?;
                 let open = Undertaking { terms: terms.clone(), is_allocated: false };
                 self.pledges.undertakings.insert((account, event.number), open);
+                if self.cluster.rules_version() >= COMPLETE_REVERSALS {
+                    let count = self.compliance.allocation_count();
+                    self.controls.allowances.before_undertakings.insert(event.number, count);
+                }
             }
             EventKind::UndertakingPostponed { undertaking, account, .. } => {
                 self.pledges.undertaking(account, undertaking)?.check_due(event)?;
@@ -98,6 +103,18 @@ impl Auditor {
             _ => {}
         }
         Ok(Vec::new())
+    }
+
+    /// After a reversal, an undertaking stays due only if it precedes the `newest` allocation that
+    /// remains of its vintage. `newest` is 0 if no allocation remains.
+    pub(crate) fn review_undertakings(&mut self, (firm, vintage): (u64, Instrument), newest: u64) {
+        let counts = &self.controls.allowances.before_undertakings;
+        for ((_, number), open) in self.pledges.undertakings.range_mut((firm, 0)..=(firm, u64::MAX))
+        {
+            if open.terms.instrument == vintage {
+                open.is_allocated &= newest > counts.get(number).copied().unwrap_or(0);
+            }
+        }
     }
 
     fn check_undertaking(
@@ -135,6 +152,7 @@ impl Auditor {
         let open = self.pledges.undertaking(account, number)?.clone();
         same(format!("bank of undertaking {number}"), open.terms.bank, bank)?;
         self.pledges.undertakings.remove(&(account, number));
+        self.controls.allowances.before_undertakings.remove(&number);
         Ok(open)
     }
 

@@ -7,7 +7,7 @@ use std::fmt::Debug;
 use registry_proto::registry::{Surrender, SurrenderState};
 
 use crate::auditor::Auditor;
-use crate::cluster::FINANCIAL_CONTROLS;
+use crate::cluster::{COMPLETE_REVERSALS, FINANCIAL_CONTROLS};
 use crate::compliance::in_force;
 use crate::finding::{CheckResult, Violation, same};
 use crate::journal::code::{Instrument, PledgeState, beijing_days};
@@ -163,7 +163,7 @@ impl Auditor {
         same("whether the obligation is met", true, total >= verified.into())?;
         let Some(rows) = self.approved_surrenders(account, year) else { return Ok(()) };
         let mut by_instrument = BTreeMap::new();
-        for row in rows {
+        for row in rows.iter().filter(|row| self.is_certifiable(row.quantity_tco2e)) {
             *by_instrument.entry(row.instrument.clone()).or_default() +=
                 i128::from(row.quantity_tco2e);
         }
@@ -176,6 +176,11 @@ impl Auditor {
                 in_time.into(),
             )
         })
+    }
+
+    /// Since version 16 of the rules, no certificate states a surrender of 0 t.
+    fn is_certifiable(&self, tonnes: i64) -> bool {
+        tonnes > 0 || self.cluster.rules_version() < COMPLETE_REVERSALS
     }
 
     /// Returns a firm's approved surrenders for a year, or `None` if books saved by an older release
@@ -248,6 +253,7 @@ impl Auditor {
             true,
             self.compliance.has_surrender(surrender),
         )?;
+        same("whether the certified surrender has a quantity", true, self.is_certifiable(tonnes))?;
         let Some(row) = self.lists.surrender(surrender) else { return Ok(()) };
         equal(
             "surrender stated in the proof certificate",

@@ -7,7 +7,7 @@ mod declarations;
 mod files;
 mod insurers;
 mod steps;
-mod undertakings;
+pub(super) mod undertakings;
 
 use prost::Message as _;
 use registry_proto::registry as wire;

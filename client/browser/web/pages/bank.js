@@ -71,9 +71,11 @@ function Withdrawals() {
   const show = (of) => {
     /** @type {Row[]} */
     const rows = of.rows;
-    const numbers = rows.filter((row) => row.account_frozen).map((row) => row.withdrawal_id).join(', ');
+    const [frozen, reopened] = ['account_frozen', 'reopened']
+      .map((mark) => rows.filter((row) => row[mark]).map((row) => row.withdrawal_id).join(', '));
     return html`
-      ${numbers && html`<p class="attention">${t('Do not pay these withdrawals, because a court has frozen the account:')} ${numbers}</p>`}
+      ${frozen && html`<p class="attention">${t('Do not pay these withdrawals, because a court has frozen the account:')} ${frozen}</p>`}
+      ${reopened && html`<p class="attention">${t('These withdrawals were reopened by a reversal. Before you pay, check whether you have already paid them:')} ${reopened}</p>`}
       <${Table} title=${t('Withdrawals')} columns=${columns} rows=${rows} empty=${t('Nothing is pending')} />`;
   };
   return html`<${Section} name="withdrawals" title=${t('Withdrawals')} got=${useList('withdrawals', 'withdrawals', {})}

@@ -401,12 +401,22 @@ impl Withdrawals {
         let reply = global.reads()?.list_withdrawals(request).await?;
         let next = reply.next_after_withdrawal_id;
         let frozen = &reply.frozen_withdrawal_ids;
+        let reopened = &reply.reopened_withdrawal_ids;
         let mut page = Page::default()
             .list("withdrawals", &reply.withdrawals, |withdrawal| {
                 let is_frozen = frozen.contains(&withdrawal.withdrawal_id);
-                view::withdrawal(withdrawal).with("account_frozen", is_frozen)
+                view::withdrawal(withdrawal)
+                    .with("account_frozen", is_frozen)
+                    .with("reopened", reopened.contains(&withdrawal.withdrawal_id))
             })
             .one(Record::default().with("next_after_withdrawal_id", next));
+        if !reopened.is_empty() {
+            page = page.with_warning(
+                "A reopened withdrawal is not a new request. The bank must check whether it has \
+                 already paid, and must not pay twice."
+                    .to_owned(),
+            );
+        }
         if !frozen.is_empty() {
             page = page.with_notice(
                 "Do not pay a withdrawal from a frozen account. If it is already paid, confirm it \

@@ -11,6 +11,7 @@ use registry_client::proto::{
     MaxSecuredAmount, PendingRecall, PersonRegistration, Reversal, ReversalKind, Sector,
     SecurityTaking, TopupShortening, TradeReversal,
 };
+use registry_client::{ClientError, ReadClient};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
@@ -157,22 +158,14 @@ pub struct Person {
 
 impl Reverse {
     pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
-        let request = ListEventsRequest {
-            after_event: self.event - 1,
-            page_size: 1,
-            consistency: global.consistency(),
-            ..Default::default()
-        };
-        let events = match global.reads()?.list_events(request).await {
+        let booking = match fetch_event(&global.reads()?, global, self.event).await {
             Err(error) if error.is_rejected_with("POSITION_AHEAD") => {
                 let advice = say!("the journal has no event {}; check the number", self.event);
                 return Err(anyhow::Error::from(error).context(Advice(advice)));
             }
-            reply => reply?.events,
+            reply => reply?,
         };
-        let Some(reversal) =
-            events.first().filter(|it| it.event == self.event).and_then(reversal_of)
-        else {
+        let Some(reversal) = booking.as_ref().and_then(reversal_of) else {
             let event = self.event;
             bail!(Usage(say!(
                 "event {event} is not a booking that can be reversed; find the booking with `events \
@@ -182,6 +175,21 @@ impl Reverse {
         let reversal = Reversal { document: self.decision.document.clone(), ..reversal };
         control::propose(global, Command::Reversal(reversal)).await
     }
+}
+
+/// Reads one event of the journal. Returns `None` if the response does not contain that event.
+pub(super) async fn fetch_event(
+    reads: &ReadClient,
+    global: &Global,
+    number: u64,
+) -> Result<Option<Event>, ClientError> {
+    let request = ListEventsRequest {
+        after_event: number.saturating_sub(1),
+        page_size: 1,
+        consistency: global.consistency(),
+        ..Default::default()
+    };
+    Ok(reads.list_events(request).await?.events.into_iter().find(|it| it.event == number))
 }
 
 /// Builds the reversal of a booking. The caller fills in `document`. Returns

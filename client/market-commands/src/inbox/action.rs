@@ -12,17 +12,21 @@ use crate::command::MarketCommand;
 static COMMANDS: LazyLock<clap::Command> =
     LazyLock::new(|| MarketCommand::augment_subcommands(clap::Command::new("registryctl")));
 
+/// The value of a flag that takes no argument, as the console's forms write it.
+const ON: &str = "on";
+
 /// A command, with the values of its flags as far as they are known.
 #[derive(Clone, Debug)]
 pub(super) struct Action {
     command: String,
     values: Vec<(&'static str, String)>,
+    switches: Vec<&'static str>,
 }
 
 impl Action {
     /// Takes the command as separate words, so that it is not mistaken for a text to translate.
     pub(super) fn new(words: &[&str]) -> Self {
-        Self { command: words.join(" "), values: Vec::new() }
+        Self { command: words.join(" "), values: Vec::new(), switches: Vec::new() }
     }
 
     pub(super) fn flag(mut self, flag: &'static str, value: impl ToString) -> Self {
@@ -30,8 +34,14 @@ impl Action {
         self
     }
 
+    pub(super) fn switch(mut self, flag: &'static str) -> Self {
+        self.switches.push(flag);
+        self
+    }
+
     pub(super) fn json(&self) -> Value {
         let values = self.values.iter().map(|(flag, value)| ((*flag).to_owned(), json!(value)));
+        let values = values.chain(self.switches.iter().map(|flag| ((*flag).to_owned(), json!(ON))));
         json!({ "command": self.command, "values": values.collect::<Map<_, _>>() })
     }
 
@@ -39,6 +49,7 @@ impl Action {
     pub(super) fn line(&self) -> String {
         let mut words = vec![COMMANDS.get_name().to_owned(), self.command.clone()];
         words.extend(self.values.iter().map(|(flag, value)| format!("--{flag} {}", word(value))));
+        words.extend(self.switches.iter().map(|flag| format!("--{flag}")));
         let definition =
             self.command.split(' ').try_fold(&*COMMANDS, |group, name| group.find_subcommand(name));
         let arguments = definition.into_iter().flat_map(clap::Command::get_arguments);

@@ -37,7 +37,7 @@ fn next_step(day: &Day, role: Role) -> Option<Item> {
         DayState::Cleared => (EXCHANGE, &["confirm"], "the exchange to confirm the clearing"),
         DayState::Disputed => (
             EXCHANGE,
-            &["compare", "amend", "manifest"],
+            &["compare", "amend", "submit", "manifest"],
             "the exchange to correct the disputed trades and send a new manifest",
         ),
         DayState::Confirmed => (
@@ -62,8 +62,15 @@ fn next_step(day: &Day, role: Role) -> Option<Item> {
     let is_my_turn = roles.contains(&role);
     let what = sentence!("settlement day {date} (trades so far: {trades}) is waiting for {step}");
     let verbs = if is_my_turn { verbs } else { &[] };
+    let action = |verb: &&str| {
+        let action = Action::new(&["day", verb]).flag("date", date);
+        match (day.state(), *verb) {
+            (DayState::Disputed, "submit") => action.switch("only-missing"),
+            _ => action,
+        }
+    };
     let item = Item::new(List::by_turn(is_my_turn), "day_step", what)
-        .with_actions(verbs.iter().map(|verb| Action::new(&["day", verb]).flag("date", date)));
+        .with_actions(verbs.iter().map(action));
     Some(match is_my_turn && day.state() == DayState::Suspended {
         true => item.unless_proposed(Step::Resumption(date.clone())),
         false => item,

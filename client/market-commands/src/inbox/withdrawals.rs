@@ -19,15 +19,18 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             consistency: reader.consistency,
         };
         let page = reader.reads.list_withdrawals(request).await?;
-        let frozen = page.frozen_withdrawal_ids;
-        let marked =
-            page.withdrawals.into_iter().map(|it| (frozen.contains(&it.withdrawal_id), it));
+        let (frozen, reopened) = (page.frozen_withdrawal_ids, page.reopened_withdrawal_ids);
+        let marked = page.withdrawals.into_iter().map(|it| {
+            (frozen.contains(&it.withdrawal_id), reopened.contains(&it.withdrawal_id), it)
+        });
         Ok((marked.collect::<Vec<_>>(), page.next_after_withdrawal_id, page.stamp))
     });
-    Ok(withdrawals.await?.findings(|(is_frozen, it)| [item(&it, is_frozen, reader.role)]))
+    Ok(withdrawals
+        .await?
+        .findings(|(is_frozen, is_reopened, it)| [item(&it, is_frozen, is_reopened, reader.role)]))
 }
 
-fn item(withdrawal: &Withdrawal, is_frozen: bool, role: Role) -> Item {
+fn item(withdrawal: &Withdrawal, is_frozen: bool, is_reopened: bool, role: Role) -> Item {
     let (id, yuan) = (withdrawal.withdrawal_id, grouped(&withdrawal.amount_yuan));
     let parties = (withdrawal.account_id, withdrawal.bank_id);
     if is_frozen {
@@ -48,7 +51,14 @@ fn item(withdrawal: &Withdrawal, is_frozen: bool, role: Role) -> Item {
     let action = |verb: &&str| {
         Action::new(&["cash", verb]).flag("bank", withdrawal.bank_id).flag("withdrawal", id)
     };
-    Item::of_firm_and_bank(List::by_turn(pays), "withdrawal", parties, move |firm, bank| {
+    let kind = if is_reopened { "reopened_withdrawal" } else { "withdrawal" };
+    Item::of_firm_and_bank(List::by_turn(pays), kind, parties, move |firm, bank| {
+        if is_reopened {
+            return sentence!(
+                "withdrawal {id} of {yuan} yuan by {firm} was reopened by a reversal, so {bank} \
+                 must first check whether it has already paid"
+            );
+        }
         sentence!("withdrawal {id} of {yuan} yuan by {firm} awaits payment by {bank}")
     })
     .with_actions(verbs.iter().map(action))

@@ -53,6 +53,8 @@ tables! {
         in instructed_controls: BTreeMap<(u32, BankId), ControlPayments>;
     /// A bank's net receipts from other banks, according to all instructions that were issued.
     InstructedInterbank(bank: BankId) in instructed_interbank: BTreeMap<BankId, Fen>;
+    /// The number of the event that reopened a withdrawal, while that withdrawal is open.
+    ReopenedWithdrawal(number: u64) in reopened_withdrawals: BTreeMap<u64, u64>;
 }
 
 impl Claimant for CashTables {

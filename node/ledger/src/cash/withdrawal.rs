@@ -250,6 +250,15 @@ impl Ledger {
     fn close_withdrawal(&mut self, withdrawal: &OpenWithdrawal, after: CashBalance) {
         self.set_cash(withdrawal.account, withdrawal.bank, after);
         self.remove(record::Withdrawal(withdrawal.number));
+        if self.is_withdrawal_reopened(withdrawal.number) {
+            self.remove(record::ReopenedWithdrawal(withdrawal.number));
+        }
+    }
+
+    /// Returns whether a withdrawal is open because its confirmation was reversed.
+    #[must_use]
+    pub fn is_withdrawal_reopened(&self, number: u64) -> bool {
+        self.cash.reopened_withdrawals.contains_key(&number)
     }
 
     pub(crate) fn is_withdrawal_closed(&self, number: u64) -> bool {
@@ -270,6 +279,7 @@ impl Ledger {
             record::Withdrawal(number),
             OpenWithdrawal { number, account, bank, amount, requested_at },
         );
+        self.put(record::ReopenedWithdrawal(number), self.next_event());
         self.record(
             CashEvent::WithdrawalReopened { withdrawal: number, account, bank },
             Vec::new(),

@@ -1,10 +1,7 @@
 //! Returns surrendered allowances to their holder when a correction of the verified emissions shows
 //! that too many were surrendered.
 
-use super::{
-    ComplianceEvent, QUANTITY, Surrender, SurrenderState, into_control_account, messages, minus,
-    more_of, negative, plus, record,
-};
+use super::{ComplianceEvent, QUANTITY, Surrender, SurrenderState, messages, minus, more_of, plus};
 use crate::holder::account::positive_quantity;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -46,15 +43,14 @@ impl Ledger {
             let message = messages::return_affects_punctuality(number);
             return Err(Rejection::new(Reason::DeadlineMissed, FIELD, message));
         }
-        let mut known = *self.known_instrument(instrument, FIELD)?;
-        known.held = plus(known.held, quantity)?;
+        // The total in circulation must not overflow.
+        plus(self.known_instrument(instrument, FIELD)?.held, quantity)?;
 
         let account = reduced.account;
-        self.put(record::Surrender(number), reduced);
-        self.change_instrument(instrument, |totals| *totals = known);
+        self.reduce_surrender(reduced, quantity);
         let postings = vec![
             more_of(holder, instrument, Position::Registered, quantity),
-            into_control_account(instrument, GoodsControl::Surrendered, negative(quantity)),
+            self.return_to_circulation(instrument, GoodsControl::Surrendered, quantity),
         ];
         let document = document.to_owned();
         let what = ComplianceEvent::ExcessReturned { surrender: number, account, document };

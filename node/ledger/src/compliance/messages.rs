@@ -151,6 +151,11 @@ crate::messages! {
     unknown_help_request(account: Integer, request: Integer) =
         "account {account} is not a party to request for help {request}";
     help_request_closed(request: Integer) = "request for help {request} has already been answered";
+    reversal_short(
+        account: Integer, registered: Integer, instrument: Instrument, quantity: Integer
+    ) =
+        "account {account} has {registered} t of {instrument} available in its registered \
+         position, but the reversal must take back all {quantity} t";
     registered_short(
         account: Integer, registered: Integer, instrument: Instrument, quantity: Integer
     ) =

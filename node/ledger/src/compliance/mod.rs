@@ -37,6 +37,7 @@ mod punctuality;
 mod queries;
 mod receipt;
 mod records;
+mod reduction;
 mod report;
 mod reversal;
 mod sectors;
@@ -55,6 +56,7 @@ use crate::journal::{GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
+use crate::rules::REVERSALS_ARE_COMPLETE;
 use crate::types::{AccountId, InstrumentCode, LedgerTime, Quantity};
 pub(crate) use book::{Book, Entry};
 pub use carry_over_limit::CarryOverStanding;
@@ -176,7 +178,7 @@ impl Ledger {
                 self.allocate(*province, *account, *instrument, *kind, *quantity, document)
             }
             Command::Recall { account, instrument, quantity, document } => {
-                self.recall(*account, *instrument, *quantity, document)
+                self.recall_by_officers(*account, *instrument, *quantity, document)
             }
             Command::RecordEmissions { by, account, year, verified, report_sha256 } => {
                 self.record_emissions(*by, *account, *year, *verified, report_sha256)
@@ -239,6 +241,26 @@ impl Ledger {
             ));
         }
         Ok(holding)
+    }
+
+    /// Checks that a reversal can take `quantity` from an account's registered position. A reversal
+    /// has no quantity to lower, so a shortage has its own message.
+    pub(crate) fn check_registered_for_reversal(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) -> Result<(), Rejection> {
+        let Err(mut rejection) = self.registered(account, instrument, quantity) else {
+            return Ok(());
+        };
+        if rejection.reason == Reason::InsufficientHolding
+            && self.rules_version() >= REVERSALS_ARE_COMPLETE
+        {
+            let free = self.known_balances(account, "account_id")?.holding(instrument).registered;
+            rejection.message = messages::reversal_short(account.0, free.0, instrument, quantity.0);
+        }
+        Err(rejection)
     }
 
     /// Subtracts retired units from the total that all accounts hold of an instrument. The matching

@@ -108,8 +108,24 @@ impl Ledger {
         postings
     }
 
+    /// Makes a single recall, and records how much of a pending recall it collected, for a reversal.
+    /// A compliance file's recall needs no such record, because it leaves that quantity pending.
+    pub(super) fn recall_by_officers(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        let collected = self.pending_recall(account, instrument).min(quantity);
+        let receipt = self.recall(account, instrument, quantity, document)?;
+        if collected.0 > 0 && self.rules_version() >= REVERSALS_ARE_COMPLETE {
+            self.put(record::CollectedRecall(self.compliance.books.allocations.last()), collected);
+        }
+        Ok(receipt)
+    }
+
     /// Subtracts the `recalled` quantity from the account's pending recall, if it has one.
-    /// The recall's entry must be the next allocation.
     pub(super) fn collect_pending_recall(
         &mut self,
         account: AccountId,
@@ -119,12 +135,6 @@ impl Ledger {
         if let Some(&pending) = self.compliance.pending_recalls.get(&(account, instrument)) {
             let rest = Quantity(pending.0.saturating_sub(recalled.0));
             self.store_pending_recall(account, instrument, rest);
-            if self.rules_version() >= REVERSALS_ARE_COMPLETE {
-                self.put(
-                    record::CollectedRecall(self.compliance.books.allocations.next()),
-                    pending.min(recalled),
-                );
-            }
         }
     }
 

@@ -1,6 +1,6 @@
 //! What a firm has received, holds and has surrendered for a compliance year.
 
-use super::{AllocationKind, ComplianceYear, EntryFilter, Giver, SurrenderState};
+use super::{AllocationKind, ComplianceYear, EntryFilter, SurrenderState};
 use crate::ledger::Ledger;
 use crate::parameters::Percent;
 use crate::receipt::Holding;
@@ -66,7 +66,7 @@ impl Ledger {
             });
         let entrusted = self.surrenders_after(own, 0, usize::MAX).into_iter().filter(|it| {
             (it.account, it.instrument, it.state) == (account, instrument, SurrenderState::Approved)
-                && matches!(it.giver, Some(Giver::Province { .. }))
+                && it.is_entrusted()
         });
         Quantity(allocated.chain(entrusted.map(|it| it.quantity.0)).fold(0, i64::saturating_add))
     }

@@ -10,7 +10,7 @@
 //! For example, a firm surrenders 500,000 t in time, and its emissions are corrected to 500,001 t
 //! on 10 January. With 30 days of grace, it is still on time if it applies for 1 t by 9 February.
 
-use super::{EntryFilter, Giver, Obligation, Surrender, SurrenderState, record};
+use super::{EntryFilter, Obligation, Surrender, SurrenderState, record};
 use crate::calendar::{beijing_date, beijing_day_end, days_after};
 use crate::ledger::Ledger;
 use crate::types::{Date, LedgerTime};
@@ -99,8 +99,7 @@ impl Ledger {
             let declined_at = it.decided_at.filter(|_| it.state == SurrenderState::Declined);
             // The province surrendered allowances that it had withheld. The firm had no control
             // over the timing, so the surrender always counts as on time.
-            let is_withheld =
-                matches!(it.giver, Some(Giver::Province { .. })) && self.excuses_delays();
+            let is_withheld = it.is_entrusted() && self.excuses_delays();
             Application {
                 quantity: reduced.filter(|of| of.number == it.number).unwrap_or(it).quantity.0,
                 applied_at: if is_withheld { LedgerTime(0) } else { it.applied_at },

@@ -5,7 +5,6 @@ use std::ops::Bound::{Excluded, Unbounded};
 use super::types::left_of;
 use super::{
     AllocationKind, ComplianceYear, EntryFilter, ProvinceCode, Sector, SurrenderQuantities,
-    SurrenderState,
 };
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
@@ -94,10 +93,9 @@ impl Ledger {
             }
         }
         for entry in self.surrenders_after(own, 0, usize::MAX) {
-            let is_approved = (entry.account, entry.year, entry.state)
-                == (account, year, SurrenderState::Approved);
-            if is_approved && entry.decided_at.is_some_and(|at| at < end) {
-                add(figures.surrendered.part_mut(entry.instrument), entry.quantity);
+            if (entry.account, entry.year) == (account, year) {
+                let quantity = self.surrendered_before(entry, end);
+                add(figures.surrendered.part_mut(entry.instrument), quantity);
             }
         }
         let mut emissions = self.emissions_after(own, 0, usize::MAX).into_iter().rev();

@@ -4,7 +4,7 @@
 //! quantity, so that reports about earlier dates keep their figures.
 
 use super::{
-    Allocation, AllocationKind, ComplianceEvent, ComplianceStep, EntryFilter, Giver, Surrender,
+    Allocation, AllocationKind, ComplianceEvent, ComplianceStep, EntryFilter, Surrender,
     SurrenderState, into_control_account, messages, minus, more_of, negative, plus, record,
 };
 use crate::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
@@ -27,6 +27,14 @@ impl Ledger {
                 && it.quantity.0 > 0
                 && !self.compliance.reversed_allocations.contains_key(&it.number)
         })
+    }
+
+    /// Returns the number of a firm's latest pre-allocation or true-up that is not reversed, or 0.
+    pub(crate) fn latest_allocation(&self, account: AccountId, instrument: InstrumentCode) -> u64 {
+        self.allocations_in_force(account, instrument)
+            .filter(|it| it.kind != AllocationKind::Recall)
+            .last()
+            .map_or(0, |it| it.number)
     }
 
     pub(crate) fn undo_allocation(
@@ -74,7 +82,7 @@ impl Ledger {
     ) -> Result<UndoneBooking, Rejection> {
         let AllowanceBooking { account, instrument, quantity, .. } = booking;
         let approved = self.reversible_surrender(instrument, records)?;
-        if is_entrusted(&approved) || (approved.holder(), approved.quantity) != (account, quantity)
+        if approved.is_entrusted() || (approved.holder(), approved.quantity) != (account, quantity)
         {
             return Err(UndoneBooking::mismatch());
         }
@@ -99,7 +107,7 @@ impl Ledger {
         let AllowanceBooking { account, instrument, quantity: withheld, .. } = booking;
         let approved = self.reversible_surrender(instrument, records)?;
         let (quantity, surplus) = (approved.quantity, minus(withheld, approved.quantity)?);
-        if !is_entrusted(&approved)
+        if !approved.is_entrusted()
             || approved.account != account
             || (surplus.0 != 0) != records.surplus_allocation.is_some()
         {
@@ -110,6 +118,10 @@ impl Ledger {
             .surplus_allocation
             .map(|number| self.returnable_allocation(surplus, number))
             .transpose()?;
+        if allocation.is_none() {
+            // Without a true-up's number, only the times show which entry came first.
+            self.require_no_recall(booking, |it| Some(it.decided_at) >= approved.decided_at)?;
+        }
 
         let mut postings = vec![
             more_of(records.source, instrument, Position::Registered, withheld),
@@ -141,10 +153,19 @@ impl Ledger {
         let entry =
             self.stated_allocation(booking, number).filter(|it| it.kind != AllocationKind::Recall);
         let entry = entry.ok_or_else(UndoneBooking::mismatch)?;
+        self.require_no_recall(booking, |it| it.number > number)?;
+        Ok((entry, self.take_back_allowances(account, instrument, quantity)?))
+    }
+
+    /// Rejects if a later or pending recall may already take back the booking's allowances.
+    fn require_no_recall(
+        &self,
+        booking: AllowanceBooking,
+        is_later: impl Fn(&Allocation) -> bool,
+    ) -> Result<(), Rejection> {
+        let AllowanceBooking { account, instrument, .. } = booking;
         let mut entries = self.allocations_in_force(account, instrument);
-        if let Some(recall) =
-            entries.find(|it| it.number > number && it.kind == AllocationKind::Recall)
-        {
+        if let Some(recall) = entries.find(|it| it.kind == AllocationKind::Recall && is_later(it)) {
             return Err(Rejection::new(
                 Reason::NotReversible,
                 "event",
@@ -158,7 +179,7 @@ impl Ledger {
                 messages::allocation_being_recalled(owed),
             ));
         }
-        Ok((entry, self.take_back_allowances(account, instrument, quantity)?))
+        Ok(())
     }
 
     /// Returns an approved surrender, unless its firm is closed or has its certificate for that year.
@@ -199,6 +220,7 @@ impl Ledger {
             Allocation { number, quantity, decided_at: self.now(), ..entry },
         );
         self.put(record::ReversedAllocation(reverses), number);
+        self.suspend_undertakings(account, instrument);
         let pending_recall = self.pending_recall(account, instrument);
         ComplianceEvent::AllocationReversed {
             allocation: number,
@@ -213,7 +235,7 @@ impl Ledger {
     fn replace_surrender(&mut self, surrender: Surrender, quantity: Quantity) -> EventKind {
         let Surrender { number, account, year, .. } = surrender;
         let is_pending = surrender.state == SurrenderState::Pending;
-        self.put(record::Surrender(number), surrender);
+        self.reduce_surrender(surrender, quantity);
         ComplianceEvent::SurrenderReversed {
             surrender: number,
             account,
@@ -225,7 +247,7 @@ impl Ledger {
     }
 
     /// Counts retired allowances as held again, and returns the debit of their control account.
-    fn return_to_circulation(
+    pub(super) fn return_to_circulation(
         &mut self,
         instrument: InstrumentCode,
         control: GoodsControl,
@@ -234,8 +256,4 @@ impl Ledger {
         self.retire(instrument, negative(quantity));
         into_control_account(instrument, control, negative(quantity))
     }
-}
-
-fn is_entrusted(surrender: &Surrender) -> bool {
-    matches!(surrender.giver, Some(Giver::Province { .. }))
 }

@@ -3,11 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{ComplianceYear, EntryFilter, Obligation, ProvinceCode, SurrenderState, messages};
+use super::{
+    ComplianceYear, EntryFilter, Obligation, ProvinceCode, Surrender, SurrenderState, messages,
+};
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FIRMS_STAY_PUNCTUAL;
+use crate::rules::{FIRMS_STAY_PUNCTUAL, REVERSALS_ARE_COMPLETE};
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// An obligation with the surrenders that count towards it.
@@ -71,6 +73,11 @@ impl Ledger {
         in_time.fold(0_i64, |sum, it| sum.saturating_add(it.quantity.0)) < line.verified.0
     }
 
+    /// Returns whether certificates ignore a surrender, because corrections have left nothing of it.
+    pub(crate) fn is_emptied(&self, surrender: &Surrender) -> bool {
+        surrender.quantity.0 == 0 && self.rules_version() >= REVERSALS_ARE_COMPLETE
+    }
+
     /// # Errors
     /// Fails in the same cases as [`Ledger::obligation`].
     pub fn year_standing(
@@ -88,6 +95,7 @@ impl Ledger {
         let (mut in_time, mut last_approved_at) = (0_i64, None);
         for entry in self.surrenders_after(filter, 0, usize::MAX) {
             if (entry.account, entry.year, entry.state) != (account, year, SurrenderState::Approved)
+                || self.is_emptied(entry)
             {
                 continue;
             }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::reduction::SurrenderReduction;
 use super::{
     CarryOverLimit, Compliance, ComplianceFile, Deduction, EntryFilter, FilePart, ProvinceCode,
     Sector,
@@ -52,6 +53,9 @@ tables! {
     ReversedAllocation(number: u64) in reversed_allocations: BTreeMap<u64, u64>;
     /// The part of a pending recall that a recall collected, by the number of the recall's entry.
     CollectedRecall(number: u64) in collected_recalls: BTreeMap<u64, Quantity>;
+    /// A reversed or returned quantity, by its surrender and the event of the correction.
+    SurrenderReduction(surrender: u64, event: u64)
+        in surrender_reductions: BTreeMap<(u64, u64), SurrenderReduction>;
 }
 
 impl Claimant for ComplianceTables {

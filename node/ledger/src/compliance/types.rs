@@ -243,6 +243,11 @@ impl Surrender {
         }
     }
 
+    /// Returns whether a province made the surrender with allowances that it withheld from the firm.
+    pub(super) fn is_entrusted(&self) -> bool {
+        matches!(self.giver, Some(Giver::Province { .. }))
+    }
+
     #[must_use]
     pub fn offset(&self) -> Option<u64> {
         if let Some(Giver::OtherRegistry { offset }) = self.giver { Some(offset) } else { None }

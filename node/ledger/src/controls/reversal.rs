@@ -132,7 +132,7 @@ impl Ledger {
         instrument: InstrumentCode,
         quantity: Quantity,
     ) -> Result<Posting, Rejection> {
-        self.registered(account, instrument, quantity)?;
+        self.check_registered_for_reversal(account, instrument, quantity)?;
         self.check_outflow(Outflow::new(account, Purpose::Reversal), "account_id")?;
         Ok(less_of(account, instrument, Position::Registered, quantity))
     }

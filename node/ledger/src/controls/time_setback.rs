@@ -47,6 +47,7 @@ impl Ledger {
         self.redate_restrictions();
         self.redate_daily_usage();
         self.redate_surrenders();
+        self.redate_surrender_reductions();
         let what = ControlsEvent::TimeSetBack { from, document: document.to_owned() };
         Ok(self.record_decision(what, Vec::new()))
     }

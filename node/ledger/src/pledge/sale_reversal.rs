@@ -46,7 +46,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::ClaimTakenOver, TRADE, message));
         }
         if sale.released.0 > 0 {
-            self.registered(trade.seller, trade.instrument, sale.released)?;
+            self.check_registered_for_reversal(trade.seller, trade.instrument, sale.released)?;
         }
         if let Some(insurer) = sale.insurer {
             self.available_cash(Purpose::TradeReversal, insurer, bank, share)?;

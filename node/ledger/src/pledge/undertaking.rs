@@ -8,12 +8,14 @@ use super::{
     PledgeTerms, messages, record,
 };
 use crate::calendar::beijing_midnight;
-use crate::encoding::stored::stored_struct;
+use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::encoding::stored::{Stored, stored_struct};
 use crate::holder::account::positive_quantity;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::REVERSALS_ARE_COMPLETE;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
     Quantity,
@@ -55,12 +57,31 @@ pub(crate) struct Undertaking {
     /// The time of the next attempt to make the offer, and how many attempts remain. While the
     /// undertaking waits for an allocation, this is the start of its maturity date and 0.
     due: (u64, u32),
+    /// The number of the firm's latest allocation of the vintage before the undertaking. It is 0 if
+    /// there was no such allocation, or if the undertaking precedes version 16 of the rules.
+    earlier_allocation: u64,
 }
 
 stored_struct!(UndertakingTerms:
     bank, instrument, quantity, contract, principal, ceiling, maturity, loan_to_value_bp, warning_bp,
     disposal_bp, cure_period_ms);
-stored_struct!(Undertaking: terms, due);
+
+/// An `earlier_allocation` of 0 is not written, so the records of version 15 keep their bytes.
+impl Stored for Undertaking {
+    fn write(&self, writer: &mut Writer) {
+        self.terms.write(writer);
+        self.due.write(writer);
+        if self.earlier_allocation > 0 {
+            self.earlier_allocation.write(writer);
+        }
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+        let (terms, due) = Stored::read(reader)?;
+        let earlier_allocation = if reader.is_empty() { 0 } else { Stored::read(reader)? };
+        Ok(Self { terms, due, earlier_allocation })
+    }
+}
 
 impl UndertakingTerms {
     /// Returns the time at which the undertaking ends, which is the start of the maturity date.
@@ -143,7 +164,13 @@ impl Ledger {
         }
 
         let (id, due) = (self.next_event(), (terms.end(), 0));
-        self.put(record::Undertaking(account, id), Undertaking { terms: terms.clone(), due });
+        let earlier_allocation = if self.rules_version() >= REVERSALS_ARE_COMPLETE {
+            self.latest_allocation(account, terms.instrument)
+        } else {
+            0
+        };
+        let undertaking = Undertaking { terms: terms.clone(), due, earlier_allocation };
+        self.put(record::Undertaking(account, id), undertaking);
         self.schedule_undertaking(account, id, Some(due));
         let terms = Box::new(terms.clone());
         Ok(self.record_decision(
@@ -184,6 +211,18 @@ impl Ledger {
         }
     }
 
+    /// Makes an undertaking wait again if every allocation that followed it has been reversed.
+    /// Otherwise, its offer would take allowances that the firm never undertook to pledge.
+    pub(crate) fn suspend_undertakings(&mut self, account: AccountId, instrument: InstrumentCode) {
+        let latest = self.latest_allocation(account, instrument);
+        let own = self.pledge.undertakings.range((account, 0)..=(account, u64::MAX));
+        let waiting = own
+            .filter(|(_, it)| it.terms.instrument == instrument && it.earlier_allocation >= latest);
+        for (id, end) in waiting.map(|(key, it)| (key.1, it.terms.end())).collect::<Vec<_>>() {
+            self.schedule_undertaking(account, id, Some((end, 0)));
+        }
+    }
+
     /// Limits the wait for each pending attempt to one day, after ledger time was set back.
     pub(crate) fn redate_undertakings(&mut self) {
         let tomorrow = self.now().0.saturating_add(DAY_MS).cast_unsigned();
@@ -203,7 +242,7 @@ impl Ledger {
         let due: Vec<_> =
             due.take(ATTEMPTS_PER_ENTRY).map(|((_, id), account)| (*account, *id)).collect();
         for (account, id) in due {
-            let Some(Undertaking { terms, due }) =
+            let Some(Undertaking { terms, due, .. }) =
                 self.pledge.undertakings.get(&(account, id)).cloned()
             else {
                 return self.report_missing(record::Undertaking(account, id));

@@ -33,6 +33,8 @@ crate::messages! {
         "order {order} has only {quantity} t of {instrument} reserved";
     order_has_money(order: Text, amount: Yuan, bank: Integer) =
         "order {order} has only {amount} yuan at bank {bank} reserved";
+    order_at_other_bank(order: Text, bank: Integer, given: Integer) =
+        "the money for order {order} is reserved at bank {bank}, not at bank {given}";
     reserved_for_named_orders(account: Integer) =
         "this would release assets that account {account} has reserved under an order id; give \
          that order id";

@@ -96,11 +96,14 @@ impl Ledger {
         self.check_asset(released)?;
         let rest = reserved.size().saturating_sub(released.size());
         if rest < 0 || !released.is_same_kind(reserved) {
-            let message = match reserved {
-                Asset::TradingAllowances(code, tonnes) => {
+            let message = match (reserved, released) {
+                (Asset::TradingAllowances(code, tonnes), _) => {
                     messages::order_has_allowances(order, tonnes.0, code)
                 }
-                Asset::Money(bank, amount) => messages::order_has_money(order, amount, bank.0),
+                (Asset::Money(bank, _), Asset::Money(given, _)) if bank != given => {
+                    messages::order_at_other_bank(order, bank.0, given.0)
+                }
+                (Asset::Money(bank, amount), _) => messages::order_has_money(order, amount, bank.0),
             };
             return Err(Rejection::new(Reason::NotReserved, ORDER, message));
         }

@@ -268,6 +268,10 @@ impl Ledger {
             let message = messages::surrender_not_approved(number);
             return Err(Rejection::new(Reason::NotSurrendered, FIELD, message));
         };
+        if self.is_emptied(it) {
+            let message = messages::surrender_emptied(number);
+            return Err(Rejection::new(Reason::NotSurrendered, FIELD, message));
+        }
         let (uscc, name) = self.code_and_name(account)?;
         Ok(EventKind::Proof(ProofEvent::SurrenderCertified {
             account,

@@ -10,6 +10,8 @@ crate::messages! {
         "account {account} has no surrender {surrender}";
     surrender_not_approved(surrender: Integer) =
         "surrender {surrender} is not approved, so it has no certificate";
+    surrender_emptied(surrender: Integer) =
+        "surrender {surrender} was reversed or returned in full, so it has no certificate";
     log_ended() =
         "the log was ended by a restore, or by a recovery that may have lost events; two officers \
          must set a policy with a new origin";

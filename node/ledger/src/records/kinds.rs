@@ -129,6 +129,8 @@ kinds! {
     105 pre_trade::ExpectedProceeds;
     106 compliance::ReversedAllocation;
     107 compliance::CollectedRecall;
+    108 compliance::SurrenderReduction;
+    109 cash::ReopenedWithdrawal;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

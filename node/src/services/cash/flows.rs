@@ -33,7 +33,7 @@ pub(in crate::services) async fn list_withdrawals(
 ) -> Reply<proto::ListWithdrawalsReply> {
     let limit = page_size(message.page_size)?;
     let after = message.after_withdrawal_id;
-    let (stamp, (withdrawals, frozen_withdrawal_ids, more)) = gateway
+    let (stamp, (withdrawals, frozen_withdrawal_ids, reopened_withdrawal_ids, more)) = gateway
         .read(message.consistency, |ledger| {
             let mut filter = WithdrawalFilter::default();
             if message.bank_id != 0 {
@@ -47,7 +47,9 @@ pub(in crate::services) async fn list_withdrawals(
             found.truncate(limit);
             let frozen = found.iter().filter(|withdrawal| ledger.is_frozen(withdrawal.account));
             let frozen = frozen.map(|withdrawal| withdrawal.number).collect();
-            Ok((found.iter().map(encode::withdrawal).collect::<Vec<_>>(), frozen, more))
+            let numbers = found.iter().map(|withdrawal| withdrawal.number);
+            let reopened = numbers.filter(|it| ledger.is_withdrawal_reopened(*it)).collect();
+            Ok((found.iter().map(encode::withdrawal).collect::<Vec<_>>(), frozen, reopened, more))
         })
         .await?;
     let last = withdrawals.last().map_or(0, |last| last.withdrawal_id);
@@ -58,6 +60,7 @@ pub(in crate::services) async fn list_withdrawals(
         withdrawals,
         next_after_withdrawal_id,
         frozen_withdrawal_ids,
+        reopened_withdrawal_ids,
     }))
 }
 

@@ -26,7 +26,7 @@ fn made_by(account: u64, terms: UndertakingTerms) -> Entry {
     alone(A, plain(E::UndertakingMade { account, terms }))
 }
 
-fn made() -> Entry {
+pub(in crate::tests) fn made() -> Entry {
     made_by(SELLER, terms())
 }
 

@@ -247,3 +247,57 @@ fn a_state_without_the_bookings_compares_reversals_with_the_records_that_it_has(
     let other = resumed(&[allocated(1, 5), allocated(2, 100)], &[negative(3, 1, 0)], true);
     assert!(other.expect_err("another allocation").contains(MISMATCH));
 }
+
+#[test]
+fn a_later_or_pending_recall_blocks_the_reversal_of_an_entrusted_surrender() {
+    let booked = all![officers(recalled(1, 5)), officers(entrusted(1, [600, 600], 0).1).later(5)];
+    let back = reversal(&booked, &[unsurrendered(1, 600, false)]);
+    sound(&all![booked, back]);
+    forged(&all![booked, officers(recalled(2, 40)), back], "a recall followed surrender 1");
+    forged(&all![booked, claim(SELLER, 30, vec![]), back], "has a pending recall");
+}
+
+#[test]
+fn no_certificate_states_a_surrender_of_zero_tonnes() {
+    let booked = [officers(entrusted(1, [600, 600], 0).1)];
+    let emptied = undone(&booked, &[unsurrendered(1, 600, false)]);
+    let (uscc, name) = (format!("91330100799655058{SELLER}"), format!("Firm {SELLER}"));
+    let of_surrender = EventKind::SurrenderCertified {
+        account: SELLER,
+        uscc: uscc.clone(),
+        name: name.clone(),
+        surrender: 1,
+        year: 2020,
+        instrument: cea(),
+        tonnes: 0,
+        approved_at_ms: sound(&emptied).lists.surrender(1).expect("a row").decided_at_ms,
+    };
+    forged(&all![emptied, plain(of_surrender)], "surrender has a quantity");
+
+    let of_year = |surrendered| {
+        let (uscc, name) = (uscc.clone(), name.clone());
+        plain(EventKind::ComplianceCertified {
+            account: SELLER,
+            uscc,
+            name,
+            year: 2020,
+            verified: 0,
+            surrendered,
+            in_time: 0,
+        })
+    };
+    let exempt = all![emptied, officers(corrected(2, 1, 0))];
+    sound(&all![exempt, of_year(vec![])]);
+    forged(&all![exempt, of_year(vec![(cea(), 0)])], "surrenders stated");
+}
+
+#[test]
+fn an_undertaking_is_not_due_once_every_allocation_after_it_is_reversed() {
+    let made = all![allocated(1, 100), files::undertakings::made()];
+    let (undertaking, reason) = (last_event(&story(16, &made)).number, "PRICE_STALE".into());
+    let attempt = EventKind::UndertakingPostponed { undertaking, account: SELLER, reason };
+    let attempt = plain(attempt).by("node/11");
+    let once = all![made, allocated(2, 5)];
+    sound(&all![undone(&all![once, allocated(3, 6)], &[negative(4, 3, 0)]), attempt]);
+    forged(&all![undone(&once, &[negative(3, 2, 0)]), attempt], "allocated after the undertaking");
+}

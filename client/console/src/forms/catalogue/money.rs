@@ -19,6 +19,7 @@ const WITHDRAWAL: Input = input("withdrawal", "Withdrawal").chosen(
         "amount_yuan",
         "requested_at_ms",
         "account_frozen",
+        "reopened",
     ]),
 );
 

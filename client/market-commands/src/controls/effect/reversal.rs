@@ -1,13 +1,14 @@
 //! The effects of a proposal that reverses a booking of an account.
 
 use registry_client::proto::event::What;
-use registry_client::proto::{ListEventsRequest, Reversal, ReversalKind};
+use registry_client::proto::{Reversal, ReversalKind};
 use registry_command_context::proposals::display::Effects;
 use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
 use super::goods::holding;
 use super::{EffectLookup, named};
+use crate::controls::correction::fetch_event;
 
 impl EffectLookup<'_> {
     pub(super) async fn reversal(&self, order: &Reversal) -> Effects {
@@ -33,19 +34,7 @@ impl EffectLookup<'_> {
         let account = self.account(order.account_id).await?;
         let (who, instrument, quantity) =
             (named(&account), &order.instrument, order.quantity_tco2e);
-        let request = ListEventsRequest {
-            after_event: order.event.saturating_sub(1),
-            page_size: 1,
-            consistency: self.global.consistency(),
-            ..Default::default()
-        };
-        let booking = self
-            .reads
-            .list_events(request)
-            .await?
-            .events
-            .pop()
-            .filter(|it| it.event == order.event);
+        let booking = fetch_event(&self.reads, self.global, order.event).await?;
         let (effect, taken) = match booking.and_then(|it| it.what) {
             Some(What::Allocated(_)) if order.kind() == ReversalKind::Recall => {
                 (sentence!("{who} gets {quantity} t of {instrument} back"), 0)

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Error, Result};
 use clap::Args;
-use registry_client::proto::{Consistency, GetDayRequest, Trade};
+use registry_client::proto::{Consistency, Day, DayState, GetDayRequest, Trade};
 use registry_client::{ClientError, RejectedError, SubmitOptions};
 use registry_command_context::global::Global;
 use registry_command_context::{files, progress};
@@ -91,22 +91,24 @@ impl Submit {
             Err(refused) => return Err(self.explained(global, &trades, &cut, refused).await),
         };
         bar.finish();
-        let record = Record::default()
-            .with("date", self.date.as_str())
-            .with("chunks", report.chunks)
-            .with("trades_accepted", report.trades_accepted)
-            .with("stream_resumptions", report.resumptions);
-        Ok(Page::default().one(match self.only_missing {
+        let record =
+            Record::default().with("date", self.date.as_str()).with("chunks", report.chunks);
+        let record = match self.only_missing {
             true => record.with("trades_added", trades.rows.len()),
-            false => record,
-        }))
+            false => record.with("trades_accepted", report.trades_accepted),
+        };
+        Ok(Page::default().one(record.with("stream_resumptions", report.resumptions)))
+    }
+
+    async fn read_day(&self, global: &Global) -> Result<Day> {
+        let consistency = Consistency::Linearizable.into();
+        let request = GetDayRequest { date: self.date.to_string(), consistency };
+        Ok(global.reads()?.get_day(request).await?.day.unwrap_or_default())
     }
 
     /// Returns the file's trades that the registry does not have, and the number of the next chunk.
     async fn missing(&self, global: &Global, file: Rows<Trade>) -> Result<(Rows<Trade>, u32)> {
-        let consistency = Consistency::Linearizable.into();
-        let request = GetDayRequest { date: self.date.to_string(), consistency };
-        let day = global.reads()?.get_day(request).await?.day.unwrap_or_default();
+        let day = self.read_day(global).await?;
         let (found, _) = look::compare(global, &self.date, &file.rows, Part::Whole).await?;
         let rows = found.missing.into_iter().map(|row| file.rows[row].clone()).collect();
         // The line numbers do not match the selected rows, so drop them.
@@ -134,7 +136,7 @@ impl Submit {
             .context(Place(place_of_trade(trades, row).unwrap_or_default()))
     }
 
-    /// Adds the affected row of the file to a rejection.
+    /// Adds the affected row of the file, or the next step for a closed day, to a rejection.
     async fn explained(
         &self,
         global: &Global,
@@ -142,6 +144,13 @@ impl Submit {
         cut: &Cut,
         refused: ClientError,
     ) -> Error {
+        if self.only_missing
+            && matches!(&refused, ClientError::Rejected(it) if it.reason == "DAY_CLOSED")
+            && let Ok(day) = self.read_day(global).await
+            && let Some(advice) = advice_for_closed_day(day.state())
+        {
+            return Error::new(refused).context(Advice(advice.to_owned()));
+        }
         let Some(rows) = cut.rows_of_conflict(&refused) else {
             return cut.explain(refused.into());
         };
@@ -181,6 +190,20 @@ impl Submit {
                         .to_owned(),
             },
         }
+    }
+}
+
+/// Returns the step after which a day in this state accepts omitted trades, if there is such a step.
+fn advice_for_closed_day(state: DayState) -> Option<&'static str> {
+    match state {
+        DayState::Closed | DayState::Cleared => Some(
+            "the day must be disputed first. Once it is cleared, run `day confirm --dispute` with \
+             this file, then repeat this command",
+        ),
+        DayState::Disputed => {
+            Some("a disputed day accepts trades only from version 16 of the rules")
+        }
+        _ => None,
     }
 }
 

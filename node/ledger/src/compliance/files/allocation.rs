@@ -168,11 +168,6 @@ impl Ledger {
         }
         if result.recalled.0 > 0 {
             self.recall(account, instrument, result.recalled, document)?;
-            // The pending recall is restored below, so a reversal must not restore it again.
-            let number = self.compliance.books.allocations.last();
-            if self.compliance.collected_recalls.contains_key(&number) {
-                self.remove(record::CollectedRecall(number));
-            }
         }
         // The recall above also counted towards an earlier pending recall, which is still owed.
         if pending != self.pending_recall(account, instrument) {

@@ -11,7 +11,7 @@ use crate::holder::{ask_help, give_help};
 
 const TOO_MUCH: (Reason, &str) = (Reason::OutOfRange, "quantity_tco2e");
 
-pub(super) fn return_excess(surrender: u64, tonnes: i64) -> Command {
+pub(crate) fn return_excess(surrender: u64, tonnes: i64) -> Command {
     let (quantity, document) = (Quantity(tonnes), document());
     Command::Controls(ControlsCommand::ReturnExcess { surrender, quantity, document })
 }

@@ -14,7 +14,7 @@ mod debtors;
 mod delays;
 mod delivered_price;
 mod documents;
-mod excess;
+pub(crate) mod excess;
 mod extra;
 mod freeze_expiry;
 mod frozen_money;

@@ -151,3 +151,12 @@ fn a_response_from_the_future_is_stored_for_thirty_days_after_the_setback() {
     assert!(world.ledger.has_answered(OFFICER, "once"));
     assert!(!world.later(1).after(commands).ledger.has_answered(OFFICER, "once"));
 }
+
+#[test]
+fn a_surrender_that_was_reversed_in_the_future_leaves_the_reports_at_the_setback() {
+    let mut it = Checked::new(owing().after([apply(1_000)]));
+    let reversal = super::reversal_of(&it.recorded(approve(hubei(), 1)));
+    let it = repaired(it.later(JUMP_MS).after([reversal]));
+    let report = it.world.ledger.year_as_of(SELLER, year(2020), date("2021-12-31"));
+    assert_eq!(report.surrendered.total(), 0);
+}

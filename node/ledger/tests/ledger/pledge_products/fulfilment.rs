@@ -11,6 +11,7 @@ use super::{
     undertaken,
 };
 use crate::compliance::{allocate, recall};
+use crate::controls::reversal_of;
 use crate::fixture::*;
 
 const OFFER: PledgeId = PledgeId(3);
@@ -202,5 +203,21 @@ fn an_undertaking_whose_loan_has_matured_ends_without_an_offer() {
         });
         assert_eq!(it.events_of(Command::ExpireDue), [ended]);
         assert_eq!((open_undertakings(&it.world), it.world.ledger.next_due()), (vec![], None));
+    }
+}
+
+#[test]
+fn an_undertaking_waits_again_once_every_allocation_after_it_is_reversed() {
+    // The firm's earlier allocation would cover the offer.
+    let mut world = super::market().after([allocate(EMPTY, 1_000)]);
+    ok_as(&mut world, BORROWER, undertake(EMPTY, terms()));
+    let mut it = Checked::new(restarted(&mut world));
+    let [first, second] = [5, 6].map(|tonnes| reversal_of(&it.recorded(allocate(EMPTY, tonnes))));
+    let pledged = |it: &Checked| {
+        holding(&it.world.clone().after([Command::ExpireDue]), EMPTY, cea()).pledged.0
+    };
+    for (command, expected) in [(second, 1_000), (first, 0), (allocate(EMPTY, 7), 1_000)] {
+        it.play(command);
+        assert_eq!(pledged(&it), expected);
     }
 }

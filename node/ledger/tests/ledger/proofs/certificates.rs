@@ -6,6 +6,8 @@ use registry_ledger::{
 };
 
 use super::{certify, complied, of_cancellation, of_pledge, of_surrender, of_year, pledged};
+use crate::compliance::correct;
+use crate::controls::excess::return_excess;
 use crate::fixture::*;
 use crate::pledge::release;
 
@@ -105,4 +107,21 @@ fn a_statement_is_reused_if_only_its_last_event_and_its_number_of_entries_differ
             .map(|command| it.events_of(command).len())
     });
     assert_eq!(new_events, [[1, 1, 1], [1, 0, 1]]);
+}
+
+#[test]
+fn since_version_16_no_certificate_states_a_surrender_of_zero_tonnes() {
+    let lines = |it: &mut Checked| match it.events_of(of_year(2020)).as_slice() {
+        [EventKind::Proof(ProofEvent::ComplianceCertified { surrendered, .. })] => {
+            surrendered.clone()
+        }
+        other => panic!("{other:?}"),
+    };
+    let mut it =
+        Checked::new(built_under(15, complied)).after([correct(1, 0), return_excess(1, 300)]);
+    it.play(of_surrender(SELLER, 1));
+    assert_eq!(lines(&mut it), [(cea(), Quantity(0))]);
+    it.play(activation(16));
+    assert_eq!(it.refused(of_surrender(SELLER, 1)).reason, Reason::NotSurrendered);
+    assert_eq!(lines(&mut it), []);
 }

@@ -264,3 +264,40 @@ fn a_report_about_an_earlier_date_keeps_its_allocations_and_recalls() {
     });
     assert_eq!(reports, [[5, 70, 30], [0; 3]]);
 }
+
+#[test]
+fn a_later_or_pending_recall_blocks_the_reversal_of_an_entrusted_surrender_without_a_surplus() {
+    let mut it = Checked::new(owing().after([recall(SELLER, cea(), 1)])).later(1);
+    let [of_surrender, of_recall] =
+        [entrust(600), recall(SELLER, cea(), 2)].map(|booking| book(&mut it, booking));
+    assert_rejected(&mut it, OFFICER, of_surrender.clone(), NOT_REVERSIBLE);
+    let mut it = it.after([of_recall, set_pending_recall(SELLER, 5)]);
+    assert_rejected(&mut it, OFFICER, of_surrender.clone(), (Reason::RecallPending, "event"));
+    it.play(set_pending_recall(SELLER, 0));
+    it.play(of_surrender);
+}
+
+/// Returns the tonnes that firm 1 had surrendered at the end of a day in December 2021.
+fn reported(world: &World, day: u32) -> i128 {
+    world.ledger.year_as_of(SELLER, year(2020), date(&format!("2021-12-{day}"))).surrendered.total()
+}
+
+#[test]
+fn a_report_about_an_earlier_date_keeps_reversed_and_returned_surrenders() {
+    let mut it = Checked::new(owing().after([apply(300)])).on("2021-12-20");
+    let reversals = [approve(hubei(), 1), entrust(600)].map(|booking| book(&mut it, booking));
+    let it = it.on("2021-12-21").after(reversals);
+    let it = it.on("2021-12-22").after([approve(hubei(), 1)]);
+    let mut it =
+        it.on("2021-12-23").after([correct(1, 0), return_excess(1, 40), return_excess(1, 60)]);
+    let world = restarted(&mut it.world);
+    assert_eq!([19, 20, 21, 22, 23].map(|day| reported(&world, day)), [0, 900, 0, 300, 200]);
+}
+
+#[test]
+fn an_excess_returned_under_version_15_has_no_record() {
+    let mut it = Checked::new(built_under(15, owing).after([entrust(600), correct(1, 0)]));
+    it.play(return_excess(1, 40));
+    assert!(!has_record(&it.world, 108));
+    assert!(has_record(&it.after([activation(16), return_excess(1, 60)]).world, 108));
+}

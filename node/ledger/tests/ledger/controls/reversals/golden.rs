@@ -1,4 +1,4 @@
-//! Bytes of the events 229 to 231 and 234 to 236, and of the records 95, 96, 100, 106 and 107.
+//! Bytes of the events 229 to 231 and 234 to 236, and of the records 95, 96, 100 and 106 to 109.
 
 use registry_ledger::{DayState, Fen};
 
@@ -18,6 +18,9 @@ fn a_reopened_withdrawal_is_golden() {
     let mut it = Checked::new(market()).after([withdraw(BUYER, ICBC, Fen(5))]);
     let reversal = book(&mut it, confirm(ICBC, 1));
     assert_events(&mut it.world, reversal, &["", "e5 01 02 66 00"]);
+    let reopening = it.world.ledger.next_event() - 1;
+    assert_record(&mut it.world, &format!("6d {FIRST_HEX}"), &format!("{reopening:02x}"));
+    assert!(!has_record(&it.world.after([confirm(ICBC, 1)]), 109));
 }
 
 #[test]
@@ -77,4 +80,15 @@ fn reversed_surrenders_and_a_restored_lock_are_golden() {
         let reversal = book(&mut it, booking);
         assert_events(&mut it.world, reversal, golden);
     }
+}
+
+#[test]
+fn the_reduction_of_a_surrender_is_golden() {
+    let mut it = Checked::new(stocked());
+    let reversal = book(&mut it, approve(hubei(), 1));
+    let approved_at = signed(it.world.now.0);
+    let mut it = it.later(HOUR_MS);
+    let key = format!("6c {FIRST_HEX} {:016x}", it.recorded(reversal)[0].ordinal);
+    let value = format!("c801 {approved_at} {}", signed(it.world.now.0));
+    assert_record(&mut it.world, &key, &value);
 }
