@@ -90,7 +90,7 @@ const TOPIC_FOLDERS: [(&str, &str); 4] = [
     // `green_finance` implements a public gRPC service whose calls belong to two topics.
     (
         "node/src/services",
-        "alarms backup diagnosis encode green_finance messages metrics quota rpc",
+        "alarms backup diagnosis encode green_finance http2 messages metrics quota rpc",
     ),
     (
         "client/audit/src",

@@ -25,7 +25,11 @@ pub const SERVER_NAME: &str = "carbon-registry";
 /// Maximum number of known nodes. Further addresses in responses are ignored.
 const MAX_NODES: usize = 64;
 const STREAM_WINDOW_BYTES: u32 = 1 << 20;
-const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
+/// The largest window that HTTP/2 allows, so that only the streams' windows bound unread responses.
+///
+/// `h2` charges up to 256 bytes for each unread small frame, and closes the connection when the sum
+/// exceeds half of this window. That allows four million unread messages.
+const CONNECTION_WINDOW_BYTES: u32 = u32::MAX >> 1;
 /// Number of TLS sessions cached per node.
 const SESSIONS: usize = 8;
 

@@ -17,6 +17,8 @@ pub(crate) mod shared_stream;
 #[cfg(test)]
 pub(crate) mod silent;
 #[cfg(test)]
+mod slow_reader_tests;
+#[cfg(test)]
 mod stream_tests;
 pub(crate) mod ticket;
 pub(crate) mod tls_fault;

@@ -15,6 +15,7 @@ mod encode;
 mod freeze;
 mod green_finance;
 mod holder;
+mod http2;
 mod inclusive;
 mod instrument;
 mod lock;
@@ -35,14 +36,13 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::{select, try_join};
+use futures::future::{join, select};
 use registry_proto::dispatch::Dispatcher;
 use registry_proto::methods;
 use tokio::sync::watch;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
 use tonic::service::Routes;
-use tonic::transport::Server;
 use tower::util::MapResponse;
 
 use crate::config::Config;
@@ -103,13 +103,6 @@ const PARTICIPANT_WINDOWS: (u32, u32) = (256 << 10, 512 << 10);
 /// Bytes by which a request that submits a proposal may exceed the message size limit. The proposed
 /// command alone may be as large as that limit.
 const PROPOSAL_FRAME_BYTES: usize = 1 << 10;
-/// A dead connection is detected after this interval plus `KEEPALIVE_TIMEOUT`.
-const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
-const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How many calls a client may cancel before the node has read them, on one connection. Beyond that,
-/// the HTTP/2 library suspects an attack and closes the connection. Its default of 20 is too low: all
-/// calls that time out while a node is paused arrive together when it resumes.
-const PENDING_RESETS_LIMIT: usize = 4_096;
 /// Time allowed for open calls to finish when the node stops.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -123,9 +116,6 @@ pub(crate) enum ServeError {
         address: std::net::SocketAddr,
         source: std::io::Error,
     },
-    /// The HTTP/2 server failed, for example on invalid settings.
-    #[error("cannot serve the client port: {0}")]
-    Transport(#[from] tonic::transport::Error),
     /// A checkpoint retained for a backup cannot be read.
     #[error("cannot serve backups: {0}")]
     Backups(#[from] StorageError),
@@ -173,21 +163,13 @@ pub(crate) async fn serve_client_port(
         .within(Arc::clone(&quotas))
         .counting(requests);
     let (stop, stopped) = watch::channel(false);
-    let serve = |connections, (stream_window, connection_window): (u32, u32)| {
-        let mut stopped = stopped.clone();
-        let server = Server::builder()
-            .max_concurrent_streams(config.limits.concurrent_requests_per_connection)
-            .http2_max_pending_accept_reset_streams(Some(PENDING_RESETS_LIMIT))
-            .initial_stream_window_size(stream_window)
-            .initial_connection_window_size(connection_window)
-            .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
-            .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT));
-        let stop = async move { drop(stopped.wait_for(|stopped| *stopped).await) };
-        Box::pin(server.serve_with_incoming_shutdown(gate.clone(), connections, stop))
+    let serve = |connections, windows| {
+        let settings = http2::settings(windows, config.limits.concurrent_requests_per_connection);
+        http2::serve(connections, settings, gate.clone(), stopped.clone())
     };
     let secured = secured(incoming, Arc::clone(&certificates), Port::Client);
     let connections = admit_connections(secured, certificates, quotas);
-    let servers = try_join(
+    let servers = join(
         serve(connections.institutions, INSTITUTION_WINDOWS),
         serve(connections.participants, PARTICIPANT_WINDOWS),
     );
@@ -209,7 +191,7 @@ pub(crate) async fn serve_client_port(
         tokio::time::sleep(DRAIN_TIMEOUT).await;
     };
     tokio::select! {
-        result = servers => drop(result?),
+        ((), ()) = servers => {}
         () = admitting => {}
         () = ended => {}
         () = cluster::health::report(replica, reporter.clone(), SERVICES, gateway.stopping.clone()) => {}
