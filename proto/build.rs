@@ -22,6 +22,8 @@ const PROTOS: &[&str] = &[
     "registry/v1/compliance.proto",
     "registry/v1/compliance_file.proto",
     "registry/v1/consent.proto",
+    "registry/v1/encumbrance.proto",
+    "registry/v1/pledge_search.proto",
     "registry/v1/control.proto",
     "registry/v1/correction.proto",
     "registry/v1/emissions.proto",

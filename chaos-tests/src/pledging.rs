@@ -5,9 +5,12 @@ use anyhow::Context as _;
 use registry_client::amount::format_fen;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    PledgeActivation, PledgeRequest, PledgeStep, PledgeTerms, Position, ProposePledgeRequest, Trade,
+    PledgeActivation, PledgeRequest, PledgeStep, PledgeTerms, Position, ProposePledgeRequest,
+    SetConsentRequest, Trade,
 };
-use registry_client::{BankClient, ExchangeClient, FirmClient, RegistryClient, TwoOfficers};
+use registry_client::{
+    BankClient, ExchangeClient, FirmClient, PledgeSearchClient, RegistryClient, TwoOfficers,
+};
 use registry_ledger::calendar;
 
 use crate::beijing;
@@ -111,4 +114,19 @@ pub async fn pledge(
 pub fn activation(pledge_id: u64, version: u32) -> Command {
     let filing_reference = format!("filing {pledge_id}");
     Command::PledgeActivation(PledgeActivation { pledge_id, version, filing_reference })
+}
+
+/// Lets a bank search a firm's encumbrances for 30 days.
+///
+/// # Errors
+/// Fails if the registry rejects the consent.
+pub async fn allow_searches(
+    firm: &PledgeSearchClient,
+    account_id: u64,
+    bank_id: u32,
+) -> anyhow::Result<()> {
+    let until_date = beijing::date_after(beijing::now(), 30).to_string();
+    let consent = SetConsentRequest { account_id, bank_id, until_date, ..Default::default() };
+    firm.set_search_consent(consent).await?;
+    Ok(())
 }

@@ -109,6 +109,7 @@ pub use roles::green_finance::GreenFinanceClient;
 pub use roles::officer_order::{needs_second_officer, without_request_id};
 pub use roles::operator::{NodeStatus, OperatorClient};
 pub use roles::platform::{INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, credit_request};
+pub use roles::pledge_search::PledgeSearchClient;
 pub use roles::province::ProvinceClient;
 pub use roles::reads::ReadClient;
 pub use roles::registry::RegistryClient;
@@ -117,6 +118,7 @@ pub use roles::two_officers::{MAX_SHARED_ID_BYTES, TwoOfficers};
 pub use settlement::deliver::DeliveryReport;
 pub use settlement::instructions::PaymentInstructions;
 pub use settlement::submit::{SubmitOptions, SubmitReport};
+pub use transport::call_log::record_calls;
 pub use transport::connect::{Cluster, Connector, SERVER_NAME};
 #[doc(hidden)]
 pub use transport::tls_fault::ENDED as CERTIFICATE_ENDED;

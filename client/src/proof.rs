@@ -38,6 +38,9 @@ impl ProofClient {
     write_calls! { proof_service:
         /// Records the current state of a pledge as an event that can be proved.
         certify_pledge(proto::CertifyPledgeRequest) -> proto::CertifyReply;
+        /// Records a pledge's current state, its effective time and the issuing body as a provable
+        /// event. It needs version 16 of the rules.
+        issue_pledge_certificate(proto::CertifyPledgeRequest) -> proto::CertifyReply;
         /// Records, as a provable event, that a firm has satisfied its surrender obligation for a
         /// year.
         certify_compliance(proto::CertifyComplianceRequest) -> proto::CertifyReply;

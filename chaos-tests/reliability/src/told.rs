@@ -4,8 +4,8 @@ use registry_client::amount::parse_fen;
 use registry_client::proto;
 use registry_client::proto::approve_reply::Result as Approved;
 use registry_ledger::{
-    AccountView, ComplianceReceipt, Holding, InstrumentTotals, MarketReceipt, PledgeState,
-    PledgeView, Receipt, TradeStatus,
+    AccountView, ComplianceReceipt, EncumbranceReport, Holding, InstrumentTotals, MarketReceipt,
+    PledgeState, PledgeView, Receipt, TradeStatus,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -84,6 +84,14 @@ replies! {
     MoveHoldingReply: |it| holding(it.holding.as_ref());
     PledgeReply: |it| pledge(&it.pledge.unwrap_or_default());
     ProposeReply: |it| format!("proposal {}", it.proposal_id);
+    SearchEncumbrancesReply: |it| {
+        let lines = it.report.iter().flat_map(|report| &report.instruments);
+        collateral(lines.map(|of| [of.pledged_tco2e, of.offered_tco2e, of.free_tco2e]))
+    };
+    SetConsentReply: |it| {
+        let it = it.consent.clone().unwrap_or_default();
+        format!("consent to bank {} until {}", it.bank_id, it.until_date)
+    };
     SettleTradeReply: |it| {
         let status = it.result.clone().unwrap_or_default().status();
         status.as_str_name().trim_start_matches("TRADE_STATUS_").to_owned()
@@ -138,6 +146,18 @@ fn offset(id: u64, [left, used]: [i64; 2]) -> String {
 
 fn instruction(id: u64, answer: &str, state: &str) -> String {
     format!("instruction {id}: {} by {answer:?}", state.to_lowercase())
+}
+
+fn collateral(lines: impl Iterator<Item = [i64; 3]>) -> String {
+    let lines = lines.map(|[pledged, offered, free]| {
+        format!("{pledged} t pledged, {offered} t offered, {free} t free")
+    });
+    lines.collect::<Vec<_>>().join("; ")
+}
+
+/// Describes a report like the response of `SearchEncumbrances`.
+pub(crate) fn of_report(report: &EncumbranceReport) -> String {
+    collateral(report.instruments.iter().map(|(_, of)| [of.pledged.0, of.offered.0, of.free.0]))
 }
 
 fn recognised(is_recognised: bool) -> &'static str {
@@ -251,6 +271,9 @@ pub(crate) fn of_receipt(receipt: &Receipt) -> String {
         Receipt::Market(done) => match &**done {
             MarketReceipt::Lock { lock: it } => {
                 lock(it.number, [it.quantity.0, it.taken.0], &format!("{:?}", it.state))
+            }
+            MarketReceipt::Consent { bank, until: Some(until), .. } => {
+                format!("consent to bank {} until {until}", bank.0)
             }
             MarketReceipt::Recorded { event } => format!("event {event}"),
             MarketReceipt::Offset { offset: it } => offset(it.number, [it.left.0, it.used.0]),

@@ -1,14 +1,22 @@
 //! Who somebody is, by the name in the certificate, and which two may decide together.
 
 use registry_ledger::{
-    AccountId, Command, ComplianceCommand, ComplianceStep, FileCommand, HolderCommand,
-    OffsetCommand, Reason,
+    AccountId, Command, ComplianceCommand, ComplianceStep, ControlsCommand, FileCommand,
+    HolderCommand, OffsetCommand, Reason,
 };
 
 use super::{Model, Planted, Refused, refuse};
 
 pub(super) fn is_officer(actor: &str) -> bool {
     actor.starts_with("registry/")
+}
+
+/// Removes the person from the name of a bank's or a province's staff member.
+pub(super) fn institution(actor: &str) -> &str {
+    match actor.find('-') {
+        Some(end) if ["bank/", "province/"].iter().any(|it| actor.starts_with(it)) => &actor[..end],
+        _ => actor,
+    }
 }
 
 /// What two officers may order on a firm's written request.
@@ -45,17 +53,21 @@ impl Model {
                 self.may_order([maker, checker], *account, command)
             }
             Command::Compliance(ComplianceCommand::Transfer { succession, .. }) => {
-                let proposes = |province| maker == format!("province/{province}");
+                let proposes = |province| institution(maker) == format!("province/{province}");
                 succession.province.is_none_or(proposes)
                     || self.plants(Planted::OfficersMergeEmitters)
             }
             Command::AnnounceAuction { province: Some(province), .. } => {
-                maker == format!("province/{province}")
+                institution(maker) == format!("province/{province}")
             }
             Command::File(FileCommand::Approve { header, .. }) => {
                 header.step != ComplianceStep::SurrenderDecisions
-                    || maker == format!("province/{}", header.province)
+                    || institution(maker) == format!("province/{}", header.province)
             }
+            Command::Controls(
+                ControlsCommand::BankOrder { bank, .. }
+                | ControlsCommand::SetBankSecondPerson { bank, .. },
+            ) => [maker, checker].iter().all(|it| it.starts_with(&format!("bank/{}-", bank.0))),
             _ => true,
         };
         if right { Ok(()) } else { refuse(Reason::WrongDeciders, "proposal_id") }

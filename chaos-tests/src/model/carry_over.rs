@@ -234,7 +234,7 @@ impl Model {
     ) -> Outcome {
         self.check_open(account, "account_id")?;
         self.refuse_frozen(account, "account_id")?;
-        self.check_recall_allows_carry_over(account, "account_id")?;
+        self.check_recall_allows_carry_over(account, Some((from, quantity)), "account_id")?;
         self.check_instrument(from, "from_instrument")?;
         self.check_instrument(to, TO)?;
         let Some(old) = vintage(from) else {
@@ -341,7 +341,7 @@ impl Model {
             let CarryOverApplication { account, to, quantity, .. } =
                 after.waiting_application(*number, None, &field)?;
             after.refuse_frozen(account, &field)?;
-            after.check_recall_allows_carry_over(account, &field)?;
+            after.check_recall_allows_carry_over(account, None, &field)?;
             after.check_not_excluded(account, to, &field)?;
             let limit = after.fixed_limit(account, to).expect("nobody applies without a limit");
             if after.carried(account, to) + i128::from(quantity.0) > limit.limit.0.into() {

@@ -3,7 +3,7 @@
 
 use registry_ledger::{
     AccountKind, Command, ComplianceCommand, ControlsCommand, DayState, HolderCommand,
-    PledgeCommand, PledgeState, TradeKind,
+    PledgeCommand, PledgeState, ProofCommand, TradeKind,
 };
 
 use super::{Model, Planted};
@@ -76,6 +76,10 @@ impl Model {
             Command::Lock(command) => return Some(format!("lock {}", variant(command))),
             Command::PreTrade(command) => return Some(format!("pre-trade {}", variant(command))),
             Command::File(command) => return Some(format!("file {}", variant(command))),
+            Command::Disclosure(command) => return Some(variant(command)),
+            Command::Proof(ProofCommand::Certify(about)) => {
+                return Some(format!("certify {}", variant(about)));
+            }
             Command::PledgeProduct(command) => return Some(variant(command)),
             Command::AnnounceAuction { province: Some(_), .. } => "auction of an authority",
             Command::AnnounceAuction { .. }

@@ -1,8 +1,9 @@
-//! A pledgor in default pays what is claimed, and so gets the tonnes back.
+//! A bank's claim after a default: its correction, and its payment by the pledgor.
 
 use registry_ledger::{Fen, PledgeId, PledgeState, Reason};
 
-use super::{Model, Outcome, Planted, refuse};
+use super::pledges::{Contract, only, pledgee_of};
+use super::{Model, Outcome, Planted, Refused, refuse};
 
 impl Model {
     pub(super) fn pay_claim(
@@ -22,12 +23,49 @@ impl Model {
         if fen > contract.due() && !self.plants(Planted::ClaimOverpaid) {
             return refuse(Reason::ClaimExceeded, "amount_yuan");
         }
+        if fen == contract.due() {
+            self.refuse_low_claim(&contract)?;
+        }
         self.positions.post_cash(pledgor, pledgee, -fen);
         self.pay_creditor(&contract, fen);
         self.change(id).brought.push(fen);
         if fen >= contract.due() {
             self.give_back(id, contract.tonnes);
         }
+        self.step(id)
+    }
+
+    pub(super) fn refuse_low_claim(&self, contract: &Contract) -> Result<(), Refused> {
+        let is_plausible = 10 * contract.claim >= i128::from(contract.terms.principal.0);
+        if is_plausible || contract.state == PledgeState::Enforcing || !self.has_extra_controls() {
+            return Ok(());
+        }
+        refuse(Reason::PledgeNotActive, "pledge_id")
+    }
+
+    pub(super) fn correct_claim(
+        &mut self,
+        actor: &str,
+        id: PledgeId,
+        version: u32,
+        claim: Fen,
+    ) -> Outcome {
+        self.check_sixteenth_rules()?;
+        only(actor, &pledgee_of(self.contract(id)?))?;
+        self.check_bank_is_creditor(id)?;
+        let in_default = [PledgeState::Defaulted, PledgeState::Enforcing];
+        let contract = self.seen_before(id, version, &in_default)?;
+        let claim = i128::from(claim.0);
+        let increase = claim - contract.claim;
+        if increase == 0 || contract.due() + increase <= 0 {
+            return refuse(Reason::OutOfRange, "claim_yuan");
+        }
+        let stated = self.controls.ceilings.get(&id).map(|it| i128::from(it.0));
+        if increase > 0 && claim > stated.unwrap_or(2 * i128::from(contract.terms.principal.0)) {
+            return refuse(Reason::ClaimExceeded, "claim_yuan");
+        }
+        let contract = self.change(id);
+        (contract.state, contract.claim) = (PledgeState::Defaulted, claim);
         self.step(id)
     }
 }

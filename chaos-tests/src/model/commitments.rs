@@ -95,7 +95,8 @@ impl Model {
                 self.check_not_provincial(terms.seller, "repo_id")?;
                 self.check_may_pay_interest(&terms)?;
                 self.check_no_debt(terms.seller, "repo_id")?;
-                self.check_no_recall(terms.seller, "repo_id")?;
+                let sold = (FreePosition::Trading, terms.instrument, terms.quantity);
+                self.check_recall_stays(terms.seller, Some(sold), "repo_id")?;
                 let fen = i128::from(terms.opening_price.0) * i128::from(terms.quantity.0);
                 self.check_money_stays(terms.buyer, terms.buyer_bank, fen)
             }

@@ -79,6 +79,7 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     super::auctions::compare_auctions(model, ledger)?;
     super::defaults::compare_tonnes_owed(model, ledger)?;
     super::consents::compare_consents(model, ledger)?;
+    super::searches::compare_searches(model, ledger)?;
     super::controls::compare_controls(model, ledger)?;
     super::pre_trade::compare_pre_trade(model, ledger)?;
     super::orders::compare_orders(model, ledger)?;

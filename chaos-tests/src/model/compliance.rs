@@ -23,7 +23,7 @@ use super::{Model, Outcome, Refused, check_text, refuse, written};
 pub(super) struct ComplianceBook {
     assigned: Vec<(AccountId, ProvinceCode)>,
     pub(super) allocations: Vec<Allocation>,
-    emissions: Vec<Emissions>,
+    pub(super) emissions: Vec<Emissions>,
     pub(super) surrenders: Vec<Surrender>,
     cancellations: Vec<Cancellation>,
     pub(super) carry_overs: Vec<CarryOver>,
@@ -244,10 +244,17 @@ impl Model {
         let Some(province) = self.province_of(account) else {
             return refuse(Reason::ProvinceMissing, "account_id");
         };
-        let tonnes = self.check_registered(account, instrument, quantity)?;
+        let tonnes = i128::from(quantity.0);
+        if tonnes <= 0 || tonnes > self.recallable(account, instrument) {
+            self.check_registered(account, instrument, quantity)?;
+        }
         check_text(document, 200, "document")?;
         let kind = AllocationKind::Recall;
         self.check_allocation_is_new((account, instrument, kind), document)?;
+        let missing = tonnes - self.positions.goods(account, instrument, Position::Registered);
+        if missing > 0 {
+            self.shift(account, instrument, missing, (Position::Trading, Position::Registered));
+        }
         self.post(account, instrument, Position::Registered, -tonnes);
         self.reduce_pending_recall(account, instrument, quantity);
         Ok(self.add_allocation(province, account, instrument, kind, quantity, document))
@@ -408,7 +415,7 @@ impl Model {
         };
         self.check_open(*account, "account_id")?;
         self.check_own_will(*account, "account_id")?;
-        self.check_recall_allows_carry_over(*account, "account_id")?;
+        self.check_recall_allows_carry_over(*account, Some((*from, *quantity)), "account_id")?;
         for (instrument, field) in [(from, "from_instrument"), (to, "to_instrument")] {
             if !self.instruments.contains_key(instrument) {
                 return refuse(Reason::WrongInstrument, field);

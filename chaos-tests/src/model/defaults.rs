@@ -97,7 +97,12 @@ impl Model {
         });
         givers
             .filter(|id| self.may_cover(*id, trade.seller))
-            .map(|id| (id, self.positions.goods(id, trade.instrument, Position::Registered)))
+            .map(|id| {
+                let registered = self.positions.goods(id, trade.instrument, Position::Registered);
+                let kept =
+                    if id == trade.seller { self.still_to_recall(id, trade.instrument) } else { 0 };
+                (id, (registered - kept).max(0))
+            })
             .collect()
     }
 

@@ -128,7 +128,7 @@ impl Model {
                 self.take_free(&mut order, i128::from(amount.0) - missing);
             }
             FreezeTarget::Tonnes { instrument, quantity, .. } => {
-                self.seize(&mut order, instrument, quantity.0.into());
+                self.seize(&mut order, instrument, quantity.0.into(), terms.queues);
             }
             FreezeTarget::Pledge { pledge } => order.stayed.push(pledge),
         }
@@ -195,7 +195,7 @@ impl Model {
     }
 
     /// Ends offers one by one until there is enough, then stays pledges one by one.
-    fn seize(&mut self, order: &mut Order, instrument: InstrumentCode, wanted: i128) {
+    fn seize(&mut self, order: &mut Order, instrument: InstrumentCode, wanted: i128, queues: bool) {
         let account = order.account;
         let own = self.pledges.contracts.iter().filter(|contract| contract.pledgor == account);
         let own: Vec<_> = own.cloned().collect();
@@ -214,6 +214,10 @@ impl Model {
         let frozen = wanted.min(free(self));
         self.take_free(order, frozen);
         let mut reached = frozen;
+        if queues && self.has_sixteenth_rules() {
+            order.missing = (wanted - frozen).min(self.held_by_freezes(order.target));
+            reached += order.missing;
+        }
         for contract in own.iter().filter(|contract| contract.recognised()) {
             if reached < wanted && contract.instrument == instrument {
                 reached += contract.tonnes;

@@ -112,6 +112,7 @@ impl Model {
         if contract.due() != amount.0.into() {
             return refuse(Reason::FiguresDiffer, "amount_yuan");
         }
+        self.refuse_low_claim(&contract)?;
         let fen = self.check_available(insurer, contract.pledgee, amount)?;
         self.positions.post_cash(insurer, contract.pledgee, -fen);
         self.pledges.proceeds.push((contract.pledgee, fen));

@@ -31,6 +31,7 @@ mod delivery;
 mod disposal;
 mod emissions;
 mod encumbered;
+mod encumbrance_report;
 mod entrusted;
 mod fees;
 mod files;
@@ -63,6 +64,7 @@ mod restrictions;
 mod rng;
 mod run;
 mod sale_proceeds;
+mod searches;
 mod stream;
 mod surrender;
 mod transfers;
@@ -76,7 +78,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use registry_ledger::{
     AccountId, AccountKind, Answer, AuctionNotice, BankId, Closure, ClusterCommand, Command, Date,
     DayState, EarlierTotals, Entry, Fen, InstrumentCode, Insurance, LedgerTime, Lock, ParameterRow,
-    PledgeId, Price, Reason, Receipt, Rejection, Reorganisation, Repo, Restriction, Trade,
+    PledgeId, Price, Reason, Receipt, Rejection, Reorganisation, Repo, Restriction, SearchConsent,
+    Trade,
 };
 
 use carry_over::CarryOverBook;
@@ -172,6 +175,7 @@ pub struct Model {
     earlier_totals: BTreeMap<InstrumentCode, EarlierTotals>,
     /// The last day of each that was not ended.
     consents: BTreeMap<(AccountId, BankId), Date>,
+    search_consents: BTreeMap<(AccountId, BankId), SearchConsent>,
     proofs: ProofBook,
     controls: ControlsBook,
     /// Every reservation of the last day, and with a minus every part that was released or used.
@@ -428,6 +432,7 @@ impl Model {
             Command::PreTrade(command) => self.decide_pre_trade(command),
             Command::File(command) => self.decide_file(command),
             Command::PledgeProduct(command) => self.decide_pledge_product(actor, command),
+            Command::Disclosure(command) => self.decide_disclosure(actor, command),
             Command::Emissions(command) => self.decide_emissions(command),
             Command::AnnounceAuction { notice, province } => self.announce(notice, *province),
             Command::SetPreviousClose { date, instrument, price, document } => {

@@ -56,7 +56,8 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
             | Name::MustCover
             | Name::ShortBankHold
             | Name::SaleProceeds
-            | Name::ExtraControls,
+            | Name::ExtraControls
+            | Name::PrivatePledges,
             _,
         ) => "off".to_owned(),
         (Name::CcerRegisteredFrom, ..=2024) => "1990-01-01".to_owned(),
@@ -291,6 +292,7 @@ fn scopes(model: &Model, name: Name) -> Vec<Scope> {
         | Name::ShortBankHold
         | Name::SaleProceeds
         | Name::ExtraControls
+        | Name::PrivatePledges
         | Name::MinimumGroup => vec![Scope::All],
         _ if name == Name::MarginVolume
             || name != Name::ClosedDays && BY_TRADE_DATE.contains(&name) =>

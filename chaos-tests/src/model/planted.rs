@@ -297,6 +297,8 @@ pub enum Planted {
     RecallLeavesAllowancesTradable,
     /// A lock's taken quantity still includes a reversed taking.
     ReversedTakingStillCounts,
+    /// The report of a search omits active pledges. Only a workload with searches reveals it.
+    ReportOmitsPledges,
 }
 
 impl Planted {

@@ -8,6 +8,7 @@ use registry_ledger::{
     Receipt, Substitution,
 };
 
+use super::actors::institution;
 use super::calendar::{DAY_MS, beijing_day, day_number};
 use super::positions::{Position, fits};
 use super::registration::check_positive;
@@ -88,7 +89,7 @@ pub(super) fn free(from: FreePosition) -> Position {
 
 /// Only this party may do it.
 pub(super) fn only(actor: &str, party: &str) -> Result<(), Refused> {
-    if actor == party { Ok(()) } else { refuse(Reason::NotCounterparty, "pledge_id") }
+    if institution(actor) == party { Ok(()) } else { refuse(Reason::NotCounterparty, "pledge_id") }
 }
 
 pub(super) fn pledgor_of(contract: &Contract) -> String {
@@ -136,6 +137,9 @@ impl Model {
             }
             PledgeCommand::Default { pledge, version, claim, .. } => {
                 self.declare_default(actor, *pledge, *version, *claim)
+            }
+            PledgeCommand::CorrectClaim { pledge, version, claim, .. } => {
+                self.correct_claim(actor, *pledge, *version, *claim)
             }
             PledgeCommand::Enforce { pledge, version, document } => {
                 self.enforce(*pledge, *version, document)

@@ -12,6 +12,7 @@ use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProofBook {
     pub(super) has_policy: bool,
+    policy: String,
     registered: BTreeSet<[u8; 32]>,
     revoked: BTreeSet<[u8; 32]>,
 }
@@ -19,6 +20,13 @@ pub(super) struct ProofBook {
 impl Model {
     pub(super) fn has_eleventh_rules(&self) -> bool {
         self.later_rules >= 10
+    }
+
+    /// Returns the issuing body that the latest policy names, or an empty text.
+    #[must_use]
+    pub fn issuer_name(&self) -> String {
+        let names = self.proofs.policy.lines().filter_map(|line| line.strip_prefix("# issuer "));
+        names.take(1).collect()
     }
 
     pub(super) fn decide_proof(&mut self, actor: &str, command: &ProofCommand) -> Outcome {
@@ -29,8 +37,12 @@ impl Model {
             ProofCommand::SetPolicy { text, .. } => {
                 check_text(&text.replace(['\n', '\t'], " "), 16_384, "policy")?;
                 self.proofs.has_policy = true;
+                self.proofs.policy.clone_from(text);
             }
             ProofCommand::HandOver { .. } => return Ok(Receipt::Done),
+            ProofCommand::Certify(CertificateSubject::Encumbrances { account }) => {
+                self.search(actor, *account)?;
+            }
             ProofCommand::Certify(_) if !self.proofs.has_policy => {
                 return refuse(Reason::NoPolicy, "");
             }
@@ -59,11 +71,22 @@ impl Model {
         };
         match about {
             CertificateSubject::Pledge(id) => {
+                self.check_pledge_reader(actor, *id)?;
                 let own = format!("firm/{}", self.contract(*id)?.pledgor.0);
                 let firm = actor.split('-').next().filter(|name| name.starts_with("firm/"));
                 match firm.is_none_or(|firm| firm == own) {
                     true => Ok(()),
                     false => refuse(Reason::UnknownPledge, "pledge_id"),
+                }
+            }
+            CertificateSubject::DatedPledge { .. } if !self.has_sixteenth_rules() => {
+                refuse(Reason::RulesVersion, "rules_version")
+            }
+            CertificateSubject::DatedPledge { pledge, activated_at } => {
+                self.check_certifiable(actor, &CertificateSubject::Pledge(*pledge))?;
+                match (self.contract(*pledge)?.activated_at, activated_at) {
+                    (0, None) | (1.., Some(_)) => Ok(()),
+                    _ => refuse(Reason::StaleVersion, "pledge_id"),
                 }
             }
             CertificateSubject::Compliance { account, year } => {
@@ -102,7 +125,8 @@ impl Model {
                     Some(_) => refuse(Reason::NotSurrendered, "surrender_id"),
                 }
             }
-            CertificateSubject::Statement { account, .. } => exists(*account),
+            CertificateSubject::Statement { account, .. }
+            | CertificateSubject::Encumbrances { account } => exists(*account),
             // The model has no figures of installations, and the workload requests none of these.
             CertificateSubject::Intensity { account, .. }
             | CertificateSubject::Measure { account, .. } => {

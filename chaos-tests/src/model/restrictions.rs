@@ -75,7 +75,7 @@ impl Model {
         }
         self.check_allowed(account, Act::GiveUnits, field)?;
         self.check_no_debt(account, field)?;
-        self.check_no_recall(account, field)
+        self.check_recall_stays(account, None, field)
     }
 
     /// Rejects the opening of a repo whose seller may not promise the interest.
@@ -89,7 +89,10 @@ impl Model {
     /// Whether a default may take an account's registered allowances for a seller.
     pub(super) fn may_cover(&self, giver: AccountId, seller: AccountId) -> bool {
         let act = if giver == seller { Act::MoveToTrading } else { Act::GiveUnits };
-        if giver == seller && self.check_no_recall(seller, "").is_err() {
+        if giver == seller
+            && !self.has_sixteenth_rules()
+            && self.check_no_recall(seller, "").is_err()
+        {
             return false;
         }
         !self.has_twelfth_rules() || self.check_allowed(giver, act, "").is_ok()
@@ -144,7 +147,7 @@ impl Model {
             | DeedKind::Waiver => self.check_no_debt(deed.account, "account_id"),
             _ => {
                 self.check_no_debt(deed.account, "account_id")?;
-                self.check_no_recall(deed.account, "account_id")
+                self.check_recall_stays(deed.account, self.debit_of(command), "account_id")
             }
         }
     }
@@ -162,14 +165,17 @@ impl Model {
         match *command {
             Command::MoveHolding { account, from: FreePosition::Registered, .. } => {
                 self.check_may_move_to_trading(account, "account_id")?;
-                self.check_no_recall(account, "account_id")
+                self.check_recall_stays(account, self.debit_of(command), "account_id")
             }
             Command::Compliance(ComplianceCommand::Transfer { cause, from, .. })
                 if cause != TransferCause::Court =>
             {
                 self.check_allowed(from, Act::GiveUnits, "from_account_id")?;
                 self.check_no_debt(from, "from_account_id")?;
-                self.check_no_recall(from, "from_account_id")
+                match self.debit_of(command) {
+                    None => self.check_no_recall(from, "from_account_id"),
+                    part => self.check_recall_stays(from, part, "from_account_id"),
+                }
             }
             _ => Ok(()),
         }

@@ -5,6 +5,7 @@ use registry_ledger::{
     PledgeCommand, PledgeOffer, PledgeTerms, Price, Reason, UndertakingTerms,
 };
 
+use super::actors::institution;
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, day_number};
 use super::compare::{Difference, same};
 use super::compliance::vintage;
@@ -17,7 +18,7 @@ pub(super) struct Undertaking {
     /// The number of an event. It is 0 until the command has ended.
     pub(super) id: u64,
     pub(super) account: AccountId,
-    terms: UndertakingTerms,
+    pub(super) terms: UndertakingTerms,
     /// The time of the next attempt to make the offer.
     pub(super) attempt_at: Option<LedgerTime>,
     /// The failed attempts since the last allocation.
@@ -98,7 +99,7 @@ impl Model {
     pub(super) fn end_undertaking(&mut self, actor: &str, account: AccountId, id: u64) -> Outcome {
         let found = self.undertakings.iter().position(|it| {
             (it.account, it.id) == (account, id)
-                && (self.acts_for(actor, account) || actor == it.bank_actor())
+                && (self.acts_for(actor, account) || institution(actor) == it.bank_actor())
         });
         let Some(index) = found else {
             return refuse(Reason::UnknownUndertaking, "undertaking_id");

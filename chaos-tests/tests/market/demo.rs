@@ -51,6 +51,7 @@ async fn every_act_is_shown_whatever_the_day() -> anyhow::Result<()> {
         assert!(done.status.success(), "{options:?}: {shown}{told}");
         for part in [
             "INSUFFICIENT_HOLDING",
+            "in Wuhan searches for encumbrances",
             "a margin call",
             "the bank releases the pledge",
             "every firm surrenders",

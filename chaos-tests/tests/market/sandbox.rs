@@ -240,7 +240,9 @@ async fn a_restart_keeps_the_data_and_a_reset_replaces_only_the_ledger() -> Resu
     assert!(third.text("cluster_id") != cluster_id && third.port() == port);
     desk.call("bank-102", DEPOSIT).await?;
     desk.call("bank-102", "pledge certificate --pledge 1 --out proof.txt").await?;
-    desk.call("bank-102", "verify proof.txt --policy registry-sandbox/policy.txt").await?;
+    let proof =
+        desk.call("bank-102", "verify proof.txt --policy registry-sandbox/policy.txt").await?;
+    assert_eq!(proof["issuing_body"], "沙箱登记机构（仅供测试）");
     let stale = desk.call("bank-102", &format!("bank list --cluster-id {cluster_id}")).await;
     assert!(stale.expect_err("the id has changed").to_string().contains("OTHER_CLUSTER"));
     assert_eq!(fs::read(desk.file("pki/users/bank-102.pem"))?, certificate);

@@ -33,7 +33,10 @@ fn compare_market(seed: u64, model: Model) -> Result<Vec<String>, Box<Failure>> 
 }
 
 /// Plays markets until every required case has occurred, and returns their seeds.
-fn play_until_covered(required: &[&str], play: impl Fn(u64) -> Vec<String>) -> RangeInclusive<u64> {
+pub(super) fn play_until_covered(
+    required: &[&str],
+    play: impl Fn(u64) -> Vec<String>,
+) -> RangeInclusive<u64> {
     let first = number_from("REGISTRY_MODEL_SEED", 1);
     let mut missing: BTreeSet<&str> = required.iter().copied().collect();
     for market in 0..MAX_MARKETS {

@@ -6,9 +6,12 @@
 mod allowance_reversals;
 mod audited;
 mod audited_emissions;
+mod claim_corrections;
 mod corrections;
 mod emission_commands;
 mod history;
 mod markets;
 mod pre_trade_feed;
+mod searches;
 mod signing;
+mod staff;

@@ -82,7 +82,8 @@ fn of_pledge(command: &PledgeCommand) -> Option<(Operation, Vec<u8>)> {
             };
             (Operation::ReleasePledge, it.encode_to_vec())
         }
-        PledgeCommand::Default { pledge, version, claim, evidence_sha256 } => {
+        PledgeCommand::Default { pledge, version, claim, evidence_sha256 }
+        | PledgeCommand::CorrectClaim { pledge, version, claim, evidence_sha256 } => {
             let it = proto::DeclareDefaultRequest {
                 pledge_id: pledge.0,
                 version,
@@ -90,7 +91,11 @@ fn of_pledge(command: &PledgeCommand) -> Option<(Operation, Vec<u8>)> {
                 evidence_sha256: evidence_sha256.to_vec().into(),
                 ..Default::default()
             };
-            (Operation::DeclareDefault, it.encode_to_vec())
+            let operation = match command {
+                PledgeCommand::Default { .. } => Operation::DeclareDefault,
+                _ => Operation::CorrectClaim,
+            };
+            (operation, it.encode_to_vec())
         }
         _ => return None,
     })

@@ -7,11 +7,13 @@ use registry_chaos_tests::beijing;
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::open_day;
 use registry_chaos_tests::proving::give_signing_key;
+use registry_client::BankClient;
+use registry_client::pki::{self, Role};
 use registry_client::proof::SecretKey;
 use registry_client::proof::request::{HEADER, RequestSignature};
 use registry_client::proto::event::What;
 use registry_client::proto::pledge_service_client::PledgeServiceClient;
-use registry_client::proto::{ListEventsRequest, ReleasePledgeRequest};
+use registry_client::proto::{ListEventsRequest, PledgeRequest, ReleasePledgeRequest};
 use tonic::Request;
 use tonic::metadata::BinaryMetadataValue;
 use tonic_types::StatusExt as _;
@@ -31,6 +33,25 @@ pub(super) async fn signers(scene: &Scene) -> anyhow::Result<Vec<String>> {
     let events = scene.cluster.registry()?.reads().list_events(all).await?.events;
     let signed = events.into_iter().filter(|it| matches!(it.what, Some(What::RequestSigned(_))));
     Ok(signed.map(|it| it.actor).collect())
+}
+
+/// Releases a third pledge with the signed explicit calls, of which neither reads 0 as "all".
+async fn release_explicitly(scene: &Scene) -> anyhow::Result<()> {
+    scene.pledge(200).await?;
+    let bank = BankClient::new(scene.cluster.connect_as(BANK)?);
+    let part = |quantity_tco2e| ReleasePledgeRequest {
+        pledge_id: 3,
+        version: 3,
+        quantity_tco2e,
+        ..Default::default()
+    };
+    let refused = bank.release_part_of_pledge(part(0)).await.expect_err("nothing to release");
+    assert_eq!(refused.reason(), Some("NOT_POSITIVE"));
+    let rest = bank.release_part_of_pledge(part(1)).await?.pledge.context("a pledge")?;
+    let whole = PledgeRequest { pledge_id: 3, version: rest.version, ..Default::default() };
+    let ended = bank.release_whole_pledge(whole).await?.pledge.context("a pledge")?;
+    assert_eq!((rest.quantity_tco2e, ended.quantity_tco2e), (199, 0));
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -73,6 +94,8 @@ async fn a_banks_stolen_certificate_releases_nothing_once_banks_must_sign() -> a
     assert_eq!(signers(&scene).await?, ["bank/102", "bank/102"]);
     assert_eq!(scene.ok("bank-103", "signing list").await?["keys"], serde_json::json!([]));
 
+    release_explicitly(&scene).await?;
+
     scene.by_two(&format!("signing revoke {key} --document lost")).await?;
     let again =
         scene.by_two(&format!("signing register --holder bank/103 {key} --document d")).await;
@@ -105,5 +128,32 @@ async fn the_exchange_signs_its_day_and_officers_their_approvals() -> anyhow::Re
     scene.cluster.kill(12)?;
     scene.cluster.restart(12).await?;
     scene.cluster.agreed_state(DEADLINE).await?;
+    scene.ok(OFFICER, "audit").await.map(drop)
+}
+
+/// Makes a proposal as `bank-102-a`, and returns the command line that approves it.
+async fn propose_as_staff(scene: &Scene, line: &str) -> anyhow::Result<String> {
+    let proposed = scene.ok("bank-102-a", line).await?;
+    let sha256 = proposed["content_sha256"].as_str().context("a hash")?;
+    Ok(format!("control approve --proposal {} --sha256 {sha256}", proposed["proposal_id"]))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bank_order_needs_the_checkers_signature_and_passes_the_audit() -> anyhow::Result<()> {
+    let scene = Scene::start("proofs-signed-bank-order").await?;
+    for person in ["102-a", "102-b"] {
+        pki::issue_user(&scene.cluster.plan().pki_dir(), Role::Bank, person)?;
+    }
+    let switch_on = propose_as_staff(&scene, "bank second-person --set on --document d").await?;
+    scene.ok("bank-102-b", &switch_on).await?;
+    give_signing_key(&scene.cluster, "bank/102-a").await?;
+    demand(&scene, "bank").await?;
+
+    let approve = propose_as_staff(&scene, "pledge release --pledge 1 --version 3 --all").await?;
+    scene.fails("bank-102-b", &approve, (3, "SIGNATURE_NEEDED")).await?;
+    give_signing_key(&scene.cluster, "bank/102-b").await?;
+    scene.ok("bank-102-b", &approve).await?;
+    assert_eq!(scene.ok(BANK, "pledge verify --pledge 1").await?["status"], "RELEASED");
+    assert_eq!(signers(&scene).await?, ["bank/102-b"]);
     scene.ok(OFFICER, "audit").await.map(drop)
 }

@@ -9,6 +9,8 @@ topic! { accounts:
     a_wrong_registration_or_issuance_changes_nothing
     persons_are_admitted_by_a_parameter
     rules_8_bring_limits_and_a_second_officer
+    staff_act_for_their_bank_or_province
+    staff_cannot_write_under_rules_15
     the_exchange_restricts_an_account
     two_representatives_act_beyond_the_limits
 }
@@ -168,16 +170,29 @@ topic! { parameters:
     two_officers_widen_a_price_band
 }
 
+topic! { pledge_search:
+    a_firm_sees_who_searched
+    a_part_of_a_name_selects_no_firm
+    a_private_pledge_needs_a_consent_or_a_code
+    a_report_shows_pledges_to_other_banks
+    an_ended_consent_is_explained
+    no_consent_includes_another
+    rules_15_have_no_searches
+}
+
 topic! { pledges:
+    a_bank_sees_its_portfolio_after_a_price_fall
     a_pledge_is_found_by_its_filing_reference
     a_pledge_is_recognised_from_offer_to_release
     a_province_gives_no_collateral
+    a_slip_frees_no_collateral
     a_wrong_offer_changes_nothing
     a_wrong_order_of_the_officers_changes_nothing
     a_wrong_sale_of_collateral_changes_nothing
     a_wrong_step_of_a_party_changes_nothing
     an_enforcement_ends_by_payment_or_by_release
     more_collateral_cures_a_margin_call
+    two_staff_members_decide_for_a_bank
 }
 
 topic! { pre_trade:
@@ -188,6 +203,7 @@ topic! { pre_trade:
 
 topic! { proofs:
     a_firm_proves_its_year
+    a_pledge_certificate_has_its_date_and_issuer
 }
 
 topic! { publication:

@@ -21,7 +21,11 @@ pub(crate) struct AllowedDifferences {
 pub(crate) struct Difference {
     pub(crate) command: String,
     /// The command's changes, in the words and the order of the replay's report.
+    #[serde(default)]
     changes: Vec<String>,
+    /// A command that runs instead, and must have the recorded outcome. This is for a rejected
+    /// command that now succeeds, and would thereby change all later balances and event numbers.
+    replacement: Option<String>,
     reason: String,
     /// Arguments that restore the old behaviour. The replay runs the command again with them, and
     /// then requires the recorded outcome.
@@ -55,6 +59,17 @@ impl AllowedDifferences {
         let found = all.find(|entry| entry.command == command && entry.changes == changes)?;
         found.occurred = true;
         Some(found)
+    }
+
+    /// Returns the command to run for a recorded command, and notes that a replacement occurred.
+    pub(crate) fn command_for(&mut self, recorded: &str) -> String {
+        for entry in self.corrected.iter_mut().filter(|entry| entry.command == recorded) {
+            if let Some(replacement) = &entry.replacement {
+                entry.occurred = true;
+                return replacement.clone();
+            }
+        }
+        recorded.to_owned()
     }
 
     /// Entries that no step needed. They must be removed, or they could hide a later change.

@@ -53,7 +53,7 @@ async fn replay_step(
         }
     };
     let recorded = renumbering::after_more_activations(command, recorded, more_activations);
-    let mut command = command.clone();
+    let mut command = allowed.command_for(command);
     loop {
         let changes = pattern::changes(&recorded, &session.run(&command).await?.0);
         if changes.is_empty() {

@@ -50,7 +50,7 @@ use super::settlement::day_trades::hashed;
 use super::settlement::defaults::JustHeld;
 use super::settlement::past_days::PastDays;
 use super::state::stored_books::kept;
-use crate::cluster::{EXTRA_CONTROLS, NAMED_ORDERS};
+use crate::cluster::{EXTRA_CONTROLS, NAMED_ORDERS, PRIVATE_PLEDGES};
 
 /// Upper bound on the accounts or trades in one event. It exceeds the limit of every request.
 pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
@@ -135,7 +135,7 @@ pub struct Auditor {
     pub(crate) locks: Locks,
     pub(crate) cut_offs: CutOffs,
     pub(crate) lists: Lists,
-    policies: Policies,
+    pub(crate) policies: Policies,
     pub(crate) signatures: Signatures,
     pub(crate) cancellations: Cancellations,
     pub(crate) controls: Controls,
@@ -359,7 +359,7 @@ impl Auditor {
         if rules_version >= FURTHER_CONTROLS {
             follows.extend(self.check_offer_refusal(event, awaited.as_ref())?);
         }
-        self.compliance.check_no_pending_recall(event)?;
+        self.check_no_pending_recall(event)?;
         if event.what.topic() == Topic::ReserveUse {
             let follows = self.use_reserve(event, awaited.as_ref(), just_held.as_ref())?;
             self.counts.delivered += 1;
@@ -383,6 +383,7 @@ impl Auditor {
             if rules_version >= ACCOUNT_LIFECYCLE {
                 follows.extend(self.holders.commit(event, waiver, &self.parameters));
             }
+            follows.extend(self.bank_approval(event, awaited));
             follows.extend(approval_of(&event.what, rules_version));
             if !follows.is_empty() {
                 self.following.add(event, follows);
@@ -418,6 +419,7 @@ impl Auditor {
                 self.persons.take(event, |bank| banks.contains_key(&bank))?;
             }
             Topic::Lock => self.locks.take(event, &self.books)?,
+            Topic::Disclosure => self.take_disclosure(event)?,
             Topic::Certificate => self.check_certificate(event)?,
             Topic::Policy => self.policies.take(event)?,
             Topic::Emissions => self.take_emissions(event)?,
@@ -467,6 +469,7 @@ impl Auditor {
             EventKind::ParameterSet { name: ParameterName::ShortBankHold, .. } => SHORT_BANK_HOLD,
             EventKind::ParameterSet { name: ParameterName::SaleProceeds, .. } => NAMED_ORDERS,
             EventKind::ParameterSet { name: ParameterName::ExtraControls, .. } => EXTRA_CONTROLS,
+            EventKind::ParameterSet { name: ParameterName::PrivatePledges, .. } => PRIVATE_PLEDGES,
             EventKind::ParameterSet { name, .. } if *name >= ParameterName::Controls => {
                 FINANCIAL_CONTROLS
             }

@@ -96,6 +96,8 @@ pub(crate) const AUTHORITIES_GIVE_NO_COLLATERAL: u32 = 16;
 /// The rules version from which every booking of money can be reversed, and from which a reversal
 /// also restores fees, debts, securities and pledges.
 pub(crate) const COMPLETE_REVERSALS: u32 = 16;
+/// The staff of banks and provinces have their own identities, and banks have orders.
+pub(crate) const NAMED_STAFF: u32 = 16;
 /// The rules version from which a bank's dated balance has only instructed interbank amounts.
 pub(crate) const INSTRUCTED_PAYMENTS: u32 = 16;
 /// The rules version that introduced reservations.
@@ -104,6 +106,11 @@ pub(crate) const RESERVATIONS: u32 = 14;
 pub(crate) const NAMED_ORDERS: u32 = 16;
 /// The rules version that introduced the parameter `extra-controls`.
 pub(crate) const EXTRA_CONTROLS: u32 = 16;
+/// The rules version that introduced the parameter `private-pledges`.
+pub(crate) const PRIVATE_PLEDGES: u32 = 16;
+/// First rules version in which a freeze queues before it stays a pledge, a recall reaches a frozen
+/// account's tradable allowances, and a pending recall blocks only its own quantity.
+pub(crate) const ORDERED_CLAIMS: u32 = 16;
 
 /// First rules version in which a city that is rejoining the quorum can leave it again.
 const REJOINING_CITY_CAN_LEAVE: u32 = 3;

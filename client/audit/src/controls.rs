@@ -5,6 +5,7 @@ pub(crate) mod actors;
 pub(crate) mod allowance_bookings;
 pub(crate) mod awaited;
 mod balances;
+mod bank_orders;
 mod bookings;
 mod ceilings;
 mod delivered_prices;
@@ -25,7 +26,7 @@ mod security;
 mod time_setback;
 mod trade_reversals;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use self::balances::DatedBalances;
 use self::documents::Documents;
@@ -66,6 +67,8 @@ pub(crate) struct Controls {
     /// The delivered price of each instrument for which an event has set that price.
     delivered_prices_fen: BTreeMap<Instrument, i64>,
     pub(crate) allowances: allowance_bookings::AllowanceBookings,
+    /// The banks that require a second person.
+    second_person_banks: BTreeSet<u64>,
 }
 
 kept!(
@@ -73,7 +76,7 @@ kept!(
     added trade_reversals, locked_proceeds;
     then reservations;
     lastly bookings, loans, delivered_prices_fen;
-    newest allowances
+    newest allowances, second_person_banks
 );
 
 impl Auditor {

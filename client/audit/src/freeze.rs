@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use super::auditor::Auditor;
 use super::books::Books;
-use super::cluster::FREEZES_HAVE_TERMS;
+use super::cluster::{FREEZES_HAVE_TERMS, ORDERED_CLAIMS};
 use super::controls::awaited::{Awaited, amount_of_consequence};
 use super::finding::{CheckResult, Violation, between, same};
 use super::journal::code::{CashPart, Date, Instrument, PositionPart};
@@ -83,6 +83,11 @@ impl Auditor {
                 let amount = amount_of_consequence(awaited)?;
                 self.freezes.advance(event, (*freeze, *account), amount, &self.books)?;
             }
+            EventKind::FreezeQueued { freeze, account, tonnes, .. }
+                if matches!(awaited, Some(Awaited::MaybeQueue { .. })) =>
+            {
+                self.freezes.get_mut((*freeze, *account))?.queued = *tonnes;
+            }
             EventKind::FreezeQueued { .. }
             | EventKind::WithdrawalHeld { .. }
             | EventKind::WithdrawalResumed { .. } => {
@@ -103,6 +108,10 @@ impl Auditor {
         let has_terms = self.cluster.rules_version() >= FREEZES_HAVE_TERMS;
         let queueable = if has_terms { self.freezes.amount_held(*target) } else { 0 };
         let mut new = imposed(event, (*account, *target), queueable, &self.books, &self.pledges)?;
+        let optional_queue = match self.cluster.rules_version() >= ORDERED_CLAIMS {
+            true => new.queue_before_staying(queueable, stayed.len(), &self.pledges)?,
+            false => None,
+        };
         (new.court, new.document) = (court.clone(), document.clone());
         let (ours, said) = (format!("{:?}", new.stayed), format!("{stayed:?}"));
         same("pledges that the freeze blocks", ours, said)?;
@@ -110,6 +119,8 @@ impl Auditor {
         let was_frozen = self.books.is_frozen(*account);
         self.freezes.apply(&new, 1, &mut self.books, &mut self.pledges)?;
         let mut follows = Vec::from_iter(new.queue_entry(*freeze));
+        follows
+            .extend(optional_queue.map(|tonnes| Awaited::MaybeQueue { freeze: *freeze, tonnes }));
         follows.extend(has_terms.then_some(Awaited::Expiry { freeze: *freeze }));
         follows.extend(self.notices_to_banks(*account, was_frozen));
         self.freezes.standing.insert(*freeze, new);

@@ -8,6 +8,7 @@ use super::finding::{CheckResult, Violation, same, same_hash};
 use super::journal::code::VoucherState;
 use super::journal::event::{Event, EventKind, topic_events};
 use super::state::stored_books::kept;
+use crate::controls::actors::institution;
 use registry_core::amount::format_fen;
 
 topic_events! {
@@ -167,7 +168,7 @@ impl Persons {
             EventKind::VoucherRedeemed { voucher, bank } => {
                 let books = self.open_voucher(*voucher)?;
                 same(format!("bank of voucher {voucher}"), books.bank, *bank)?;
-                same("actor", &format!("bank/{bank}"), &event.actor)?;
+                same("actor", format!("bank/{bank}").as_str(), institution(&event.actor))?;
                 let in_time = event.ledger_time_ms < books.expires_at_ms;
                 same(
                     format!("whether voucher {voucher} is redeemed before it expires"),

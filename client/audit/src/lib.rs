@@ -72,8 +72,9 @@ pub use journal::export::{ExportReport, export};
 pub use journal::export_file::{FileReport, Statement, audit_file};
 pub use journal::posting::Posting;
 pub use journal::terms::{
-    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties, Movement,
-    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures, UndertakingTerms,
+    AuctionNotice, CarryOverLimit, ComingSurrender, DailyLimits, EarlierTotals, EncumbranceReport,
+    FreezeTarget, InstrumentEncumbrances, LockParties, Movement, OffsetItem, OtherTonnes,
+    PledgeParties, PledgeTerms, StatementFigures, UndertakingTerms,
 };
 pub use journal::trade::{TradeLine, TradeRange};
 pub use journal::tree::{Tree, leaf_hash};

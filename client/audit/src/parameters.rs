@@ -284,6 +284,7 @@ fn check_scope(name: Name, (instrument, year): Scope) -> CheckResult {
         | Name::ShortBankHold
         | Name::SaleProceeds
         | Name::ExtraControls
+        | Name::PrivatePledges
         | Name::MinimumGroup => ("none", (instrument, year) == ALL),
     };
     if fits {

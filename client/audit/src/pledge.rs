@@ -1,5 +1,6 @@
 //! Audits pledges: the valid state transitions, and the collateral value that each step requires.
 
+mod disclosure;
 pub(crate) mod events;
 mod insurers;
 mod payment;
@@ -66,6 +67,8 @@ pub(crate) struct Pledge {
     pub(crate) expires_at_ms: i64,
     pub(crate) filing_reference: String,
     pub(crate) activated_log_index: u64,
+    /// `None` before the activation, and in books that an older release saved.
+    pub(crate) activated_at_ms: Option<i64>,
     pub(crate) cure_deadline_ms: Option<i64>,
     /// Number of court freezes that block the pledge.
     pub(crate) stays: u64,
@@ -77,7 +80,7 @@ pub(crate) struct Pledge {
 kept!(
     Pledge: parties, instrument, tonnes, agreed_tonnes, from, terms, stage, version,
     expires_at_ms, filing_reference, activated_log_index, cure_deadline_ms, stays, claim_fen,
-    proceeds_fen, other
+    proceeds_fen, other; added activated_at_ms
 );
 
 /// All pledges. Pledge `n` is at index `n - 1` of `all`.
@@ -96,6 +99,8 @@ pub(crate) struct Pledges {
     insurers: BTreeMap<u64, Insurer>,
     /// The sales of collateral since version 16 of the rules, by day and trade number.
     sales: BTreeMap<(Date, u64), Sale>,
+    /// The last day of each search consent, by account and bank. `None` after a withdrawal.
+    search_consents: BTreeMap<(u64, u64), Option<Date>>,
     /// The trade and the quantity of the sale whose proceeds this log entry is about to pay.
     unpaid_sale: Option<((Date, u64), i64)>,
 }
@@ -103,7 +108,7 @@ pub(crate) struct Pledges {
 kept!(
     Pledges: all, by_pledgor, held, usable_until;
     added undertakings, insurers;
-    then sales;
+    then sales, search_consents;
     without unpaid_sale
 );
 
@@ -321,6 +326,7 @@ impl Pledges {
                 pledge.stage = Stage::Active;
                 pledge.filing_reference.clone_from(filing_reference);
                 pledge.activated_log_index = event.log_index;
+                pledge.activated_at_ms = Some(event.ledger_time_ms);
                 must_post(event, &[])?;
                 return Ok(margin(pledge, books));
             }
@@ -384,6 +390,10 @@ impl Pledges {
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Defaulted, None);
                 pledge.claim_fen = *claim_fen;
                 must_post(event, &[])?;
+            }
+            EventKind::ClaimCorrected { parties, claim_fen, .. } => {
+                by("bank", parties.pledgee)?;
+                self.correct_claim(event, parties, *claim_fen)?;
             }
             EventKind::PledgeEnforcing { parties, .. } => {
                 let pledge = self.in_stage(parties, &[Stage::Defaulted])?;
@@ -520,6 +530,7 @@ impl Pledges {
             expires_at_ms: *expires_at_ms,
             filing_reference: String::new(),
             activated_log_index: 0,
+            activated_at_ms: None,
             cure_deadline_ms: None,
             stays: 0,
             claim_fen: 0,
@@ -764,6 +775,7 @@ fn changed(what: &EventKind) -> Option<&PledgeParties> {
         | EventKind::MarginCalled { parties, .. }
         | EventKind::MarginCured { parties, .. }
         | EventKind::PledgeDefaulted { parties, .. }
+        | EventKind::ClaimCorrected { parties, .. }
         | EventKind::PledgeEnforcing { parties, .. }
         | EventKind::ProceedsPaid { parties, .. }
         | EventKind::ClaimPaid { parties, .. }

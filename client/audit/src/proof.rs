@@ -2,6 +2,7 @@
 //! signatures.
 
 mod certificates;
+mod encumbrances;
 pub(crate) mod events;
 mod signatures;
 
@@ -42,6 +43,11 @@ impl Policies {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Returns the issuing body that the latest policy names.
+    fn issuer(&self) -> Option<&str> {
+        self.texts.values().next_back()?.lines().find_map(|line| line.strip_prefix("# issuer "))
     }
 
     fn check_handover(&self, policy_event: u64, checkpoint: &str, now: u64) -> CheckResult {

@@ -333,6 +333,11 @@ impl Repos {
     pub(crate) fn all(&self, compared: u64) -> CheckResult {
         same("number of repos on the node", self.0.len() as u64, compared)
     }
+
+    /// Returns the terms of the repos whose return leg is still to come.
+    pub(crate) fn open_terms(&self) -> impl Iterator<Item = &RepoTerms> {
+        self.0.iter().filter(|repo| repo.mark == RepoState::Open).map(|repo| &repo.terms)
+    }
 }
 
 impl RepoBooks {

@@ -78,7 +78,7 @@ export function guards() {
     const { body } = await ask(site, '/api/payments?out=written.csv', keyOf(site));
     assert.equal(JSON.parse(body).error.reason, 'USAGE');
     assert.ok(!existsSync(join(WORK, 'written.csv')));
-    assert.equal((await ask(site, '/api/proposals', keyOf(site))).status, 404);
+    assert.equal((await ask(site, '/api/exceptions', keyOf(site))).status, 404);
   });
 
   it('answers what the command line prints', async (t) => {

@@ -14,7 +14,7 @@ export const BUSY_BANK = 308;
 
 const seller = () => `firm-${market.SELLER}`;
 
-async function lastClose() {
+export async function lastClose() {
   const { instruments } = await officer('query instruments');
   const { last_close_yuan: price, last_close_date: date } = instruments.find((of) => of.instrument === INSTRUMENT);
   return { price, date };

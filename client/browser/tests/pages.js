@@ -24,14 +24,14 @@ const shown = () => ({
     ['events', 'The latest event is number', '最新事件'],
     ['cluster', /Serving.*Missing precautions.*NO_ARCHIVE/s, /正常服务.*尚缺的防范措施.*NO_ARCHIVE/s],
   ],
-  [`bank-${market.BUYER_BANK}`]: [[`bank?date=${RECORD_DAY}`, '1,200.50', '资金划付']],
+  [`bank-${market.BUYER_BANK}`]: [[`bank?date=${RECORD_DAY}`, '1,200.50', '资金划付'], ['portfolio', 'After a price fall of 10.00%', '价格下跌 10.00% 后']],
 });
 
 const menus = () => [
   ['registry-officer-1', 'settlement', 'inbox forms requests prices settlement pledges account compliance emissions approvals events exceptions cluster drills'],
   ['auditor-1', 'settlement', 'inbox forms requests prices settlement pledges account compliance emissions approvals events exceptions cluster drills'],
   ['exchange-sh', 'settlement', 'inbox forms requests prices settlement approvals cluster drills'],
-  ['bank-102', 'pledges', 'inbox forms requests prices bank pledges account events'],
+  ['bank-102', 'pledges', 'inbox forms requests prices bank pledges portfolio account approvals events'],
   [`firm-${market.SELLER}`, 'account', 'inbox forms requests prices pledges account compliance emissions approvals events'],
   [`province-${market.PROVINCE}`, 'compliance', 'inbox forms requests prices compliance emissions approvals'],
   ['operator-1', 'cluster', 'inbox approvals cluster drills'],
@@ -97,6 +97,21 @@ export function pages() {
       assert.match(await page.locator('.history .chosen').innerText(), new RegExp(`${day.date}\\s+${day.close_yuan}`));
     }
     await sees(page, '.headline .tag', 'generated');
+  });
+
+  it('shows a bank the effect of a price fall, and says that its lists omit other banks', async (t) => {
+    const page = await look(t, await serve(t, 'bank-102'), 'portfolio');
+    const fall = page.getByLabel('Price fall, %');
+    await fall.fill('100');
+    await fall.press('Enter');
+    // The loan of 9,000 yuan has 1,000 t of collateral and a warning price of 20 yuan.
+    await sees(page, '.after-fall', /fall of 100\.00%.*margin call.*20,000\.00\s*9,000\.00/s);
+    assert.match(await page.getByRole('link', { name: 'Save as a workbook' }).getAttribute('href'), /fall=100$/);
+    await turn(page, 'portfolio?fall=101');
+    await sees(page, '.fault', 'from 0 to 100');
+    await turn(page, 'pledges');
+    await sees(page, '.list .scope', 'pledges to other banks');
+    await sees(page, '.list .scope code', 'pledge search');
   });
 
   it('verifies a pledge with keys alone, and offers commands that work if it is read-only', async (t) => {

@@ -6,6 +6,7 @@ import { drills } from './drills.js';
 import { emissions } from './emissions.js';
 import { exceptions } from './exceptions.js';
 import { bookedOnceAfterElection } from './forms/booked-once.js';
+import { borrowerSearch } from './forms/borrower-search.js';
 import { journeyAcrossCities } from './forms/journeys.js';
 import { prepare } from './forms/market.js';
 import { guards } from './guards.js';
@@ -36,6 +37,7 @@ describe('the console on six nodes', () => {
   describe('forms', () => {
     before(prepare);
     journeyAcrossCities();
+    borrowerSearch();
     bookedOnceAfterElection();
   });
   // From here on, an officer's lists have 20,000 trades and 10,000 pledges, and take seconds to load.

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { before, it } from 'node:test';
 import { parsePolicy } from '../verifier/policy.js';
 import { unlessRefused } from '../verifier/refusal.js';
-import { named, recorded } from '../verifier/tests/vectors.js';
+import { labelled, named, recorded } from '../verifier/tests/vectors.js';
 import { verify } from '../verifier/verify.js';
 import { DESK, PHONE, axe, overflows, picture, sees, serve } from './browser.js';
 import { ctl, issue, market, officer } from './cluster.js';
@@ -60,7 +60,7 @@ function sameAsCommandLine() {
         assert.equal(await page.locator('[data-answer]').getAttribute('data-answer'), cause ? 'no' : 'yes', name);
         assert.equal(await page.locator(cause ? '#result :is(table, b)' : '#result :is(img, script)').count(), 0, name);
         assert.doesNotMatch(await page.locator('body').innerText(), /[\u202e\u200b]|undefined/, name);
-        if (!cause) assert.deepEqual([await page.evaluate(displayed, 'zh'), await page.evaluate(displayed, 'en')], [zh, en], name);
+        if (!cause) assert.deepEqual([await page.evaluate(displayed, 'zh'), await page.evaluate(displayed, 'en')], [zh, en && labelled(en)], name);
       }
     });
   }
@@ -79,7 +79,7 @@ function sameAsCommandLine() {
 function usability() {
   it('fits a desk and a phone, and axe finds nothing', async (t) => {
     const page = await openVerifier(t, await pageFor(t, 'registry'));
-    for (const name of ['start', 'pledge', 'pledge Released', 'hostile name', 'statement', 'forgery under another policy', 'compliance document']) {
+    for (const name of ['start', 'pledge', 'pledge Released', 'hostile name', 'statement', 'search with every claim', 'forgery under another policy', 'compliance document']) {
       if (name !== 'start') await drop(page, name);
       for (const viewport of [PHONE, DESK]) {
         await page.setViewportSize(viewport);
@@ -181,6 +181,8 @@ export function realCertificates() {
     await sees(page, '.printed', '表格未经核验');
     await sees(page, '.facts td', /^1,000$/);
     await picture(page, 'verifier-printed');
+    const paper = await openVerifier(t, printed);
+    assert.match((await paper.pdf({ preferCSSPageSize: true })).toString('latin1'), /\/Count 1\b/, 'one A4 page');
   });
 
   it('is a download of the public wall, and of no other wall', async (t) => {

@@ -1,6 +1,7 @@
 // Decodes the event of a proof certificate into the facts that src/commands/proof/claim.rs shows, under the same keys.
 // An event is interpreted by its kind alone, because other events contain text that users wrote.
 import { equalBytes, fingerprint } from './crypto.js';
+import { encumbrances } from './encumbrances.js';
 import { intensity, measure } from './intensity.js';
 import { fewestWitnesses, parsePolicy } from './policy.js';
 import { Reader, ensure } from './reader.js';
@@ -29,8 +30,8 @@ function holder(from) {
 /** @param {Reader} from */
 const allowances = (from) => ({ instrument: from.instrument(), quantity_tco2e: from.signed() });
 
-/** @param {Reader} from @returns {Claim} */
-function pledge(from) {
+/** @param {Reader} from @param {() => Facts} readRest reads the fields that follow the names @returns {Claim} */
+function pledge(from, readRest = () => ({})) {
   const [id, pledgor, pledgee, version] = [from.short(), from.short(), from.short(), from.short(32n)];
   const status = STATES[from.byte() - 1];
   ensure(status !== undefined);
@@ -40,7 +41,7 @@ function pledge(from) {
   const facts = {
     pledge_id: id, status, recognised, ...collateral,
     pledgor_name: pledgorName, pledgor_uscc: uscc, pledgor_account: pledgor, pledgee_name: pledgeeName, pledgee_bank: pledgee,
-    filing_reference: filing, stays, version, activated_log_index: activated,
+    filing_reference: filing, stays, ...readRest(), version, activated_log_index: activated,
   };
   return { wording: recognised ? 'pledge' : 'pledge_not_in_force', facts };
 }
@@ -86,10 +87,12 @@ function policySet(from) {
   return { wording: 'policy', facts: { policy_sha256: fingerprint(nextPolicy) }, nextPolicy };
 }
 
-/** @type {Record<number, ((from: Reader) => Claim) | undefined>} */
+/** @type {Record<number, ((from: Reader, actor: string) => Claim) | undefined>} */
 const KINDS = {
-  150: policySet, 151: pledge, 153: compliance, 154: cancellation, 155: surrender, 156: statement,
+  150: policySet, 151: (from) => pledge(from), 153: compliance, 154: cancellation, 155: surrender, 156: statement,
   216: (from) => intensity(holder(from), from), 218: (from) => measure(holder(from), from),
+  239: (from, actor) => encumbrances(holder(from), from, actor),
+  247: (from) => pledge(from, () => ({ activated_at_ms: from.signed(), issuing_body: from.string() })),
 };
 
 /** Reads past one posting, which a certificate does not show. @param {Reader} from */
@@ -117,11 +120,11 @@ export function claimOf({ event, index, checkpoint }, policy) {
   const from = new Reader(event);
   from.code([SALTED]);
   const [number, logIndex, timeMs] = [from.short(), from.short(), from.signed()];
-  // Skip the actor.
-  from.string();
+  const actor = from.string();
   const read = KINDS[from.byte()];
   ensure(read !== undefined && number === index + 1n);
-  const claim = read(from);
+  const claim = read(from, actor);
+  if (claim.facts.issuing_body === '') delete claim.facts.issuing_body;
   from.list(() => skipPosting(from));
   ensure(from.rest.length === SALT_BYTES);
   const facts = { ...claim.facts, certified_at_ms: timeMs, origin: checkpoint.origin, event: number, log_index: logIndex };

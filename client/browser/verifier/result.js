@@ -9,7 +9,7 @@ import { groupName, plain, shown, t, title } from './words.js';
 /** @import { Proof } from './verify.js' */
 
 /** The wordings of genuine certificates that a hurried reader could take for good news. */
-const ADVERSE = ['pledge_not_in_force', 'late_compliance', 'declared_intensity'];
+const ADVERSE = ['pledge_not_in_force', 'late_compliance', 'declared_intensity', 'other_claims', 'pledged', 'pledged_and_claimed'];
 /** The causes for which the page cannot say whether the file is genuine. @type {Cause[]} */
 const UNCHECKED = ['node-signed', 'unreadable', 'several-files'];
 

@@ -38,7 +38,8 @@ export function t(text, values = {}) {
 
 /** Returns the title of a fact or a list. @param {string} key @returns {Bilingual} */
 export function title(key) {
-  const en = key.replace(/_ms$/, '').replaceAll('_', ' ');
+  const words = key.replace(/_ms$/, '').replaceAll('_', ' ');
+  const en = settings.labels[words] ?? words[0].toUpperCase() + words.slice(1);
   return { zh: settings.fields[key] ?? en, en };
 }
 
@@ -76,6 +77,7 @@ function formatNumber(key, number) {
 export function shown(key, value) {
   if (typeof value === 'boolean') return value ? t('yes') : t('no');
   if (typeof value !== 'string') return plain(formatNumber(key, BigInt(value)));
+  if (key === 'encumbrance') return settings.encumbrances[value];
   if (key === 'basis') return value === 'VERIFIED' ? t('verified figures') : t('declared, not verified');
   if (key !== 'status' && key !== 'class') return plain(value);
   const en = value.replace(/^(PLEDGE_STATUS|INSTALLATION_CLASS)_/, '');

@@ -17,6 +17,7 @@ export const titles = () => ({
   settlement: t('Settlement'),
   bank: t('Bank'),
   pledges: t('Pledges'),
+  portfolio: t('Portfolio'),
   account: t('Account'),
   compliance: t('Compliance'),
   emissions: t('Emissions'),

@@ -35,6 +35,7 @@ export function Section({ title, got: { data, fault }, tools, show, name }) {
     <div class="title"><h2>${title}</h2>${tools}<${Stamp} stamp=${data?.stamp} /></div>
     <${Fault} fault=${fault} />
     ${data ? show(data) : !fault && html`<${Empty}>${t('Reading…')}<//>`}
+    ${data?.scope_note && html`<p class="note scope">${withCode(data.scope_note)}</p>`}
     ${data?.is_cut && html`<p class="note attention">${t('Only the first {count} rows are shown.', { count: grouped(data.rows.length) })}</p>`}
   </section>`;
 }
@@ -147,4 +148,9 @@ export function Save({ view, list, asked, name }) {
   };
   return html`<button onClick=${save}>${t('Save CSV')}</button>
     ${fault && html`<span class="attention" role="status">${t('Not saved: {why}', { why: fault })}</span>`}`;
+}
+
+/** Shows the parts of a sentence that are between backticks as code. @param {string} sentence */
+export function withCode(sentence) {
+  return sentence.split('`').map((part, index) => (index % 2 ? html`<code>${part}</code>` : part));
 }

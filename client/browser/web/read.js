@@ -121,7 +121,7 @@ export function useList(view, list, asked, when) {
       if (page.error) return page;
       from = following(page);
       const stamp = all.stamp && !page.stamp.stale ? all.stamp : page.stamp;
-      all = { rows: all.rows.concat(page[list]), pages: all.pages + 1, stamp, is_cut: !!from };
+      all = { rows: all.rows.concat(page[list]), pages: all.pages + 1, stamp, is_cut: !!from, scope_note: page.scope_note };
       if (from) show(all);
     }
     return all;

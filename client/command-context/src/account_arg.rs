@@ -149,7 +149,7 @@ async fn namesakes(global: &Global, text: &str, name: &str) -> Result<Vec<Accoun
 
 /// Normalizes a name, so that the style of its brackets, character width, case and spaces do not
 /// matter.
-fn comparable(name: &str) -> String {
+pub fn comparable(name: &str) -> String {
     let letters = name.chars().filter(|letter| !letter.is_whitespace());
     let plain = letters.map(|letter| match BRACKETS.iter().position(|it| *it == letter) {
         Some(index) => BRACKETS[index % 2],

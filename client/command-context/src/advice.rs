@@ -52,6 +52,20 @@ fn for_message(id: &str) -> Option<&'static str> {
             "do not book anything; the checker declines this proposal with `control decline`"
         }
         "controls.no_objection" => "have the buyer or the seller run `day objection raise` first",
+        "pledge.no_search_consent" => {
+            "nothing was searched; the firm allows a search with `search-consent give`, and no other consent does"
+        }
+        "pledge.no_consent_to_withdraw" => "find the bank with `search-consent list`",
+        "pledge.pledge_private" => {
+            "ask the firm for its consent with `search-consent give`; a code from `pledge code` works only with `pledge verify --code`"
+        }
+        "pledge.claim_exceeds_ceiling" => {
+            "check the claim and the maximum secured amount with `pledge verify`"
+        }
+        "controls.two_staff_members_needed" => {
+            "only two staff members of that bank can decide this, with personal TLS certificates such as bank-102-li"
+        }
+        "pledge.wrong_code" => "the firm or its lender gets a new code with `pledge code`",
         "pre_trade.allowances_short" | "pre_trade.money_short" => {
             "refuse the order; `pre-trade show` has the amount that can be reserved"
         }
@@ -460,6 +474,10 @@ pub(crate) fn for_reason(
 fn about_accounts(reason: &str, asked: &AdviceContext) -> Option<&'static str> {
     let of_account = |advice| asked.either(&["registry", "auditor", "firm"], advice, ASK_REGISTRY);
     Some(match reason {
+        "SECOND_PERSON_NEEDED" | "WRONG_DECIDERS" if asked.role == "bank" => {
+            "use the personal TLS certificates of two staff members, such as bank-102-li; the \
+             bank's shared certificate does not count as a person"
+        }
         // The advice first tells the user to check whether the operation was already applied. An
         // earlier attempt at the same operation may have used up the daily limit.
         "SECOND_PERSON_NEEDED" => {

@@ -94,7 +94,10 @@ fn code_in_role(role: &str, global: &Global) -> Result<Option<u32>> {
     Ok(name_in_role(role, global)?.and_then(|name| name.parse().ok()))
 }
 
-/// Returns the name in the caller's TLS certificate, if the caller has this role.
+/// Returns the name in the caller's TLS certificate without the person, if the caller has this role.
 fn name_in_role(role: &str, global: &Global) -> Result<Option<String>> {
-    Ok(global.holder()?.filter(|holder| holder.role == role).map(|holder| holder.name))
+    Ok(global
+        .holder()?
+        .filter(|holder| holder.role == role)
+        .map(|holder| holder.number().to_owned()))
 }

@@ -59,6 +59,7 @@ pub(super) const PAGES: &[Entry] = &[
         views: &["days", "payments", "withdrawals", "reconciliation"],
     },
     Entry { name: "pledges", roles: HOLDERS, views: &["pledge", "pledge-story", "pledges"] },
+    Entry { name: "portfolio", roles: &["bank"], views: &["portfolio"] },
     Entry {
         name: "account",
         roles: HOLDERS,
@@ -76,7 +77,7 @@ pub(super) const PAGES: &[Entry] = &[
     },
     Entry {
         name: "approvals",
-        roles: &["registry", "auditor", "operator", "province", "firm", "exchange"],
+        roles: &["registry", "auditor", "operator", "province", "firm", "exchange", "bank"],
         views: &["proposals"],
     },
     Entry { name: "events", roles: HOLDERS, views: &["events"] },

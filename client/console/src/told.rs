@@ -13,9 +13,20 @@ use crate::Site;
 
 /// The JSON keys whose values the console translates, because they are sentences from registryctl
 /// or a node. Values under other keys may be user input, and are not translated.
-const SENTENCES: [&str; 11] = [
-    "verdict", "told", "alarm", "alarms", "one_city", "does", "hint", "purpose", "what",
-    "failures", "meaning",
+const SENTENCES: [&str; 13] = [
+    "verdict",
+    "told",
+    "alarm",
+    "alarms",
+    "one_city",
+    "does",
+    "hint",
+    "purpose",
+    "what",
+    "failures",
+    "meaning",
+    "scope_note",
+    "price_warnings",
 ];
 
 pub(super) fn for_people(mut answer: Value) -> Value {

@@ -12,6 +12,7 @@ use registry_command_context::account_arg::own_account;
 use registry_command_context::exit::client_error;
 use registry_command_context::files;
 use registry_command_context::global::Global;
+use registry_command_context::operations::scope;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::{event, next, stamp};
@@ -76,9 +77,10 @@ pub(super) const VIEWS: &[View] = &[
     command("reconciliation", &["cash", "reconciliation"]).own(BANK),
     command("payments", &["cash", "instructions"]).asks(&["date"]).own(BANK),
     command("withdrawals", &["cash", "withdrawals", FULL_PAGE]).asks(&["after"]).own(BANK),
-    command("pledge", &["pledge", "verify"]).asks(&["pledge"]).never_stale(),
+    command("pledge", &["pledge", "verify"]).asks(&["pledge", "code"]).never_stale(),
     command("pledge-story", &["pledge", "show"]).asks(&["pledge"]).never_stale(),
     command("pledges", &["pledge", "list", "--open", FULL_PAGE]).asks(&["after"]).own(PARTY),
+    command("portfolio", &["pledge", "portfolio"]).asks(&["fall"]).own(BANK).never_stale(),
     command("accounts", &["account", "find", "--page-size=50"]).asks(&["text"]),
     command("overview", &["query", "overview"]).asks(&["account"]).own(PARTY),
     command("statement", &["query", "statement"])
@@ -178,7 +180,7 @@ impl View {
         let (global, holder) = (Global { stale_ok, ..site.global.clone() }, &site.holder);
         match self.source {
             Source::Command(words) => self.parsed(words, holder, asked)?.run(&global).await,
-            Source::Events => events(&global, holder, asked).await,
+            Source::Events => scope::with_note(&global, events(&global, holder, asked)).await,
             Source::Here(_) => bail!(Usage("this view has no list to save".to_owned())),
         }
     }
@@ -189,7 +191,7 @@ impl View {
         let mut flags = asked.clone();
         let (own, name) = match own_account(holder) {
             Some(account) => ("account", account.to_string()),
-            None => (holder.role.as_str(), holder.name.clone()),
+            None => (holder.role.as_str(), holder.number().to_owned()),
         };
         if self.own.contains(&own) {
             flags.insert(own.to_owned(), name);
@@ -214,7 +216,7 @@ fn no_quorum(call: &'static str) -> anyhow::Error {
 /// Returns one page of the events that the caller may see.
 async fn events(global: &Global, holder: &Holder, asked: &QueryParams) -> Result<Page> {
     let about = match holder.role.as_str() {
-        "bank" => Some(About::BankId(holder.name.parse()?)),
+        "bank" => Some(About::BankId(holder.number().parse()?)),
         _ => own_account(holder).map(About::AccountId),
     };
     let request = ListEventsRequest {

@@ -17,6 +17,18 @@ pub struct Holder {
     pub expires_at_ms: i64,
 }
 
+impl Holder {
+    /// Returns the number of the firm, bank or province for which the holder acts, such as `102`
+    /// for `102-li`. Returns the whole name for any other role.
+    #[must_use]
+    pub fn number(&self) -> &str {
+        match (self.role.as_str(), self.name.split_once('-')) {
+            ("firm" | "bank" | "province", Some((number, _))) => number,
+            _ => &self.name,
+        }
+    }
+}
+
 /// Reads the holder of a PEM certificate.
 ///
 /// # Errors

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use clap::Subcommand;
 use registry_command_context::global::Global;
+use registry_command_context::operations::scope;
 use registry_command_context::task::Task;
 use registry_presentation::output::Page;
 
@@ -26,6 +27,7 @@ use crate::instrument::InstrumentCommand;
 use crate::lock::LockCommand;
 use crate::parameters::ParameterCommand;
 use crate::pledge::insurer::InsurerCommand;
+use crate::pledge::search_consent::SearchConsentCommand;
 use crate::pledge::undertaking::UndertakingCommand;
 use crate::pledge::{FreezeCommand, PledgeCommand};
 use crate::pre_trade::PreTradeCommand;
@@ -234,6 +236,11 @@ pub enum MarketCommand {
     /// matter between the bank and the firm.
     #[command(subcommand)]
     IntensityConsent(IntensityConsentCommand),
+    /// Let a bank search a firm's pledges and other encumbrances (firm, bank).
+    ///
+    /// No other consent allows a search.
+    #[command(subcommand)]
+    SearchConsent(SearchConsentCommand),
     /// Record and list reduction measures, such as green patents (firm).
     ///
     /// A measure never creates allowances. Its certificate does not prove that the measure caused
@@ -304,6 +311,15 @@ impl MarketCommand {
     /// Runs the command. Each command's future is boxed, because a single future that contained all
     /// of them would be very large.
     pub async fn run(&self, global: &Global) -> Result<Page> {
+        let command = Box::pin(self.dispatch(global));
+        // An inbox is personal by definition, so it needs no note.
+        match self.task().is_read() && !matches!(self, Self::Inbox(_)) {
+            true => scope::with_note(global, command).await,
+            false => command.await,
+        }
+    }
+
+    async fn dispatch(&self, global: &Global) -> Result<Page> {
         match self {
             Self::Inbox(command) => Box::pin(command.run(global)).await,
             Self::Bridge(command) => Box::pin(command.run(global)).await,
@@ -336,6 +352,7 @@ impl MarketCommand {
             Self::CarryOver(command) => Box::pin(command.run(global)).await,
             Self::Lock(command) => Box::pin(command.run(global)).await,
             Self::Consent(command) => Box::pin(command.run(global)).await,
+            Self::SearchConsent(command) => Box::pin(command.run(global)).await,
             Self::IntensityConsent(command) => Box::pin(command.run(global)).await,
             Self::Measure(command) => Box::pin(command.run(global)).await,
             Self::Undertaking(command) => Box::pin(command.run(global)).await,
@@ -382,6 +399,7 @@ impl MarketCommand {
             | Self::PreTrade(PreTradeCommand::Show(_) | PreTradeCommand::Orders(_))
             | Self::Consent(ConsentCommand::List(_) | ConsentCommand::Show(_))
             | Self::IntensityConsent(IntensityConsentCommand::List(_))
+            | Self::SearchConsent(SearchConsentCommand::List(_))
             | Self::Measure(MeasureCommand::List(_))
             | Self::Undertaking(UndertakingCommand::List(_))
             | Self::Insurer(InsurerCommand::Pledges(_))
@@ -418,6 +436,7 @@ impl MarketCommand {
             | Self::PreTrade(_)
             | Self::Consent(_)
             | Self::IntensityConsent(_)
+            | Self::SearchConsent(_)
             | Self::Measure(_)
             | Self::Undertaking(_)
             | Self::Insurer(_)
@@ -475,6 +494,7 @@ impl MarketCommand {
             | Self::Template(_) => true,
             Self::Cash(CashCommand::Instructions(of)) => of.writes_a_file(),
             Self::Query(QueryCommand::Statement(of)) => of.writes_a_file(),
+            Self::Pledge(PledgeCommand::Portfolio(of)) => of.writes_a_file(),
             Self::Year(of) => of.writes_a_file(),
             Self::Emissions(of) => of.writes_a_file(),
             Self::Exceptions(of) => of.writes_a_file(),

@@ -109,6 +109,8 @@ fn commands_about_accounts() -> Vec<Command> {
         Command::AccountSectors(message()),
         Command::PersonRegistration(message()),
         Command::TimeSetback(message()),
+        Command::BankOrder(message()),
+        Command::BankSecondPerson(message()),
     ];
     let of_officers = alternatives::<OfficerOrder>("order").into_iter();
     orders.chain(of_officers.map(|(_, of)| Command::OfficerOrder(of))).chain(others).collect()

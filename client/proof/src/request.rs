@@ -27,6 +27,12 @@ pub enum Operation {
     AcceptSubstitution = 56,
     /// A bank declares a default.
     DeclareDefault = 58,
+    /// A bank releases all the collateral of a pledge.
+    ReleaseWholePledge = 63,
+    /// A bank releases a stated, positive quantity of collateral.
+    ReleasePartOfPledge = 64,
+    /// A bank corrects the claim of a pledge in default.
+    CorrectClaim = 65,
     /// A firm declares its monthly emissions. This request must always be signed.
     DeclareEmissions = 160,
 }
@@ -43,6 +49,9 @@ impl Operation {
             Self::ReleasePledge,
             Self::AcceptSubstitution,
             Self::DeclareDefault,
+            Self::ReleaseWholePledge,
+            Self::ReleasePartOfPledge,
+            Self::CorrectClaim,
             Self::DeclareEmissions,
         ];
         all.into_iter().find(|operation| *operation as u32 == number)

@@ -90,11 +90,14 @@ def test_binding_requests_are_signed_with_the_newest_key_in_the_folder(
     registry.pledge.release_pledge()
     registry.pledge.accept_substitution()
     registry.pledge.declare_default()
+    registry.pledge.release_whole_pledge()
+    registry.pledge.release_part_of_pledge()
+    registry.pledge.correct_claim()
     registry.pledge.decline_pledge()
     registry.settlement.submit_trades(date="2021-12-16", chunk_number=1, trades=[])
     lookup, *signed, declined, submitted = node.calls
     assert lookup.method == "ListPolicies" and "signature-bin" not in declined.headers
-    for operation, call in zip((20, 41, 51, 54, 56, 58), signed, strict=True):
+    for operation, call in zip((20, 41, 51, 54, 56, 58, 63, 64, 65), signed, strict=True):
         assert call.headers["signature-bin"] == signature_of(operation, call.request)
     chunk = SignedTrades.FromString(submitted.request)
     assert submitted.method == "SubmitSignedTrades"

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 
 from carbon_registry.proof import (
+    EncumbrancesClaim,
     Intensity,
     IntensityClaim,
     InvalidProofError,
@@ -36,7 +37,7 @@ def shown(key: str, value: Any) -> list[str]:
         text = "yes" if value else "no"
     elif isinstance(value, str):
         text = "".join(map(escaped, re.sub("[ \xa0\u3000]+", " ", text)))
-    elif value == 0 and re.search("(_id|activated_log_index)$", key):
+    elif value == 0 and re.search("(_id|_at_ms|activated_log_index)$", key):
         text = ""
     elif key.endswith("_at_ms") and value < 10**14:
         text = f"{datetime.fromtimestamp(value // 1000, timezone(timedelta(hours=8))):%F %T}"
@@ -85,8 +86,26 @@ def test_a_genuine_certificate_states_the_recorded_facts(name: str) -> None:
     facts = asdict(proof)
     del facts["cosignatures"]
     facts |= facts.pop("claim")
+    if issuer := facts.pop("issuer", None):
+        facts["issuing_body"] = issuer
     if isinstance(proof.claim, PledgeClaim):
         facts["recognised"] = proof.claim.recognised
+        facts = {key: value for key, value in facts.items() if value is not None}
+    if isinstance(proof.claim, EncumbrancesClaim):
+        # `verify` lists the other quantities in a table of their own, unless they are 0.
+        bought = [line.pop("bought_today_tco2e") for line in facts["instruments"]]
+        lines = [list(line.items()) for line in facts["instruments"]]
+        facts["instruments"] = tuple(
+            dict(line[:4]) | ({"bought_today_tco2e": bought[at]} if any(bought) else {})
+            for at, line in enumerate(lines)
+        )
+        facts["verified_obligations"] = facts.pop("surrenders")
+        # The library does not return the event's actor.
+        facts["searched_by"] = "bank/102"
+        recorded = dict(expected["lists"])
+        others = [row[-1][1] for row in recorded.pop("other encumbrances", [])]
+        assert [f"{tonnes:,}" for line in lines for _, tonnes in line[4:] if tonnes] == others
+        expected = {**expected, "lists": [list(table) for table in recorded.items()]}
     if isinstance(proof.claim, IntensityClaim):
         del facts["classes"]
         assert sorted(shown(*fact) for fact in facts.items()) == sorted(expected["facts"])
@@ -96,7 +115,8 @@ def test_a_genuine_certificate_states_the_recorded_facts(name: str) -> None:
         before, after = proof.claim.base_intensity, proof.claim.intensity
         facts["change_percent"] = f"{(after / before - 1) * 100:.2f}" if before > 0 else ""
         facts |= {"base_intensity": f"{before:.4f}", "intensity": f"{after:.4f}"}
-    lists = {key: facts.pop(key) for key, value in list(facts.items()) if isinstance(value, tuple)}
+    names = [key for key, value in facts.items() if isinstance(value, tuple)]
+    lists = {key.replace("_", " "): facts.pop(key) for key in names}
     assert sorted(shown(*fact) for fact in facts.items()) == sorted(expected["facts"])
     tables = [[key, [[shown(*it) for it in row.items()] for row in lists[key]]] for key in lists]
     assert [table for table in tables if table[1]] == expected["lists"]

@@ -93,6 +93,7 @@ const LINES: &[&str] = &[
     "account move --account 1 --instrument CEA-2020 --from registered --quantity 5",
     "account move --account 1 --instrument CEA-2020 --from trading --quantity -5",
     "bank open --bank 102 --name ICBC",
+    "bank second-person --set on --document policy",
     "bank list",
     "bank import a.csv b.xml --bank 102 --skip R1 --accept-gap --dry-run",
     "bank import a.xls --layout our-bank.toml",
@@ -147,6 +148,8 @@ const LINES: &[&str] = &[
     "pledge activate --pledge 1 --version 2 --filing-reference F",
     "pledge add --pledge 1 --version 3 --from registered --quantity 5",
     "pledge release --pledge 1 --version 3 --quantity 5",
+    "pledge release --pledge 1 --version 3 --all",
+    "pledge correct-claim --pledge 1 --version 5 --claim 20000 --evidence loan.pdf",
     "pledge substitute --pledge 1 --version 3 --instrument CEA-2021 --quantity 9 --from trading \
      --reference-price 43.06 --reference-date 2021-12-16 --warning-price 40 --disposal-price 35",
     "pledge accept-substitution --pledge 1 --version 4",
@@ -161,6 +164,7 @@ const LINES: &[&str] = &[
     "pledge verify --pledge 1 --every-node",
     "pledge show 1",
     "pledge show --pledge 1",
+    "pledge portfolio --bank 102 --fall 12.5 --out portfolio.xlsx",
     "pledge list --account 1 --bank 102 --open --after 3 --page-size 5",
     "pledge watch --bank 102 --after 9",
     "freeze impose --account 1 --court C --document D",
@@ -241,6 +245,7 @@ const LINES: &[&str] = &[
      --sold-from 2024-01-01 --sold-to 2025-12-31 --document D",
     "compliance cancel --account 1 --instrument CCER --quantity 5 --beneficiary B --reason R",
     "compliance transfer --cause merger --from 1 --to 2 --document D --file d.pdf",
+    "compliance transfer --cause merger --from 1 --to 2 --all --document D --file d.pdf",
     "compliance transfer --cause court --from 1 --to 2 --instrument CCER --quantity 5 \
      --document D --file d.pdf",
     "compliance entrust --province 42 --account 1 --year 2025 --instrument CEA-2025 --quantity 5 \
@@ -330,6 +335,7 @@ const LINES: &[&str] = &[
     "emissions factors --name benchmark",
     "emissions set-factor oxidation/power/coal 0.99 --year 2026 --last-year 2027 --source n",
     "consent give --account 1 --bank 102 --until 2027-06-30",
+    "search-consent give --bank 102 --until 2027-06-30",
     "intensity-consent give --bank 102 --until 2027-06-30",
     "measure record --installation U --description D --start-date 2026-03-01 --base-year 2025",
     "undertaking end --account 1 --undertaking 7",
@@ -464,6 +470,8 @@ fn lines_that_cannot_be_meant_are_usage_errors() {
         "compliance record-emissions --account 1 --year 2025 --tonnes 9 --file r --sha256 00",
         "freeze execute --freeze 1 --to 2 --quantity 5 --document D",
         "compliance transfer --cause theft --from 1 --to 2 --document D --file d.pdf",
+        "compliance transfer --cause court --from 1 --to 2 --all --instrument CCER --quantity 5 \
+         --document D --file d.pdf",
         "compliance transfer --cause court --from 1 --to 2 --quantity 5 --document D --file d.pdf",
         "compliance notice --account 1 --year 2025",
         "compliance verify c.txt",

@@ -13,16 +13,16 @@ pub use registry_audit::exceptions;
 pub use registry_audit::{
     Activity, AllocationKind, AuctionNotice, AuctionSide, AuditCounts, AuditError, AuditState,
     Auditor, Authority, CarryOverLimit, CashPart, CashPot, Checkpoint, ClassIntensity,
-    ClusterChange, ComplianceStep, DailyLimits, Date, Declaration, DecodeError, EarlierTotals,
-    EmissionsFlag, Event, EventKind as What, ExportReport, Factor, Figure, FileHeader, FileReport,
-    Finding, FirmRow, FreePart, FreezeTarget, GoodsPot, HolderKind, Installation,
-    InstallationActivity, InstallationClass, InstructionKind, Instrument, Intensity,
-    IntensityPeriod, LockParties, Measure, Movement, NodeReport, OffsetItem, OffsetRefusal,
-    OtherTonnes, ParameterName, PledgeParties, PledgeState, PledgeTerms, PositionPart, Posting,
-    Reader, RepoState as RepoMark, RepoTerms, RestrictionScope, Sector, Shortage, SigningRole,
-    StateError, Statement, StatementFigures, TradeLine, TradeRange, TradeStatus as TradeMark,
-    TradeWay, TransferCause, Tree, UndertakingTerms, VoucherState as VoucherMark, Wire, audit_file,
-    audit_node_from, kind_name, leaf_hash,
+    ClusterChange, ComingSurrender, ComplianceStep, DailyLimits, Date, Declaration, DecodeError,
+    EarlierTotals, EmissionsFlag, EncumbranceReport, Event, EventKind as What, ExportReport,
+    Factor, Figure, FileHeader, FileReport, Finding, FirmRow, FreePart, FreezeTarget, GoodsPot,
+    HolderKind, Installation, InstallationActivity, InstallationClass, InstructionKind, Instrument,
+    InstrumentEncumbrances, Intensity, IntensityPeriod, LockParties, Measure, Movement, NodeReport,
+    OffsetItem, OffsetRefusal, OtherTonnes, ParameterName, PledgeParties, PledgeState, PledgeTerms,
+    PositionPart, Posting, Reader, RepoState as RepoMark, RepoTerms, RestrictionScope, Sector,
+    Shortage, SigningRole, StateError, Statement, StatementFigures, TradeLine, TradeRange,
+    TradeStatus as TradeMark, TradeWay, TransferCause, Tree, UndertakingTerms,
+    VoucherState as VoucherMark, Wire, audit_file, audit_node_from, kind_name, leaf_hash,
 };
 
 /// Audits the registry that `reads` is connected to. See [`registry_audit::audit_node`].

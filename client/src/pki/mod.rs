@@ -301,10 +301,9 @@ fn write_user(
 
 /// Checks that the holder of a numbered role is named by its number.
 fn check_number(role: Role, name: &str) -> Result<(), PkiError> {
-    // A firm's representative is named `<account>-<person>`.
-    let representative =
-        name.split_once('-').filter(|(_, who)| role == Role::Firm && !who.is_empty());
-    if role.is_numbered() && !is_number(representative.map_or(name, |(account, _)| account)) {
+    // One person of a firm, a bank or a province is named `<number>-<person>`.
+    let person = name.split_once('-').filter(|(_, who)| !who.is_empty());
+    if role.is_numbered() && !is_number(person.map_or(name, |(number, _)| number)) {
         return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
     }
     Ok(())

@@ -1,11 +1,12 @@
 //! The client of a settlement bank: its queries, and the operations that only a bank may perform.
 
 use registry_proto::registry::{
-    Bank, ConfirmWithdrawalRequest, Consistency, DailyPrice, DeclareDefaultRequest, DepositReply,
-    DepositRequest, DepositToSuspenseRequest, FundReserveRequest, GetDailyPriceRequest,
-    ListBanksRequest, PledgeReply, PledgeRequest, PotsReply, RedeemVoucherRequest,
+    ApproveReply, ApproveRequest, Bank, ConfirmWithdrawalRequest, Consistency, ControlReply,
+    DailyPrice, DeclareDefaultRequest, DeclineRequest, DepositReply, DepositRequest,
+    DepositToSuspenseRequest, FundReserveRequest, GetDailyPriceRequest, ListBanksRequest,
+    PledgeReply, PledgeRequest, PotsReply, ProposeReply, ProposeRequest, RedeemVoucherRequest,
     RejectWithdrawalRequest, ReleasePledgeRequest, ReportBalanceReply, ReportBalanceRequest,
-    TakeProceedsReply, TakeProceedsRequest, VoucherReply, WithdrawalReply,
+    TakeProceedsReply, TakeProceedsRequest, VoucherReply, WithdrawRequest, WithdrawalReply,
 };
 
 use crate::error::ClientError;
@@ -23,6 +24,17 @@ pub struct BankClient {
 role_client!(BankClient);
 
 impl BankClient {
+    write_calls! { control_service:
+        /// Proposes a `BankOrder` or a `BankSecondPerson`, for another staff member to approve.
+        propose(ProposeRequest) -> ProposeReply;
+        /// Approves another staff member's proposal, which executes it.
+        approve(ApproveRequest) -> ApproveReply, signed as Approve;
+        /// Declines another staff member's proposal.
+        decline(DeclineRequest) -> ControlReply;
+        /// Withdraws the caller's own proposal.
+        withdraw(WithdrawRequest) -> ControlReply;
+    }
+
     write_calls! { cash_service:
         /// Under strict controls: credits money that the bank has received for an account.
         deposit(DepositRequest) -> DepositReply;
@@ -44,13 +56,22 @@ impl BankClient {
         /// Declines an offered pledge.
         decline_pledge(PledgeRequest) -> PledgeReply;
         /// Releases pledged allowances to the pledgor.
-        release_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePledge;
+        ///
+        /// **A quantity of 0 releases all the collateral**, and logs a warning. Under version 16 of
+        /// the rules, use [`Self::release_part_of_pledge`] or [`Self::release_whole_pledge`].
+        release_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePledge, after warn_of_implicit_release;
         /// Accepts substitute collateral in place of the pledged allowances.
         accept_substitution(PledgeRequest) -> PledgeReply, signed as AcceptSubstitution;
         /// Declines the offered substitute collateral.
         decline_substitution(PledgeRequest) -> PledgeReply;
         /// Declares that the pledgor is in default.
         declare_default(DeclareDefaultRequest) -> PledgeReply, signed as DeclareDefault;
+        /// Releases all the collateral of a pledge. Needs version 16 of the rules.
+        release_whole_pledge(PledgeRequest) -> PledgeReply, signed as ReleaseWholePledge;
+        /// Releases a stated, positive quantity of collateral. Needs version 16 of the rules.
+        release_part_of_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePartOfPledge;
+        /// Corrects the claim of a pledge in default. Needs version 16 of the rules.
+        correct_claim(DeclareDefaultRequest) -> PledgeReply, signed as CorrectClaim;
         /// Collects the proceeds from sales of pledged allowances.
         take_proceeds(TakeProceedsRequest) -> TakeProceedsReply;
     }
@@ -86,5 +107,16 @@ impl BankClient {
         let reply = self.reads.get_daily_price(request).await?;
         let nothing = || ClientError::Protocol("the response contains no price".to_owned());
         reply.price.ok_or_else(nothing)
+    }
+}
+
+/// Warns at run time, because `#[deprecated]` would break builds that treat warnings as errors.
+fn warn_of_implicit_release(request: &ReleasePledgeRequest) {
+    if request.quantity_tco2e == 0 {
+        tracing::warn!(
+            pledge = request.pledge_id,
+            "a quantity of 0 releases all the collateral; use release_whole_pledge or \
+             release_part_of_pledge"
+        );
     }
 }

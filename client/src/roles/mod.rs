@@ -12,6 +12,7 @@ pub(crate) mod green_finance;
 pub(crate) mod officer_order;
 pub(crate) mod operator;
 pub(crate) mod platform;
+pub(crate) mod pledge_search;
 pub(crate) mod province;
 pub(crate) mod reads;
 pub(crate) mod registry;

@@ -1,5 +1,6 @@
 //! Connections, leader discovery, retries and deadlines, which every call shares.
 
+pub(crate) mod call_log;
 pub(crate) mod calls;
 pub(crate) mod connect;
 pub(crate) mod encoded;

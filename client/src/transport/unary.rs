@@ -16,6 +16,7 @@ use tonic::{Response, Status};
 
 use crate::error::ClientError;
 use crate::identity::signer::{Signer, with_header};
+use crate::transport::call_log;
 use crate::transport::connect::{Connector, Route};
 use crate::transport::leader::{Attempt, Call};
 use crate::transport::ticket::AttemptChannel;
@@ -95,7 +96,7 @@ impl EncodedRequest {
                     Ok(Response::from_parts(metadata, (), extensions))
                 }
             };
-            connector.call(call, route, send).await
+            connector.call(call, route, send).await.inspect(|()| call_log::record(path))
         })
     }
 }

@@ -236,9 +236,11 @@ pub async fn load_population(
 async fn open_banks(officers: &TwoOfficers, options: &LoadOptions) -> Result<(), WorkflowError> {
     for bank in SETTLEMENT_BANKS {
         let request = OpenBankRequest {
-            request_id: format!("load:{}:bank:{}", options.run, bank.bank_id),
+            // Older releases sent the English name, under an id with `bank` instead of `admit`.
+            request_id: format!("load:{}:admit:{}", options.run, bank.bank_id),
             bank_id: bank.bank_id,
-            name: bank.name.to_owned(),
+            // Certificates state the registered name.
+            name: bank.chinese_name.to_owned(),
         };
         if !accepted_or_exists(officers.order(Order::BankOpening(request)).await, "BANK_EXISTS")
             .during(|| format!("admit bank {}", bank.bank_id))?
@@ -257,11 +259,13 @@ async fn compare_bank(
     let banks =
         registry.reads().list_banks(request).await.during(|| "list the banks".to_owned())?.banks;
     match banks.into_iter().find(|known| known.bank_id == bank.bank_id) {
-        Some(known) if known.name != bank.name => Err(WorkflowError::ExistsOtherwise {
-            record: format!("bank {}", bank.bank_id),
-            existing: format!("the name {}", known.name),
-            given: bank.name.to_owned(),
-        }),
+        Some(known) if known.name != bank.name && known.name != bank.chinese_name => {
+            Err(WorkflowError::ExistsOtherwise {
+                record: format!("bank {}", bank.bank_id),
+                existing: format!("the name {}", known.name),
+                given: bank.name.to_owned(),
+            })
+        }
         _ => Ok(()),
     }
 }

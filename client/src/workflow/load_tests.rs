@@ -43,6 +43,11 @@ async fn the_same_bank_and_instrument_are_as_good_as_new() {
 }
 
 #[tokio::test]
+async fn a_bank_is_recognised_by_its_chinese_name() {
+    load(vec![bank("中国工商银行")], vec![instrument("43.06", "")]).await.expect("nothing differs");
+}
+
+#[tokio::test]
 async fn a_bank_of_another_name_is_told() {
     let error = load(vec![bank("Bank of Elsewhere")], Vec::new()).await.expect_err("it differs");
     let told = error.to_string();

@@ -32,7 +32,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("parameters", "compliance settlement"),
     ("pledge", "cash compliance controls emissions freeze settlement"),
     ("pre_trade", "cash freeze settlement"),
-    ("proof", "compliance emissions pledge query"),
+    ("proof", "compliance emissions freeze lock pledge query repo"),
     ("query", "cash compliance settlement"),
     ("repo", "cash"),
     ("settlement", "cash compliance freeze pledge pre_trade query"),

@@ -127,6 +127,7 @@ pub use freeze::{FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, Fr
 pub use holder::consent::CONSENT_LIMIT_DAYS;
 pub use holder::opening::OPENING_ACCOUNTS_LIMIT;
 pub use holder::search::{FoundAccounts, SearchText};
+pub use holder::staff::{institution, is_staff_member};
 pub use holder::{
     Authority, Closure, DailyTotals, Holder, HolderCommand, RESTRICTIONS_LIMIT, Reorganisation,
     Restricted, Restriction, Succession,
@@ -148,9 +149,10 @@ pub use parameters::{
     YearDays,
 };
 pub use pledge::{
-    CURE_PERIOD_LIMIT_MS, Insurance, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter,
-    PledgeOffer, PledgePage, PledgeProductCommand, PledgeRef, PledgeState, PledgeTerms, PledgeView,
-    Substitution, SubstitutionOffer, UNDERTAKINGS_LIMIT, UndertakingTerms,
+    CURE_PERIOD_LIMIT_MS, DisclosureCommand, Insurance, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand,
+    PledgeFilter, PledgeOffer, PledgePage, PledgeProductCommand, PledgeRef, PledgeState,
+    PledgeTerms, PledgeView, SearchConsent, Substitution, SubstitutionOffer, UNDERTAKINGS_LIMIT,
+    UndertakingTerms, VerificationCode,
 };
 pub use pre_trade::{
     Asset, FeedPosition, FeedUpdate, InstrumentLimits, ORDERS_PER_ACCOUNT_LIMIT, OrderReservation,
@@ -158,8 +160,8 @@ pub use pre_trade::{
     SellableAllowances, SpendableMoney,
 };
 pub use proof::{
-    CertificateSubject, Movement, ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole,
-    StatementFigures,
+    CertificateSubject, ComingSurrender, EncumbranceReport, InstrumentEncumbrances, Movement,
+    ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole, StatementFigures,
 };
 pub use query::candles::Candle;
 pub use query::overview::{AccountOverview, HoldingValue};
@@ -180,8 +182,8 @@ pub use repo::{
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZES_HAVE_TERMS, ORDERS_CAN_RESERVE, PROOFS, REVERSALS_ARE_COMPLETE, RULES_KNOWN, RULES_V9,
-    TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
+    FREEZES_HAVE_TERMS, NAMED_STAFF, ORDERS_CAN_RESERVE, PROOFS, REVERSALS_ARE_COMPLETE,
+    RULES_KNOWN, RULES_V9, TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayStore, DayVersion, EvictedDay, FetchedDay, StoredRecords};

@@ -4,6 +4,8 @@
 //! pledged to banks. Once the clearing house has accepted a lock, only the house can release or
 //! take them.
 
+use std::collections::BTreeSet;
+
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of};
 use crate::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
@@ -65,9 +67,11 @@ pub enum LockCommand {
 impl LockCommand {
     pub(crate) fn facts(&self) -> Facts {
         match self {
-            Self::Offer { account, quantity, .. } => {
-                Facts::limited(Commitment::tonnes(*account, *quantity))
-                    .requests(Outflow::new(*account, Purpose::LockOffer))
+            Self::Offer { account, instrument, quantity, .. } => {
+                Facts::limited(Commitment::tonnes(*account, *quantity)).requests(
+                    Outflow::new(*account, Purpose::LockOffer)
+                        .of_registered(*instrument, *quantity),
+                )
             }
             Self::Accept { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::LockAcceptance]),
             Self::Take { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::LockTaking]),
@@ -175,13 +179,20 @@ impl LockEvent {
 tables! {
     LockTables in lock;
 
-    Lock(number: u64) in locks: Book<Lock>;
+    Lock(number: u64) in locks: Locks;
+}
+
+/// All locks, with a derived index of the open locks.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Locks {
+    book: Book<Lock>,
+    /// The numbers of the locks that hold allowances, by holder and by clearing house.
+    open: BTreeSet<(AccountId, u64)>,
 }
 
 impl Claimant for LockTables {
-    const CLAIMS: &[ClaimCheck] = &[(Claim::Lock, |ledger, account| {
-        ledger.locks_after(Some(account), 0, usize::MAX).iter().any(|lock| lock.quantity.0 > 0)
-    })];
+    const CLAIMS: &[ClaimCheck] =
+        &[(Claim::Lock, |ledger, account| ledger.open_locks_of(account).next().is_some())];
 }
 
 impl Ledger {
@@ -233,7 +244,7 @@ impl Ledger {
         }
         text::check_line(reference, "reference")?;
 
-        let (number, reference) = (self.lock.locks.next(), reference.to_owned());
+        let (number, reference) = (self.lock.locks.book.next(), reference.to_owned());
         let postings = vec![
             less_of(account, instrument, Position::Registered, quantity),
             more_of(account, instrument, Position::PendingOut, quantity),
@@ -322,7 +333,7 @@ impl Ledger {
         records: AllowanceRecords,
     ) -> Result<UndoneBooking, Rejection> {
         let AllowanceBooking { account: receiver, instrument, quantity, .. } = booking;
-        let found = self.lock.locks.get(records.number).filter(|it| {
+        let found = self.lock.locks.book.get(records.number).filter(|it| {
             (it.account, it.instrument) == (records.source, instrument) && it.taken >= quantity
         });
         let lock = found.cloned().ok_or_else(UndoneBooking::mismatch)?;
@@ -351,7 +362,7 @@ impl Ledger {
         is_own: impl Fn(&Lock) -> bool,
         states: &[LockState],
     ) -> Result<Lock, Rejection> {
-        let Some(lock) = self.lock.locks.get(number).filter(|lock| is_own(lock)) else {
+        let Some(lock) = self.lock.locks.book.get(number).filter(|lock| is_own(lock)) else {
             let message = messages::unknown_lock(number);
             return Err(Rejection::new(Reason::UnknownLock, LOCK, message));
         };
@@ -368,11 +379,17 @@ impl Ledger {
         Err(Rejection::new(Reason::LockState, LOCK, message))
     }
 
+    /// Iterates over a holder's or a clearing house's locks that still hold allowances.
+    pub(crate) fn open_locks_of(&self, account: AccountId) -> impl Iterator<Item = &Lock> {
+        let open = self.lock.locks.open.range((account, 0)..=(account, u64::MAX));
+        open.filter_map(move |(_, number)| self.lock.locks.book.get(*number))
+    }
+
     /// Returns up to `limit` locks with numbers above `after`, in order. If `account` is set,
     /// returns only the locks of that holder or clearing house.
     #[must_use]
     pub fn locks_after(&self, account: Option<AccountId>, after: u64, limit: usize) -> Vec<&Lock> {
-        self.lock.locks.after(EntryFilter { account, province: None }, after, limit)
+        self.lock.locks.book.after(EntryFilter { account, province: None }, after, limit)
     }
 }
 
@@ -402,26 +419,33 @@ impl Entry for Lock {
     }
 }
 
-impl Table<record::Lock> for Book<Lock> {
+impl Table<record::Lock> for Locks {
     type Value = Lock;
 
     fn get(&self, record::Lock(number): record::Lock) -> Option<&Lock> {
-        Self::get(self, number)
+        self.book.get(number)
     }
 
     fn put(&mut self, record::Lock(number): record::Lock, lock: Lock) {
-        Self::put(self, number, lock);
+        for party in [lock.account, lock.house] {
+            if lock.quantity.0 > 0 {
+                self.open.insert((party, number));
+            } else {
+                self.open.remove(&(party, number));
+            }
+        }
+        self.book.put(number, lock);
     }
 
     fn keys(&self) -> impl Iterator<Item = record::Lock> {
-        (1..=self.last()).map(record::Lock)
+        (1..=self.book.last()).map(record::Lock)
     }
 
     fn load(&mut self, record::Lock(number): record::Lock, lock: Lock) -> Result<(), Problem> {
-        if lock.number != number || self.next() != number {
-            return Err(format!("lock {} follows lock {}", lock.number, self.last()));
+        if lock.number != number || self.book.next() != number {
+            return Err(format!("lock {} follows lock {}", lock.number, self.book.last()));
         }
-        Self::put(self, number, lock);
+        self.put(record::Lock(number), lock);
         Ok(())
     }
 }
@@ -440,5 +464,33 @@ pub(crate) mod messages {
         emptied(lock: Integer) = "lock {lock} has no allowances left";
         quantity_exceeded(lock: Integer, held: Integer, quantity: Integer) =
             "lock {lock} holds {held} t, but {quantity} t were requested";
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_index_follows_a_lock_that_is_loaded_ended_and_restored() {
+        let lock = Lock {
+            number: 1,
+            account: AccountId(1),
+            house: AccountId(2),
+            instrument: InstrumentCode::parse("CEA-2020").unwrap(),
+            quantity: Quantity(5),
+            taken: Quantity(0),
+            state: LockState::Locked,
+            reference: String::new(),
+            offered_at: LedgerTime(0),
+        };
+        let both = BTreeSet::from([(lock.account, 1), (lock.house, 1)]);
+        let mut locks = Locks::default();
+        locks.load(record::Lock(1), lock.clone()).unwrap();
+        assert_eq!(locks.open, both);
+        locks.put(record::Lock(1), lock.less(Quantity(5)).unwrap());
+        assert!(locks.open.is_empty());
+        locks.put(record::Lock(1), lock);
+        assert_eq!(locks.open, both);
     }
 }

@@ -265,6 +265,9 @@ fixes! {
     WaiverNeedsPayment,
     /// Control: the proceeds of a pledge go to the insurer that has paid the claim.
     ProceedsGoToInsurer,
+    /// Control: a payment or a sale frees the remaining collateral only if it pays the whole
+    /// claim.
+    ReleaseNeedsFullPayment,
 }
 
 thread_local! {

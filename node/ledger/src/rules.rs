@@ -309,8 +309,30 @@ pub(crate) const CERTIFICATES_ARE_REUSED_PER_CALLER: u32 = 16;
 /// been opened for settlement.
 pub(crate) const UNOPENED_DAYS_ARE_AWAITED: u32 = 16;
 
+/// Since version 16, a freeze queues behind other freezes before it stays a pledge.
+pub(crate) const FREEZES_QUEUE_BEFORE_STAYING: u32 = 16;
+
+/// Since version 16, a recall also takes allowances from a frozen account's `trading` position.
+pub(crate) const RECALLS_REACH_FROZEN_ACCOUNTS: u32 = 16;
+
+/// Since version 16, a pending recall blocks only the quantity that is to be recalled.
+pub(crate) const RECALLS_BLOCK_THEIR_QUANTITY: u32 = 16;
+
 /// Since version 16, the parameter `extra-controls` exists.
 pub(crate) const EXTRA_CONTROLS: u32 = 16;
+
+/// Since version 16, the staff of banks and provinces can act under their own names, and a bank can
+/// require a second person.
+pub const NAMED_STAFF: u32 = 16;
+
+/// Since version 16, a bank can search a firm's encumbrances, and pledges have verification codes.
+pub(crate) const ENCUMBRANCES_CAN_BE_SEARCHED: u32 = 16;
+
+/// Since version 16, a pledge's certificate can state the effective time and the issuing body.
+pub(crate) const PLEDGE_CERTIFICATES_ARE_DATED: u32 = 16;
+
+/// Since version 16, a pledgee can correct its claim.
+pub(crate) const CLAIMS_CAN_BE_CORRECTED: u32 = 16;
 
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.

@@ -211,7 +211,7 @@ fn what_has_the_same_form_is_the_same_command() {
     let mut compared = 0;
     for (tag, message) in commands(&examples) {
         // What a node adds to a command has no example, and a proposal is kept as it is.
-        if [40, 41, 140, 155].contains(&tag) {
+        if [40, 41, 140, 155, 158].contains(&tag) {
             continue;
         }
         let decoded = [Written::AsTheRegistryDoes, Written::Otherwise].map(|written| {

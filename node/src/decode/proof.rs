@@ -2,12 +2,12 @@
 
 use registry_ledger::amount::parse_yuan;
 use registry_ledger::{
-    CertificateSubject, Command, Movement, PledgeId, ProofCommand, Quantity, Reason, Rejection,
-    SigningRole, StatementFigures,
+    CertificateSubject, Command, LedgerTime, Movement, PledgeId, ProofCommand, Quantity, Reason,
+    Rejection, SigningRole, StatementFigures,
 };
 use registry_proof::{Policy, PublicKey};
 use registry_proto::registry as proto;
-use registry_proto::storage::{CertifyStatement, HandOverPolicy};
+use registry_proto::storage::{CertifyStatement, HandOverPolicy, IssuePledgeCertificate};
 
 use super::{fields, messages};
 
@@ -26,6 +26,14 @@ pub(crate) fn pledge(message: &proto::CertifyPledgeRequest) -> Decoded {
         message.pledge_id,
         "pledge_id",
     )?))))
+}
+
+pub(crate) fn dated_pledge(message: &IssuePledgeCertificate) -> Decoded {
+    let id = message.request.as_ref().map_or(0, |asked| asked.pledge_id);
+    Ok(certify(CertificateSubject::DatedPledge {
+        pledge: PledgeId(fields::number(id, "pledge_id")?),
+        activated_at: (message.activated_at_ms != 0).then_some(LedgerTime(message.activated_at_ms)),
+    }))
 }
 
 pub(crate) fn compliance(message: &proto::CertifyComplianceRequest) -> Decoded {

@@ -80,6 +80,8 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.PledgeService/ListPledges", &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN]),
     client("registry.v1.PledgeService/WatchPledges", &[REGISTRY, AUDITOR, BANK_OWN]),
     client("registry.v1.PledgeService/ListFreezes", &[REGISTRY, AUDITOR, FIRM_OWN]),
+    client("registry.v1.PledgeSearchService/ListSearchConsents", HOLDERS),
+    client("registry.v1.PledgeSearchService/VerifyPledgeWithCode", &[BANK]),
     client("registry.v1.PreTradeService/WatchPreTrade", DAY_READERS),
     client("registry.v1.PreTradeService/GetPreTrade", &[REGISTRY, EXCHANGE, AUDITOR, FIRM_OWN]),
     client("registry.v1.PreTradeService/ListOrders", &[REGISTRY, EXCHANGE, AUDITOR, FIRM_OWN]),
@@ -91,7 +93,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.EventService/GetJournal", JOURNAL_READERS),
     client(
         "registry.v1.ControlService/ListProposals",
-        &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN],
+        &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN, FIRM_OWN, BANK_OWN, EXCHANGE_OWN],
     ),
     client("registry.v1.ComplianceService/GetProvince", &[REGISTRY, AUDITOR, PROVINCE_OWN]),
     client("registry.v1.ComplianceService/GetObligation", COMPLIANCE_READERS),

@@ -155,12 +155,22 @@ fn separation_of_duties() {
             "DeclineSubstitution",
             "DeclareDefault",
             "TakeProceeds",
+            "ReleaseWholePledge",
+            "ReleasePartOfPledge",
+            "CorrectClaim",
+            "Propose",
+            "Approve",
+            "Decline",
+            "Withdraw",
             "RedeemVoucher",
             "CertifyPledge",
             "CertifyIntensity",
             "CertifyMeasure",
+            "IssuePledgeCertificate",
             "EndUndertaking",
             "SetInsurer",
+            "SearchEncumbrances",
+            "IssueVerificationCode",
         ]
     );
     for rpc in ["/ConfirmWithdrawal", "/RejectWithdrawal", "/RedeemVoucher"] {
@@ -249,6 +259,7 @@ fn separation_of_duties() {
             "CertifyStatement",
             "CertifyIntensity",
             "CertifyMeasure",
+            "IssuePledgeCertificate",
             "DeclareEmissions",
             "SetIntensityConsent",
             "RecordMeasure",
@@ -257,6 +268,9 @@ fn separation_of_duties() {
             "SetInsurer",
             "TakeOverClaim",
             "WaiveClaim",
+            "SetSearchConsent",
+            "SearchEncumbrances",
+            "IssueVerificationCode",
             "PreviewDeclarations",
         ]
     );
@@ -322,6 +336,7 @@ fn separation_of_duties() {
             "Undertaking",
             "Undertakings",
             "InsuredPledges",
+            "Encumbrances",
             "TakeOverClaim",
             "WaiveClaim",
             "Offset",

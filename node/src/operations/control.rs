@@ -88,7 +88,7 @@ pub(crate) fn content(bytes: &[u8]) -> Option<Content> {
 /// Describes which callers may propose or decide a proposal.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ProposalAuthority {
-    /// The province, firm or exchange that may make the proposal, in addition to registry officers.
+    /// The participant that may make the proposal, in addition to registry officers.
     pub(crate) party: Option<Party>,
     pub(crate) is_of_operators: bool,
 }

@@ -54,9 +54,16 @@ fn the_command_lines_reference_of_roles_is_up_to_date() {
     let proposals = PROPOSERS.iter().map(|(name, roles)| (*name, roles.to_vec()));
     let row = |(name, roles): (&str, Vec<&str>)| format!("    ({name:?}, &{roles:?}),\n");
     let rows: String = calls.chain(proposals).map(row).collect();
+    let own_reads = client_rules().filter(|rule| since(rule).is_none()).map(|rule| {
+        let is_limited = |role: &Role| matches!(rule.scope_of(*role), Some(Scope::Own));
+        (rule.rpc, Role::ALL.into_iter().filter(is_limited).map(Role::as_str).collect::<Vec<_>>())
+    });
+    let own_reads: String = own_reads.filter(|(_, roles)| !roles.is_empty()).map(row).collect();
     let source = format!(
         "//! Generated from `node/src/operations`: `WRITE_REFERENCE=1 make test ARGS=reference`.\n\n\
-         #[rustfmt::skip]\npub(super) const ROLES: &[(&str, &[&str])] = &[\n{rows}];\n"
+         #[rustfmt::skip]\npub(super) const ROLES: &[(&str, &[&str])] = &[\n{rows}];\n\n\
+         /// The roles to which a read returns only their own records.\n\
+         #[rustfmt::skip]\npub(super) const OWN_READS: &[(&str, &[&str])] = &[\n{own_reads}];\n"
     );
     let path = registry_docs::repository().join(ROLES_FILE);
     if std::env::var_os("WRITE_REFERENCE").is_some() {

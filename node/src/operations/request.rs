@@ -3,7 +3,7 @@
 use prost::Message;
 use registry_ledger::{Command, Rejection, Request};
 use registry_proto::registry::{SettleTradeRequest, SubmitTradesRequest};
-use registry_proto::storage::{AdmitNode, Approve, CertifyStatement};
+use registry_proto::storage::{AdmitNode, Approve, CertifyStatement, IssuePledgeCertificate};
 use sha2::{Digest as _, Sha256};
 
 use super::control;
@@ -71,6 +71,13 @@ pub(super) fn approval(tag: u32, message: &Approve) -> DecodedRequest {
 pub(super) fn newcomer(tag: u32, message: &AdmitNode) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, cluster::add_learner(message)?))
+}
+
+/// Decodes a request for a pledge's certificate. The request's hash covers only the client's fields,
+/// and not the time that the leader added.
+pub(super) fn dated_pledge(tag: u32, message: &IssuePledgeCertificate) -> DecodedRequest {
+    let asked = message.request.clone().unwrap_or_default();
+    Ok((request(tag, &asked.request_id, &asked)?, proof::dated_pledge(message)?))
 }
 
 /// Decodes a request to certify an account statement. The request's hash covers only the client's

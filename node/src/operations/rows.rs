@@ -110,7 +110,7 @@ macro_rules! operations {
 ///
 /// - `by operators`: two operators propose and approve the command. Otherwise two registry officers
 ///   do.
-/// - `of`: the named province, firm or exchange may also propose the command. A firm may also
+/// - `of`: the named party may also propose the command. A firm or a bank may also
 ///   approve or decline it.
 /// - `about account`: officers and auditors see the proposal in that account's overview.
 macro_rules! controlled {
@@ -148,7 +148,7 @@ macro_rules! controlled {
             false
         }
 
-        /// Returns the province, firm or exchange that may propose the command. Registry officers
+        /// Returns the participant that may propose the command. Registry officers
         /// may propose it too.
         pub(super) fn party(content: &Content) -> Option<Party> {
             match content {
@@ -191,6 +191,9 @@ macro_rules! party {
     };
     (firm, $account:expr) => {
         Some(Party::Firm($account))
+    };
+    (bank, $code:expr) => {
+        Some(Party::Bank($code))
     };
     (exchange, $is_its_own:expr) => {
         $is_its_own.then_some(Party::Exchange)

@@ -22,9 +22,13 @@ pub(super) fn read(
         Wire::SubmitTrades(_) => Vec::new(),
         Wire::SubmitManifest(request) => request.encode_to_vec(),
         Wire::Approve(approve) => approve.request.clone().unwrap_or_default().encode_to_vec(),
-        Wire::AcceptPledge(request) | Wire::AcceptSubstitution(request) => request.encode_to_vec(),
-        Wire::ReleasePledge(request) => request.encode_to_vec(),
-        Wire::DeclareDefault(request) => request.encode_to_vec(),
+        Wire::AcceptPledge(request)
+        | Wire::AcceptSubstitution(request)
+        | Wire::ReleaseWholePledge(request) => request.encode_to_vec(),
+        Wire::ReleasePledge(request) | Wire::ReleasePartOfPledge(request) => {
+            request.encode_to_vec()
+        }
+        Wire::DeclareDefault(request) | Wire::CorrectClaim(request) => request.encode_to_vec(),
         Wire::DeclareEmissions(request) => request.encode_to_vec(),
         _ => {
             return Err(malformed(messages::signature_not_accepted()));

@@ -14,7 +14,7 @@ use prost::Message as _;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorSet};
-use registry_ledger::{ACCOUNT_LIFECYCLE, FIRST_RULES, PROOFS};
+use registry_ledger::{ACCOUNT_LIFECYCLE, FIRST_RULES, NAMED_STAFF, PROOFS, is_staff_member};
 use registry_proto::storage::LogCommand;
 
 use super::rows::Operation;
@@ -71,7 +71,7 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.DepositToSuspenseRequest", numbers: &[6], since: 16 },
     Later { of: "registry.v1.FundReserveRequest", numbers: &[6], since: 16 },
     Later { of: "registry.v1.ConfirmWithdrawalRequest", numbers: &[4], since: 16 },
-    Later { of: "registry.v1.ParameterName", numbers: &[41, 42, 43], since: 16 },
+    Later { of: "registry.v1.ParameterName", numbers: &[41, 42, 43, 44], since: 16 },
     Later {
         of: "registry.v1.ReversalKind",
         numbers: &[4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16],
@@ -138,6 +138,10 @@ pub(crate) fn check_in_force(
             name: command.actor.clone(),
             since: ACCOUNT_LIFECYCLE,
         });
+    }
+    // An older node would not recognise `bank/102-li` as bank 102, and would decide differently.
+    if in_force < NAMED_STAFF && is_staff_member(&command.actor) {
+        return Err(UnsupportedContent::Later { name: command.actor.clone(), since: NAMED_STAFF });
     }
     if in_force < PROOFS && command.signature.is_some() {
         return Err(UnsupportedContent::Later { name: "signature".to_owned(), since: PROOFS });

@@ -12,7 +12,7 @@ use super::rows::{Operation, caller_of, controlled, decoded, operations, party, 
 use super::{control, request as asked};
 use crate::decode::compliance::{self, carry_over, files, offset};
 use crate::decode::holder::{self, account};
-use crate::decode::pledge::{self, products};
+use crate::decode::pledge::{self, bank_order, products, search};
 use crate::decode::settlement::{self, trading};
 use crate::decode::{
     cash, cluster, controls, emissions, freeze, inclusive, instrument, lock, parameters, pre_trade,
@@ -98,16 +98,20 @@ operations! {
         59 SellPledged: pledge::sell, by &[EXCHANGE];
         60 TakeProceeds: pledge::take_proceeds, by &[BANK_OWN], of bank |asked| asked.bank_id;
         62 PayClaim: pledge::pay_claim, by &[FIRM], since 8;
+        63 ReleaseWholePledge: pledge::release_whole, by &[BANK], since 16;
+        64 ReleasePartOfPledge: pledge::release_part, by &[BANK], since 16;
+        65 CorrectClaim: pledge::correct_claim, by &[BANK], since 16;
     }
     // Operators may handle only proposals about the cluster. Provinces, firms and the exchange may
     // handle a proposal only if its row in `controlled!` names them.
     ControlService {
         40 Propose: control::propose,
-            by &[REGISTRY, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN], takes long;
-        41 Approve: asked::approval, by &[REGISTRY, OPERATOR, FIRM_OWN], with request, takes long;
-        42 Decline: control::decline, by &[REGISTRY, OPERATOR, FIRM_OWN];
+            by &[REGISTRY, OPERATOR, PROVINCE_OWN, FIRM_OWN, BANK_OWN, EXCHANGE_OWN], takes long;
+        41 Approve: asked::approval, by &[REGISTRY, OPERATOR, FIRM_OWN, BANK_OWN],
+            with request, takes long;
+        42 Decline: control::decline, by &[REGISTRY, OPERATOR, FIRM_OWN, BANK_OWN];
         43 WithdrawProposal as Withdraw: control::withdraw,
-            by &[REGISTRY, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN];
+            by &[REGISTRY, OPERATOR, PROVINCE_OWN, FIRM_OWN, BANK_OWN, EXCHANGE_OWN];
     }
     ComplianceService {
         85 AssignProvince: compliance::assign, by &[REGISTRY];
@@ -199,6 +203,8 @@ operations! {
             of account |asked| asked.account_id, since 15;
         157 CertifyMeasure: emissions::certify_measure, by &[REGISTRY, BANK, FIRM_OWN],
             of account |asked| asked.account_id, since 15;
+        158 IssuePledgeCertificate: asked::dated_pledge, by &[REGISTRY, EXCHANGE, BANK, FIRM],
+            with request, since 16;
     }
     EmissionsService {
         160 DeclareEmissions: emissions::declare, by &[FIRM_OWN],
@@ -227,6 +233,14 @@ operations! {
             of account |asked| asked.account_id, since 15;
         176 WaiveClaim: products::waive_claim, by &[FIRM_OWN],
             of account |asked| asked.account_id, since 15;
+    }
+    // The ledger checks a bank's search consent, and the parties of a pledge.
+    PledgeSearchService {
+        180 SetSearchConsent: search::consent, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 16;
+        181 SearchEncumbrances: search::encumbrances, by &[REGISTRY, BANK, FIRM_OWN],
+            of account |asked| asked.account_id, since 16;
+        182 IssueVerificationCode: search::issue_code, by &[BANK, FIRM], since 16;
     }
     ClusterService {
         140 AdmitNode: asked::newcomer, by &[OPERATOR], with request;
@@ -299,4 +313,6 @@ controlled! {
         of province |order| files::province_of(order.header.as_ref()), since 15;
     83 Factor: emissions::factor, since 15;
     84 TimeSetback: controls::time_setback, since 16;
+    86 BankOrder: bank_order::order, of bank |order| order.bank_id, since 16;
+    87 BankSecondPerson: bank_order::second_person, of bank |order| order.bank_id, since 16;
 }

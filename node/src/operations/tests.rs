@@ -8,6 +8,7 @@ mod rejected_holder;
 mod rejected_inclusive;
 mod rejected_market;
 mod rejected_repo;
+mod rejected_search;
 
 use bytes::Bytes;
 use prost::Message as _;

@@ -33,7 +33,7 @@ pub(crate) enum Role {
     Exchange,
     /// An officer of the registry.
     Registry,
-    /// A settlement bank; its name is its bank id.
+    /// A settlement bank; its name is its bank id, or `<id>-<person>` for a staff member.
     Bank,
     /// An account holder. Its name is its account id, or `<id>-<person>` for a representative.
     Firm,
@@ -41,7 +41,7 @@ pub(crate) enum Role {
     Operator,
     /// An auditor, who can read everything and change nothing.
     Auditor,
-    /// A provincial authority; its name is its administrative division code.
+    /// A provincial authority; its name is its administrative division code, or `<code>-<person>`.
     Province,
     /// An inclusive platform (碳普惠平台), which credits emission reductions to individuals.
     Platform,
@@ -78,6 +78,7 @@ pub(crate) enum Party {
     Province(u32),
     /// A firm, identified by its account id.
     Firm(u64),
+    Bank(u32),
     Exchange,
 }
 
@@ -158,8 +159,9 @@ impl Principal {
     }
 
     fn number(&self) -> &str {
+        let has_persons = matches!(self.role, Role::Firm | Role::Bank | Role::Province);
         match self.name.split_once('-') {
-            Some((account, who)) if self.role == Role::Firm && !who.is_empty() => account,
+            Some((number, who)) if has_persons && !who.is_empty() => number,
             _ => &self.name,
         }
     }
@@ -339,6 +341,7 @@ impl Caller {
         match party {
             Some(Party::Province(code)) => self.is(Role::Province, code.into()),
             Some(Party::Firm(account)) => self.is(Role::Firm, account),
+            Some(Party::Bank(code)) => self.is(Role::Bank, code.into()),
             Some(Party::Exchange) => self.principal.role == Role::Exchange,
             None => false,
         }
@@ -352,6 +355,7 @@ impl Caller {
             (true, Some(Party::Province(_)), Role::Province) => {
                 Err(self.denied("act for a province other than itself"))
             }
+            (true, _, Role::Bank) => Err(self.denied("act for a bank other than itself")),
             (true, ..) => Err(self.denied("do this for any account other than its own")),
         }
     }

@@ -17,6 +17,8 @@ fn one_uri_names_the_caller() {
         ("spiffe://carbon-registry/firm/3768", Role::Firm, "firm/3768", Some(3_768)),
         ("spiffe://carbon-registry/firm/17-a-1", Role::Firm, "firm/17-a-1", Some(17)),
         ("spiffe://carbon-registry/node/11", Role::Node, "node/11", Some(11)),
+        ("spiffe://carbon-registry/bank/102-a", Role::Bank, "bank/102-a", Some(102)),
+        ("spiffe://carbon-registry/province/42-a", Role::Province, "province/42-a", Some(42)),
         ("spiffe://carbon-registry/operator/1", Role::Operator, "operator/1", None),
         ("spiffe://carbon-registry/auditor/1", Role::Auditor, "auditor/1", None),
         ("spiffe://carbon-registry/platform/sh", Role::Platform, "platform/sh", None),
@@ -29,7 +31,7 @@ fn one_uri_names_the_caller() {
 
 #[test]
 fn anything_but_one_known_uri_is_no_identity() {
-    let rows: [&[&str]; 19] = [
+    let rows: [&[&str]; 20] = [
         &[],
         &["spiffe://carbon-registry/exchange/sh", "spiffe://carbon-registry/registry/officer-1"],
         &["spiffe://carbon-registry/exchange/sh", "https://example.org/"],
@@ -46,7 +48,8 @@ fn anything_but_one_known_uri_is_no_identity() {
         &["spiffe://carbon-registry/firm/007"],
         &["spiffe://carbon-registry/firm/17-"],
         &["spiffe://carbon-registry/firm/017-a"],
-        &["spiffe://carbon-registry/bank/102-a"],
+        &["spiffe://carbon-registry/bank/102-"],
+        &["spiffe://carbon-registry/node/11-a"],
         &["spiffe://carbon-registry/node/11%20"],
         &["spiffe://carbon-registry/bank/99999999999999999999"],
     ];

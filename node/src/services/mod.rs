@@ -86,6 +86,7 @@ const SERVICES: &[&str] = &[
     "registry.v1.ComplianceFileService",
     "registry.v1.EmissionsService",
     "registry.v1.GreenFinanceService",
+    "registry.v1.PledgeSearchService",
 ];
 
 /// HTTP/2 flow-control windows, per stream and per connection, for the exchange, officers, auditors
@@ -254,6 +255,7 @@ fn dispatcher(
         methods::compliance_file_service::routes(compliance::files::Files(gateway.clone())),
         methods::emissions_service::routes(emissions::Emissions(gateway.clone())),
         methods::green_finance_service::routes(green_finance::GreenFinance(gateway.clone())),
+        methods::pledge_search_service::routes(pledge::search::Searches(gateway.clone())),
     ];
     let control =
         methods::control_service::routes(controls::maker_checker::Control(gateway.clone()));

@@ -4,6 +4,8 @@
 //! is played to the model once, and each answer and each read compared there. What was
 //! answered before something else was asked must come before it.
 
+#[cfg(test)]
+mod encumbrances_tests;
 mod finding;
 mod order;
 mod replay;

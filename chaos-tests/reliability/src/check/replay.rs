@@ -6,8 +6,8 @@ use registry_chaos_tests::model::{Model, without_sentence};
 use registry_client::proof::Checkpoint;
 use registry_ledger::journal::{SealedEvent, Tree, leaf_hash};
 use registry_ledger::{
-    AccountId, Answer, BrokenInvariant, ClusterCommand, Command, Entry, InvariantReport, Ledger,
-    PledgeFilter, PledgeId, Receipt,
+    AccountId, Answer, BrokenInvariant, CertificateSubject, ClusterCommand, Command, Entry,
+    InvariantReport, Ledger, PledgeFilter, PledgeId, ProofCommand, Receipt,
 };
 
 use super::finding::Broken;
@@ -27,6 +27,8 @@ pub(super) struct Replay {
     answers: BTreeMap<(String, String), Answer>,
     /// What was added to whose money, by who asked under which id.
     credits: BTreeMap<(String, String), (u64, i64)>,
+    /// The report that the model expects for each search, by actor and request id.
+    reports: BTreeMap<(String, String), String>,
     /// Where each pledge came into being.
     pledged_at: BTreeMap<u64, u64>,
     /// Trades of a day once a chunk of it was taken, by day and chunk number.
@@ -138,6 +140,12 @@ impl Replay {
                     format!("{asked:?} was asked for, and the log has {entry:?}")
                 })?;
                 self.credits.insert(key.clone(), credited);
+            }
+            if let Command::Proof(ProofCommand::Certify(about)) = &entry.command
+                && let CertificateSubject::Encumbrances { account } = about
+                && let Some(report) = self.model.encumbrance_report(*account)
+            {
+                self.reports.entry(key.clone()).or_insert_with(|| told::of_report(&report));
             }
             self.answers.entry(key).or_insert(answer);
         }
@@ -274,12 +282,13 @@ impl Replay {
     /// What was answered to a command is what the log says.
     pub(super) fn check_answer(&self, operation: &Operation) -> anyhow::Result<()> {
         let Question::Write { request_id, .. } = &operation.question else { return Ok(()) };
-        let decided = self.answers.get(&(operation.actor.clone(), request_id.clone()));
+        let key = (operation.actor.clone(), request_id.clone());
+        let (decided, report) = (self.answers.get(&key), self.reports.get(&key));
         let is_right = match (&operation.answer, decided) {
             (Answered::At(stamp, found), Some(Answer { outcome: Ok(receipt), .. })) => {
                 let (log_index, time) = (stamp.log_index, stamp.ledger_time_ms);
                 decided.is_some_and(|it| (it.log_index, it.ledger_time.0) == (log_index, time))
-                    && *found == told::of_receipt(receipt)
+                    && *found == report.cloned().unwrap_or_else(|| told::of_receipt(receipt))
             }
             (Answered::Refused(reason), Some(Answer { outcome: Err(rejection), .. })) => {
                 reason == rejection.reason.code()
@@ -292,7 +301,10 @@ impl Replay {
             Answered::Not => Broken::Duplicated,
             _ => Broken::Lost,
         };
-        broken
-            .unless(is_right, || format!("{operation:?} was answered, and the log has {decided:?}"))
+        broken.unless(is_right, || {
+            format!(
+                "{operation:?} was answered, and the log has {decided:?} with the report {report:?}"
+            )
+        })
     }
 }

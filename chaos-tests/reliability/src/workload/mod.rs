@@ -15,6 +15,7 @@ mod offsets;
 mod pledges;
 mod proofs;
 mod reads;
+mod searches;
 
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
@@ -235,6 +236,9 @@ pub fn workers(
         add("bridge", "wuhan", Box::pin(offsets::run(desk("wuhan"))));
         add("house", "shanghai", Box::pin(locks::run(desk("shanghai"))));
         add("prover", "wuhan", Box::pin(proofs::run(desk("wuhan"))));
+        for (city, account) in ["shanghai", "wuhan"].into_iter().zip(accounts_without_trades()) {
+            add(&format!("searcher-{city}"), city, Box::pin(searches::run(desk(city), account)));
+        }
     }
     let director = director::run(desk("shanghai"), load.clone(), workers.len(), patience);
     workers.push(Worker {

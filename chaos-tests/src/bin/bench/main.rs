@@ -17,6 +17,7 @@ mod plot;
 mod proofs;
 mod readers;
 mod report;
+mod search;
 mod single;
 mod size;
 mod snapshot;
@@ -39,6 +40,8 @@ use size::Size;
 
 /// Verifications of pledges.
 const VERIFY: &str = "verify";
+/// The latency of a search for encumbrances, relative to a verification.
+const SEARCH: &str = "search";
 /// Throughput and latency against load.
 const SWEEP: &str = "sweep";
 /// Cost of a trade against the size of the day and the number of accounts: a
@@ -94,6 +97,7 @@ struct Plan {
     size: Size,
     cases: Vec<&'static Case>,
     verify: bool,
+    search: bool,
     sweep: bool,
     /// The national day, or the share of it that shows growth.
     day: Option<(&'static str, f64)>,
@@ -136,6 +140,7 @@ impl Plan {
             .map(|case| case.name)
             .chain([
                 VERIFY,
+                SEARCH,
                 SWEEP,
                 GROWTH,
                 NATIONAL_DAY,
@@ -167,6 +172,7 @@ impl Plan {
             size,
             cases,
             verify,
+            search: all || chosen(SEARCH),
             sweep,
             day,
             persons,
@@ -199,6 +205,11 @@ async fn run(plan: &Plan, out: &Path) -> anyhow::Result<()> {
     if plan.verify {
         say(&format!("{VERIFY} ..."))?;
         report.verify = Box::pin(verify::run(out, size)).await.context(VERIFY)?;
+        report.write(&path)?;
+    }
+    if plan.search {
+        say(&format!("{SEARCH} ..."))?;
+        report.search = Box::pin(search::run(out, size)).await.context(SEARCH)?;
         report.write(&path)?;
     }
     for place in sweep::PLACES.into_iter().filter(|_| plan.sweep) {

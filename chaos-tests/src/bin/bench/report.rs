@@ -14,6 +14,7 @@ use crate::national::{Growth, National};
 use crate::persons::Persons;
 use crate::proofs;
 use crate::readers::Readers;
+use crate::search::{self, SearchLatency};
 use crate::snapshot::Snapshots;
 use crate::sweep::{self, Kind, Point};
 use crate::verify::Verified;
@@ -33,6 +34,7 @@ pub(crate) struct Report {
     pub(crate) smoke: bool,
     pub(crate) cases: Vec<Measured>,
     pub(crate) verify: Vec<Verified>,
+    pub(crate) search: Vec<SearchLatency>,
     pub(crate) sweep: Vec<Point>,
     pub(crate) growth: Vec<Growth>,
     pub(crate) national: Option<National>,
@@ -72,6 +74,9 @@ impl Report {
             say(
                 "Of pledges, linearizable, asked of the leader; a stream's call is 1,000 of them. A round asks a majority of each city whether the leader still leads.",
             )?;
+        }
+        if !self.search.is_empty() {
+            say(&format!("\n{}", search::table_of(&self.search)))?;
         }
         if !self.sweep.is_empty() {
             say(&format!("\n{}", self.loads()))?;

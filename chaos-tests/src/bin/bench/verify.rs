@@ -18,8 +18,8 @@ use crate::measure::{each_us, percentile_ms, rounded};
 use crate::size::{CASH_FEN_EACH, Size, TONNES_EACH};
 use crate::target::{self, Target};
 
-const PLEDGOR: u64 = 1;
-const PLEDGEE: u32 = 102;
+pub(crate) const PLEDGOR: u64 = 1;
+pub(crate) const PLEDGEE: u32 = 102;
 /// Verifications of one call of the stream.
 const PER_STREAM: usize = 1_000;
 /// As many callers as share a connection.
@@ -80,12 +80,16 @@ pub(crate) async fn run(out: &Path, size: &Size) -> anyhow::Result<Vec<Verified>
     Ok(measured)
 }
 
+/// Returns the close that [`pledges`] settles.
+pub(crate) fn close() -> anyhow::Result<Close> {
+    Ok(Close { date: recent_trading_days(1)?.remove(0), price_fen: 4_306 })
+}
+
 /// So many recognised pledges of one firm to one bank, numbered from 1.
 pub(crate) async fn pledges(bed: &Bed, size: &Size) -> anyhow::Result<u64> {
     let officers = bed.officers()?;
     let market = Market::take_over(&officers, size.firms, TONNES_EACH, CASH_FEN_EACH).await?;
-    let date = recent_trading_days(1)?.remove(0);
-    let close = Close { date, price_fen: 4_306 };
+    let close = close()?;
     let trade = market.trades(&close.date, 1, 1)?.remove(0);
     settle_close(&bed.registry, &bed.exchange, trade, &close).await?;
     pki::issue_user(&bed.cluster.plan().pki_dir(), Role::Firm, &PLEDGOR.to_string())?;
@@ -179,7 +183,7 @@ async fn measure(
     })
 }
 
-async fn verify_one(client: &ReadClient, pledge_id: u64) -> anyhow::Result<Duration> {
+pub(crate) async fn verify_one(client: &ReadClient, pledge_id: u64) -> anyhow::Result<Duration> {
     let sent = Instant::now();
     let request = VerifyPledgeRequest { pledge_id, ..Default::default() };
     let found = client.verify_pledge(request).await.context("verifying")?;

@@ -1,8 +1,8 @@
 //! Act two: a firm in Wuhan pledges allowances to a bank in Shanghai.
 //!
-//! The nodes of both cities confirm the pledge, and a second pledge of the same allowances is
-//! rejected. The price then falls, which triggers a margin call automatically. Finally, the bank
-//! releases the pledge.
+//! The nodes of both cities confirm the pledge, and a bank in Wuhan finds it with a search. A second
+//! pledge of the same allowances is rejected. The price then falls, which triggers a margin call
+//! automatically. Finally, the bank releases the pledge.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -16,10 +16,10 @@ use registry_client::amount::{format_fen, parse_fen};
 use registry_client::pki::{self, Role};
 use registry_client::proto::event::What;
 use registry_client::proto::{
-    Account, Consistency, GetAccountRequest, ListInstrumentsRequest, PledgeStatus,
-    ProposePledgeRequest, ReleasePledgeRequest, Trade, TradeKind, VerifyPledgeRequest,
+    Account, Consistency, GetAccountRequest, ListInstrumentsRequest, PledgeRequest, PledgeStatus,
+    ProposePledgeRequest, SearchEncumbrancesRequest, Trade, TradeKind, VerifyPledgeRequest,
 };
-use registry_client::{BankClient, FirmClient, ReadClient};
+use registry_client::{BankClient, FirmClient, PledgeSearchClient, ReadClient};
 
 use crate::console::{Console, grouped};
 use crate::controls;
@@ -116,6 +116,7 @@ pub(crate) async fn act(
         ]);
     }
     console.table(&["node", "log index", "status", "value (yuan)", "close"], rows);
+    search(console, cluster, owner.account_id, pledged).await?;
 
     // Offer one tonne more than the firm has free, so that the offer must include a pledged tonne.
     let held = GetAccountRequest { account_id: owner.account_id, ..Default::default() };
@@ -160,9 +161,9 @@ pub(crate) async fn act(
     let found = verify(shanghai_bank.reads(), step.pledge_id).await?.pledge.unwrap_or_default();
     ensure!(found.status() == PledgeStatus::MarginCall, "expected a margin call: {found:?}");
     let (pledge_id, version) = (found.pledge_id, found.version);
-    let all = ReleasePledgeRequest { pledge_id, version, ..Default::default() };
+    let all = PledgeRequest { pledge_id, version, ..Default::default() };
     let released = shanghai_bank
-        .release_pledge(all)
+        .release_whole_pledge(all)
         .await?
         .pledge
         .context("the response contains no pledge")?;
@@ -172,6 +173,33 @@ pub(crate) async fn act(
     );
     console.say("  the firm repays the loan, and the bank releases the pledge");
     Ok(fallen_fen)
+}
+
+/// A bank in Wuhan, which does not know the pledge's number, checks the firm before lending to it.
+async fn search(
+    console: &mut Console,
+    cluster: &Cluster,
+    account_id: u64,
+    pledged: i64,
+) -> anyhow::Result<()> {
+    let nodes = nearest_nodes(cluster, "wuhan");
+    let firm = PledgeSearchClient::new(cluster.connect_to(&format!("firm-{account_id}"), &nodes)?);
+    let bank = PledgeSearchClient::new(cluster.connect_to(&format!("bank-{OTHER}"), &nodes)?);
+    pledging::allow_searches(&firm, account_id, OTHER).await?;
+    let request = SearchEncumbrancesRequest { account_id, ..Default::default() };
+    let report = bank.search_encumbrances(request).await?.report.unwrap_or_default();
+    let line = report.instruments.iter().find(|line| line.pledged_tco2e == pledged);
+    let line = line.with_context(|| format!("the search omits the pledge: {report:?}"))?;
+    console.say(&format!(
+        "  with the firm's consent, bank {OTHER} in Wuhan searches for encumbrances"
+    ));
+    console.say(&format!(
+        "  the report names no lender: of {} t, {} t are pledged and {} t are free to pledge",
+        grouped(line.held_tco2e),
+        grouped(line.pledged_tco2e),
+        grouped(line.free_tco2e)
+    ));
+    Ok(())
 }
 
 /// Returns the nodes in `city`, or all nodes if that city has no node.

@@ -2,6 +2,7 @@
 
 mod allowance_reversals;
 mod balances;
+mod bank_orders;
 mod ceilings;
 mod collateral_sales;
 mod delivered_prices;
@@ -33,6 +34,7 @@ use super::calendar::beijing_day;
 use super::compare::{Difference, same};
 use super::{Model, Outcome, Refused, refuse};
 
+pub(super) use bank_orders::risks_collateral;
 pub(super) use documents::is_same_document;
 use locked_proceeds::ProceedsLock;
 pub(super) use procedure::{bank_of_receipt, needs_second_officer};
@@ -73,6 +75,8 @@ pub(super) struct ControlsBook {
     pub(super) proceeds: Vec<ProceedsLock>,
     /// The helpers' surrenders that a province has declined since version 13 of the rules.
     pub(super) refused_help: Vec<u64>,
+    /// Whether a bank requires a second person, by the name of its shared identity.
+    second_person: BTreeMap<String, bool>,
 }
 
 /// The model writes no events, so the receipt's event number is not compared.
@@ -134,6 +138,10 @@ impl Model {
             }
             ControlsCommand::RegisterPerson { person, identities, document } => {
                 self.register_person(person, identities, document)
+            }
+            ControlsCommand::BankOrder { command, .. } => self.execute_bank_order(actor, command),
+            ControlsCommand::SetBankSecondPerson { bank, required, document } => {
+                self.set_second_person(*bank, *required, document)
             }
             ControlsCommand::SetTimeBack { stated, document } => {
                 self.set_time_back(*stated, document)

@@ -1,12 +1,18 @@
 //! Allowances that are still to be recalled from an account.
 
-use registry_ledger::{AccountId, InstrumentCode, Quantity, Reason};
+use registry_ledger::{
+    AccountId, Command, ComplianceCommand, FreePosition, InstrumentCode, LockCommand,
+    PledgeCommand, Quantity, Reason, RepoCommand,
+};
 
 use super::recorded;
 use crate::model::compliance::QUANTITY;
 use crate::model::positions::Position;
 use crate::model::pre_trade::Reservable;
 use crate::model::{Model, Outcome, Planted, Refused, check_text, refuse};
+
+/// The allowances that leave a free position.
+type Debit = (FreePosition, InstrumentCode, Quantity);
 
 impl Model {
     /// The claims on an account, in order of instrument.
@@ -28,6 +34,71 @@ impl Model {
             return Ok(());
         }
         refuse(Reason::RecallPending, field)
+    }
+
+    /// Checks that a step leaves enough allowances for the account's pending recalls.
+    pub(in crate::model) fn check_recall_stays(
+        &self,
+        account: AccountId,
+        debit: Option<Debit>,
+        field: &str,
+    ) -> Result<(), Refused> {
+        let is_covered = |(of, owed): (InstrumentCode, Quantity)| {
+            let change = match debit {
+                None => 0,
+                Some((_, other, _)) if other != of => return true,
+                Some((FreePosition::Registered, _, taken)) => -i128::from(taken.0),
+                Some((FreePosition::Trading, _, taken)) => {
+                    (self.uncommitted_tonnes(account, of) - i128::from(taken.0)).max(0)
+                }
+            };
+            self.positions.goods(account, of, Position::Registered) + change >= i128::from(owed.0)
+        };
+        if self.has_sixteenth_rules() && self.pending_recalls(account).into_iter().all(is_covered) {
+            return Ok(());
+        }
+        self.check_no_recall(account, field)
+    }
+
+    /// Returns the allowances that a command takes or offers.
+    pub(in crate::model) fn debit_of(&self, command: &Command) -> Option<Debit> {
+        Some(match command {
+            Command::MoveHolding { from, instrument, quantity, .. } => {
+                (*from, *instrument, *quantity)
+            }
+            Command::Pledge(PledgeCommand::Propose(it)) => (it.from, it.instrument, it.quantity),
+            Command::Pledge(PledgeCommand::Substitute { offer, .. }) => {
+                (offer.from, offer.instrument, offer.quantity)
+            }
+            Command::Pledge(PledgeCommand::Add { pledge, from, quantity, .. }) => {
+                (*from, self.contract(*pledge).ok()?.instrument, *quantity)
+            }
+            Command::Repo(RepoCommand::Propose { terms, .. }) => {
+                (FreePosition::Trading, terms.instrument, terms.quantity)
+            }
+            Command::Lock(LockCommand::Offer { instrument, quantity, .. })
+            | Command::Compliance(
+                ComplianceCommand::Cancel { instrument, quantity, .. }
+                | ComplianceCommand::Transfer { part: Some((instrument, quantity)), .. },
+            ) => (FreePosition::Registered, *instrument, *quantity),
+            Command::Compliance(ComplianceCommand::GiveHelp { surrender, .. }) => {
+                let asked = self.surrenders().iter().find(|it| it.number == *surrender)?;
+                (FreePosition::Registered, asked.instrument, asked.quantity)
+            }
+            _ => return None,
+        })
+    }
+
+    /// Returns the tonnes in `trading` that no sale and no order needs.
+    fn uncommitted_tonnes(&self, account: AccountId, of: InstrumentCode) -> i128 {
+        self.spare_tonnes(account, of).min(self.unreserved(account, Reservable::Tonnes(of))).max(0)
+    }
+
+    /// Returns the most that a recall can take.
+    pub(in crate::model) fn recallable(&self, account: AccountId, of: InstrumentCode) -> i128 {
+        let reaches_trading = self.has_sixteenth_rules() && self.is_frozen(account);
+        let tradable = if reaches_trading { self.uncommitted_tonnes(account, of) } else { 0 };
+        self.positions.goods(account, of, Position::Registered) + tradable
     }
 
     pub(super) fn set_pending_recall(
@@ -87,8 +158,7 @@ impl Model {
             return false;
         }
         let mut has_moved = false;
-        let tradable =
-            self.spare_tonnes(account, of).min(self.unreserved(account, Reservable::Tonnes(of)));
+        let tradable = self.uncommitted_tonnes(account, of);
         let bought = self.positions.goods(account, of, Position::PendingIn);
         for (source, free) in [(Position::Trading, tradable), (Position::PendingIn, bought)] {
             let registered = self.positions.goods(account, of, Position::Registered);
@@ -104,9 +174,15 @@ impl Model {
     pub(in crate::model) fn check_recall_allows_carry_over(
         &self,
         account: AccountId,
+        part: Option<(InstrumentCode, Quantity)>,
         field: &str,
     ) -> Result<(), Refused> {
-        if self.has_extra_controls() { self.check_no_recall(account, field) } else { Ok(()) }
+        let debit = part.map(|(of, quantity)| (FreePosition::Registered, of, quantity));
+        if self.has_extra_controls() {
+            self.check_recall_stays(account, debit, field)
+        } else {
+            Ok(())
+        }
     }
 
     /// The recall's entry must be the next allocation.

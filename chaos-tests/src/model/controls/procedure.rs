@@ -5,7 +5,7 @@ use registry_ledger::{
 };
 
 use super::recorded;
-use crate::model::actors::is_officer;
+use crate::model::actors::{institution, is_officer};
 use crate::model::calendar::{DAY_MS, date_of, day_number};
 use crate::model::deeds::{Deed, DeedKind};
 use crate::model::{Model, Outcome, Planted, Refused, refuse};
@@ -63,6 +63,7 @@ impl Model {
         actor: &str,
         command: &Command,
     ) -> Result<(), Refused> {
+        self.check_lone_banker(actor, command)?;
         if !self.is_strict() {
             return Ok(());
         }
@@ -75,7 +76,9 @@ impl Model {
         let receiving = bank_of_receipt(command);
         let reporting =
             if let Command::ReportBalance { bank, .. } = command { Some(*bank) } else { None };
-        let is_other = receiving.or(reporting).is_some_and(|it| format!("bank/{}", it.0) != actor);
+        let is_other = receiving
+            .or(reporting)
+            .is_some_and(|it| format!("bank/{}", it.0) != institution(actor));
         if is_other && !self.plants(Planted::OfficerBooksReceipt) {
             return refuse(Reason::BankMustConfirm, "bank_id");
         }

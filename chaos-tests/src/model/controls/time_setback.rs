@@ -35,6 +35,12 @@ impl Model {
         for (_, restriction) in &mut self.restrictions {
             restriction.imposed_at = restriction.imposed_at.min(now);
         }
+        for allocation in &mut self.compliance.allocations {
+            allocation.decided_at = allocation.decided_at.min(now);
+        }
+        for emissions in &mut self.compliance.emissions {
+            emissions.recorded_at = emissions.recorded_at.min(now);
+        }
         for surrender in &mut self.compliance.surrenders {
             surrender.applied_at = surrender.applied_at.min(now);
             surrender.decided_at = surrender.decided_at.map(|at| at.min(now));

@@ -9,7 +9,7 @@ use registry_ledger::{
 use super::rows::Booked;
 use super::vintage_of;
 use crate::model::compliance::sum;
-use crate::model::positions::{Position, fits};
+use crate::model::positions::fits;
 use crate::model::{Model, Planted, Refused, refuse};
 
 impl Model {
@@ -48,7 +48,7 @@ impl Model {
         self.files.withheld.iter().filter(|it| (it.0, it.1) == (firm, of)).map(|it| it.2).sum()
     }
 
-    fn still_to_recall(&self, firm: AccountId, of: InstrumentCode) -> i128 {
+    pub(in crate::model) fn still_to_recall(&self, firm: AccountId, of: InstrumentCode) -> i128 {
         self.controls.recalls.get(&(firm, of)).map_or(0, |it| it.0.into())
     }
 
@@ -154,7 +154,7 @@ impl Model {
     ) -> Result<Booked, Refused> {
         let of = vintage_of(header.year);
         let (owed, earlier) = (excess.min(self.received(firm, of)), self.still_to_recall(firm, of));
-        let recalled = owed.min(self.positions.goods(firm, of, Position::Registered));
+        let recalled = owed.min(self.recallable(firm, of));
         if recalled > 0 {
             self.recall(firm, of, Quantity(fits(recalled)), &header.document)?;
             self.note("row: recalled");

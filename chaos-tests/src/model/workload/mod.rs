@@ -8,6 +8,7 @@ mod books;
 mod calls;
 mod carry_over;
 mod cash;
+mod claim_corrections;
 mod closure;
 mod compliance;
 mod compliance_faults;
@@ -48,6 +49,8 @@ mod repo;
 mod restrictions;
 mod reversals;
 mod rules_v9;
+mod searches;
+mod staff;
 mod strict;
 mod time_setback;
 mod trade_faults;
@@ -88,6 +91,12 @@ pub struct Workload {
     /// The version of the rules by which the market begins.
     first_rules: u32,
     reverses_allowances: bool,
+    /// The share of banks' and provinces' commands that named staff send.
+    staff_percent: u64,
+    /// The percentage of commands that concern the claim of a pledge in default, if there is one.
+    claim_percent: Option<u64>,
+    /// The percentage of the commands that are about searches for encumbrances.
+    search_percent: u64,
     /// What each content proposed so far stands for.
     proposed: BTreeMap<Vec<u8>, Command>,
     /// What is asked next, whatever happens.
@@ -131,6 +140,9 @@ impl Workload {
             forgetting_until: 0,
             first_rules,
             reverses_allowances: false,
+            staff_percent: 0,
+            claim_percent: None,
+            search_percent: 0,
             proposed: BTreeMap::new(),
             queued: Vec::new(),
             favourite: None,
@@ -152,6 +164,12 @@ impl Workload {
     #[must_use]
     pub fn with_allowance_reversals(seed: u64) -> Self {
         Self { reverses_allowances: true, ..Self::with_newest_rules(seed) }
+    }
+
+    /// Returns a workload under the newest rules in which banks also search for encumbrances.
+    #[must_use]
+    pub fn with_searches(seed: u64) -> Self {
+        Self { search_percent: 20, ..Self::with_newest_rules(seed) }
     }
 
     /// Lets bytes decide what comes next: [`Rng::steer`].
@@ -188,7 +206,8 @@ impl Workload {
     fn ask(&mut self, model: &Model) -> Asked {
         let asked = self.choose(model);
         let asked = self.under_controls(model, asked);
-        self.handed_in(model, asked)
+        let asked = self.handed_in(model, asked);
+        self.hand_to_staff(model, asked)
     }
 
     fn choose(&mut self, model: &Model) -> Asked {
@@ -209,9 +228,15 @@ impl Workload {
         if let Some(asked) = self.end_delay(model) {
             return asked;
         }
+        if let Some(asked) = self.claim_correction_call(model) {
+            return asked;
+        }
         if self.reverses_allowances
             && let Some(asked) = self.allowance_reversal_call(model)
         {
+            return asked;
+        }
+        if let Some(asked) = self.search_call(model) {
             return asked;
         }
         if let Some(asked) = self.eighth_rules_call(model) {

@@ -67,7 +67,8 @@ impl Workload {
         let name = match again {
             Some(row) => row.setting.name(),
             None if model.has_twelfth_rules() || self.rng.chance(10) => {
-                *self.rng.pick(Name::ALL)?
+                // The later parameters have their own workloads.
+                *self.rng.pick(&Name::ALL[..43])?
             }
             None if model.has_rules_v9() => *self.rng.pick(&Name::ALL[..34])?,
             None => *self.rng.pick(&Name::ALL[..16])?,
@@ -103,7 +104,8 @@ impl Workload {
             | Name::MustCover
             | Name::ShortBankHold
             | Name::SaleProceeds
-            | Name::ExtraControls => (Scope::All, &["on", "on", "off"]),
+            | Name::ExtraControls
+            | Name::PrivatePledges => (Scope::All, &["on", "on", "off"]),
             Name::CcerRegisteredFrom | Name::CarryOverSalesFrom => (year, &DATES),
             Name::OldCcerBefore | Name::OldCcerUntil => (Scope::All, &DATES),
             Name::BuyerDeadline | Name::SellerDeadline => {

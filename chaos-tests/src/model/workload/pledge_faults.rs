@@ -156,6 +156,7 @@ impl Workload {
             | PledgeCommand::AcceptSubstitution { pledge, version }
             | PledgeCommand::DeclineSubstitution { pledge, version }
             | PledgeCommand::Default { pledge, version, .. }
+            | PledgeCommand::CorrectClaim { pledge, version, .. }
             | PledgeCommand::PayClaim { pledge, version, .. }
             | PledgeCommand::Enforce { pledge, version, .. } => match roll {
                 5 => *pledge = beyond,

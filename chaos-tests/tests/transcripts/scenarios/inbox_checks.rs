@@ -6,14 +6,17 @@ use serde_json::Value;
 use crate::call::Call;
 use crate::session::Session;
 
-const LISTS: [&str; 3] = ["for_me", "waiting", "deadlines"];
+const LISTS: [&str; 4] = ["for_me", "waiting", "deadlines", "for_information"];
 /// The lower-case words in the scenarios' names and identities, which are not translated.
 const NAMES: [&str; 7] = ["firm", "registry", "officer", "operator", "province", "bank", "wuhan"];
 
-/// Returns the items of all three lists, each with the name of its list in the key `list`.
+/// Returns the items of all lists, each with the name of its list in the key `list`.
 pub(super) fn items(inbox: &Value) -> anyhow::Result<Vec<Value>> {
     let mut items = Vec::new();
     for list in LISTS {
+        if list == "for_information" && inbox.get(list).is_none() {
+            continue;
+        }
         for mut item in inbox[list].as_array().context("the output is not an inbox")?.clone() {
             item["list"] = list.into();
             items.push(item);

@@ -2,7 +2,7 @@
 
 use super::{Auditor, Step, without_check};
 use crate::compliance::{self, in_force};
-use crate::controls::awaited::{Awaited, without_cause};
+use crate::controls::awaited::Awaited;
 use crate::finding::CheckResult;
 use crate::journal::event::{Event, EventKind};
 use crate::pledge::must_post;
@@ -43,9 +43,13 @@ impl Auditor {
     }
 
     pub(super) fn check_recall_event(&mut self, event: &Event, step: &Step<'_>) -> CheckResult {
-        if matches!(event.what, EventKind::RecallSecured { .. }) {
-            // The day's opening has determined the account and the postings.
-            return step.awaited.map(|_| ()).ok_or_else(without_cause);
+        if let EventKind::RecallSecured { account } = event.what {
+            // If the event is awaited, a day's opening has determined the account and the postings.
+            if step.awaited.is_none() {
+                let recall = self.check_move_for_recall(event, account)?;
+                self.following.add(event, vec![recall]);
+            }
+            return Ok(());
         }
         let EventKind::PendingRecallSet { account, instrument, tonnes, .. } = &event.what else {
             return Err(without_check(event));

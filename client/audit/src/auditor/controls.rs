@@ -38,6 +38,9 @@ impl Auditor {
         step: &mut Step<'_>,
     ) -> CheckResult {
         match &event.what {
+            EventKind::BankSecondPersonSet { bank, required, .. } => {
+                self.set_bank_second_person(*bank, *required);
+            }
             EventKind::TimeSetBack { from_ms, .. } => self.set_time_back(event, *from_ms)?,
             _ => step.follows.extend(self.take_control(event, step.awaited)?),
         }

@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 
 use self::part::OpenPart;
 use crate::auditor::Auditor;
-use crate::controls::actors::{by_role, is_officer};
+use crate::controls::actors::{by_role, institution, is_officer};
 use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, between, same, same_hash};
 use crate::journal::bytes::Wire as _;
@@ -215,7 +215,7 @@ impl Auditor {
 
 fn by_uploader(event: &Event, header: &FileHeader) -> CheckResult {
     let province = format!("province/{}", header.province);
-    match is_officer(&event.actor) || event.actor == province {
+    match is_officer(&event.actor) || institution(&event.actor) == province {
         true => Ok(()),
         false => Err(Violation::new("actor", format!("{province} or an officer"), &event.actor)),
     }

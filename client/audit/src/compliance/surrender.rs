@@ -4,6 +4,7 @@
 use super::{Compliance, InForce, Owed};
 use crate::auditor::Auditor;
 use crate::cluster::FINANCIAL_CONTROLS;
+use crate::controls::actors::institution;
 use crate::finding::{CheckResult, Violation, same};
 use crate::journal::code::{Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind};
@@ -158,7 +159,11 @@ impl Compliance {
     pub(super) fn by_its_province(&self, event: &Event, asked: &Application) -> CheckResult {
         match self.files.applying_for() == Some(asked.province) {
             true => Ok(()),
-            false => same("actor", &format!("province/{}", asked.province), &event.actor),
+            false => same(
+                "actor",
+                format!("province/{}", asked.province).as_str(),
+                institution(&event.actor),
+            ),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Checks on the identity and role of an event's actor.
 
-use crate::cluster::ACCOUNT_LIFECYCLE;
+use crate::cluster::{ACCOUNT_LIFECYCLE, NAMED_STAFF};
 use crate::finding::{CheckResult, Violation};
 use crate::journal::event::Event;
 
@@ -18,13 +18,30 @@ pub(crate) fn firm_of(actor: &str) -> Option<&str> {
     firm.starts_with("firm/").then_some(firm)
 }
 
+/// Returns the bank or province of a staff member: `bank/102` for `bank/102-li`. Returns every
+/// other actor unchanged.
+pub(crate) fn institution(actor: &str) -> &str {
+    match (actor.split('/').next(), actor.split_once('-')) {
+        (Some("bank" | "province"), Some((employer, person))) if !person.is_empty() => employer,
+        _ => actor,
+    }
+}
+
+pub(crate) fn bank_of(actor: &str) -> Option<u64> {
+    institution(actor).strip_prefix("bank/").and_then(|code| code.parse().ok())
+}
+
 pub(crate) fn is_of_firm(actor: &str, account: u64) -> bool {
     firm_of(actor) == Some(&format!("firm/{account}"))
 }
 
 /// Returns the party in whose name the actor acts. From `ACCOUNT_LIFECYCLE` on, a representative acts
 /// in the name of its firm.
+/// From `NAMED_STAFF` on, a staff member acts in the name of its bank or province.
 pub(crate) fn principal(event: &Event, rules_version: u32) -> &str {
+    if rules_version >= NAMED_STAFF && firm_of(&event.actor).is_none() {
+        return institution(&event.actor);
+    }
     firm_of(&event.actor).filter(|_| rules_version >= ACCOUNT_LIFECYCLE).unwrap_or(&event.actor)
 }
 

@@ -46,6 +46,8 @@ pub(crate) enum Awaited {
     /// An approval that may follow, but is not required, because the operation is within the
     /// account's daily limits. The operation has already been added to the day's total.
     MaybeOrder(LimitedOperation),
+    /// An approval for which the maker and the checker are named staff members of this bank.
+    BankApproval { bank: u64, is_required: bool },
     /// The release of all collateral of a pledge whose claim has been paid.
     Release { pledge: u64 },
     /// The entry of a transfer in the public register.
@@ -100,6 +102,10 @@ pub(crate) enum Awaited {
     Restoration(Restoration),
     /// The move of allowances to `registered` for a pending recall, after a settlement day opens.
     SecuredRecall { account: u64, postings: Vec<Posting> },
+    /// The recall for which a frozen account's allowances have just moved to `registered`.
+    Recall { debit: Posting },
+    /// The queued part of a freeze that stays the same pledges whether it queues or not.
+    MaybeQueue { freeze: u64, tonnes: i64 },
     /// The repayment of the money that the reserve lent for a reversed trade.
     Repayment { debit: Posting },
     /// The adjustment of fees that were charged for a reversed trade.
@@ -155,6 +161,13 @@ impl Awaited {
             (Self::SecuredRecall { account: of, postings }, E::RecallSecured { account }) => {
                 of == account && *postings == event.postings
             }
+            (Self::Recall { debit }, E::Allocated { allocated: AllocationKind::Recall, .. }) => {
+                event.postings.contains(debit)
+            }
+            (
+                Self::MaybeQueue { freeze: of, tonnes: rest },
+                E::FreezeQueued { freeze, tonnes, fen: 0, .. },
+            ) => (of, rest) == (freeze, tonnes),
             (Self::MaybeDate, E::PaymentDated { account, .. }) => account.is_empty(),
             (
                 Self::Reopening { withdrawal: known, account: of, bank: at, .. },
@@ -191,9 +204,11 @@ impl Awaited {
         matches!(
             self,
             Self::MaybeOrder(_)
+                | Self::BankApproval { is_required: false, .. }
                 | Self::MaybeApproval
                 | Self::Expiry { .. }
                 | Self::MaybeDate
+                | Self::MaybeQueue { .. }
                 | Self::OrderId { is_required: false, .. }
                 | Self::Reference { is_required: false }
                 | Self::Ceiling { is_required: false, .. }
@@ -279,6 +294,7 @@ impl RequiredEvents {
                 | Awaited::FileApproval { .. }
                 | Awaited::SecondPerson(_)
                 | Awaited::MaybeOrder(_)
+                | Awaited::BankApproval { .. }
                 | Awaited::ApprovalOrFreeze
                 | Awaited::MaybeApproval,
                 EventKind::Approved { .. },
@@ -342,6 +358,9 @@ pub(crate) fn approval_of(what: &EventKind, rules_version: u32) -> Option<Awaite
         }
         EventKind::SurrenderEntrusted { province, .. } => {
             Some(Awaited::Approval { province: Some(*province), by_operators: false })
+        }
+        EventKind::BankSecondPersonSet { bank, .. } => {
+            Some(Awaited::BankApproval { bank: *bank, is_required: true })
         }
         EventKind::PreviousCloseSet { .. } => Some(Awaited::ApprovalForExchange),
         what if needs_checker(what) => {

@@ -47,4 +47,16 @@ impl Auditor {
         let most = self.controls.ceilings.get(&pledge).copied().unwrap_or(otherwise);
         between(format!("claim on pledge {pledge}, in fen"), (1, most), claim_fen)
     }
+
+    /// Checks that a correction does not raise a claim above the secured amount.
+    pub(super) fn check_corrected_claim(&self, pledge: u64, claim_fen: i64) -> CheckResult {
+        let known = self.pledges.get(pledge)?;
+        let stated = self.controls.ceilings.get(&pledge).copied();
+        let most = stated.unwrap_or(known.terms.principal_fen.saturating_mul(2));
+        between(
+            format!("claim on pledge {pledge}, in fen"),
+            (1, most.max(known.claim_fen)),
+            claim_fen,
+        )
+    }
 }

@@ -80,4 +80,8 @@ topic_events! {
     }
     /// The allowances of a reversed taking are locked again.
     236 LockRestored (Corrections, since 16, None, Alone) { parties: LockParties, left: i64, }
+    /// A bank switched its requirement of a second person on or off.
+    243 BankSecondPersonSet (Corrections, since 16, None, Checker) {
+        bank: u64, required: bool, document: String,
+    }
 }

@@ -7,7 +7,7 @@ use crate::finding::{CheckResult, same};
 use crate::journal::code::{Instrument, PositionPart, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
-use crate::pledge::moved;
+use crate::pledge::{Stage, moved};
 
 /// The shortest top-up window with which one officer may open a day.
 const SHORTEST_WINDOW_MS: i64 = 30 * 60_000;
@@ -28,21 +28,32 @@ impl Auditor {
             _ if !self.has_extra_controls(event) => Ok(()),
             EventKind::CarriedOver { .. }
             | EventKind::CarryOverApplied { .. }
-            | EventKind::CarryOverProcessed { .. } => {
-                event.postings.iter().filter_map(Posting::giver).try_for_each(|account| {
-                    let is_blocked = self.compliance.has_pending_recall(account);
-                    same(
-                        format!("whether account {account} has a pending recall"),
-                        false,
-                        is_blocked,
-                    )
-                })
+            | EventKind::CarryOverProcessed { .. } => event
+                .postings
+                .iter()
+                .filter_map(Posting::giver)
+                .try_for_each(|account| self.check_recalls_stay(event, account)),
+            EventKind::ClaimPaid { parties, left_fen: 0, .. }
+            | EventKind::ClaimTakenOver { parties, .. } => {
+                let pledge = self.pledges.get(parties.pledge)?;
+                let is_early = pledge.stage == Stage::Defaulted
+                    && pledge.claim_fen.saturating_mul(10) < pledge.terms.principal_fen;
+                same("whether a low claim is paid off before enforcement", false, is_early)
             }
             EventKind::InclusiveAccountsOpened { platform, count, .. } => {
                 self.persons.check_quota_allows(platform, count)
             }
             _ => Ok(()),
         }
+    }
+
+    /// Returns the tonnes in `trading` that no undelivered sale and no reservation needs.
+    pub(crate) fn uncommitted(&self, account: u64, instrument: Instrument) -> i64 {
+        let debit = Posting::Goods { account, instrument, part: PositionPart::Trading, tonnes: -1 };
+        let sold = self.day.as_ref().map_or(0, |day| needed_for_trades(day, &debit));
+        let committed = sold.max(self.controls.reservations.needs(0)(&debit));
+        let trading = self.books.tonnes(account, instrument, PositionPart::Trading);
+        (trading - i64::try_from(committed).unwrap_or(i64::MAX)).max(0)
     }
 
     /// Returns the postings with which a pending recall of `tonnes` fills the position
@@ -58,10 +69,7 @@ impl Auditor {
             return Vec::new();
         }
         let held = |part| self.books.tonnes(account, instrument, part);
-        let debit = Posting::Goods { account, instrument, part: Trading, tonnes: -1 };
-        let sold = self.day.as_ref().map_or(0, |day| needed_for_trades(day, &debit));
-        let committed = sold.max(self.controls.reservations.needs(0)(&debit));
-        let free = held(Trading) - i64::try_from(committed).unwrap_or(i64::MAX);
+        let free = self.uncommitted(account, instrument);
         let missing = (tonnes - held(Registered)).max(0);
         let tradable = free.clamp(0, missing);
         let bought = held(PendingIn).min(missing - tradable);

@@ -64,7 +64,7 @@ impl Auditor {
         ordinary.try_for_each(|trade| self.check_not_provincial(trade.seller))
     }
 
-    fn check_not_provincial(&self, seller: u64) -> CheckResult {
+    pub(crate) fn check_not_provincial(&self, seller: u64) -> CheckResult {
         // The events do not reveal the kind of an imported account until it allocates.
         let is_provincial = self.books.kind(seller) == Some(HolderKind::Province)
             || self.compliance.allocators.contains(&seller);

@@ -1,5 +1,6 @@
 //! Checks the requirements that versions 12 and 13 of the rules added to older kinds of event.
 
+use super::actors::institution;
 use crate::auditor::Auditor;
 use crate::controls::actors::is_officer;
 use crate::controls::awaited::Awaited;
@@ -57,6 +58,10 @@ impl Auditor {
                 self.check_claim(event, parties.pledge, *claim_fen)?;
                 Vec::new()
             }
+            EventKind::ClaimCorrected { parties, claim_fen, .. } => {
+                self.check_corrected_claim(parties.pledge, *claim_fen)?;
+                Vec::new()
+            }
             EventKind::ReserveRepaid { claim_fen: 0 } => self.release_after(event),
             EventKind::ParameterSet { .. } => {
                 self.check_plausible(event)?;
@@ -100,7 +105,8 @@ impl Auditor {
 
     fn check_under_strict(&self, event: &Event) -> CheckResult {
         let today = beijing_days(event.ledger_time_ms);
-        let by_bank = |bank: u64| same("actor", &format!("bank/{bank}"), &event.actor);
+        let by_bank =
+            |bank: u64| same("actor", format!("bank/{bank}").as_str(), institution(&event.actor));
         let mut givers = event.postings.iter().filter_map(Posting::giver);
         match &event.what {
             EventKind::Deposited {}

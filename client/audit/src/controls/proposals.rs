@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::actors::{firm_of, is_officer};
+use super::actors::{bank_of, firm_of, institution, is_officer};
 use super::awaited::Awaited;
+use super::bank_orders::check_staff;
 use crate::finding::{CheckResult, Violation, same};
 use crate::journal::event::{Event, EventKind};
 
@@ -26,7 +27,7 @@ impl Proposals {
         let Some(awaited) = awaited else { return self.approve_no_op(event) };
         self.take(event)?;
         let checker = &event.actor;
-        let is_province = |province: u8| *maker == format!("province/{province}");
+        let is_province = |province: u8| institution(maker) == format!("province/{province}");
         match *awaited {
             Awaited::Approval { province, by_operators } => {
                 let decides = if by_operators { an_operator } else { an_officer };
@@ -54,8 +55,9 @@ impl Proposals {
             }
             Awaited::ApprovalForProvince { province } | Awaited::FileApproval { province, .. } => {
                 an_officer("checker of the operation", checker)?;
-                same("maker of the operation", &format!("province/{province}"), maker)
+                same("maker of the operation", &*format!("province/{province}"), institution(maker))
             }
+            Awaited::BankApproval { bank, .. } => check_staff(bank, [maker, checker]),
             Awaited::SecondPerson(deed) | Awaited::MaybeOrder(deed) => {
                 deed.check_pair(maker, checker)
             }
@@ -82,6 +84,8 @@ impl Proposals {
             | Awaited::Reopening { .. }
             | Awaited::Restoration(_)
             | Awaited::SecuredRecall { .. }
+            | Awaited::Recall { .. }
+            | Awaited::MaybeQueue { .. }
             | Awaited::Repayment { .. }
             | Awaited::FeeCredit { .. }
             | Awaited::OrderId { .. }
@@ -100,19 +104,14 @@ impl Proposals {
         self.contents.get(&proposal).copied()
     }
 
-    /// Checks that a firm declines only proposals that were made by the firm itself or by an
+    /// Checks that a firm or a bank declines only proposals that were made by itself or by an
     /// officer.
     pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> CheckResult {
-        match (self.open.get(&proposal), firm_of(decliner)) {
-            (Some((maker, _)), Some(firm))
-                if !is_officer(maker) && firm_of(maker) != Some(firm) =>
-            {
-                Err(Violation::new(
-                    "maker of the operation",
-                    format!("{firm} or an officer"),
-                    maker,
-                ))
-            }
+        let Some((maker, _)) = self.open.get(&proposal) else { return Ok(()) };
+        match deciding_party(decliner) {
+            Some(party) if !is_officer(maker) && deciding_party(maker) != Some(party) => Err(
+                Violation::new("maker of the operation", format!("{party} or an officer"), maker),
+            ),
             _ => Ok(()),
         }
     }
@@ -173,6 +172,11 @@ impl Proposals {
         self.contents.remove(&proposal);
         self.open.remove(&proposal).ok_or_else(not_open)
     }
+}
+
+/// Returns the actor's firm or bank. No other participant decides proposals.
+fn deciding_party(actor: &str) -> Option<&str> {
+    firm_of(actor).or_else(|| bank_of(actor).map(|_| institution(actor)))
 }
 
 fn other_person(maker: &str, event: &Event) -> CheckResult {

@@ -30,7 +30,7 @@ impl Auditor {
             securities.chain(proceeds).for_each(|repay_by| *repay_by = latest.min(*repay_by));
         }
         self.holders.begin_restrictions_by(now_ms);
-        self.lists.date_surrenders_by(now_ms);
+        self.lists.date_entries_by(now_ms);
         self.controls.balances.reopen_days_from(today);
         self.cut_offs.reopen_days_from(today);
         Ok(())

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use super::Plants;
 use crate::auditor::Auditor;
-use crate::controls::actors::{by_officer_or, principal};
+use crate::controls::actors::{by_officer_or, institution, principal};
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::code::{InstallationClass as Class, beijing_days};
 use crate::journal::emissions::{Activity, ClassIntensity, Figure, Intensity, IntensityPeriod};
@@ -23,7 +23,7 @@ impl Auditor {
     /// Checks that the actor is an officer, the firm, or a bank that has the firm's intensity consent
     /// today.
     pub(super) fn check_intensity_reader(&self, event: &Event, account: u64) -> CheckResult {
-        let Some(bank) = event.actor.strip_prefix("bank/") else {
+        let Some(bank) = institution(&event.actor).strip_prefix("bank/") else {
             return by_officer_or(principal(event, self.cluster.rules_version()), &[account]);
         };
         let consents = &self.compliance.plants.consents;

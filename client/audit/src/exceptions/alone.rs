@@ -67,10 +67,12 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::ReservationsEnded { expired: true, .. }
             | E::RequestSigned { .. }
             | E::PledgeCertified { .. }
+            | E::PledgeCertificateIssued { .. }
             | E::ComplianceCertified { .. }
             | E::CancellationCertified { .. }
             | E::SurrenderCertified { .. }
             | E::StatementCertified { .. }
+            | E::EncumbrancesCertified { .. }
             | E::IntensityCertified { .. }
             | E::MeasureCertified { .. }
             | E::PolicyHandedOver { .. }

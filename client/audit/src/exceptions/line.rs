@@ -144,6 +144,7 @@ fn named_account(what: &EventKind) -> Option<u64> {
         | E::ObjectionResolved { account, .. }
         | E::TradingFeesCharged { account, .. }
         | E::ConsentSet { account, .. }
+        | E::SearchConsentSet { account, .. }
         | E::ProvinceAssigned { account, .. }
         | E::EmissionsRecorded { account, .. }
         | E::EmissionsCorrected { account, .. }
@@ -194,6 +195,7 @@ fn document(what: &EventKind) -> &str {
         | E::PledgeCeilingSet { document, .. }
         | E::SectorsSet { document, .. }
         | E::PersonRegistered { document, .. }
+        | E::BankSecondPersonSet { document, .. }
         | E::TimeSetBack { document, .. }
         | E::FreezeExpirySet { document, .. }
         | E::FrozenMoneyPaid { document, .. }

@@ -7,9 +7,36 @@ use crate::controls::awaited::Awaited;
 use crate::finding::CheckResult;
 use crate::journal::event::{Event, EventKind};
 use crate::journal::terms::FreezeTarget::{self, Money, Tonnes};
-use crate::pledge::must_post;
+use crate::pledge::{Pledges, must_post};
 
 impl Freeze {
+    /// Makes a new freeze queue for up to `queueable` tonnes before it stays pledges.
+    ///
+    /// The event does not say whether the court asked to queue. If it names as many pledges as a
+    /// freeze without a queue would stay, this returns the tonnes for which the freeze may queue.
+    pub(super) fn queue_before_staying(
+        &mut self,
+        queueable: i64,
+        named_pledges: usize,
+        pledges: &Pledges,
+    ) -> CheckResult<Option<i64>> {
+        let Tonnes { tonnes, .. } = self.target else { return Ok(None) };
+        let queued = queueable.min(tonnes - self.amount());
+        let (mut rest, mut needed) = (tonnes - self.amount() - queued, 0);
+        for parties in &self.stayed {
+            if rest > 0 {
+                rest -= pledges.get(parties.pledge)?.tonnes;
+                needed += 1;
+            }
+        }
+        if self.queued == 0 && named_pledges == self.stayed.len() {
+            return Ok((queued > 0 && needed == named_pledges).then_some(queued));
+        }
+        self.stayed.truncate(needed);
+        self.queued = queued;
+        Ok(None)
+    }
+
     /// Returns the event that must announce the queued part of a new freeze.
     pub(super) fn queue_entry(&self, freeze: u64) -> Option<Awaited> {
         let (tonnes, fen) = match self.target {

@@ -100,6 +100,7 @@ impl Holders {
             | EventKind::DeductionOrdered { account, .. }
             | EventKind::DeductionWithheld { account, .. }
             | EventKind::AllocationFinalized { account, .. }
+            | EventKind::SearchConsentSet { account, .. }
             | EventKind::IntensityConsentSet { account, .. }
             | EventKind::MeasureRecorded { account, .. }
             | EventKind::UndertakingMade { account, .. }

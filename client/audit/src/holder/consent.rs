@@ -1,5 +1,5 @@
-//! Audits a firm's consent that lets a bank see its obligations or its emission intensity. Only
-//! the firm can give it, and only for a limited time.
+//! Audits a firm's consent that lets a bank see its obligations, its emission intensity or its
+//! encumbrances. Only the firm can give it, and only for a limited time.
 
 use crate::books::Books;
 use crate::controls::actors::by_firm;
@@ -11,6 +11,7 @@ const MAX_DAYS_AHEAD: i64 = 1_096;
 
 pub(crate) fn check_consent(event: &Event, books: &Books) -> CheckResult {
     let (EventKind::ConsentSet { account, bank, until }
+    | EventKind::SearchConsentSet { account, bank, until }
     | EventKind::IntensityConsentSet { account, bank, until }) = event.what
     else {
         return Ok(());

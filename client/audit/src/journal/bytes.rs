@@ -213,6 +213,15 @@ impl<T: Wire> Wire for Option<T> {
     }
 }
 
+impl<T: Wire> Wire for Box<T> {
+    fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        from.read().map(Self::new)
+    }
+    fn put(&self, to: &mut Vec<u8>) {
+        T::put(self, to);
+    }
+}
+
 /// The number of items, followed by the items.
 impl<T: Wire> Wire for Vec<T> {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {

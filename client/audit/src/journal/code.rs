@@ -362,6 +362,8 @@ codes! {
         SaleProceeds = 42 "sale-proceeds";
         /// Whether strict controls include the extra controls.
         ExtraControls = 43 "extra-controls";
+        /// Whether a bank needs a consent or a verification code to read another bank's pledge.
+        PrivatePledges = 44 "private-pledges";
     }
     /// How a trade was made.
     TradeWay {

@@ -16,8 +16,9 @@ use super::emissions::{
 };
 use super::posting::Posting;
 use super::terms::{
-    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties,
-    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures, UndertakingTerms,
+    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, EncumbranceReport, FreezeTarget,
+    LockParties, OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures,
+    UndertakingTerms,
 };
 use super::trade::TradeLine;
 use crate::repo::RepoTerms;
@@ -99,6 +100,7 @@ pub(crate) enum Topic {
     Compliance,
     Corrections,
     Day,
+    Disclosure,
     Emissions,
     File,
     Freeze,

@@ -5,9 +5,9 @@ use super::code::{AuctionSide, Date, FreePart, Instrument, Sector};
 
 /// Defines structs that are encoded as their fields in order.
 macro_rules! fields {
-    ($($(#[$doc:meta])+ $(+ $derive:ident)? $name:ident { $($field:ident: $of:ty,)+ })+) => {$(
+    ($($(#[$doc:meta])+ $(+ $derive:ident)* $name:ident { $($field:ident: $of:ty,)+ })+) => {$(
         $(#[$doc])+
-        #[derive(Clone, Debug, PartialEq, Eq $(, $derive)?)]
+        #[derive(Clone, Debug, PartialEq, Eq $(, $derive)*)]
         #[allow(missing_docs, reason = "the fields are those of docs/formats.md, in its order")]
         pub struct $name { $(pub $field: $of,)+ }
 
@@ -30,6 +30,20 @@ fields! {
     }
     /// The opening balance, credits, debits and closing balance of a period.
     + Copy Movement { opening: i64, added: i64, taken: i64, closing: i64, }
+    /// A firm's allowances and all claims on them.
+    EncumbranceReport {
+        account: u64, uscc: String, name: String, issuer: String, is_frozen: bool,
+        is_restricted: bool, owes_reserve: bool,
+        instruments: Vec<(Instrument, InstrumentEncumbrances)>, surrenders: Vec<ComingSurrender>,
+    }
+    /// The tonnes of one instrument in the report of a search.
+    + Copy + Default InstrumentEncumbrances {
+        held: i64, free: i64, pledged: i64, offered: i64, reserve_security: i64, frozen: i64,
+        stayed: i64, queued: i64, locked: i64, set_aside: i64, committed: i64, bought_today: i64,
+        repo_bought: i64, repo_sold: i64, undertaken: i64, recalled: i64,
+    }
+    /// A firm's obligation for one year in the report of a search.
+    + Copy ComingSurrender { year: u64, verified: i64, shortfall: i64, deadline: Date, }
     /// A pledge and its two parties.
     + Copy PledgeParties { pledge: u64, pledgor: u64, pledgee: u64, }
     /// The contract terms of a pledge.

@@ -95,8 +95,14 @@ impl Lists {
         }
     }
 
-    /// Dates every surrender's application and decision to `now_ms` at the latest.
-    pub(crate) fn date_surrenders_by(&mut self, now_ms: i64) {
+    /// Dates all allocations, verified emissions and surrenders to `now_ms` at the latest.
+    pub(crate) fn date_entries_by(&mut self, now_ms: i64) {
+        for row in self.allocations.0.values_mut() {
+            row.decided_at_ms = row.decided_at_ms.min(now_ms);
+        }
+        for row in self.emissions.0.values_mut() {
+            row.recorded_at_ms = row.recorded_at_ms.min(now_ms);
+        }
         for row in self.surrenders.0.values_mut() {
             row.applied_at_ms = row.applied_at_ms.min(now_ms);
             row.decided_at_ms = row.decided_at_ms.min(now_ms);

@@ -13,6 +13,10 @@ impl Parameters {
         self.is_strict(day) && self.number(Name::ExtraControls, ALL, day) == Some(1)
     }
 
+    pub(crate) fn has_private_pledges(&self, day: i64) -> bool {
+        self.number(Name::PrivatePledges, ALL, day) == Some(1)
+    }
+
     pub(crate) fn cover_limit_fen(&self, today: i64) -> i128 {
         i128::from(self.number(Name::CoverLimit, ALL, today).unwrap_or(10_000_000)) * 100
     }

@@ -68,6 +68,7 @@ impl Value {
             | Name::ShortBankHold
             | Name::SaleProceeds
             | Name::ExtraControls
+            | Name::PrivatePledges
             | Name::MustCover => Self::Number(match text {
                 "off" => 0,
                 "on" => 1,

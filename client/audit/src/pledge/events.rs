@@ -103,4 +103,14 @@ topic_events! {
     231 PledgeRestored (Pledge, since 16, Derived, Alone) {
         parties: PledgeParties, tonnes: i64, fen: i64,
     }
+    /// The pledgee replaced its claim, which ends a permission to sell the collateral.
+    241 ClaimCorrected (Pledge, since 16, Derived, Alone) {
+        parties: PledgeParties, claim_fen: i64, evidence_sha256: [u8; 32],
+    }
+    /// A firm allowed a bank to search its encumbrances until a date, or withdrew that consent.
+    238 SearchConsentSet (Disclosure, since 16, None, Alone) {
+        account: u64, bank: u64, until: Option<Date>,
+    }
+    /// A party got a new verification code for a pledge.
+    240 VerificationCodeIssued (Disclosure, since 16, None, Alone) { parties: PledgeParties, }
 }

@@ -3,7 +3,7 @@
 
 use super::{Pledges, Stage, check_not_stayed, holds, must_post, unfrozen};
 use crate::books::Books;
-use crate::controls::actors::by_firm;
+use crate::controls::actors::{by_firm, institution};
 use crate::controls::awaited::{Awaited, amount_of_consequence};
 use crate::finding::{CheckResult, same};
 use crate::journal::code::{CashPart, CashPot, HolderKind};
@@ -51,7 +51,11 @@ impl Pledges {
                     .insert(parties.pledge, Insurer { account: insurer, holds_claim: false });
             }
             EventKind::InsurerRemoved { parties, insurer } => {
-                same("acting party", &format!("bank/{}", parties.pledgee), &event.actor)?;
+                same(
+                    "acting party",
+                    format!("bank/{}", parties.pledgee).as_str(),
+                    institution(&event.actor),
+                )?;
                 // The pledgee may remove an insurer in any state of the pledge.
                 self.in_stage(&parties, &[self.get(parties.pledge)?.stage])?;
                 self.check_insurer(&parties, Some(insurer))?;

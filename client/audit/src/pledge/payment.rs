@@ -1,4 +1,4 @@
-//! Audits the pledgor's payments on a claim. Full payment releases all collateral.
+//! Audits the corrections and payments of a claim. Full payment releases all collateral.
 
 use super::{Pledges, Stage, check_not_stayed, holds, must_post, unfrozen};
 use crate::books::Books;
@@ -29,6 +29,25 @@ impl Pledges {
         must_post(event, &to_pledgee(parties, fen))?;
         let release = (left_fen == 0).then_some(Awaited::Release { pledge: parties.pledge });
         Ok(self.forwarding(*parties, fen).into_iter().chain(release).collect())
+    }
+
+    pub(super) fn correct_claim(
+        &mut self,
+        event: &Event,
+        parties: &PledgeParties,
+        claim_fen: i64,
+    ) -> CheckResult {
+        holds(
+            "whether the bank still holds the claim",
+            self.claim_holder(parties.pledge).is_none(),
+        )?;
+        let pledge = self.in_stage(parties, &[Stage::Defaulted, Stage::Enforcing])?;
+        holds(
+            "whether the corrected claim is new and exceeds the proceeds",
+            claim_fen != pledge.claim_fen && claim_fen > pledge.proceeds_fen,
+        )?;
+        (pledge.stage, pledge.claim_fen) = (Stage::Defaulted, claim_fen);
+        must_post(event, &[])
     }
 }
 

@@ -4,7 +4,7 @@
 use super::{DAY_MS, holds};
 use crate::auditor::Auditor;
 use crate::cluster::COMPLETE_REVERSALS;
-use crate::controls::actors::{by_firm, by_role};
+use crate::controls::actors::{by_firm, by_role, institution};
 use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::code::{AllocationKind, FreePart, HolderKind, Instrument, beijing_days};
@@ -32,6 +32,10 @@ kept!(Undertaking: terms, is_allocated);
 impl super::Pledges {
     pub(crate) fn undertaking_count(&self, account: u64) -> usize {
         self.undertakings.range((account, 0)..=(account, u64::MAX)).count()
+    }
+
+    pub(crate) fn undertakings_of(&self, account: u64) -> impl Iterator<Item = &UndertakingTerms> {
+        self.undertakings.range((account, 0)..=(account, u64::MAX)).map(|(_, open)| &open.terms)
     }
 
     /// Marks the undertakings that an allocation makes due. Other events are ignored.
@@ -90,7 +94,9 @@ impl Auditor {
             }
             EventKind::UndertakingEnded { undertaking, account, bank } => {
                 let open = self.end_undertaking(account, undertaking, bank)?;
-                if by_firm(event, account).is_err() && event.actor != format!("bank/{bank}") {
+                if by_firm(event, account).is_err()
+                    && institution(&event.actor) != format!("bank/{bank}")
+                {
                     open.check_leader(event, true)?;
                 }
             }

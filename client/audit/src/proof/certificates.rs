@@ -54,7 +54,7 @@ impl Cancellations {
     }
 }
 
-fn equal<T: PartialEq + Debug>(what: &str, expected: &T, found: &T) -> CheckResult {
+pub(super) fn equal<T: PartialEq + Debug>(what: &str, expected: &T, found: &T) -> CheckResult {
     match expected == found {
         true => Ok(()),
         false => Err(Violation::new(what, format!("{expected:?}"), format!("{found:?}"))),
@@ -80,9 +80,11 @@ impl Auditor {
     pub(crate) fn check_certificate(&self, event: &Event) -> CheckResult {
         match &event.what {
             EventKind::PledgeCertified { parties, pledgor_uscc, pledgor_name, .. } => {
+                self.check_pledge_reader(event, parties)?;
                 self.check_certified_holder(parties.pledgor, pledgor_uscc, pledgor_name)?;
                 self.check_certified_pledge(&event.what)
             }
+            EventKind::PledgeCertificateIssued { .. } => self.check_dated_pledge(event),
             EventKind::ComplianceCertified { account, uscc, name, .. } => {
                 self.check_certified_holder(*account, uscc, name)?;
                 self.check_certified_year(event)
@@ -139,6 +141,55 @@ impl Auditor {
             pledgee_name: bank.map(|bank| bank.name.clone()).unwrap_or_default(),
         };
         equal("pledge stated in the proof certificate", &expected, what)
+    }
+
+    /// Checks the issuing body that a certificate states.
+    pub(crate) fn check_issuer(&self, stated: &str) -> CheckResult {
+        let named = self.policies.issuer().unwrap_or_default();
+        equal("issuing body stated in the proof certificate", &named, &stated)
+    }
+
+    fn check_dated_pledge(&self, event: &Event) -> CheckResult {
+        let EventKind::PledgeCertificateIssued {
+            parties,
+            version,
+            state,
+            instrument,
+            tonnes,
+            stays,
+            filing_reference,
+            activated_log_index,
+            pledgor_uscc,
+            pledgor_name,
+            pledgee_name,
+            activated_at_ms,
+            issuer,
+        } = event.what.clone()
+        else {
+            return Ok(());
+        };
+        let what = EventKind::PledgeCertified {
+            parties,
+            version,
+            state,
+            instrument,
+            tonnes,
+            stays,
+            filing_reference,
+            activated_log_index,
+            pledgor_uscc,
+            pledgor_name,
+            pledgee_name,
+        };
+        self.check_certificate(&Event { what, ..event.clone() })?;
+        self.check_issuer(&issuer)?;
+        let recorded = match activated_log_index {
+            0 => Some(0),
+            _ => self.pledges.get(parties.pledge)?.activated_at_ms,
+        };
+        recorded.map_or(Ok(()), |at_ms| {
+            same("effective time stated in the proof certificate", at_ms, activated_at_ms)
+        })
     }
 
     fn check_certified_year(&self, event: &Event) -> CheckResult {

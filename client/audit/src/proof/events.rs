@@ -50,4 +50,15 @@ topic_events! {
         operation: u32, request: Vec<u8>, request_sha256: [u8; 32], key: [u8; 32],
         signature: [u8; 64],
     }
+    /// A proof certificate of a pledge was issued, with its effective time and the issuing body.
+    247 PledgeCertificateIssued (Certificate, since 16, None, Alone) {
+        parties: PledgeParties, version: u32, state: PledgeState, instrument: Instrument,
+        tonnes: i64, stays: u64, filing_reference: String, activated_log_index: u64,
+        pledgor_uscc: String, pledgor_name: String, pledgee_name: String,
+        activated_at_ms: i64, issuer: String,
+    }
+    /// The actor searched a firm's encumbrances, and got this report.
+    239 EncumbrancesCertified (Disclosure, since 16, None, Alone) {
+        report: Box<EncumbranceReport>,
+    }
 }

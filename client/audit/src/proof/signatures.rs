@@ -55,6 +55,7 @@ fn operation_of(event: &Event) -> Option<Operation> {
         }
         EventKind::Substituted { .. } => Operation::AcceptSubstitution,
         EventKind::PledgeDefaulted { .. } => Operation::DeclareDefault,
+        EventKind::ClaimCorrected { .. } => Operation::CorrectClaim,
         EventKind::EmissionsDeclared { .. } => Operation::DeclareEmissions,
         _ => return None,
     })
@@ -126,6 +127,13 @@ impl Signatures {
         let is_seen = names_current_version(operation, request, pledges);
         same("whether the operation matches the signed request", true, is_seen)?;
         let (log_index, actor, request) = (event.log_index, event.actor.clone(), request.clone());
+        // The three kinds of release have the same event, and their requests share field numbers.
+        let operation = match operation {
+            Operation::ReleaseWholePledge | Operation::ReleasePartOfPledge => {
+                Operation::ReleasePledge
+            }
+            other => other,
+        };
         self.signed = Some(Signed { log_index, actor, operation, request });
         Ok(())
     }
@@ -136,6 +144,11 @@ impl Signatures {
         operation: Operation,
         proposals: &Proposals,
     ) -> CheckResult {
+        // The checker of a bank's order signs the approval, whose event follows the operation.
+        let is_ordered = self.signed.as_ref().is_some_and(|it| it.operation == Operation::Approve);
+        if is_ordered && operation != Operation::Approve && event.actor.starts_with("bank/") {
+            return Ok(());
+        }
         let demanded = self.demanded.take();
         if let Some(signed) = self.signed.take() {
             let is_done =
@@ -172,9 +185,15 @@ fn names_current_version(operation: Operation, request: &[u8], pledges: &Pledges
         Operation::ReleasePledge => {
             says(request, |it: proto::ReleasePledgeRequest| now(it.pledge_id) == Some(it.version))
         }
+        Operation::ReleaseWholePledge | Operation::ReleasePartOfPledge => {
+            says(request, |it: proto::ReleasePledgeRequest| {
+                now(it.pledge_id) == Some(it.version)
+                    && (it.quantity_tco2e == 0) == (operation == Operation::ReleaseWholePledge)
+            })
+        }
         // An older version is accepted, so that the pledgor cannot delay a default by changing the
         // pledge.
-        Operation::DeclareDefault => {
+        Operation::DeclareDefault | Operation::CorrectClaim => {
             says(request, |it: proto::DeclareDefaultRequest| now(it.pledge_id) >= Some(it.version))
         }
         _ => true,
@@ -203,7 +222,8 @@ fn request_matches(request: &[u8], event: &Event, proposals: &Proposals) -> bool
                     && (it.quantity_tco2e == *tonnes || (it.quantity_tco2e, *left) == (0, 0))
             })
         }
-        EventKind::PledgeDefaulted { parties, claim_fen, evidence_sha256 } => {
+        EventKind::PledgeDefaulted { parties, claim_fen, evidence_sha256 }
+        | EventKind::ClaimCorrected { parties, claim_fen, evidence_sha256 } => {
             says(request, |it: proto::DeclareDefaultRequest| {
                 it.pledge_id == parties.pledge
                     && parse_fen(&it.claim_yuan).is_ok_and(|claim| claim == *claim_fen)

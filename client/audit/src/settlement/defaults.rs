@@ -1,18 +1,19 @@
 //! Audits defaults: how a held trade is covered after its deadline, and that it fails only if it
 //! cannot be covered.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::auditor::Auditor;
 use crate::books::Books;
-use crate::cluster::{OUTFLOWS_GATED, RULES_V9};
+use crate::cluster::{ORDERED_CLAIMS, OUTFLOWS_GATED, RULES_V9};
 use crate::compliance::goods::passed;
 use crate::controls::CreditTerms;
 use crate::controls::actors::{by_officer_or, principal};
 use crate::controls::awaited::{Awaited, approval_of};
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::code::{
-    CashPot, Date, ParameterName as Name, PositionPart, RestrictionScope, TradeStatus, beijing_days,
+    CashPot, Date, Instrument, ParameterName as Name, PositionPart, RestrictionScope, TradeStatus,
+    beijing_days,
 };
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -32,8 +33,10 @@ pub(crate) struct DefaultTerms {
     seller_cover: Vec<Source>,
     buyer_cover: Vec<Source>,
     /// The sellers whose `registered` allowances may not be taken to deliver a trade, because of a
-    /// restriction or a pending recall.
+    /// restriction or, before version 16 of the rules, a pending recall.
     restricted_sellers: BTreeSet<u64>,
+    /// The tonnes that sellers must keep for their pending recalls.
+    recalls: BTreeMap<(u64, Instrument), i64>,
     /// The account that holds the reserve's allowances. `None` if it is frozen, restricted or
     /// closed.
     reserve_account: Option<u64>,
@@ -109,7 +112,8 @@ impl DefaultTerms {
             |account| books.tonnes(account, trade.instrument, PositionPart::Registered);
         let keeper = self.reserve_account.filter(|keeper| *keeper != trade.seller);
         let is_restricted = self.restricted_sellers.contains(&trade.seller);
-        let own = if is_restricted { 0 } else { registered(trade.seller) };
+        let kept = self.recalls.get(&(trade.seller, trade.instrument)).unwrap_or(&0);
+        let own = if is_restricted { 0 } else { (registered(trade.seller) - kept).max(0) };
         let has = Drawn { own, reserve: keeper.map_or(0, registered) };
         let Some(tonnes) = Drawn::of(tonnes, &self.seller_cover, has) else {
             return Outcome::Fails;
@@ -170,7 +174,10 @@ impl Auditor {
                 && !self.holders.is_closed(*keeper)
                 && (is_free || !restrictions_bind)
         };
-        let mut restricted_sellers: BTreeSet<_> = self.compliance.recall_debtors().collect();
+        let mut restricted_sellers = BTreeSet::new();
+        if self.cluster.rules_version() < ORDERED_CLAIMS {
+            restricted_sellers.extend(self.compliance.recall_debtors());
+        }
         if restrictions_bind {
             restricted_sellers.extend(self.holders.restricted_sellers());
         }
@@ -180,6 +187,7 @@ impl Auditor {
             seller_cover: parameters.cover(Name::SellerCover, today),
             buyer_cover: parameters.cover(Name::BuyerCover, today),
             restricted_sellers,
+            recalls: self.compliance.pending_recalls().collect(),
             reserve_account: parameters.reserve_account(today).filter(gives),
             must_cover: parameters.must_cover(today),
             credit: self.credit_terms(today),

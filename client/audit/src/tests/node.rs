@@ -51,6 +51,7 @@ pub(super) fn held_after(steps: &[Step]) -> Held {
         interbank_yuan: format_fen(interbank),
         withdrawn_yuan: format_fen(0),
         proceeds_yuan: format_fen(0),
+        second_person: "off".to_owned(),
     };
     let paid = 432_600 + 3 * 430_600;
     let instrument = wire::Instrument {

@@ -1,9 +1,13 @@
 //! Version 16 of the rules. This file tests disputed days, the banks' balances and short banks.
 
 mod allowances;
+mod bank_orders;
 mod bookings;
+mod claim_corrections;
 mod controls;
+mod freeze_queue;
 mod orders;
+mod searches;
 mod trade_reversals;
 
 use super::account_lifecycle::stories::{frozen, repo_offered, repo_opened};

@@ -79,7 +79,7 @@ export function journeyAcrossCities() {
 
     await submit(bank, '开具质押存证证书', { 质押: new RegExp(`^${id} `) });
     await fits(bank, 'journey-certificate');
-    const certificate = await saved(bank, '保存 certificate.tlog-proof');
+    const certificate = await saved(bank, '保存电子证明');
     const [printed] = await Promise.all([bank.context().waitForEvent('page'), bank.getByRole('link', { name: '打开打印页' }).click()]);
     await sees(printed, 'table', FIRM_NAME);
     assert.equal(await printed.locator('h1').evaluate((heading) => getComputedStyle(heading).textAlign), 'center');

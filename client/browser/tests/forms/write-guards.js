@@ -70,8 +70,10 @@ export function writeGuards() {
   it('refuses or warns in the review where a confirmation would mislead', async (t) => {
     const [first, second, bank] = await Promise.all([`firm-${market.FIRM}-a`, `firm-${market.FIRM}-b`, 'bank-102'].map((who) => serve(t, who)));
     const refusal = (command, entered) => post(bank, 'review', { command, entered });
-    // The command would release everything for a quantity of 0.
-    assert.match((await refusal('pledge release', { pledge: '1', quantity: '0' })).fields.quantity, /greater than 0/);
+    const pledge = `${(await officer(`pledge list --account ${market.FIRM}`)).pledges[0].pledge_id}`;
+    // Neither an empty quantity nor a quantity of 0 releases everything.
+    assert.match((await refusal('pledge release', { pledge })).error.message, /nter a quantity/);
+    assert.match((await refusal('pledge release', { pledge, quantity: '0' })).fields.quantity, /greater than 0/);
     assert.match((await refusal('cash confirm-withdrawal', { withdrawal: '9999' })).fields.withdrawal, /no longer available/);
     assert.match((await refusal('cash deposit', { account: `${market.FIRM}`, amount: '1', 'bank-reference': 'x' })).error.message, /basic controls/);
 
@@ -81,6 +83,14 @@ export function writeGuards() {
     await until('the proposal', async () => (await request(first, id)).summary.state === 'done');
     const { review } = await request(second, (await post(second, 'review', proposal)).id);
     assert.match(review.pages[0].warnings.join(), /has the same content/);
+  });
+
+  it('does not read an empty transfer as all allowances', async (t) => {
+    const site = await serve(t, 'registry-officer-1');
+    const entered = { cause: 'court', from: '1', to: '2', document: 'order' };
+    const files = { file: [{ name: 'order.txt', base64: btoa('order') }] };
+    const { error } = await post(site, 'review', { command: 'compliance transfer', entered, files });
+    assert.match(error.message, /nter an instrument and a quantity/);
   });
 
   it('has no write routes with --read-only, or for an operator', async (t) => {

@@ -1,14 +1,15 @@
 // The test vectors that src/commands/proof/vectors_tests.rs records from `registryctl verify`.
 import { readFileSync } from 'node:fs';
 
+/** @typedef {{ title: string, facts: string[][], lists: [string, string[][][]][] }} Displayed */
 /**
  * @typedef {object} Vector
  * @property {string} name
  * @property {string} policy the name of the policy under which the file is verified
  * @property {string} file in base64
  * @property {string} [cause] why the file is refused
- * @property {{ title: string }} [zh] what is displayed for a genuine certificate in Chinese
- * @property {{ title: string }} [en] what is displayed for a genuine certificate in English
+ * @property {Displayed} [zh] what is displayed for a genuine certificate in Chinese
+ * @property {Displayed} [en] what is displayed for a genuine certificate in English
  */
 
 /**
@@ -23,4 +24,16 @@ export function named(items, name) {
   const found = items.find((item) => item.name === name);
   if (!found) throw new Error(`vectors.json has no entry named ${name}`);
   return found;
+}
+
+/** @type {Record<string, string | undefined>} */
+const LABELS = JSON.parse(readFileSync(new URL('../../../market-commands/src/proof/labels.json', import.meta.url), 'utf8'));
+
+/** Replaces the terminal's English titles with the labels of the printed page. @param {Displayed} displayed */
+export function labelled({ facts, lists, ...rest }) {
+  /** @param {string} title */
+  const label = (title) => LABELS[title] ?? title[0].toUpperCase() + title.slice(1);
+  /** @param {string[][]} cells */
+  const row = (cells) => cells.map(([title, value]) => [label(title), value]);
+  return { ...rest, facts: row(facts), lists: lists.map(([name, rows]) => [label(name), rows.map(row)]) };
 }

@@ -75,7 +75,7 @@ const occasional = (isConfirmed) => [
     text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'), text(t('Source'), giver, 12),
   ]],
   ['repos', t('Repos'), [text(t('Number'), 'repo_id'), text(t('State'), (of) => named(of.state, 'REPO_STATE_')), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
-  ['withdrawals', t('Withdrawals'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Requested'), (of) => moment(of.requested_at_ms), 11)]],
+  ['withdrawals', t('Withdrawals'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Requested'), (of) => (of.reopened ? t('See the journal') : moment(of.requested_at_ms)), 11)]],
   ['claims', t('Owed to the risk reserve'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'claim_yuan', 9)]],
   ['tonnes_owed', t('Allowances owed to the risk reserve'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'owed_tco2e')]],
   ['locked_proceeds', t('Proceeds locked for the risk reserve'), [

@@ -65,7 +65,7 @@ function Withdrawals() {
     text(t('Number'), 'withdrawal_id'),
     text(t('Account'), (of) => accountLink(of.account_id)),
     figure(t('Amount, CNY'), 'amount_yuan', 10),
-    text(t('Requested'), (of) => moment(of.requested_at_ms), 11),
+    text(t('Requested'), (of) => (of.reopened ? t('See the journal') : moment(of.requested_at_ms)), 11),
   ];
   /** @param {Row} of */
   const show = (of) => {

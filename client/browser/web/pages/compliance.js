@@ -135,7 +135,7 @@ function Surrenders({ got, now }) {
   const values = (of) => ({ account: of.account_id, helper: of.helper_account_id, tonnes: grouped(of.quantity_tco2e), instrument: of.instrument, year: of.year });
   /** @param {Row} of */
   const decision = (of) => {
-    const which = { province: now.name, surrender: String(of.surrender_id) };
+    const which = { province: now.name.replace(/-.*/, ''), surrender: String(of.surrender_id) };
     const told = of.helper_account_id
       ? t('Account {helper} would provide {tonnes} t of {instrument} towards the {year} obligation of account {account}.', values(of))
       : t('Account {account} applies to surrender {tonnes} t of {instrument} for {year}.', values(of));

@@ -87,7 +87,7 @@ function useEvents(lookedAt) {
       current.rows = [...page.events.map(line).reverse(), ...current.rows].slice(0, KEPT);
       const through = page.next_after_event || (page.stamp.stale ? 0 : known);
       current.after = Math.max(current.after, page.events.at(-1)?.event ?? 0, through);
-      if (!page.next) return { rows: current.rows, stamp: page.stamp };
+      if (!page.next) return { rows: current.rows, stamp: page.stamp, scope_note: page.scope_note };
     }
   });
 }

@@ -1,4 +1,4 @@
-// The pledges page. It verifies one pledge and lists all open pledges, starting with those whose price is closest to a
+// The pledges page. It verifies one pledge and lists all open pledges, starting with those that are closest to a
 // margin call.
 import { html, useMemo, useState } from '../vendor/ui.js';
 import { fen, narrow, perCent, signed } from '../format.js';
@@ -6,6 +6,7 @@ import { isBroken, useLine } from '../line.js';
 import { Ask, Empty, Filter, PledgeNotice, Section, State, accountLink } from '../parts.js';
 import { useConfirmed, useList } from '../read.js';
 import { go, link } from '../route.js';
+import { BorrowerSearch } from '../search.js';
 import { Count, Table, figure, matching, text } from '../table.js';
 import { named, t } from '../words.js';
 import { Unverifiable, Verdict } from './pledges/verdict.js';
@@ -13,35 +14,48 @@ import { Unverifiable, Verdict } from './pledges/verdict.js';
 /** @import { Row } from '../line.js' */
 
 const SEARCHED = ['pledge_id', 'pledgor_account', 'pledgee_bank', 'instrument', 'quantity_tco2e', 'told'];
-const IN_TROUBLE = ['MARGIN_CALL', 'DEFAULTED', 'ENFORCING'];
+const IN_DEFAULT = ['DEFAULTED', 'ENFORCING'];
+const IN_TROUBLE = ['MARGIN_CALL', ...IN_DEFAULT];
 
 /** @param {import('../route.js').PageProps} props */
 export function Page({ chosen: { pledge }, now }) {
   const broken = useLine(isBroken);
   return html`
+    <${BorrowerSearch} now=${now} />
     <section class="asking">
       <${Ask} label=${t('Pledge number')} action=${t('Verify')} value=${pledge}
         onTyped=${(/** @type {string} */ typed) => go('pledges', { pledge: narrow(typed) })} />
-      <div aria-live="polite">${pledge ? html`<${Verdict} pledge=${pledge} now=${now} />` : broken && html`<${Unverifiable} />`}</div>
+      <div aria-live="polite">${pledge ? html`<${Verdict} key=${pledge} pledge=${pledge} now=${now} />` : broken && html`<${Unverifiable} />`}</div>
       <${PledgeNotice} />
     </section>
     <${Pledges} chosen=${pledge} />`;
 }
 
-/** Sorts pledges by the ratio of the closing price to the warning line, lowest first. @param {Row[]} pledges */
+/**
+ * Returns the collateral's value at the margin price, and the warning line, in fen. The line depends on the
+ * contract's quantity, so added collateral moves a pledge away from it.
+ * @param {Row} pledge
+ */
+function valueAndLine({ margin_price_yuan: price, warning_price_yuan: warning, quantity_tco2e: held, contract_quantity_tco2e: agreed }) {
+  if (!price || !warning) return { value: 0n, line: 0n };
+  return { value: BigInt(held) * fen(price), line: BigInt(agreed) * fen(warning) };
+}
+
+/** Sorts pledges by the ratio of their value to the warning line, lowest first. @param {Row[]} pledges */
 function byMargin(pledges) {
   const rows = pledges.map((pledge) => {
-    const line = Number(pledge.warning_price_yuan);
-    return { ...pledge, told: named(pledge.status, 'PLEDGE_STATUS_'), order: line ? Number(pledge.price_yuan) / line : Number.MAX_VALUE };
+    const { value, line } = valueAndLine(pledge);
+    return { ...pledge, told: named(pledge.status, 'PLEDGE_STATUS_'), order: line ? Number(value) / Number(line) : Number.MAX_VALUE };
   });
   return rows.sort((one, other) => one.order - other.order);
 }
 
-/** @param {Row} pledge */
-function margin({ price_yuan: price, warning_price_yuan: line }) {
-  if (!price || !line) return '';
-  const above = fen(price) - fen(line);
-  return html`<span class=${above < 0n ? 'attention' : undefined}>${signed(perCent(above, fen(line)))}%</span>`;
+/** A pledge in default has no distance from the line, because it gets no more margin calls. @param {Row} pledge */
+function margin(pledge) {
+  const { value, line } = valueAndLine(pledge);
+  if (!line || IN_DEFAULT.includes(pledge.status)) return '';
+  const above = value - line;
+  return html`<span class=${above < 0n ? 'attention' : undefined}>${signed(perCent(above, line))}%</span>`;
 }
 
 /**

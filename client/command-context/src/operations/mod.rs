@@ -1,5 +1,6 @@
 //! The roles that may perform each operation, as the nodes of this release declare them.
 
+pub mod scope;
 mod table;
 
 use registry_client::ClientError;

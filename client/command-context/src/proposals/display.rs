@@ -5,8 +5,8 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ControlledCommand, Proposal};
 use registry_client::{ClientError, hex};
 use registry_presentation::output::{Page, Record};
-use registry_presentation::sentence;
 use registry_presentation::views::message;
+use registry_presentation::{language, sentence};
 use sha2::{Digest as _, Sha256};
 
 /// One sentence for each effect, or the error that prevented the lookup.
@@ -14,11 +14,13 @@ pub type Effects = Result<Vec<String>, ClientError>;
 
 pub fn line(proposal: &Proposal) -> Record {
     let command = message::alternative_named::<ControlledCommand>(&proposal.content);
+    let title = command.as_ref().and_then(|name| language::chosen().field(name));
     let command =
         command.map_or_else(|| "unknown to this version".to_owned(), |command| called(&command));
+    let words = title.unwrap_or(&command).to_owned();
     Record::default()
         .with("proposal_id", proposal.proposal_id)
-        .with("command", command)
+        .with_words("command", command, words)
         .with("maker", proposal.maker.as_str())
         .with("expires_at_ms", proposal.expires_at_ms)
         .with("expired", proposal.expired)

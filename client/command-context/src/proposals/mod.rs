@@ -75,7 +75,8 @@ pub async fn propose_described(
     does: &str,
     with_effects: impl AsyncFnOnce(Page) -> Page,
 ) -> Result<Page> {
-    let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
+    let has_representatives =
+        global.holder()?.is_some_and(|holder| matches!(holder.role.as_str(), "firm" | "bank"));
     let command = ControlledCommand { command: Some(command.clone()) };
     if preview::is_wanted(global) {
         let page = Page::default().with_headline(once_approved(does));
@@ -87,7 +88,7 @@ pub async fn propose_described(
         return preview::end_with(with_effects(page).await);
     }
     let (reply, record) = send(global, &command, open, request_id).await?;
-    let headline = match is_firm {
+    let headline = match has_representatives {
         true => sentence!(
             "proposal {} waits for another representative; it would {does}",
             reply.proposal_id

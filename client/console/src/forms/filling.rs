@@ -104,7 +104,8 @@ impl Filler<'_> {
         }
         if input.own_for == Some(self.holder.role.as_str()) {
             let account = own_account(self.holder).map(|number| number.to_string());
-            (text, filled.is_known) = (account.or_else(|| Some(self.holder.name.clone())), true);
+            (text, filled.is_known) =
+                (account.or_else(|| Some(self.holder.number().to_owned())), true);
         } else if self.suggests {
             filled.suggestion = filled.suggestion.take().or_else(|| self.suggestion(filled));
             text = text.or_else(|| filled.suggestion.clone());

@@ -134,7 +134,7 @@ impl<'a> Lookups<'a> {
         let request = GetComplianceDocumentRequest {
             account_id: account.parse().ok()?,
             year: raw(emissions.last()?, "year").parse().ok()?,
-            province: province.name.parse().ok()?,
+            province: province.number().parse().ok()?,
             kind: ComplianceDocumentKind::Notice.into(),
         };
         let notice = self.global.reads().ok()?.get_compliance_document(request).await.ok()?;

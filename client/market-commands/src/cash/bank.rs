@@ -25,6 +25,7 @@ use super::trading_fees::TradingFees;
 use crate::controls::correction;
 use crate::controls::officer_order::propose_if_needed;
 use crate::holder::account;
+use crate::pledge::bank_order::SetSecondPerson;
 
 /// Settlement banks.
 #[derive(Debug, Subcommand)]
@@ -52,6 +53,12 @@ pub enum BankCommand {
     Import(Import),
     /// Write out a layout of bank statements, to adjust it for `bank import --layout`.
     Layout(WriteLayout),
+    /// Propose to switch your bank's second person on or off (bank).
+    ///
+    /// While it is on, a release, a default, a correction of a claim and the acceptance of a
+    /// substitution become proposals. Another staff member approves each proposal, including this
+    /// one, with `control approve`. Both persons need personal TLS certificates.
+    SecondPerson(SetSecondPerson),
 }
 
 #[derive(Debug, Args)]
@@ -171,6 +178,7 @@ impl BankCommand {
             Self::Open(open) => open.run(global).await,
             Self::List => list(global).await,
             Self::Import(import) => import.run(global).await,
+            Self::SecondPerson(setting) => setting.propose(global).await,
             Self::Layout(layout) => layout.run(),
         }
     }
@@ -256,6 +264,13 @@ pub(crate) fn in_yuan(mut error: ClientError, flag: &str, text: &str) -> ClientE
         && rejected.field.ends_with("_yuan")
     {
         replace_message(rejected, say!("{flag} {text}: must be greater than 0 yuan"));
+    }
+    // People read the message that is built from these arguments, so it names their flag.
+    if let ClientError::Rejected(rejected) = &mut error
+        && let Some(field) = rejected.metadata.get_mut("arg_field")
+        && field.ends_with("_yuan")
+    {
+        flag.clone_into(field);
     }
     error
 }

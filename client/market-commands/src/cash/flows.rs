@@ -405,15 +405,19 @@ impl Withdrawals {
         let mut page = Page::default()
             .list("withdrawals", &reply.withdrawals, |withdrawal| {
                 let is_frozen = frozen.contains(&withdrawal.withdrawal_id);
-                view::withdrawal(withdrawal)
-                    .with("account_frozen", is_frozen)
-                    .with("reopened", reopened.contains(&withdrawal.withdrawal_id))
+                let record = view::withdrawal(withdrawal).with("account_frozen", is_frozen);
+                view::mark_reopened(record, reopened.contains(&withdrawal.withdrawal_id))
             })
             .one(Record::default().with("next_after_withdrawal_id", next));
         if !reopened.is_empty() {
             page = page.with_warning(
                 "A reopened withdrawal is not a new request. The bank must check whether it has \
                  already paid, and must not pay twice."
+                    .to_owned(),
+            );
+            page = page.note(
+                "The original request and its date are in the journal. Find them with \
+                 `events list --bank` or `events list --account`."
                     .to_owned(),
             );
         }

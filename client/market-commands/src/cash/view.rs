@@ -12,6 +12,13 @@ pub(crate) fn withdrawal(withdrawal: &Withdrawal) -> Record {
     )
 }
 
+/// Adds the column `reopened`. The ledger gives a reopened withdrawal the time of the reversal, so
+/// tables leave its request time blank.
+pub(crate) fn mark_reopened(withdrawal: Record, is_reopened: bool) -> Record {
+    let record = withdrawal.with("reopened", is_reopened);
+    if is_reopened { record.blanking("requested_at_ms") } else { record }
+}
+
 /// Returns the sentence that says which bank must confirm a withdrawal.
 pub(crate) fn set_aside(bank: u32) -> String {
     sentence!(
@@ -64,4 +71,18 @@ pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
 
 pub(crate) fn claim(claim: &ReserveClaim) -> Record {
     columns(claim, &["account_id", "bank_id", "claim_yuan", "security_tco2e", "repay_by_date"])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_time_of_a_reversal_is_not_shown_as_the_request_time() {
+        let open = Withdrawal { requested_at_ms: 1_639_618_200_000, ..Default::default() };
+        let shown =
+            |is_reopened| mark_reopened(withdrawal(&open), is_reopened).words("requested_at_ms");
+        assert!(shown(false).contains("2021-12-16"));
+        assert_eq!(shown(true), "");
+    }
 }

@@ -14,7 +14,7 @@ pub(crate) mod view;
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 use clap::{Args, Subcommand, ValueEnum};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
@@ -24,13 +24,14 @@ use registry_client::proto::{
     EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest, TransferCause,
 };
 use registry_command_context::account_arg::AccountArg;
-use registry_command_context::global::Global;
+use registry_command_context::global::{Global, Origin};
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{confirmation, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
+use registry_support::errors::Usage;
 use sha2::{Digest as _, Sha256};
 
 use crate::compliance::document::{Save, Verify};
@@ -362,14 +363,8 @@ pub struct Transfer {
     to: AccountArg,
     /// Transfer only this instrument, such as CEA-2020. Default: the whole registered position of
     /// every instrument.
-    #[arg(
-        long,
-        value_parser = instrument,
-        requires = "quantity",
-        default_value = "",
-        hide_default_value = true
-    )]
-    instrument: String,
+    #[arg(long, value_parser = instrument, requires = "quantity")]
+    instrument: Option<String>,
     /// Quantity to transfer in whole tonnes; needs --instrument.
     #[arg(
         long,
@@ -379,6 +374,9 @@ pub struct Transfer {
         hide_default_value = true
     )]
     quantity: i64,
+    /// Transfer the whole registered position of every instrument.
+    #[arg(long, conflicts_with_all = ["instrument", "quantity"])]
+    all: bool,
     /// Reference of the decision, kept for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
@@ -587,6 +585,17 @@ impl Cancel {
 
 impl Transfer {
     async fn command(&self, global: &Global) -> Result<Command> {
+        // The node cannot tell these values from omitted flags, and would transfer everything.
+        if self.instrument.as_deref() == Some("") && self.quantity == 0 {
+            bail!(Usage(say!(
+                "nothing was proposed, because --instrument is empty and --quantity is 0"
+            )));
+        }
+        if self.instrument.is_none() && !self.all && global.origin != Origin::CommandLine {
+            bail!(Usage(say!(
+                "enter an instrument and a quantity, or choose to transfer all registered allowances"
+            )));
+        }
         let cause = match self.cause {
             Cause::Merger => TransferCause::Merger,
             Cause::Division => TransferCause::Division,
@@ -594,12 +603,12 @@ impl Transfer {
             Cause::Court => TransferCause::Court,
         };
         let own = global.holder()?.filter(|holder| holder.role == "province");
-        let province = self.province.or_else(|| own?.name.parse().ok());
+        let province = self.province.or_else(|| own?.number().parse().ok());
         Ok(Command::NonTradeTransfer(NonTradeTransfer {
             cause: cause.into(),
             from_account_id: self.from.number(global).await?,
             to_account_id: self.to.number(global).await?,
-            instrument: self.instrument.clone(),
+            instrument: self.instrument.clone().unwrap_or_default(),
             quantity_tco2e: self.quantity,
             document: self.document.clone(),
             document_sha256: self.hashed.bytes()?.into(),

@@ -181,9 +181,9 @@ async fn shown(global: &Global, found: &Proposal) -> Result<Page> {
     let command = display::command(found);
     let page = Page::default().one(display::line(found));
     let page = match &command {
-        Some(order @ Command::FirmOrder(_)) => {
-            page.with_headline(once_approved(&proposal_words::does(order)))
-        }
+        Some(
+            order @ (Command::FirmOrder(_) | Command::BankOrder(_) | Command::BankSecondPerson(_)),
+        ) => page.with_headline(once_approved(&proposal_words::does(order))),
         _ => page,
     };
     let page = page.one(proposal_view::content(found)?);

@@ -22,11 +22,16 @@ pub(crate) async fn propose_if_needed<T>(
     if !result.as_ref().is_err_and(needs_second_officer) {
         return Ok(None);
     }
+    let order = Command::OfficerOrder(OfficerOrder { order: Some(without_request_id(order)) });
+    propose_after_rejection(global, order).await.map(Some)
+}
+
+/// Proposes an order in place of a request that was rejected because it needs a checker.
+pub(crate) async fn propose_after_rejection(global: &Global, order: Command) -> Result<Page> {
     // The ledger has stored the rejection under the caller's request id, so the proposal needs
     // another id. Derive that id from the caller's id, so that repeating the command finds the same
     // proposal.
     let derived = |id: &String| hex(&Sha256::digest(format!("{id}:order")));
     let request_id = global.request_id.as_ref().map(derived).unwrap_or_default();
-    let order = Command::OfficerOrder(OfficerOrder { order: Some(without_request_id(order)) });
-    Box::pin(control::propose_as(global, order, request_id)).await.map(Some)
+    Box::pin(control::propose_as(global, order, request_id)).await
 }

@@ -7,10 +7,10 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ControlledCommand, Proposal};
 use registry_command_context::proposals::display::{command, line};
 use registry_presentation::output::Record;
-use registry_presentation::sentence;
 use registry_presentation::views::message::{self, columns};
 use registry_presentation::views::word;
 use registry_presentation::words::moment;
+use registry_presentation::{language, sentence};
 use sha2::{Digest as _, Sha256};
 
 use super::{correction_view, proposal_words};
@@ -48,7 +48,7 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
     };
     let sentence = match (proposal.expired, caller == maker) {
         (true, _) => sentence!("proposal {id} by {maker} expired at {until}; it would {told}"),
-        (false, true) if is_of_a_firm(maker) => sentence!(
+        (false, true) if is_of_a_firm(maker) || maker.starts_with("bank/") => sentence!(
             "your proposal {id} awaits approval by another representative until {until}; it \
              would {told}; to withdraw it:"
         ),
@@ -85,6 +85,9 @@ pub(crate) fn approver(command: &Command, maker: &str) -> Option<&'static str> {
         Command::FirmOrder(of) if is_of_a_firm(maker) => of.order.as_ref().map(|_| "firm"),
         Command::FirmOrder(of) => {
             of.order.as_ref().is_some_and(order_view::is_open_to_officers).then_some("registry")
+        }
+        Command::BankOrder(_) | Command::BankSecondPerson(_) => {
+            maker.starts_with("bank/").then_some("bank")
         }
         _ => Some("registry"),
     }
@@ -126,6 +129,12 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
         }
         Command::NonTradeTransfer(order) => compliance::view::transfer_order(&order),
         Command::FirmOrder(of) => order_view::content(&of).context(unknown)?,
+        Command::BankOrder(of) => {
+            let (name, _) = message::alternative(&of, "order").context(unknown)?;
+            let words = language::chosen().field(&name).unwrap_or(&name).to_owned();
+            let record = columns(&of, &["bank_id"]).with_words("order", name, words);
+            record.and(message::alternative_record(&of, "order"))
+        }
         Command::OfficerOrder(of) => correction_view::order_content(&of).context(unknown)?,
         Command::AccountRestriction(order) => {
             columns(&order, &["account_id", "scope", "reason", "document", "by_exchange"])

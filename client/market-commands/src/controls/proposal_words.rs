@@ -14,6 +14,7 @@ use registry_support::text::plain;
 use super::correction_view;
 use crate::holder::{self, order_view};
 use crate::parameters;
+use crate::pledge::bank_order;
 
 /// Describes the command for the checker, as a phrase that completes the sentence "it would …".
 pub(crate) fn does(command: &Command) -> String {
@@ -37,6 +38,8 @@ pub(crate) fn does(command: &Command) -> String {
         Command::RestrictionLifting(of) => holder::view::lifting(of),
         Command::AccountLimits(of) => holder::view::limiting(of),
         Command::AccountClosure(of) => holder::view::closing(of),
+        Command::BankOrder(of) => bank_order::describe(of),
+        Command::BankSecondPerson(of) => bank_order::describe_requirement(of),
         Command::FirmOrder(of) => order_view::does(of),
         Command::Allocation(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);

@@ -6,12 +6,10 @@ use registry_client::proto::SetIntensityConsentRequest;
 use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_presentation::output::Page;
-use registry_presentation::views::stamp;
 use registry_support::errors::Usage;
 
-use crate::compliance;
 use crate::green_finance::client;
-use crate::holder::bank_consent::{Give, List, Parties, list_page};
+use crate::holder::bank_consent::{Give, List, Parties, consent_page, list_page};
 use crate::pledge::products_view::INTENSITY_NOTICE;
 
 /// Intensity consents that firms give to banks.
@@ -66,9 +64,7 @@ async fn set(parties: &Parties, global: &Global, until: &str) -> Result<Page> {
         bank_id: parties.bank,
         until_date: until.to_owned(),
     };
-    let reply = client(global)?.set_intensity_consent(request).await?;
-    let consent = compliance::view::consent(&reply.consent.unwrap_or_default());
-    Ok(Page::default().one(consent).stamp(stamp(reply.stamp)))
+    Ok(consent_page(client(global)?.set_intensity_consent(request).await?))
 }
 
 async fn list(filter: &List, global: &Global) -> Result<Page> {

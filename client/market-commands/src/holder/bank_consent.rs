@@ -3,7 +3,8 @@
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::proto::{
-    GetConsentedObligationsRequest, ListConsentsReply, ListConsentsRequest, SetConsentRequest,
+    GetConsentedObligationsRequest, ListConsentsReply, ListConsentsRequest, SetConsentReply,
+    SetConsentRequest,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
@@ -97,16 +98,24 @@ impl ConsentCommand {
 
 impl Parties {
     async fn set(&self, global: &Global, until: &str) -> Result<Page> {
-        let request = SetConsentRequest {
+        let request = self.request(global, until).await?;
+        Ok(consent_page(global.firm()?.set_consent(request).await?))
+    }
+
+    pub(crate) async fn request(&self, global: &Global, until: &str) -> Result<SetConsentRequest> {
+        Ok(SetConsentRequest {
             request_id: global.write_id(),
             account_id: own::account(self.account.as_ref(), global).await?,
             bank_id: self.bank,
             until_date: until.to_owned(),
-        };
-        let reply = global.firm()?.set_consent(request).await?;
-        let consent = compliance::view::consent(&reply.consent.unwrap_or_default());
-        Ok(Page::default().one(consent).stamp(stamp(reply.stamp)))
+        })
     }
+}
+
+/// Shows a consent of any kind after it was given or withdrawn.
+pub(crate) fn consent_page(reply: SetConsentReply) -> Page {
+    let consent = compliance::view::consent(&reply.consent.unwrap_or_default());
+    Page::default().one(consent).stamp(stamp(reply.stamp))
 }
 
 impl List {

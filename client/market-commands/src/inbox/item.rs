@@ -12,6 +12,8 @@ pub(super) enum List {
     ForMe,
     Waiting,
     Deadlines,
+    /// Completed events that need no action. This list is omitted if it is empty.
+    ForInformation,
 }
 
 impl List {

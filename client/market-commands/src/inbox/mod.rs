@@ -21,6 +21,7 @@ mod proposals;
 mod reader;
 mod report;
 mod repos;
+mod searches;
 mod surrenders;
 #[cfg(test)]
 mod tests;
@@ -75,6 +76,7 @@ enum Source {
     Pledges,
     Undertakings,
     Insured,
+    Searches,
     Repos,
     Overview,
     Surrenders,
@@ -96,13 +98,20 @@ impl Source {
                 Self::Pledges,
                 Self::Undertakings,
                 Self::Insured,
+                Self::Searches,
                 Self::Repos,
                 Self::Overview,
                 Self::Withdrawals,
                 Self::CarryOver,
                 Self::Locks,
             ],
-            Role::Bank(_) => &[Self::Pledges, Self::Undertakings, Self::Withdrawals, Self::Balance],
+            Role::Bank(_) => &[
+                Self::Proposals,
+                Self::Pledges,
+                Self::Undertakings,
+                Self::Withdrawals,
+                Self::Balance,
+            ],
             Role::Province(_) => &[Self::Proposals, Self::Surrenders, Self::Obligations],
             Role::Registry => {
                 &[Self::Proposals, Self::Day, Self::Objections, Self::Pledges, Self::CarryOver]
@@ -121,6 +130,7 @@ impl Source {
             Self::Pledges => Box::pin(pledges::read(reader)),
             Self::Undertakings => Box::pin(undertakings::read(reader)),
             Self::Insured => Box::pin(insured::read(reader)),
+            Self::Searches => Box::pin(searches::read(reader)),
             Self::Repos => Box::pin(repos::read(reader)),
             Self::Overview => Box::pin(overview::read(reader)),
             Self::Surrenders => Box::pin(surrenders::read(reader)),
@@ -141,6 +151,7 @@ impl Source {
             Self::Pledges => ("pledges", "the open pledges"),
             Self::Undertakings => ("undertakings", "the open undertakings"),
             Self::Insured => ("insured_pledges", "the insured pledges"),
+            Self::Searches => ("searches", "the recent searches"),
             Self::Repos => ("repos", "the list of repos"),
             Self::Overview => {
                 ("overview", "the account's surrenders, obligations, held trades and objections")

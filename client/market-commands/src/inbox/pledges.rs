@@ -11,6 +11,7 @@ use registry_presentation::words::{grouped, moment};
 use super::action::Action;
 use super::item::{Findings, Item, List, Step};
 use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
+use crate::controls::effect::is_low_claim;
 use crate::pledge::products_view::outstanding_yuan;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
@@ -61,6 +62,7 @@ impl OpenPledge {
         };
         if self.role != Role::Registry {
             items.extend(self.substitution().into_iter().flatten());
+            items.extend(self.has_low_claim().then(|| self.low_claim()));
         }
         items
     }
@@ -211,8 +213,28 @@ impl OpenPledge {
                 item.with_actions([self.action("enforce")]).unless_proposed(Step::Enforcement(id))
             }
             Role::Bank(_) => item,
+            // The extra controls reject the full payment of such a claim.
+            _ if self.has_low_claim() => item,
             _ => item.with_actions([self.action("pay").flag("amount", unpaid)]),
         }
+    }
+
+    /// Returns whether the claim is probably mistyped, and officers have not confirmed it.
+    fn has_low_claim(&self) -> bool {
+        self.pledge.status() == PledgeStatus::Defaulted
+            && is_low_claim(&self.pledge.claim_yuan, &self.terms.principal_yuan)
+    }
+
+    fn low_claim(&self) -> Item {
+        let (id, _, _, yuan) = self.facts();
+        let claim = grouped(&self.pledge.claim_yuan);
+        let item = self.item(List::by_turn(self.is_bank()), "low_claim", move |firm, bank| {
+            sentence!(
+                "the claim of {claim} yuan on pledge {id} by {firm} may be mistyped, because the \
+                 principal is {yuan} yuan, so {bank} should check the claim before it is paid"
+            )
+        });
+        item.with_actions(self.is_bank().then(|| self.action("correct-claim")))
     }
 
     fn maturity(&self) -> Item {

@@ -27,6 +27,10 @@ const PAGE_SIZE: u32 = 100;
 const FILE_ROWS_LIMIT: u32 = 5_000;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
+    // A bank's shared identity decides no proposal, and an older node would deny it the list.
+    if matches!(reader.role, Role::Bank(_)) && !reader.caller.contains('-') {
+        return Ok(Findings::default());
+    }
     let proposals = Entries::read(|after_proposal_id| async move {
         let consistency = reader.consistency;
         let request = ListProposalsRequest { after_proposal_id, page_size: PAGE_SIZE, consistency };

@@ -18,7 +18,7 @@ use super::item::{Findings, Item};
 pub(super) const PAGE_SIZE: u32 = 1_000;
 /// The maximum number of pages that are read from one list.
 const MAX_PAGES: usize = 100;
-const DAY_MS: i64 = 86_400_000;
+pub(super) const DAY_MS: i64 = 86_400_000;
 
 /// The caller's role, with the account, bank or province that its TLS certificate names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,8 +40,8 @@ impl Role {
         Some(match holder.role.as_str() {
             "firm" => Self::Firm(own_account(holder)?),
             "clearing" => Self::ClearingHouse(own_account(holder)?),
-            "bank" => Self::Bank(holder.name.parse().ok()?),
-            "province" => Self::Province(holder.name.parse().ok()?),
+            "bank" => Self::Bank(holder.number().parse().ok()?),
+            "province" => Self::Province(holder.number().parse().ok()?),
             "registry" => Self::Registry,
             "exchange" => Self::Exchange,
             "operator" => Self::Operator,

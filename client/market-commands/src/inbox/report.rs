@@ -85,10 +85,13 @@ impl Report {
         let has_pledges = self.items.iter().any(|item| item.is_about_pledge);
         let is_complete = self.failures.is_empty() && self.cut.is_empty();
         let (mut page, mut more, limit) = (Page::default(), Vec::new(), self.limit);
-        for list in [List::ForMe, List::Waiting, List::Deadlines] {
+        for list in [List::ForMe, List::Waiting, List::Deadlines, List::ForInformation] {
             let (key, heading, nothing) = texts(list);
             let items = self.items.extract_if(.., |item| item.list == list);
             let records: Vec<Record> = items.map(|item| item.into_record(names)).collect();
+            if list == List::ForInformation && records.is_empty() {
+                continue;
+            }
             page = match (records.is_empty(), is_complete) {
                 (false, _) => page.note(heading.to_owned()),
                 (true, true) => page.note(nothing.to_owned()),
@@ -141,6 +144,7 @@ fn texts(list: List) -> (&'static str, &'static str, &'static str) {
             (titled("waiting"), "Waiting for others:", "You are not waiting for anybody.")
         }
         List::Deadlines => (titled("deadlines"), "Near deadlines:", "No deadline is near."),
+        List::ForInformation => (titled("for_information"), "For your information:", ""),
     }
 }
 

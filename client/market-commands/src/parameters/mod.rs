@@ -143,6 +143,8 @@ enum Name {
     SaleProceeds,
     /// Whether strict controls include the extra controls: on or off.
     ExtraControls,
+    /// Whether a bank needs a consent or a code to read another bank's pledge: on or off.
+    PrivatePledges,
 }
 
 #[derive(Debug, Args)]
@@ -252,6 +254,7 @@ impl Name {
             Self::ShortBankHold => ParameterName::ShortBankHold,
             Self::SaleProceeds => ParameterName::SaleProceeds,
             Self::ExtraControls => ParameterName::ExtraControls,
+            Self::PrivatePledges => ParameterName::PrivatePledges,
         }
     }
 }

@@ -75,6 +75,7 @@ fn described(name: Name) -> (Form, &'static str) {
         Name::ShortBankHold => (Form::Switch, "the hold on withdrawals at a short bank"),
         Name::SaleProceeds => (Form::Switch, "the use of sale proceeds for orders"),
         Name::ExtraControls => (Form::Switch, "the set of extra controls"),
+        Name::PrivatePledges => (Form::Switch, "the privacy of pledges"),
         Name::Unspecified => (Form::Unknown, "a parameter that this version does not know"),
     }
 }

@@ -1,11 +1,16 @@
 //! `pledge` and `freeze`: pledges of allowances to banks, and court freezes.
 
+pub(crate) mod bank_order;
+mod borrower;
 mod filing;
 pub(crate) mod insurer;
 mod officer;
 mod party;
+mod portfolio;
 pub(crate) mod products_view;
 mod reads;
+mod search;
+pub(crate) mod search_consent;
 mod story;
 pub(crate) mod story_view;
 pub(crate) mod undertaking;
@@ -13,6 +18,7 @@ pub(crate) mod view;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{PledgeReply, PledgeRequest};
 use registry_command_context::global::Global;
@@ -72,6 +78,11 @@ pub enum PledgeCommand {
     /// below the contract's disposal line is not sufficient. Registry officers can then authorize
     /// the sale of the collateral with `pledge enforce`.
     Default(party::Default),
+    /// Correct the claim of a pledge in default (bank).
+    ///
+    /// State the whole claim, including any part that is already paid. If the sale of the collateral
+    /// was allowed, registry officers must allow it again.
+    CorrectClaim(party::Default),
     /// Pay towards the bank's claim after a default (firm).
     ///
     /// The payment is made from the account's money at that bank. Once the claim is paid in full,
@@ -107,6 +118,17 @@ pub enum PledgeCommand {
     /// own pledges. `UNKNOWN_PLEDGE` always means that the pledge does not exist, never that the
     /// node's data is out of date.
     Verify(reads::Verify),
+    /// Show what a firm has pledged, frozen and free (bank, firm, registry).
+    ///
+    /// A bank needs the firm's consent from `search-consent give`, and the firm sees who searched.
+    /// The report covers the pledges to all banks, but names no lender. With --out, it is also saved
+    /// as a proof certificate.
+    Search(search::Search),
+    /// Get a code with which another bank can verify a pledge (firm, bank).
+    ///
+    /// The pledge's previous code stops working. Other banks need a code or a search consent only
+    /// while the parameter `private-pledges` is on.
+    Code(search::Code),
     /// Save a proof certificate of a pledge (registry, exchange, bank, firm).
     ///
     /// It shows the pledge's current state, without the details of the loan. Nodes of both cities
@@ -126,6 +148,11 @@ pub enum PledgeCommand {
     ///
     /// A bank or a firm sees only its own pledges.
     List(reads::List),
+    /// Show loans and the effect of a price fall (bank, registry, auditor).
+    ///
+    /// It lists each loan's cover at the last close and its distance from the warning line, with
+    /// the riskiest loan first. Offers that are not active yet are only counted.
+    Portfolio(portfolio::Portfolio),
     /// Print a bank's pledge events as they happen (registry, auditor, bank).
     ///
     /// The command runs until you interrupt it. Like `events watch`, it switches to another node
@@ -170,7 +197,7 @@ impl PledgeCommand {
             // `pledge watch` has already printed the legal notice, before its first event.
             Self::Watch(_) => page,
             // A proof certificate already includes the legal notice in its list of limitations.
-            Self::Certificate(_) => page,
+            Self::Certificate(_) | Self::Search(_) => page,
             _ => page.with_notice(view::NOTICE),
         })
     }
@@ -188,9 +215,12 @@ impl PledgeCommand {
                 reply?
             }
             Self::TakeBack(seen) => global.firm()?.decline_pledge(seen.request(global)).await?,
-            Self::Release(release) => release.run(global).await?,
+            Self::Release(release) => return release.run(global).await,
             Self::AcceptSubstitution(seen) => {
-                global.bank()?.accept_substitution(seen.request(global)).await?
+                let request = seen.request(global);
+                let reply = global.bank()?.accept_substitution(request.clone()).await;
+                let order = BankOrder::SubstitutionAcceptance(request);
+                return bank_order::show_or_propose(global, reply, order).await;
             }
             Self::DeclineSubstitution(seen) => {
                 global.bank()?.decline_substitution(seen.request(global)).await?
@@ -198,7 +228,8 @@ impl PledgeCommand {
             Self::TakeBackSubstitution(seen) => {
                 global.firm()?.decline_substitution(seen.request(global)).await?
             }
-            Self::Default(default) => default.run(global).await?,
+            Self::Default(default) => return default.run(global).await,
+            Self::CorrectClaim(claim) => return claim.correct(global).await,
             Self::Propose(propose) => return propose.run(global).await,
             Self::Add(add) => return add.run(global).await,
             Self::Substitute(other) => return other.run(global).await,
@@ -211,9 +242,12 @@ impl PledgeCommand {
             Self::TakeProceeds(take) => return take.run(global).await,
             Self::Verify(verify) => return verify.run(global).await,
             Self::Certificate(of) => return of.run(global).await,
+            Self::Search(search) => return Box::pin(search.run(global)).await,
+            Self::Code(code) => return code.run(global).await,
             Self::Find(find) => return find.run(global).await,
             Self::Show(story) => return story.run(global).await,
             Self::List(list) => return list.run(global).await,
+            Self::Portfolio(portfolio) => return portfolio.run(global).await,
             Self::Watch(watch) => return watch.run(global).await,
         };
         Ok(stepped(&reply))
@@ -223,7 +257,12 @@ impl PledgeCommand {
     pub(crate) fn is_read(&self) -> bool {
         matches!(
             self,
-            Self::Verify(_) | Self::Find(_) | Self::Show(_) | Self::List(_) | Self::Watch(_)
+            Self::Verify(_)
+                | Self::Find(_)
+                | Self::Show(_)
+                | Self::List(_)
+                | Self::Portfolio(_)
+                | Self::Watch(_)
         )
     }
 }

@@ -2,28 +2,31 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 use clap::Args;
+use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     AddToPledgeRequest, DeclareDefaultRequest, OfferSubstitutionRequest, PayClaimRequest,
-    PledgeReply, PledgeStatus, PledgeTerms, ProposePledgeRequest, ReleasePledgeRequest,
+    PledgeRequest, PledgeStatus, PledgeTerms, ProposePledgeRequest, ReleasePledgeRequest,
     SellPledgedRequest, SubstitutionTerms, TakeProceedsRequest,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::duration::{self, Period};
-use registry_command_context::global::Global;
+use registry_command_context::global::{Global, Origin};
 use registry_command_context::instrument_arg::instrument;
-use registry_command_context::{confirmation, files, own};
+use registry_command_context::{confirmation, files, notes, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
+use registry_support::errors::Usage;
 use sha2::{Digest as _, Sha256};
 
+use super::bank_order::show_or_propose;
 use super::{PledgeVersion, stepped, view};
 use crate::cash::bank::in_yuan;
-use crate::controls::effect;
+use crate::controls::effect::{self, ClaimStep};
 use crate::dry_run;
 use crate::holder::account::From;
 use crate::holder::order::{self, SecondPerson};
@@ -136,9 +139,12 @@ pub struct Add {
 pub struct Release {
     #[command(flatten)]
     seen: PledgeVersion,
-    /// Whole tonnes to release. Default: all.
-    #[arg(long, default_value_t = 0, hide_default_value = true)]
-    quantity: i64,
+    /// Whole tonnes to release, at least 1. Default: all.
+    #[arg(long)]
+    quantity: Option<i64>,
+    /// Release all the collateral, which ends the pledge.
+    #[arg(long, conflicts_with = "quantity")]
+    all: bool,
 }
 
 #[derive(Debug, Args)]
@@ -250,14 +256,39 @@ impl Add {
 }
 
 impl Release {
-    pub(super) async fn run(&self, global: &Global) -> Result<PledgeReply> {
+    /// Returns the quantity for `ReleasePledge`, in which 0 means all the collateral.
+    ///
+    /// The command uses that call because every version of the rules has it, and because a request
+    /// that is repeated after an upgrade must have the same content.
+    fn quantity_on_wire(&self, global: &Global) -> Result<i64> {
+        match self.quantity {
+            Some(0) => bail!(Usage(say!(
+                "nothing was released, because --quantity is 0; to release all the collateral, use --all"
+            ))),
+            None if !self.all && global.origin != Origin::CommandLine => {
+                bail!(Usage(say!("enter a quantity, or choose to release all the collateral")))
+            }
+            quantity => Ok(quantity.unwrap_or(0)),
+        }
+    }
+
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ReleasePledgeRequest {
             request_id: global.write_id(),
             pledge_id: self.seen.pledge,
             version: self.seen.version,
-            quantity_tco2e: self.quantity,
+            quantity_tco2e: self.quantity_on_wire(global)?,
         };
-        Ok(global.bank()?.release_pledge(request).await?)
+        let reply = global.bank()?.release_pledge(request.clone()).await;
+        let order = match self.quantity {
+            Some(_) => BankOrder::PartialRelease(request),
+            None => BankOrder::WholeRelease(PledgeRequest {
+                request_id: String::new(),
+                pledge_id: request.pledge_id,
+                version: request.version,
+            }),
+        };
+        show_or_propose(global, reply, order).await
     }
 }
 
@@ -313,22 +344,44 @@ impl Pay {
 }
 
 impl Default {
-    pub(super) async fn run(&self, global: &Global) -> Result<PledgeReply> {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = self.reviewed_request(global, ClaimStep::Default).await?;
+        let reply = global.bank()?.declare_default(request.clone()).await;
+        let reply = reply.map_err(|error| in_yuan(error, "--claim", &self.claim));
+        show_or_propose(global, reply, BankOrder::DefaultDeclaration(request)).await
+    }
+
+    pub(super) async fn correct(&self, global: &Global) -> Result<Page> {
+        let request = self.reviewed_request(global, ClaimStep::Correction).await?;
+        let reply = global.bank()?.correct_claim(request.clone()).await;
+        let reply = reply.map_err(|error| in_yuan(error, "--claim", &self.claim));
+        show_or_propose(global, reply, BankOrder::ClaimCorrection(request)).await
+    }
+
+    /// Builds the request, after showing its effects to a person or warning a script of a low claim.
+    async fn reviewed_request(
+        &self,
+        global: &Global,
+        step: ClaimStep,
+    ) -> Result<DeclareDefaultRequest> {
         let evidence = std::fs::read(&self.evidence)
             .with_context(|| say!("cannot read {}", self.evidence.display()))?;
+        let review = effect::review_claim(global, self.seen.pledge, &self.claim, step).await;
         if confirmation::is_asked(global) {
-            let effects = effect::defaulted(global, self.seen.pledge, &self.claim).await?;
+            let (mut effects, warning) = review?;
+            effects.extend(warning);
             confirmation::ask(global, &effects, &self.claim)?;
+        } else if let Ok((_, Some(warning))) = review {
+            // A failed read is ignored, so that a script gets the outcome of the write itself.
+            notes::warn(&warning);
         }
-        let request = DeclareDefaultRequest {
+        Ok(DeclareDefaultRequest {
             request_id: global.write_id(),
             pledge_id: self.seen.pledge,
             version: self.seen.version,
             claim_yuan: self.claim.clone(),
             evidence_sha256: Sha256::digest(evidence).to_vec().into(),
-        };
-        let reply = global.bank()?.declare_default(request).await;
-        Ok(reply.map_err(|error| in_yuan(error, "--claim", &self.claim))?)
+        })
     }
 }
 

@@ -4,8 +4,11 @@ use anyhow::Result;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use futures::future::try_join_all;
-use registry_client::ReadClient;
-use registry_client::proto::{ListPledgesRequest, PledgeWithValue, Stamp, VerifyPledgeRequest};
+use registry_client::proto::{
+    ListPledgesRequest, PledgeWithValue, Stamp, VerifyPledgeReply, VerifyPledgeRequest,
+    VerifyPledgeWithCodeRequest,
+};
+use registry_client::{ClientError, ReadClient};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
 use registry_command_context::{notes, own};
@@ -46,6 +49,9 @@ pub struct Verify {
     /// Filing reference that the pledge must have. If it differs or is missing, the exit code is 7.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     pub(super) filing_reference: Option<String>,
+    /// Verification code from the firm or its lender, for a pledge to another bank.
+    #[arg(long)]
+    pub(super) code: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -87,14 +93,27 @@ impl Verify {
         Ok(page.stamp(stamp(at)))
     }
 
+    async fn read(
+        &self,
+        reads: &ReadClient,
+        global: &Global,
+    ) -> Result<VerifyPledgeReply, ClientError> {
+        let (pledge_id, consistency) = (self.pledge.id(), global.consistency());
+        match self.code.clone() {
+            Some(verification_code) => {
+                let request = VerifyPledgeWithCodeRequest { pledge_id, verification_code };
+                reads.verify_pledge_with_code(request).await
+            }
+            None => reads.verify_pledge(VerifyPledgeRequest { pledge_id, consistency }).await,
+        }
+    }
+
     /// Queries each node separately, and returns its response or error.
     async fn by_node(&self, global: &Global) -> Result<Vec<Record>> {
-        let consistency = global.consistency();
-        let request = VerifyPledgeRequest { pledge_id: self.pledge.id(), consistency };
         let endpoints = global.endpoints()?;
         let answers = endpoints.iter().map(async |endpoint| {
             let alone = ReadClient::new(global.connector_at(endpoint)?);
-            let (found, error) = match alone.verify_pledge(request).await {
+            let (found, error) = match self.read(&alone, global).await {
                 Ok(found) => (found, String::new()),
                 Err(error) => (Default::default(), error.to_string()),
             };
@@ -105,9 +124,7 @@ impl Verify {
 
     /// Returns the page that shows the pledge, and the metadata of the response.
     pub(super) async fn look(&self, global: &Global) -> Result<(Page, Option<Stamp>)> {
-        let consistency = global.consistency();
-        let request = VerifyPledgeRequest { pledge_id: self.pledge.id(), consistency };
-        let reply = global.reads()?.verify_pledge(request).await?;
+        let reply = self.read(&global.reads()?, global).await?;
         let expected = self.filing_reference.as_deref();
         let mismatch = expected.and_then(|expected| filing::mismatch(&reply, expected));
         let parties = Record::default()
@@ -123,12 +140,20 @@ impl Verify {
             (None, true) => Page::default().note("yes: this pledge is active".to_owned()),
             (None, false) => Page::default().note("no: this pledge is not active".to_owned()),
         };
+        let is_withheld = found.terms.as_ref().is_none_or(|it| it.principal_yuan.is_empty());
         let page = page
             .one(view::pledge(&found, reply.value.as_ref()).and(parties))
             .one(view::terms(&found.terms.unwrap_or_default()));
         let page = match &found.substitution {
             Some(offer) => page.one(view::substitution(offer)),
             None => page,
+        };
+        let page = match is_withheld {
+            true => page.note(
+                "The loan's amounts and terms are withheld, because you are not a party to it."
+                    .to_owned(),
+            ),
+            false => page,
         };
         Ok((page, reply.stamp))
     }
@@ -148,9 +173,16 @@ impl List {
         let shown = |found: &PledgeWithValue| {
             let of = found.pledge.clone().unwrap_or_default();
             let terms = of.terms.clone().unwrap_or_default();
+            let close = found.value.as_ref().map_or("", |value| value.price_yuan.as_str());
+            let margin_price = (reply.margin_basis.as_ref())
+                .filter(|basis| basis.uses_margin_prices)
+                .and_then(|basis| basis.prices.iter().find(|it| it.instrument == of.instrument))
+                .map_or(close, |it| it.price_yuan.as_str());
             view::pledge(&of, found.value.as_ref())
                 .with_detail("warning_price_yuan", terms.warning_price_yuan)
                 .with_detail("disposal_price_yuan", terms.disposal_price_yuan)
+                .with_detail("contract_quantity_tco2e", of.contract_quantity_tco2e.to_string())
+                .with_detail("margin_price_yuan", margin_price.to_owned())
         };
         Ok(Page::default()
             .list("pledges", &reply.pledges, shown)

@@ -26,7 +26,8 @@ pub struct Story {
 
 impl Story {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let verify = Verify { pledge: self.pledge, every_node: false, filing_reference: None };
+        let verify =
+            Verify { pledge: self.pledge, every_node: false, filing_reference: None, code: None };
         let (pledge, (page, at)) = (self.pledge.id(), verify.look(global).await?);
         let page = match steps(global, pledge).await {
             Ok(steps) => page.told("steps", steps).note(BEIJING_TIME.to_owned()),

@@ -51,9 +51,13 @@ fn sentence(what: &What) -> String {
         What::PledgeActivated(of) => {
             say!("in force in both cities (filing reference {})", of.filing_reference)
         }
+        What::PledgeCertificateIssued(_) => {
+            "a proof certificate of the pledge's status and effective time was issued".to_owned()
+        }
         What::PledgeCertified(_) => {
             "a proof certificate of the pledge's status was issued".to_owned()
         }
+        What::VerificationCodeIssued(_) => "a new verification code was issued".to_owned(),
         What::PledgeCeilingSet(of) => {
             let yuan = grouped(&of.max_secured_yuan);
             say!("the maximum secured amount is {yuan} yuan")
@@ -76,6 +80,7 @@ fn sentence(what: &What) -> String {
         What::PledgeDefaulted(of) => {
             say!("default declared: the bank claims {} yuan", grouped(&of.claim_yuan))
         }
+        What::ClaimCorrected(of) => say!("claim corrected to {} yuan", grouped(&of.claim_yuan)),
         What::PledgeEnforcing(of) => {
             say!("the sale of the collateral was authorised ({})", of.document)
         }

@@ -24,9 +24,10 @@ pub(crate) const OTHER_TONNES_OFFERED: &str = "offered: the substitute collatera
 /// Returns whether a proposed command concerns a pledge, and so needs the legal notice.
 pub(crate) fn concerns_pledge(command: &Command) -> bool {
     match command {
-        Command::PledgeActivation(_) | Command::PledgeEnforcement(_) | Command::CourtRelease(_) => {
-            true
-        }
+        Command::BankOrder(_)
+        | Command::PledgeActivation(_)
+        | Command::PledgeEnforcement(_)
+        | Command::CourtRelease(_) => true,
         Command::FreezeOrder(order) => {
             matches!(
                 order.target.as_ref().and_then(|of| of.target.as_ref()),

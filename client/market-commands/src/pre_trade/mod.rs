@@ -4,7 +4,7 @@ pub(crate) mod view;
 
 use std::ops::ControlFlow;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use registry_client::PreTradeBook;
@@ -18,7 +18,9 @@ use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::own;
 use registry_presentation::output::{Page, Record};
+use registry_presentation::say;
 use registry_presentation::views::stamp;
+use registry_support::errors::Usage;
 
 /// Pre-trade data and reservations.
 #[derive(Debug, Subcommand)]
@@ -172,6 +174,13 @@ impl Reserve {
 
 impl Release {
     async fn run(&self, global: &Global) -> Result<ReservationReply> {
+        // The node cannot tell these values from omitted flags, and would release everything.
+        let Asset { instrument, quantity, bank, amount } = &self.asset;
+        if (instrument.as_deref(), *quantity) == (Some(""), Some(0))
+            || (amount.as_deref(), *bank) == (Some(""), Some(0))
+        {
+            bail!(Usage(say!("nothing was released, because the part to release is empty")));
+        }
         let account_id = match &self.account {
             Some(account) => account.number(global).await?,
             None => 0,

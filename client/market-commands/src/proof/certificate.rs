@@ -16,6 +16,7 @@ use registry_client::proto::{
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::exit::UNAVAILABLE;
 use registry_command_context::global::Global;
+use registry_command_context::operations::is_unknown_call;
 use registry_command_context::{files, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
@@ -71,6 +72,17 @@ pub(crate) struct Files {
     out: PathBuf,
     /// Also create this HTML page for printing, in Chinese and English, with a QR code.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    html: Option<PathBuf>,
+}
+
+/// The output files of a command that saves a proof certificate only on request.
+#[derive(Debug, Args)]
+pub(crate) struct OptionalFiles {
+    /// Save the proof certificate in this text file. An existing file is never overwritten.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    out: Option<PathBuf>,
+    /// Also create this HTML page for printing, in Chinese and English, with a QR code.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name, requires = "out")]
     html: Option<PathBuf>,
 }
 
@@ -262,8 +274,20 @@ impl OfPledge {
         self.files.check()?;
         let proofs = client(global)?;
         let asked = CertifyPledgeRequest { request_id: global.write_id(), pledge_id: self.pledge };
-        self.files.save_written(&proofs, proofs.certify_pledge(asked).await?).await
+        let written = match proofs.issue_pledge_certificate(asked.clone()).await {
+            Err(error) if needs_older_call(&error) => proofs.certify_pledge(asked).await?,
+            written => written?,
+        };
+        self.files.save_written(&proofs, written).await
     }
+}
+
+/// Returns whether `CertifyPledge` may succeed where `IssuePledgeCertificate` failed. The node or the
+/// rules may be older, or the request may repeat a request from before an upgrade.
+fn needs_older_call(error: &ClientError) -> bool {
+    is_unknown_call(error)
+        || matches!(error, ClientError::Rejected(refused)
+            if refused.reason == "RULES_VERSION" || refused.reason == "REQUEST_ID_REUSED")
 }
 
 impl Renew {
@@ -282,6 +306,32 @@ impl OfEvent {
         self.files.check()?;
         let asked = GetProofRequest { event: self.event, ..Default::default() };
         self.files.save(&client(global)?, asked).await
+    }
+}
+
+impl OptionalFiles {
+    fn requested(&self) -> Option<Files> {
+        Some(Files { out: self.out.clone()?, html: self.html.clone() })
+    }
+
+    /// Fails if an output file exists or its folder is missing. Call it before sending any request.
+    pub(crate) fn check(&self) -> Result<()> {
+        self.requested().as_ref().map_or(Ok(()), Files::check)
+    }
+
+    /// Saves the requested files. Adds the text file's name and any alarm to `page`.
+    pub(crate) async fn save(
+        &self,
+        global: &Global,
+        asked: GetProofRequest,
+        mut page: Page,
+    ) -> Result<Page> {
+        let Some(files) = self.requested() else { return Ok(page) };
+        let saved = files.save(&client(global)?, asked).await?;
+        if saved.has_value("file") {
+            page = page.one(Record::default().with("file", files.out.display().to_string()));
+        }
+        Ok(saved.alarms.into_iter().fold(page, Page::with_alarm))
     }
 }
 

@@ -10,7 +10,7 @@ use registry_client::proto::PledgeStatus;
 use registry_presentation::output::{Page, Record};
 use sha2::{Digest as _, Sha256};
 
-use super::intensity;
+use super::{encumbrances, intensity};
 use crate::pledge;
 
 const NOT_CURRENT_NOTICE: &str = "This certificate does not prove that the state is still the same: request a new \
@@ -23,7 +23,7 @@ pub(super) struct Wording {
 }
 
 /// Every wording, under the name by which the offline verifier page selects it.
-pub(super) const WORDINGS: [(&str, Wording); 11] = [
+pub(super) const WORDINGS: [(&str, Wording); 15] = [
     ("pledge", PLEDGE),
     ("pledge_not_in_force", PLEDGE_NOT_IN_FORCE),
     ("compliance", COMPLIANCE),
@@ -34,6 +34,10 @@ pub(super) const WORDINGS: [(&str, Wording); 11] = [
     ("verified_intensity", intensity::VERIFIED_INTENSITY),
     ("declared_intensity", intensity::DECLARED_INTENSITY),
     ("measure", intensity::MEASURE),
+    ("unencumbered", encumbrances::UNENCUMBERED),
+    ("other_claims", encumbrances::OTHER_CLAIMS),
+    ("pledged", encumbrances::PLEDGED),
+    ("pledged_and_claimed", encumbrances::PLEDGED_AND_CLAIMED),
     ("policy", POLICY),
 ];
 
@@ -134,7 +138,12 @@ impl Claim {
     pub(super) fn of(event: &Event, origin: &str) -> Option<Self> {
         event.salt?;
         let claim = match &event.what {
-            What::PledgeCertified { .. } => of_pledge(&event.what),
+            What::PledgeCertified { .. } | What::PledgeCertificateIssued { .. } => {
+                of_pledge(&event.what)
+            }
+            What::EncumbrancesCertified { report } => {
+                Some(encumbrances::of_report(report, &event.actor))
+            }
             What::ComplianceCertified { .. } => of_year(&event.what),
             What::CancellationCertified { .. } => of_cancellation(&event.what),
             What::SurrenderCertified { .. } => of_surrender(&event.what),
@@ -189,6 +198,14 @@ pub(super) fn holder(account: u64, uscc: &str, name: &str) -> Record {
     Record::default().with("name", name).with("uscc", uscc).with("account_id", account)
 }
 
+/// Tables omit the issuing body if the policy names none.
+pub(super) fn issuing_body(name: &str) -> Record {
+    match name {
+        "" => Record::default().with_detail("issuing_body", name),
+        _ => Record::default().with("issuing_body", name),
+    }
+}
+
 fn status(state: PledgeState) -> PledgeStatus {
     match state {
         PledgeState::Proposed => PledgeStatus::Proposed,
@@ -205,7 +222,7 @@ fn status(state: PledgeState) -> PledgeStatus {
 }
 
 fn of_pledge(what: &What) -> Option<Claim> {
-    let What::PledgeCertified {
+    let (What::PledgeCertified {
         parties,
         version,
         state,
@@ -217,9 +234,29 @@ fn of_pledge(what: &What) -> Option<Claim> {
         pledgor_uscc,
         pledgor_name,
         pledgee_name,
-    } = what
+    }
+    | What::PledgeCertificateIssued {
+        parties,
+        version,
+        state,
+        instrument,
+        tonnes,
+        stays,
+        filing_reference,
+        activated_log_index,
+        pledgor_uscc,
+        pledgor_name,
+        pledgee_name,
+        ..
+    }) = what
     else {
         return None;
+    };
+    let registration = match what {
+        What::PledgeCertificateIssued { activated_at_ms, issuer, .. } => {
+            Record::default().with("activated_at_ms", *activated_at_ms).and(issuing_body(issuer))
+        }
+        _ => Record::default(),
     };
     let is_recognised = (PledgeState::Active..=PledgeState::Enforcing).contains(state);
     let record = Record::default()
@@ -235,6 +272,7 @@ fn of_pledge(what: &What) -> Option<Claim> {
         .with("pledgee_bank", parties.pledgee)
         .with("filing_reference", filing_reference.as_str())
         .with("stays", *stays)
+        .followed_by(registration)
         .with("version", *version)
         .with("activated_log_index", *activated_log_index);
     let wording = if is_recognised { PLEDGE } else { PLEDGE_NOT_IN_FORCE };

@@ -2,6 +2,9 @@
 
 pub(crate) mod certificate;
 mod claim;
+pub(crate) mod encumbrances;
+#[cfg(test)]
+mod encumbrances_tests;
 mod intensity;
 mod key_files;
 pub(crate) mod monitor;

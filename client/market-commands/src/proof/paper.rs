@@ -1,10 +1,14 @@
 //! Renders a proof certificate as a printable page: its content in Chinese and English, its text,
 //! and that text as a QR code. Only the text is signed.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 use anyhow::Result;
 use qrcodegen::{QrCode, QrCodeEcc};
 use registry_presentation::language::{self, Language};
 use registry_presentation::output::{self, Record};
+use registry_presentation::say;
 
 use super::claim::Claim;
 
@@ -14,6 +18,31 @@ const FRAME: &str = include_str!("paper.html");
 const BYTES_PER_CODE: usize = 2_400;
 /// Width of the white border around a QR code, in modules.
 const QUIET_ZONE: i32 = 4;
+/// The keys of the facts that follow the main content, as the signature of a document does.
+const ISSUE_KEYS: [&str; 2] = ["issuing_body", "certified_at_ms"];
+/// The keys of the facts that only locate a record. They are printed last.
+const TECHNICAL_KEYS: [&str; 7] = [
+    "version",
+    "activated_log_index",
+    "after_event",
+    "through_event",
+    "origin",
+    "event",
+    "log_index",
+];
+
+/// The English labels that the printed page and the offline page show instead of the terminal's
+/// titles. Any other title only gets a capital letter.
+pub(super) static LABELS: LazyLock<BTreeMap<&str, &str>> =
+    LazyLock::new(|| serde_json::from_str(include_str!("labels.json")).unwrap_or_default());
+
+fn label(title: &str) -> String {
+    let mut label = LABELS.get(title).copied().unwrap_or(title).to_owned();
+    if let Some(first) = label.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    label
+}
 
 fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
@@ -39,7 +68,7 @@ fn sentence(text: &str) -> String {
 fn cells(chinese: &Record, english: &Record) -> Vec<(String, String)> {
     let zh = language::reading(Language::Zh, || chinese.titled_words());
     let en = language::reading(Language::En, || english.titled_words());
-    zh.iter().zip(en).map(|(zh, en)| (both(&zh.0, &en.0), both(&zh.1, &en.1))).collect()
+    zh.iter().zip(en).map(|(zh, en)| (both(&zh.0, &label(&en.0)), both(&zh.1, &en.1))).collect()
 }
 
 fn list(name: &str, chinese: &[Record], english: &[Record]) -> String {
@@ -51,7 +80,7 @@ fn list(name: &str, chinese: &[Record], english: &[Record]) -> String {
     let body = rows.iter().map(|row| row.iter().map(|(_, value)| element("td", value)).collect());
     let rows: String =
         [head].into_iter().chain(body).map(|row: String| element("tr", &row)).collect();
-    element("table", &(element("caption", &both(&zh, &en)) + &rows))
+    element("table", &(element("caption", &both(&zh, &label(&en))) + &rows))
 }
 
 /// Splits the text into as few QR codes as possible. It splits at line ends unless a line is too
@@ -82,20 +111,72 @@ fn code(part: &str) -> Result<String> {
     Ok(picture.set("shape-rendering", "crispEdges").add(path).to_string())
 }
 
+/// Returns a table row for each fact whose key is selected.
+fn fact_rows(chinese: &Record, english: &Record, is_selected: impl Fn(&str) -> bool) -> String {
+    let facts = english.shown_keys().zip(cells(chinese, english));
+    facts
+        .filter(|(key, _)| is_selected(key))
+        .map(|(_, (title, value))| element("tr", &(element("th", &title) + &element("td", &value))))
+        .collect()
+}
+
+/// Returns the sentence that opens a search report or a pledge certificate.
+fn statement(facts: &Record) -> String {
+    let [actor, name] = ["searched_by", "name"].map(|key| facts.words(key));
+    if actor.is_empty() {
+        return pledge_statement(facts);
+    }
+    say!(
+        "This certifies that, at the time of issue, a search by {actor} found the following \
+         records of the allowances of {name}."
+    )
+}
+
+/// States who has pledged what to whom, and since when. Only a pledge in force has this statement.
+fn pledge_statement(facts: &Record) -> String {
+    if facts.get("recognised").and_then(|cell| cell.value.as_bool()) != Some(true) {
+        return String::new();
+    }
+    let [pledgor, bank, tonnes, instrument, since] =
+        ["pledgor_name", "pledgee_name", "quantity_tco2e", "instrument", "activated_at_ms"]
+            .map(|key| facts.words(key));
+    if since.is_empty() {
+        return say!(
+            "This certifies that, at the time of issue, {pledgor} has pledged {tonnes} tonnes \
+             of {instrument} to {bank}."
+        );
+    }
+    say!(
+        "This certifies that, at the time of issue, {pledgor} has pledged {tonnes} tonnes of \
+         {instrument} to {bank}. The pledge took effect in this registry on {since}."
+    )
+}
+
+/// Names the issuing body. If the signed event names none, the signed name of the log identifies it.
+fn issuer(facts: &Record) -> String {
+    let (name, origin) = (facts.words("issuing_body"), facts.words("origin"));
+    if name.is_empty() { say!("The registry that keeps the public log {origin}") } else { name }
+}
+
 /// Renders the page. `claim` is called once for each language.
 pub(super) fn page(claim: impl Fn() -> Claim, certificate: &str) -> Result<String> {
     let [zh, en] = [Language::Zh, Language::En].map(|it| language::reading(it, &claim));
-    let row = |(title, value): &(String, String)| {
-        element("tr", &(element("th", title) + &element("td", value)))
+    let bilingual = |text: fn(&Record) -> String| {
+        let chinese = language::reading(Language::Zh, || text(&zh.record));
+        both(&chinese, &language::reading(Language::En, || text(&en.record)))
     };
-    let mut tables =
-        element("table", &cells(&zh.record, &en.record).iter().map(row).collect::<String>());
+    let is_main = |key: &str| !ISSUE_KEYS.contains(&key) && !TECHNICAL_KEYS.contains(&key);
+    let mut tables = element("table", &fact_rows(&zh.record, &en.record, is_main));
     tables.extend(zh.lists.iter().zip(&en.lists).map(|(zh, en)| list(zh.0, &zh.1, &en.1)));
     let filling = [
         escaped(&Language::Zh.say(en.title)),
         sentence(en.title),
+        bilingual(statement),
         tables,
+        bilingual(issuer),
+        escaped(&en.record.words("certified_at_ms")),
         en.limits.iter().map(|limit| element("li", &sentence(limit))).collect(),
+        fact_rows(&zh.record, &en.record, |key| TECHNICAL_KEYS.contains(&key)),
         parts(certificate).iter().map(|part| code(part)).collect::<Result<_>>()?,
         escaped(certificate),
     ];

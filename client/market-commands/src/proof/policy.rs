@@ -57,6 +57,10 @@ pub struct Draft {
     /// https://.
     #[arg(long)]
     origin: String,
+    /// Name of the issuing body, which pledge certificates and search reports state. Default: the
+    /// name in the previous policy.
+    #[arg(long, value_name = "NAME", value_parser = issuer_name)]
+    issuer: Option<String>,
     /// Text file to create. An existing file is never overwritten.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: PathBuf,
@@ -104,6 +108,18 @@ impl PolicyCommand {
 /// policy.
 const FOLLOWS: &str = "# follows-event ";
 
+/// The prefix of the comment in a policy file that names the issuing body.
+const ISSUER: &str = "# issuer ";
+
+/// Parses --issuer. A line break would add a line to the policy.
+fn issuer_name(text: &str) -> Result<String, String> {
+    let name = text.trim();
+    if !(1..=200).contains(&name.len()) || name.contains(char::is_control) {
+        return Err("must be one line of 1 to 200 bytes".to_owned());
+    }
+    Ok(name.to_owned())
+}
+
 /// Returns the event of the previous policy, if the text names it.
 pub(super) fn follows(policy: &str) -> Option<u64> {
     policy.lines().filter_map(|line| line.strip_prefix(FOLLOWS)?.trim().parse().ok()).max()
@@ -142,6 +158,11 @@ impl Draft {
         let mut text = draft_policy(&self.origin, &nodes)?;
         let policies =
             client(global)?.list_policies(ListPoliciesRequest::default()).await?.policies;
+        let previous =
+            || policies.last()?.policy.lines().find_map(|line| line.strip_prefix(ISSUER));
+        if let Some(name) = self.issuer.as_deref().or_else(previous) {
+            text = format!("{ISSUER}{name}\n{text}");
+        }
         if let Some(before) = policies.last() {
             text = format!("{FOLLOWS}{}\n{text}", before.event);
         }

@@ -1,10 +1,11 @@
 //! Certificates as people bring them, and on paper.
 
-use registry_client::journal::{Event, What};
+use registry_client::journal::{Event, PledgeState, What};
 use registry_client::proof::Policy;
 use registry_support::text::decode_text;
 
 use super::claim::Claim;
+use super::vectors_tests::dated_pledge;
 use super::{paper, verify};
 
 const POLICY: &str = include_str!("../../../proof/tests/example/policy.txt");
@@ -107,6 +108,39 @@ fn the_page_has_both_languages_and_names_stay_text() {
             && !page.contains("<script")
     );
     assert_eq!((page.matches("<svg").count(), page.matches("<!--here-->").count()), (1, 0));
+}
+
+fn printed(event: &Event) -> String {
+    let claim = || Claim::of(event, "ets.example/demo").expect("a certificate");
+    paper::page(claim, CERTIFICATE).expect("a page")
+}
+
+#[test]
+fn the_page_states_the_pledge_first_and_the_technical_fields_last() {
+    let page = printed(&dated_pledge(PledgeState::Active, "示例登记机构"));
+    let mut rest = page.as_str();
+    for part in [
+        "质押登记证明",
+        "沪江电力有限公司 has pledged 120,000 tonnes of CEA-2021 to 工商银行",
+        "Pledgor's unified social credit code",
+        "Effective from",
+        "2021-12-15 16:01:00",
+        "示例登记机构",
+        "2021-12-16 16:01:00",
+        "verifier.html",
+        "Log index of the activation",
+    ] {
+        rest = rest.split_once(part).expect(part).1;
+    }
+    assert!(!page.contains("registryctl"));
+}
+
+#[test]
+fn the_page_states_nothing_that_the_event_lacks() {
+    let old = printed(&example());
+    assert!(old.contains("The registry that keeps the public log ets.example/demo"));
+    assert!(old.contains("has pledged") && !old.contains("took effect"));
+    assert!(!printed(&dated_pledge(PledgeState::Released, "")).contains("has pledged"));
 }
 
 #[test]

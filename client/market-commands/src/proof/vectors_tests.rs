@@ -22,6 +22,7 @@ use registry_support::text::decode_text;
 use serde_json::{Value, json};
 
 use super::claim::{Claim, WORDINGS};
+use super::encumbrances_tests::{search, search_with_every_claim};
 use super::policy::sha256;
 use super::{paper, verify};
 
@@ -97,7 +98,7 @@ fn signed(event: Vec<u8>, index: usize, owner: &str, names: &[&str]) -> Certific
     Certificate { event, index: index as u64, path, signed }
 }
 
-fn event(what: What) -> Event {
+pub(super) fn event(what: What) -> Event {
     Event {
         number: 6,
         log_index: 61,
@@ -114,7 +115,7 @@ fn issued(event: &Event) -> String {
     signed(event.to_bytes(), index, "registry", &QUORUM).to_string()
 }
 
-fn instrument(code: &str) -> Instrument {
+pub(super) fn instrument(code: &str) -> Instrument {
     Instrument::from_text(code).expect("an instrument")
 }
 
@@ -158,6 +159,42 @@ fn pledges() -> Vec<Vector> {
     let all =
         others.map(|(name, it)| (name.to_owned(), it)).into_iter().chain(states.map(of_state));
     all.map(|(name, event)| vector(&name, "", issued(&event))).collect()
+}
+
+pub(super) fn dated_pledge(state: PledgeState, issuer: &str) -> Event {
+    let was_activated = state >= PledgeState::Active;
+    event(What::PledgeCertificateIssued {
+        parties: PledgeParties { pledge: 17, pledgor: 3_768, pledgee: 102 },
+        version: 4,
+        state,
+        instrument: instrument("CEA-2021"),
+        tonnes: 120_000,
+        stays: 0,
+        filing_reference: "0734216800".to_owned(),
+        activated_log_index: if was_activated { 57 } else { 0 },
+        pledgor_uscc: "91310000MA1K00001X".to_owned(),
+        pledgor_name: "沪江电力有限公司".to_owned(),
+        pledgee_name: "工商银行".to_owned(),
+        activated_at_ms: if was_activated { ISSUED_AT_MS - 86_400_000 } else { 0 },
+        issuer: issuer.to_owned(),
+    })
+}
+
+/// Returns the kinds of certificate that name their issuing body.
+fn with_issuers() -> Vec<Vector> {
+    let events = [
+        ("dated pledge", dated_pledge(PledgeState::Active, "示例登记机构")),
+        ("dated offer", dated_pledge(PledgeState::Proposed, "")),
+        ("hostile issuer", dated_pledge(PledgeState::Released, HOSTILE)),
+        ("search without holdings", search(|it| it.instruments.clear())),
+        ("search after a purchase", search(|it| it.instruments[0].1.bought_today = 5)),
+        ("search of a frozen account", search(|it| it.is_frozen = true)),
+        ("search of a debtor", search(|it| it.owes_reserve = true)),
+        ("search with a shortfall", search(|it| it.surrenders[0].shortfall = 5)),
+        ("search with a pledge", search(|it| it.instruments[0].1.pledged = 5)),
+        ("search with every claim", search_with_every_claim()),
+    ];
+    events.into_iter().map(|(name, event)| vector(name, "", issued(&event))).collect()
 }
 
 fn other_kinds() -> Vec<Vector> {
@@ -476,7 +513,8 @@ fn harmless_changes(certificate: &str, policy: &Policy) -> Value {
 #[test]
 fn verify_gives_the_results_that_the_vectors_record() {
     let (registry, (weak, edge_cases)) = (policy("registry"), edge_cases());
-    let ordinary = [pledges(), other_kinds(), intensities(), resaved(), refused()].concat();
+    let ordinary =
+        [pledges(), with_issuers(), other_kinds(), intensities(), resaved(), refused()].concat();
     let mut vectors: Vec<Value> =
         ordinary.iter().map(|it| judged("registry", &registry, it)).collect();
     vectors.extend(edge_cases.iter().map(|it| judged("weak", &weak, it)));

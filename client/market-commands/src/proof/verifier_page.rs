@@ -20,6 +20,8 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::claim::WORDINGS;
+use super::encumbrances::OTHER_QUANTITIES;
+use super::paper::LABELS;
 use super::policy::sha256;
 use super::{client, text};
 
@@ -87,11 +89,14 @@ fn settings(policy: &str) -> Value {
         let limits: Vec<Value> = wording.limits.iter().copied().map(both).collect();
         (name, json!({ "title": both(wording.title), "limits": limits }))
     });
+    let encumbrances = OTHER_QUANTITIES.map(|(key, words, _)| (key, both(words)));
     let [sentences, mut fields] = language::for_verifier();
     fields.retain(|name, _| SCRIPT.contains(name.as_str()));
     json!({
         "policy": policy,
         "wordings": BTreeMap::from(wordings),
+        "encumbrances": BTreeMap::from(encumbrances),
+        "labels": *LABELS,
         "sentences": sentences,
         "fields": fields,
         "licences": LICENCES,

@@ -46,10 +46,13 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Visibility) -> Page {
             .narrowed_to(&NARROW_HOLDING)
     });
     let claims = reply.claims.iter().map(|claim| columns(claim, &["bank_id", "claim_yuan"]));
-    let withdrawals = reply
-        .withdrawals
-        .iter()
-        .map(|open| columns(open, &["withdrawal_id", "bank_id", "amount_yuan", "requested_at_ms"]));
+    let withdrawals = reply.withdrawals.iter().map(|open| {
+        let record = columns(open, &["withdrawal_id", "bank_id", "amount_yuan", "requested_at_ms"]);
+        crate::cash::view::mark_reopened(
+            record,
+            reply.reopened_withdrawal_ids.contains(&open.withdrawal_id),
+        )
+    });
     let objections = reply.objections.iter().map(|open| columns(open, &["date", "text"]));
     let pledges = reply
         .pledges

@@ -103,6 +103,8 @@ pub struct Holder {
     /// of letters, digits and hyphens.
     ///
     /// A firm has a certificate for each representative: 17-a and 17-b both act for account 17.
+    ///
+    /// The staff of a bank or a province are named in the same way, such as 102-li.
     #[arg(long)]
     name: String,
 }
@@ -340,7 +342,9 @@ impl Issue {
             (.., Some(id)) => pki::issue_node(dir, id, name)?,
             (.., None) => bail!(Usage("--role node requires --id".to_owned())),
         };
-        written(titled("issued"), &path)
+        // The Chinese title of `issued` is the term for allowances, so tables use another key.
+        Ok(written(titled("issued"), &path)?
+            .shown_as(written(titled("issued_certificate"), &path)?))
     }
 }
 

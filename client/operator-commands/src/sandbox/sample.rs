@@ -22,6 +22,8 @@ use super::folder::{Folder, PKI, POLICY};
 use super::parties::{Parties, customers};
 use super::{days, officers};
 
+/// The issuing body that proof certificates name.
+const ISSUER: &str = "沙箱登记机构（仅供测试）";
 pub(super) const SEED: u64 = 1;
 /// The name of the run in request ids, and the reference of every sample document.
 const SAMPLE: &str = "sandbox";
@@ -89,6 +91,7 @@ pub(super) async fn load(
 /// every proof certificate shows that it comes from a sandbox.
 async fn set_policy(officers: &TwoOfficers, folder: &Folder, status: GetStatusReply) -> Result<()> {
     let policy = draft_policy(&format!("{}.invalid", status.cluster_id), &[status])?;
+    let policy = ["# issuer ", ISSUER, "\n", &policy].concat();
     let accepted = format!("{}\n", hex(&Sha256::digest(&policy)));
     folder.write(&format!("{PKI}/accepted-policies.txt"), &accepted)?;
     folder.write(POLICY, &policy)?;

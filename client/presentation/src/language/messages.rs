@@ -57,7 +57,8 @@ fn say_phrase(
     metadata: &BTreeMap<String, String>,
     prefix: &str,
 ) -> Option<String> {
-    let wording = BY_ID.get(metadata.get(&format!("{prefix}message_id"))?)?;
+    let id = metadata.get(&format!("{prefix}message_id"))?;
+    let wording = BY_ID.get(id)?;
     let template = Template::parse(match language {
         Language::En => &wording.english,
         Language::Zh => &wording.chinese,
@@ -66,6 +67,7 @@ fn say_phrase(
         let key = format!("{prefix}arg_{name}");
         let value = metadata.get(&key)?;
         let translated = say_phrase(language, metadata, &format!("{key}-"))
+            .or_else(|| pledge_state(language, id, name, value))
             // A text from a library, such as the cause of a parsing error, has no id.
             .or_else(|| template.translates(name).then(|| catalogue::sentence(value))?);
         Some((name, translated.unwrap_or_else(|| value.clone())))
@@ -73,6 +75,12 @@ fn say_phrase(
     let values: Vec<_> = template.arguments().into_iter().map(value).collect::<Option<_>>()?;
     let arguments: Vec<_> = values.iter().map(|(name, value)| (*name, value.as_str())).collect();
     Some(template.filled(&arguments, str::to_owned))
+}
+
+/// Translates the argument `name` of the message `id`, if the argument is a pledge's state.
+fn pledge_state(language: Language, id: &str, name: &str, value: &str) -> Option<String> {
+    let is_state = id.starts_with("pledge.") && name == "state";
+    language.field(&format!("PLEDGE_STATUS_{value}")).filter(|_| is_state).map(str::to_owned)
 }
 
 /// Iterates over the id and the frozen template of each message that has such a template.
@@ -129,6 +137,19 @@ mod tests {
             Language::Zh,
             &metadata.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect(),
         )
+    }
+
+    #[test]
+    fn the_states_of_a_pledge_are_translated() {
+        let text = translate(&[
+            ("message_id", "pledge.wrong_state"),
+            ("arg_pledge", "1"),
+            ("arg_state", "MARGIN_CALL"),
+            ("arg_needed", "DEFAULTED"),
+            ("arg_needed-message_id", "pledge.state"),
+            ("arg_needed-arg_state", "DEFAULTED"),
+        ]);
+        assert_eq!(text.as_deref(), Some("质押 1 的状态为“待追加担保”，此操作需要“已违约”"));
     }
 
     #[test]

@@ -171,6 +171,13 @@ impl Template {
         let mut text = String::new();
         for part in &self.0 {
             match part {
+                // A full-width bracket includes its own spacing.
+                Part::Literal(literal) if text.ends_with('）') => {
+                    let chinese = literal
+                        .strip_prefix(' ')
+                        .filter(|rest| rest.starts_with(|first: char| !first.is_ascii()));
+                    text.push_str(chinese.unwrap_or(literal));
+                }
                 Part::Literal(literal) => text.push_str(literal),
                 Part::Argument(Argument { name, is_text }) => {
                     let value = arguments.iter().find(|(of, _)| of == name).map(|(_, value)| value);
@@ -254,6 +261,14 @@ mod tests {
 
     fn template(text: &str) -> Template {
         Template::parse(text).expect(text)
+    }
+
+    #[test]
+    fn no_space_separates_a_full_width_bracket_from_chinese_text() {
+        let filled = |text, firm| template(text).filled(&[("firm", firm)], str::to_owned);
+        assert_eq!(filled("{firm} 的出金", "甲（账户 1）"), "甲（账户 1）的出金");
+        assert_eq!(filled("{firm} 的出金", "账户 1"), "账户 1 的出金");
+        assert_eq!(filled("{firm} pays", "甲（集团）"), "甲（集团） pays");
     }
 
     #[test]

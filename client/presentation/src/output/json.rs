@@ -33,6 +33,9 @@ impl Page {
         if let Some(headline) = self.headline {
             object.insert("verdict".to_owned(), headline.into());
         }
+        if let Some(note) = self.scope_note {
+            object.insert("scope_note".to_owned(), note.into());
+        }
         if let Some(notice) = self.notice {
             object.insert("notice".to_owned(), notice.into());
         }

@@ -16,6 +16,8 @@ pub struct Page {
     /// Text that is printed instead of tables.
     pub verbatim: Option<String>,
     pub notice: Option<&'static str>,
+    /// A sentence which says that the caller's rights limit the result.
+    pub(super) scope_note: Option<&'static str>,
     /// The page that table output prints instead of this page.
     pub readable: Option<Box<Page>>,
     /// Warnings about the command's input files, for JSON. People read them on standard error.
@@ -95,11 +97,26 @@ impl Page {
     /// before the line with the response's log position.
     pub fn with_notice(mut self, notice: &'static str) -> Self {
         if self.notice.replace(notice).is_none() {
-            let stamp = self.sections.iter().position(|of| matches!(of, Section::Stamp(_)));
-            let place = stamp.unwrap_or(self.sections.len());
-            self.sections.insert(place, Section::Note(notice.to_owned()));
+            self.insert_before_stamp(notice);
         }
         self
+    }
+
+    /// Says that the caller's rights limit the result. JSON carries the sentence under the key
+    /// `scope_note`, and CSV is unaffected.
+    pub fn with_scope_note(mut self, note: &'static str) -> Self {
+        self.scope_note = Some(note);
+        self.insert_before_stamp(note);
+        if let Some(readable) = &mut self.readable {
+            readable.insert_before_stamp(note);
+        }
+        self
+    }
+
+    fn insert_before_stamp(&mut self, note: &str) {
+        let stamp = self.sections.iter().position(|of| matches!(of, Section::Stamp(_)));
+        let place = stamp.unwrap_or(self.sections.len());
+        self.sections.insert(place, Section::Note(note.to_owned()));
     }
 
     /// Adds a list of protobuf messages. The list has its columns even if it is empty.

@@ -134,6 +134,14 @@ impl Record {
         self
     }
 
+    /// Leaves the value of `key` blank in tables. JSON and CSV keep the value.
+    pub fn blanking(mut self, key: &str) -> Self {
+        for cell in self.shown.iter_mut().filter(|cell| &*cell.key == key) {
+            cell.text = Some(String::new());
+        }
+        self
+    }
+
     /// Compares each price whose key is in `prices` with the price under the key `base`, so that
     /// tables can colour it as a rise or a fall.
     pub fn compared_with(mut self, base: &str, prices: &[&str]) -> Self {

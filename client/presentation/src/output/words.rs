@@ -12,7 +12,9 @@ use crate::words::with_readable_times;
 
 /// The suffixes that mark a key as holding a count or a quantity. Only such values get thousands
 /// separators. Ids get none, because users paste them into other commands.
-const FIGURES: [&str; 23] = [
+const FIGURES: [&str; 25] = [
+    "cover_percent",
+    "_warning_percent",
     "_yuan",
     "_tco2e",
     "_gj",

@@ -13,7 +13,7 @@ use crate::language::{self, Language};
 use crate::output::Record;
 
 /// The message types whose fields are flattened into the enclosing message.
-const FLATTENED_TYPES: [&str; 8] = [
+const FLATTENED_TYPES: [&str; 9] = [
     "PledgeParties",
     "RepoTerms",
     "DailyLimits",
@@ -22,6 +22,7 @@ const FLATTENED_TYPES: [&str; 8] = [
     "CarryOverLimit",
     "CarryOverFigures",
     "EarlierTotals",
+    "EncumbranceReport",
 ];
 /// The key suffixes of quantities that may be too large for the integers of JSON parsers. Such
 /// values are output as strings.

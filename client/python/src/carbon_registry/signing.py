@@ -20,6 +20,9 @@ OPERATION_NUMBERS = {
     "PledgeService/ReleasePledge": 54,
     "PledgeService/AcceptSubstitution": 56,
     "PledgeService/DeclareDefault": 58,
+    "PledgeService/ReleaseWholePledge": 63,
+    "PledgeService/ReleasePartOfPledge": 64,
+    "PledgeService/CorrectClaim": 65,
     "EmissionsService/DeclareEmissions": 160,
 }
 """The calls that are signed, with the numbers that their signatures cover."""

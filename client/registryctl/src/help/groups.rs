@@ -18,7 +18,16 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Loans and collateral (firms, banks, clearing houses)",
-        &["pledge", "undertaking", "insurer", "repo", "lock", "consent", "intensity-consent"],
+        &[
+            "pledge",
+            "undertaking",
+            "insurer",
+            "repo",
+            "lock",
+            "consent",
+            "search-consent",
+            "intensity-consent",
+        ],
     ),
     (
         "The compliance year (firms, provinces, officers)",

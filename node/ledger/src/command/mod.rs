@@ -18,7 +18,7 @@ use crate::inclusive::InclusiveCommand;
 use crate::ledger::Ledger;
 use crate::lock::LockCommand;
 use crate::parameters::Setting;
-use crate::pledge::{PledgeCommand, PledgeProductCommand};
+use crate::pledge::{DisclosureCommand, PledgeCommand, PledgeProductCommand};
 use crate::pre_trade::PreTradeCommand;
 use crate::proof::ProofCommand;
 use crate::query::publication::EarlierTotals;
@@ -373,6 +373,8 @@ pub enum Command {
     Emissions(EmissionsCommand),
     /// A command about an undertaking to pledge, or about the insurer of a pledge.
     PledgeProduct(PledgeProductCommand),
+    /// A command that lets a bank read a firm's encumbrances or a pledge.
+    Disclosure(DisclosureCommand),
 }
 
 impl Ledger {
@@ -511,6 +513,7 @@ impl Ledger {
             Command::PreTrade(command) => self.execute_pre_trade_command(command),
             Command::File(command) => self.execute_file_command(&entry.actor, command),
             Command::Emissions(command) => self.execute_emissions_command(command),
+            Command::Disclosure(command) => self.execute_disclosure_command(&entry.actor, command),
             Command::PledgeProduct(command) => {
                 self.execute_pledge_product_command(&entry.actor, command)
             }

@@ -9,7 +9,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::DATED_PARAMETERS;
+use crate::rules::{DATED_PARAMETERS, RECALLS_REACH_FROZEN_ACCOUNTS};
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -62,6 +62,18 @@ impl Ledger {
         Ok(ComplianceReceipt::Allocated { allocation, holding: more }.into())
     }
 
+    /// Returns the most that a recall can take now.
+    ///
+    /// Nobody can move a frozen account's allowances to `registered`, so the recall itself takes the
+    /// tradable allowances that no trade and no order needs.
+    pub(super) fn recallable(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
+        let registered = self.holding_of(account, instrument).registered;
+        if self.rules_version() < RECALLS_REACH_FROZEN_ACCOUNTS || !self.is_frozen(account) {
+            return registered;
+        }
+        Quantity(registered.0.saturating_add(self.uncommitted_allowances(account, instrument).0))
+    }
+
     pub(super) fn recall(
         &mut self,
         account: AccountId,
@@ -71,11 +83,28 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let province = self.known_province_of(account, "account_id")?;
         self.check_outflow(Outflow::new(account, Purpose::Recall), "account_id")?;
-        let holding = self.registered(account, instrument, quantity)?;
+        let holding = if (1..=self.recallable(account, instrument).0).contains(&quantity.0) {
+            self.holding_of(account, instrument)
+        } else {
+            self.registered(account, instrument, quantity)?
+        };
         text::check_line(document, "document")?;
         self.check_new_allocation(account, instrument, AllocationKind::Recall, document)?;
-        let after = Holding { registered: minus(holding.registered, quantity)?, ..holding };
+        let from_registered = quantity.min(holding.registered);
+        let from_trading = minus(quantity, from_registered)?;
+        let after = Holding {
+            registered: minus(holding.registered, from_registered)?,
+            trading: minus(holding.trading, from_trading)?,
+            ..holding
+        };
 
+        if from_trading.0 > 0 {
+            let postings = vec![
+                less_of(account, instrument, Position::Trading, from_trading),
+                more_of(account, instrument, Position::Registered, from_trading),
+            ];
+            self.post_and_record(ComplianceEvent::RecallSecured { account }, postings);
+        }
         self.set_holding(account, instrument, after);
         self.retire(instrument, quantity);
         self.collect_pending_recall(account, instrument, quantity);

@@ -37,7 +37,8 @@ impl Ledger {
         };
         let (account, from, to, quantity) = (*account, *from, *to, *quantity);
         let before = self.known_balances(account, "account_id")?;
-        self.check_outflow(Outflow::new(account, Purpose::CarryOver), "account_id")?;
+        let outflow = Outflow::new(account, Purpose::CarryOver).of_registered(from, quantity);
+        self.check_outflow(outflow, "account_id")?;
         let (old, new) = (before.holding(from), before.holding(to));
         self.known_instrument(from, "from_instrument")?;
         let mut minted = *self.known_instrument(to, "to_instrument")?;

@@ -54,7 +54,8 @@ impl Ledger {
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
         self.known_balances(account, ACCOUNT)?;
-        self.check_outflow(Outflow::new(account, Purpose::CarryOver), ACCOUNT)?;
+        let outflow = Outflow::new(account, Purpose::CarryOver).of_registered(from, quantity);
+        self.check_outflow(outflow, ACCOUNT)?;
         self.known_instrument(from, "from_instrument")?;
         plus(self.known_instrument(to, "to_instrument")?.issued, quantity)?;
         let vintage = check_vintages(from, to)?;

@@ -179,9 +179,11 @@ pub enum ComplianceCommand {
 impl ComplianceCommand {
     pub(crate) fn facts(&self, ledger: &Ledger) -> Facts {
         match self {
-            Self::Cancel { account, quantity, .. } => {
-                Facts::limited(Commitment::tonnes(*account, *quantity))
-                    .requests(Outflow::new(*account, Purpose::Cancellation))
+            Self::Cancel { account, instrument, quantity, .. } => {
+                Facts::limited(Commitment::tonnes(*account, *quantity)).requests(
+                    Outflow::new(*account, Purpose::Cancellation)
+                        .of_registered(*instrument, *quantity),
+                )
             }
             Self::ApplySurrender { account, quantity, .. } => {
                 Facts::limited(Commitment::tonnes(*account, *quantity))
@@ -190,13 +192,14 @@ impl ComplianceCommand {
             Self::GiveHelp { helper, surrender } => {
                 let asked = ledger.compliance.books.surrenders.get(*surrender);
                 asked.filter(|it| it.helper() == Some(*helper)).map_or(Facts::OTHER_PARTY, |it| {
-                    Facts::limited(Commitment::tonnes(*helper, it.quantity))
-                        .requests(Outflow::new(*helper, Purpose::Help))
+                    Facts::limited(Commitment::tonnes(*helper, it.quantity)).requests(
+                        Outflow::new(*helper, Purpose::Help)
+                            .of_registered(it.instrument, it.quantity),
+                    )
                 })
             }
-            Self::Transfer { cause, from, .. } => {
-                Facts::CHECKER.requests_for("from_account_id", Outflow::of_transfer(*from, *cause))
-            }
+            Self::Transfer { cause, from, part, .. } => Facts::CHECKER
+                .requests_for("from_account_id", Outflow::of_transfer(*from, *cause, *part)),
             Self::Allocate { .. } | Self::EntrustSurrender { .. } => {
                 Facts::CHECKER.checked_by_rule(&[Purpose::Allocation])
             }

@@ -322,7 +322,8 @@ topic_events! {
         /// Whether the application awaits a new decision. An entrusted surrender does not.
         is_pending: bool,
     }
-    /// Allowances were moved to `registered` for a pending recall when a settlement day opened.
+    /// Allowances were moved to `registered` for a pending recall when a settlement day opened, or
+    /// for the recall from a frozen account that follows.
     RecallSecured = 237 {
         account: AccountId,
     }

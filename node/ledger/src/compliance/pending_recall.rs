@@ -1,6 +1,6 @@
 //! Pending recalls: allowances that a firm must still give back because it was allocated too many.
 //!
-//! A recall can take only the allowances in the `registered` position, so officers record the rest
+//! A recall cannot take allowances that the firm has sold or encumbered, so officers record the rest
 //! as still owed. Until later recalls have collected that quantity, the account must leave it in
 //! `registered`.
 
@@ -27,7 +27,7 @@ impl Ledger {
         self.all_instruments().keys().filter_map(pending)
     }
 
-    pub(super) fn pending_recall(
+    pub(crate) fn pending_recall(
         &self,
         account: AccountId,
         instrument: InstrumentCode,

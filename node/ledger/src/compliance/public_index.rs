@@ -114,6 +114,17 @@ impl PublicIndex {
         year.dates.extend(beijing_date(at));
     }
 
+    /// Dates a year's emissions to `now` at the latest.
+    pub(super) fn redate_emissions(&mut self, year: ComplianceYear, now: LedgerTime) {
+        let year = self.by_year.entry(year).or_default();
+        if year.emissions.iter().any(|figure| figure.at > now) {
+            for figure in std::mem::take(&mut year.emissions).iter() {
+                year.emissions.push(Figure { at: figure.at.min(now), ..*figure });
+            }
+            year.dates.extend(beijing_date(now));
+        }
+    }
+
     /// Indexes a new or changed surrender. A change never affects the year or the instrument.
     pub(super) fn put_surrender(&mut self, before: Option<&Surrender>, surrender: &Surrender) {
         let (old, new) = (before.and_then(Figure::of_approval), Figure::of_approval(surrender));

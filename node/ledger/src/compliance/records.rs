@@ -136,12 +136,18 @@ macro_rules! books {
 }
 
 books! {
-    Allocation: allocations, |all, _, entry| {
-        if entry.kind == AllocationKind::Recall {
+    Allocation: allocations, |all, before, entry| {
+        // An entry is replaced only to change its time.
+        if before.is_none() && entry.kind == AllocationKind::Recall {
             all.note_retired(entry.instrument, GoodsControl::Recalled, entry.quantity);
         }
     };
-    Emissions: emissions, |all, _, entry| {
+    Emissions: emissions, |all, before, entry| {
+        // An entry is replaced only to change its time.
+        if before.is_some() {
+            all.public.redate_emissions(entry.year, entry.recorded_at);
+            return;
+        }
         all.change_obligations(entry.account, &[entry.year], |all| {
             let line = all.years.entry((entry.year, entry.account)).or_default();
             (line.emissions, line.verified) = (entry.number, entry.verified);

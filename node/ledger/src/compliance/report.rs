@@ -74,6 +74,22 @@ impl Ledger {
         Ok(accounts.filter_map(identity).take(limit).collect())
     }
 
+    /// Dates allocations, recalls, their reversals and verified emissions from the future to now,
+    /// after ledger time was set back. Otherwise reports would omit them until the wrong date.
+    pub(crate) fn redate_allocations_and_emissions(&mut self) {
+        let now = self.now();
+        let future = self.compliance.books.allocations.iter().filter(|it| it.decided_at > now);
+        for mut entry in future.cloned().collect::<Vec<_>>() {
+            entry.decided_at = now;
+            self.put(super::record::Allocation(entry.number), entry);
+        }
+        let future = self.compliance.books.emissions.iter().filter(|it| it.recorded_at > now);
+        for mut entry in future.cloned().collect::<Vec<_>>() {
+            entry.recorded_at = now;
+            self.put(super::record::Emissions(entry.number), entry);
+        }
+    }
+
     /// Returns a firm's figures for a year and its vintage, as they were at the end of `date`.
     #[must_use]
     pub fn year_as_of(&self, account: AccountId, year: ComplianceYear, date: Date) -> YearAsOf {

@@ -33,7 +33,7 @@ impl Ledger {
             let message = messages::self_transfer(from.0);
             return Err(Rejection::new(Reason::SelfTransfer, "to_account_id", message));
         }
-        self.check_outflow(Outflow::of_transfer(from, cause), FROM)?;
+        self.check_outflow(Outflow::of_transfer(from, cause, part), FROM)?;
         let moved = match part {
             Some((instrument, quantity)) => {
                 self.registered(from, instrument, quantity).map_err(inside)?;

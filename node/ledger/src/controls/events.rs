@@ -1,7 +1,7 @@
 //! The events of the topic `controls`, and the subjects under which they are indexed.
 
 use crate::journal::{Subject, topic_events};
-use crate::types::{Date, LedgerTime, ProposalId, TradeNumber};
+use crate::types::{BankId, Date, LedgerTime, ProposalId, TradeNumber};
 
 topic_events! {
     ControlsEvent;
@@ -57,12 +57,19 @@ topic_events! {
         from: LedgerTime,
         document: String,
     }
+    /// A bank switched its requirement of a second person on or off.
+    BankSecondPersonSet = 243 {
+        bank: BankId,
+        required: bool,
+        document: String,
+    }
 }
 
 impl ControlsEvent {
     pub(crate) fn subjects(&self) -> Vec<Subject> {
         match *self {
             Self::TradeReversed { date, .. } => vec![Subject::Day(date)],
+            Self::BankSecondPersonSet { bank, .. } => vec![Subject::Bank(bank)],
             Self::Proposed { .. }
             | Self::Approved { .. }
             | Self::Declined { .. }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
+use super::bank_orders::check_bank_deciders;
 use super::{ControlsEvent, messages, record};
 use crate::collections::digest::Digest;
 use crate::command::Command;
@@ -188,6 +189,7 @@ impl Ledger {
         }
         self.require_two_persons(&proposal.maker, &entry.actor, command)?;
         self.check_deciders(&proposal.maker, &entry.actor, command)?;
+        check_bank_deciders([&proposal.maker, &entry.actor], command)?;
         Ok((proposal, command))
     }
 

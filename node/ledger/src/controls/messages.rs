@@ -83,4 +83,7 @@ crate::messages! {
     booking_changed() =
         "the booking cannot be reversed, because its record has changed since, for example \
          through the return of an excess";
+    two_staff_members_needed(bank: Integer) =
+        "one staff member of bank {bank} must propose this and another must approve it, each with \
+         a personal TLS certificate";
 }

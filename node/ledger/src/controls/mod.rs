@@ -2,6 +2,7 @@
 //! corrections that two officers can make. `docs/controls.md` explains them to an auditor.
 
 mod allowance_booking;
+mod bank_orders;
 mod booking;
 mod events;
 pub(crate) mod maker_checker;
@@ -89,6 +90,11 @@ pub enum ControlsCommand {
     SetSectors { account: AccountId, sectors: Vec<Sector>, document: String },
     /// Replaces the list of identities that belong to one person.
     RegisterPerson { person: String, identities: Vec<String>, document: String },
+    /// Executes a release, a default, a correction of a claim or the acceptance of a substitution
+    /// that two staff members of the pledgee have decided.
+    BankOrder { bank: BankId, command: Box<Command> },
+    /// Sets whether a bank can submit the operations of a `BankOrder` only as such orders.
+    SetBankSecondPerson { bank: BankId, required: bool, document: String },
     /// Sets ledger time back to the timestamp of the log entry that approves this command.
     SetTimeBack {
         /// The true time when the command was proposed, according to an independent clock.
@@ -112,13 +118,15 @@ impl ControlsCommand {
             | Self::SetPledgeCeiling { .. }
             | Self::SetSectors { .. }
             | Self::RegisterPerson { .. }
+            | Self::BankOrder { .. }
+            | Self::SetBankSecondPerson { .. }
             | Self::SetTimeBack { .. } => Facts::CHECKER,
         }
     }
 
     pub(crate) fn correction(&self) -> Correction {
         match self {
-            Self::Order(command) => command.correction(),
+            Self::Order(command) | Self::BankOrder { command, .. } => command.correction(),
             Self::Reverse { .. } | Self::ReverseTrade { .. } | Self::ReturnExcess { .. } => {
                 Correction::Final(
                     "It is a correction. If it was wrong, the original is booked again.",
@@ -132,6 +140,7 @@ impl ControlsCommand {
             | Self::SetPledgeCeiling { .. }
             | Self::SetSectors { .. }
             | Self::RegisterPerson { .. }
+            | Self::SetBankSecondPerson { .. }
             | Self::SetTimeBack { .. } => Correction::MovesNoValue,
         }
     }
@@ -175,6 +184,10 @@ impl Ledger {
             }
             ControlsCommand::RegisterPerson { person, identities, document } => {
                 self.register_person(person, identities, document)
+            }
+            ControlsCommand::BankOrder { command, .. } => self.execute_bank_order(entry, command),
+            ControlsCommand::SetBankSecondPerson { bank, required, document } => {
+                self.set_bank_second_person(*bank, *required, document)
             }
             ControlsCommand::SetTimeBack { stated, document } => {
                 self.set_time_back(entry.proposed_at, *stated, document)

@@ -4,7 +4,7 @@ use super::messages;
 use crate::command::Command;
 use crate::entry::Entry;
 use crate::facts::Procedure;
-use crate::holder::is_officer;
+use crate::holder::{institution, is_officer};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::pledge::PledgeCommand;
@@ -18,12 +18,14 @@ pub const SOLO_TOPUP_WINDOW_LIMIT_MS: i64 = 24 * 3_600 * 1_000;
 
 impl Ledger {
     /// Rejects a directly submitted command if `strict` controls require a second officer's
-    /// approval, or require that the bank itself submit it.
+    /// approval, or require that the bank itself submit it. Also enforces a bank's own requirement
+    /// of a second person.
     pub(crate) fn check_procedure(&self, actor: &str, command: &Command) -> Result<(), Rejection> {
         #[cfg(feature = "planted")]
         if crate::planted::disables_procedure(command) {
             return Ok(());
         }
+        self.check_bank_may_act_alone(actor, command)?;
         let command = if let Command::Dated { booking, .. } = command { booking } else { command };
         let procedure = command.facts(self, actor).procedure;
         if procedure == Procedure::OnePerson || !self.is_strict() {
@@ -35,7 +37,7 @@ impl Ledger {
                 Err(Rejection::new(Reason::SecondOfficerNeeded, "", message))
             }
             Procedure::Receipt(BankId(bank)) | Procedure::Report(BankId(bank))
-                if actor != format!("bank/{bank}") =>
+                if institution(actor) != format!("bank/{bank}") =>
             {
                 let message = messages::only_bank_books(bank);
                 Err(Rejection::new(Reason::BankMustConfirm, "bank_id", message))

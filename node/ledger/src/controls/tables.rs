@@ -7,7 +7,7 @@ use super::proposals::Proposals;
 use super::{PersonOf, ReversedTrade};
 use crate::claims::{ClaimCheck, Claimant};
 use crate::records::{single_value, tables};
-use crate::types::{Date, LedgerTime, ProposalId};
+use crate::types::{BankId, Date, LedgerTime, ProposalId};
 
 tables! {
     ControlsTables in controls;
@@ -29,6 +29,8 @@ tables! {
     EarlierIssuance(event: u64) in earlier_issuances: BTreeMap<u64, u64>;
     /// The time to which ledger time was set back, keyed by the event that set it back.
     TimeSetback(event: u64) in time_setbacks: BTreeMap<u64, LedgerTime>;
+    /// For a bank that requires a second person, the event that set the requirement.
+    BankSecondPerson(bank: BankId) in bank_second_persons: BTreeMap<BankId, u64>;
 }
 
 impl Claimant for ControlsTables {

@@ -46,6 +46,7 @@ impl Ledger {
         self.redate_undertakings();
         self.redate_restrictions();
         self.redate_daily_usage();
+        self.redate_allocations_and_emissions();
         self.redate_surrenders();
         self.redate_surrender_reductions();
         let what = ControlsEvent::TimeSetBack { from, document: document.to_owned() };

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
+use crate::holder::institution;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -101,7 +102,7 @@ impl Ledger {
         account: AccountId,
     ) -> Result<(), Rejection> {
         self.require_year_from_files()?;
-        let Some(bank) = actor.strip_prefix("bank/") else { return Ok(()) };
+        let Some(bank) = institution(actor).strip_prefix("bank/") else { return Ok(()) };
         let until = bank
             .parse()
             .ok()

@@ -12,7 +12,7 @@ use crate::outflow::Purpose;
 use crate::pledge::{PledgeRef, PledgeState};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FREEZES_HAVE_TERMS;
+use crate::rules::{FREEZES_HAVE_TERMS, FREEZES_QUEUE_BEFORE_STAYING};
 use crate::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
 use crate::validation::text;
 
@@ -210,8 +210,10 @@ impl Ledger {
     ///
     /// 1. The `registered` and `trading` positions.
     /// 2. Collateral on offer. The freeze ends those offers.
-    /// 3. Active pledges. The freeze blocks their release and enforcement.
-    /// 4. Allowances under other freezes. If `queues` is set, the freeze queues for them.
+    /// 3. Allowances under other freezes. If `queues` is set, the freeze queues for them.
+    /// 4. Active pledges. The freeze blocks their release and enforcement.
+    ///
+    /// Before version 16 of the rules, active pledges come before other freezes.
     fn plan_tonnes(
         &self,
         account: AccountId,
@@ -241,6 +243,11 @@ impl Ledger {
             }
         }
         plan.frozen = within_reach.min(quantity).0;
+        let queues_first = queues && self.rules_version() >= FREEZES_QUEUE_BEFORE_STAYING;
+        if queues_first {
+            plan.queued = quantity.0.saturating_sub(plan.frozen).min(held.frozen.0);
+            within_reach = more(within_reach, held.frozen);
+        }
         for pledge in own() {
             if within_reach >= quantity {
                 break;
@@ -251,7 +258,7 @@ impl Ledger {
                 plan.stays.push(pledge.id);
             }
         }
-        if queues {
+        if queues && !queues_first {
             plan.queued = quantity.0.saturating_sub(within_reach.0).max(0);
             within_reach = more(within_reach, held.frozen);
         }

@@ -13,6 +13,7 @@ mod reorganisation;
 mod representatives;
 mod restriction;
 pub(crate) mod search;
+pub(crate) mod staff;
 mod state;
 mod tables;
 
@@ -30,6 +31,7 @@ use crate::types::AccountId;
 pub use reorganisation::{Reorganisation, Succession};
 pub(crate) use representatives::{firm_of, is_of_another_firm, is_of_firm, is_officer};
 pub use restriction::RESTRICTIONS_LIMIT;
+pub(crate) use staff::{bank_of, institution};
 pub(crate) use state::Holders;
 pub use state::{Authority, Closure, DailyTotals, Holder, Restricted, Restriction};
 

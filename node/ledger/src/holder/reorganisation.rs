@@ -11,6 +11,7 @@ use crate::compliance::{
     ComplianceCommand, ComplianceStep, FileCommand, ProvinceCode, TransferCause,
 };
 use crate::encoding::stored::stored_struct;
+use crate::holder::institution;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::ACCOUNT_LIFECYCLE;
@@ -103,7 +104,8 @@ impl Ledger {
             None
         };
         let named = named.filter(|_| self.rules_version() >= ACCOUNT_LIFECYCLE);
-        let Some(province) = named.filter(|code| maker != format!("province/{code}")) else {
+        let Some(province) = named.filter(|code| institution(maker) != format!("province/{code}"))
+        else {
             return Ok(());
         };
         let message = messages::other_province_decides(province, maker);

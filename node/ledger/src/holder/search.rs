@@ -73,6 +73,16 @@ impl Ledger {
         self.holder.by_uscc.get(&text.code()?, &self.holder.accounts)
     }
 
+    /// Returns whether the text is the account's complete credit code or a part of its name.
+    #[must_use]
+    pub fn is_account_named(&self, account: AccountId, text: &SearchText) -> bool {
+        self.account_of_code(text) == Some(account)
+            || !self
+                .accounts_named(text, account.0.saturating_sub(1), 1, 1, |_| true)
+                .accounts
+                .is_empty()
+    }
+
     /// Returns up to `limit` accounts whose holder's name contains the text, starting after account
     /// number `after`. Accounts for which `is_shown` returns false are skipped.
     ///

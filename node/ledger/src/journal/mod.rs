@@ -124,6 +124,12 @@ impl Ledger {
         self.journal.open.pop();
     }
 
+    /// Returns the salt that the next event will have.
+    pub(crate) fn next_salt(&mut self) -> [u8; salt::SALT_BYTES] {
+        let ordinal = self.next_event();
+        self.journal.salt.of_event(ordinal)
+    }
+
     /// Returns the number of the next event.
     #[must_use]
     pub fn next_event(&self) -> u64 {

@@ -6,11 +6,13 @@
 //! handler calls [`Ledger::check_outflow`] before it moves the asset.
 
 pub(crate) mod messages;
+mod recall;
 mod table;
 #[cfg(test)]
 mod table_tests;
 mod undelivered;
 
+use self::recall::RegisteredDebit;
 use self::table::{Condition, Stage};
 use crate::claims::Claim;
 use crate::compliance::TransferCause;
@@ -29,6 +31,8 @@ pub(crate) struct Outflow {
     /// The tradable allowances or available money that the outflow takes. It is `None` if the
     /// outflow takes neither, and so cannot affect undelivered trades or reservations.
     asset: Option<Asset>,
+    /// The registered allowances that the outflow takes, which a pending recall may need.
+    registered: Option<RegisteredDebit>,
 }
 
 /// The reason why an outflow is blocked.
@@ -50,7 +54,12 @@ pub(crate) enum Blocker {
 
 impl Outflow {
     pub(crate) fn new(account: AccountId, purpose: Purpose) -> Self {
-        Self { account, purpose, asset: None }
+        Self { account, purpose, asset: None, registered: None }
+    }
+
+    /// Marks the outflow as taking allowances from the `registered` position.
+    pub(crate) fn of_registered(self, instrument: InstrumentCode, quantity: Quantity) -> Self {
+        Self { registered: Some(RegisteredDebit::Part(instrument, quantity)), ..self }
     }
 
     /// Marks the outflow as taking allowances from the `trading` position.
@@ -72,7 +81,9 @@ impl Outflow {
         quantity: Quantity,
     ) -> Self {
         match from {
-            FreePosition::Registered => Self::new(account, Purpose::MoveToTrading),
+            FreePosition::Registered => {
+                Self::new(account, Purpose::MoveToTrading).of_registered(instrument, quantity)
+            }
             FreePosition::Trading => {
                 Self::new(account, Purpose::MoveFromTrading).of_trading(instrument, quantity)
             }
@@ -88,15 +99,23 @@ impl Outflow {
     ) -> Self {
         let outflow = Self::new(account, Purpose::PledgeOffer);
         match from {
-            FreePosition::Registered => outflow,
+            FreePosition::Registered => outflow.of_registered(instrument, quantity),
             FreePosition::Trading => outflow.of_trading(instrument, quantity),
         }
     }
 
-    /// Creates the outflow of a transfer without a trade.
-    pub(crate) fn of_transfer(account: AccountId, cause: TransferCause) -> Self {
+    /// Creates the outflow of a transfer without a trade. Without a `part`, it takes all registered
+    /// allowances.
+    pub(crate) fn of_transfer(
+        account: AccountId,
+        cause: TransferCause,
+        part: Option<(InstrumentCode, Quantity)>,
+    ) -> Self {
         let is_court = cause == TransferCause::Court;
-        Self::new(account, if is_court { Purpose::CourtOrder } else { Purpose::Reorganisation })
+        let purpose = if is_court { Purpose::CourtOrder } else { Purpose::Reorganisation };
+        let debit =
+            part.map_or(RegisteredDebit::All, |(of, quantity)| RegisteredDebit::Part(of, quantity));
+        Self { registered: Some(debit), ..Self::new(account, purpose) }
     }
 }
 
@@ -123,6 +142,27 @@ impl Ledger {
         self.blocker_at(Stage::Execution, outflow)
     }
 
+    /// Returns the quantity that an account could now offer as collateral, from `registered` and
+    /// `trading` together.
+    pub(crate) fn free_to_pledge(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) -> Quantity {
+        let registered = self.holding_of(account, instrument).registered.0;
+        let surplus = registered.saturating_sub(self.pending_recall(account, instrument).0);
+        let tradable =
+            self.uncommitted_allowances(account, instrument).0.saturating_add(surplus.min(0));
+        let permitted = |from, tonnes: i64| {
+            let outflow = Outflow::of_collateral(account, instrument, from, Quantity(tonnes));
+            let blocker =
+                self.blocker_at(Stage::Request, outflow).or_else(|| self.blocker(outflow));
+            if blocker.is_some() { 0 } else { tonnes.max(0) }
+        };
+        let from_registered = permitted(FreePosition::Registered, surplus);
+        Quantity(from_registered.saturating_add(permitted(FreePosition::Trading, tradable)))
+    }
+
     fn check_at(&self, stage: Stage, outflow: Outflow, field: &str) -> Result<(), Rejection> {
         self.blocker_at(stage, outflow).map_or(Ok(()), |it| Err(it.rejection(outflow, field)))
     }
@@ -133,7 +173,7 @@ impl Ledger {
     /// It is inlined, so that the checks of every trade are compiled for their own rows of the table.
     #[inline(always)]
     fn blocker_at(&self, stage: Stage, outflow: Outflow) -> Option<Blocker> {
-        let Outflow { account, purpose, asset } = outflow;
+        let Outflow { account, purpose, asset, .. } = outflow;
         let rules_version = self.rules_version();
         let row = purpose.row().iter();
         #[cfg(feature = "planted")]
@@ -158,7 +198,7 @@ impl Ledger {
                 self.has_claim(account, Claim::ReserveDebt).then_some(Blocker::ReserveDebt)
             }
             Condition::PendingRecall => {
-                self.has_claim(account, Claim::PendingRecall).then_some(Blocker::PendingRecall)
+                self.impairs_recall(outflow).then_some(Blocker::PendingRecall)
             }
             Condition::ProvincialAccount => {
                 self.is_provincial(account).then_some(Blocker::ProvincialAccount)

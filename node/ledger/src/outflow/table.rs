@@ -32,7 +32,8 @@ pub(super) enum Condition {
     Reservation,
     /// The account owes the reserve money or allowances.
     ReserveDebt,
-    /// Allowances are still to be recalled from the account.
+    /// Allowances are still to be recalled from the account. Since version 16 of the rules, this
+    /// blocks only an outflow that would leave too few allowances for the recall.
     PendingRecall,
     /// The account belongs to a province, and holds the allowances that it has not yet allocated.
     ProvincialAccount,

@@ -255,6 +255,9 @@ parameters! {
     /// Whether `strict` has five more controls, for top-up windows, pending recalls, the delivered
     /// price, successions between provinces and the accounts of inclusive platforms.
     43 ExtraControls "extra-controls": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    /// Whether a bank needs the firm's search consent or a verification code to read a pledge to
+    /// another bank.
+    44 PrivatePledges "private-pledges": Form::Switch, Never, ByToday, |_| Value::Switch(false);
 }
 
 impl ParameterName {

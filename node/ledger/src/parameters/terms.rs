@@ -253,6 +253,10 @@ impl Ledger {
         self.is_strict() && self.switch(Name::ExtraControls, Scope::All, self.today())
     }
 
+    pub(crate) fn has_private_pledges(&self, today: Date) -> bool {
+        self.switch(Name::PrivatePledges, Scope::All, today)
+    }
+
     pub(crate) fn grace_days(&self, on: Date) -> i64 {
         self.whole(Name::GraceDays, Scope::All, on).into()
     }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use super::messages;
-use crate::holder::{is_of_firm, is_officer};
+use crate::holder::{institution, is_of_firm, is_officer};
 use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::pledge::state::{Pledge, PledgeState};
@@ -16,7 +16,7 @@ pub(super) const FIELD: &str = "pledge_id";
 
 /// Checks that the actor is the party with this role and id.
 fn require_party(actor: &str, role: &str, id: u32) -> Result<(), Rejection> {
-    if actor.strip_prefix(role).and_then(|rest| rest.strip_prefix('/')) == Some(&*id.to_string()) {
+    if institution(actor) == format!("{role}/{id}") {
         return Ok(());
     }
     let message = messages::wrong_party(actor, role, id);

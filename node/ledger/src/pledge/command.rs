@@ -102,6 +102,16 @@ pub enum PledgeCommand {
         /// SHA-256 of the pledgee's evidence.
         evidence_sha256: [u8; 32],
     },
+    /// The pledgee replaces its claim. Succeeds even if the pledge has changed since `version`.
+    CorrectClaim {
+        pledge: PledgeId,
+        /// The pledge's version that the caller last saw.
+        version: u32,
+        /// The whole claim, which must exceed the proceeds so far.
+        claim: Fen,
+        /// SHA-256 of the pledgee's evidence.
+        evidence_sha256: [u8; 32],
+    },
     /// Allows the collateral to be sold. Needs a checker.
     Enforce {
         pledge: PledgeId,
@@ -180,6 +190,7 @@ impl PledgeCommand {
             | Self::Release { .. }
             | Self::DeclineSubstitution { .. }
             | Self::Default { .. }
+            | Self::CorrectClaim { .. }
             | Self::TakeProceeds { .. } => Facts::ONE_PERSON,
         }
     }
@@ -192,6 +203,7 @@ impl PledgeCommand {
             Self::Substitute { .. } => Correction::UndoneBy("DeclineSubstitution"),
             Self::DeclineSubstitution { .. } => Correction::UndoneBy("OfferSubstitution"),
             Self::Default { .. } => Correction::UndoneBy("ReleasePledge"),
+            Self::CorrectClaim { .. } => Correction::UndoneBy("CorrectClaim"),
             Self::Accept { .. } | Self::Activate { .. } | Self::Enforce { .. } => {
                 Correction::MovesNoValue
             }
@@ -284,6 +296,9 @@ impl Ledger {
             }
             PledgeCommand::Default { pledge, version, claim, evidence_sha256 } => {
                 self.default_pledge(actor, *pledge, *version, *claim, *evidence_sha256)
+            }
+            PledgeCommand::CorrectClaim { pledge, version, claim, evidence_sha256 } => {
+                self.correct_claim(actor, *pledge, *version, *claim, *evidence_sha256)
             }
             PledgeCommand::Enforce { pledge, version, document } => {
                 self.enforce_pledge(*pledge, *version, document)

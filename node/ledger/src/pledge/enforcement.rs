@@ -121,6 +121,9 @@ impl Ledger {
         let proceeds = plus(pledge.proceeds, share)?;
         let at_bank = plus(self.proceeds(of.pledgee), share)?;
         let done = share == due || left == Quantity(0);
+        #[cfg(feature = "planted")]
+        let done =
+            done || crate::planted::is_disabled(crate::planted::Fix::ReleaseNeedsFullPayment);
 
         let postings = self.unpledge(sold, Position::Trading);
         let what = PledgeEvent::PledgedSold {

@@ -206,6 +206,24 @@ topic_events! {
         /// The part of the claim that is owed again.
         amount: Fen,
     }
+    /// A firm allowed a bank to search its encumbrances until a date, or withdrew that consent.
+    SearchConsentSet = 238 {
+        account: AccountId,
+        bank: BankId,
+        until: Option<Date>,
+    }
+    /// A party got a new verification code, which is derived from this event's salt.
+    VerificationCodeIssued = 240 {
+        pledge: PledgeRef,
+    }
+    /// The pledgee replaced its claim. A permission to sell the collateral has ended.
+    ClaimCorrected = 241 {
+        pledge: PledgeRef,
+        /// The whole claim, including the part that is already paid.
+        claim: Fen,
+        /// Hash of the evidence.
+        evidence_sha256: [u8; 32],
+    }
 }
 
 impl PledgeEvent {
@@ -215,6 +233,7 @@ impl PledgeEvent {
                 PledgeRef { id, pledgor, pledgee }.subjects().to_vec()
             }
             Self::PledgeAccepted { pledge }
+            | Self::VerificationCodeIssued { pledge }
             | Self::PledgeDeclined { pledge }
             | Self::PledgeExpired { pledge }
             | Self::PledgeActivated { pledge, .. }
@@ -223,6 +242,7 @@ impl PledgeEvent {
             | Self::MarginCalled { pledge, .. }
             | Self::MarginCured { pledge, .. }
             | Self::PledgeDefaulted { pledge, .. }
+            | Self::ClaimCorrected { pledge, .. }
             | Self::PledgeEnforcing { pledge, .. }
             | Self::PledgeRestored { pledge, .. }
             | Self::ProceedsPaid { pledge, .. }
@@ -238,6 +258,7 @@ impl PledgeEvent {
             }
             Self::UndertakingPostponed { account, .. } => vec![Subject::Account(account)],
             Self::UndertakingEnded { account, bank, .. }
+            | Self::SearchConsentSet { account, bank, .. }
             | Self::UndertakingFulfilled { account, bank, .. } => {
                 vec![Subject::Account(account), Subject::Bank(bank)]
             }

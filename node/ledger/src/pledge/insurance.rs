@@ -150,6 +150,7 @@ impl Ledger {
             let message = messages::insurer_pays_claim(due, id.0);
             return Err(Rejection::new(Reason::FiguresDiffer, "amount_yuan", message));
         }
+        self.check_claim_may_be_paid_off(&pledge)?;
         let before = self.available_cash(Purpose::PledgeClaimPayment, insurer, bank, amount)?;
         let balance = CashBalance { available: minus(before.available, amount)?, ..before };
         let at_bank = plus(self.proceeds(bank), amount)?;

@@ -11,9 +11,14 @@ use crate::calendar::days_after;
 use crate::ledger::Ledger;
 use crate::settlement::delivered_price::delivered_volumes;
 use crate::settlement::price::divide_half_up;
-use crate::types::{Date, Price};
+use crate::types::{Date, InstrumentCode, Price};
 
 impl Ledger {
+    /// Returns the latest margin price of each instrument that has a margin price, with its date.
+    pub fn latest_margin_prices(&self) -> impl Iterator<Item = (InstrumentCode, Date, Price)> {
+        self.pledge.margin_prices.iter().map(|(code, (date, price))| (*code, *date, *price))
+    }
+
     /// Computes the margin prices of a day that has just been finalized, and makes or ends margin
     /// calls on all pledges accordingly.
     pub(crate) fn watch_pledges_at_margin_prices(&mut self, date: Date) {

@@ -127,4 +127,24 @@ crate::messages! {
     remainder_below_claim(quantity: Integer, price: Yuan, claim: Yuan) =
         "the remaining {quantity} t at {price} yuan would not cover the unpaid claim of {claim} \
          yuan at the contract's loan-to-value ratio";
+    no_search_consent(account: Integer, bank: Integer) =
+        "bank {bank} has no valid search consent of account {account}; ask the firm to give one";
+    no_consent_to_withdraw(account: Integer, bank: Integer) =
+        "account {account} has never given bank {bank} a search consent; check the bank's code";
+    pledge_private(pledge: Integer) =
+        "pledge {pledge} is to another bank; ask the firm for its search consent or for the \
+         pledge's verification code";
+    wrong_code(pledge: Integer) =
+        "this is not the current verification code of pledge {pledge}; check the number and the \
+         code, or ask for a new code";
+    code_malformed() =
+        "a verification code has 16 characters, which are digits or the letters A to F";
+    claim_not_above_proceeds(proceeds: Yuan) =
+        "the corrected claim must exceed the {proceeds} yuan that are already paid; if nothing \
+         more is owed, release the pledge";
+    claim_unchanged(claim: Yuan) = "the claim is already {claim} yuan";
+    low_claim_unconfirmed(claim: Yuan, principal: Yuan) =
+        "the claim of {claim} yuan is less than a tenth of the principal of {principal} yuan, so \
+         it cannot be paid in full yet; ask the bank to correct the claim, or the registry to \
+         confirm it by allowing enforcement";
 }

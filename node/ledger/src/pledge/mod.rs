@@ -7,8 +7,10 @@
 mod amend;
 mod ceiling;
 mod check;
+mod claim_correction;
 mod command;
 mod cover;
+mod disclosure;
 mod enforcement;
 mod events;
 mod goods;
@@ -26,6 +28,7 @@ mod sale_reversal;
 mod state;
 mod tables;
 mod undertaking;
+mod verification_code;
 mod watch;
 
 pub use self::events::PledgeEvent;
@@ -33,12 +36,14 @@ pub(crate) use self::tables::{PledgeTables, record};
 
 pub use command::{PledgeCommand, PledgeOffer, SubstitutionOffer};
 pub use cover::PledgeView;
+pub use disclosure::{DisclosureCommand, SearchConsent};
 pub use insurance::Insurance;
 pub use offer::{CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS};
 pub use products::PledgeProductCommand;
 pub use queries::PledgePage;
 pub use state::{Pledge, PledgeFilter, PledgeRef, PledgeState, PledgeTerms, Substitution};
 pub use undertaking::{UNDERTAKINGS_LIMIT, UndertakingTerms};
+pub use verification_code::VerificationCode;
 
 pub(crate) use state::{PledgeNumbers, Pledges};
 pub(crate) use undertaking::Undertaking;

@@ -37,6 +37,9 @@ impl Ledger {
             let message = messages::payment_exceeds_claim(due, id.0, amount);
             return Err(Rejection::new(Reason::ClaimExceeded, "amount_yuan", message));
         }
+        if amount == due {
+            self.check_claim_may_be_paid_off(pledge)?;
+        }
         let balance = CashBalance { available: minus(before.available, amount)?, ..before };
         let (proceeds, left) = (plus(pledge.proceeds, amount)?, minus(due, amount)?);
         let at_bank = plus(self.proceeds(of.pledgee), amount)?;
@@ -50,6 +53,12 @@ impl Ledger {
         ];
         self.record(PledgeEvent::ClaimPaid { pledge: of, amount, left }, postings);
         self.forward_proceeds(of, amount);
+        #[cfg(feature = "planted")]
+        let left = if crate::planted::is_disabled(crate::planted::Fix::ReleaseNeedsFullPayment) {
+            Fen(0)
+        } else {
+            left
+        };
         if left == Fen(0) {
             self.release_collateral(id, quantity, Quantity(0), String::new());
         }

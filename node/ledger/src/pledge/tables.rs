@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{Insurance, PledgeNumbers, Pledges, Undertaking};
+use super::{Insurance, PledgeNumbers, Pledges, SearchConsent, Undertaking};
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::ledger::Ledger;
 use crate::pledge::sale_reversal::CollateralSale;
+use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::{single_value, tables};
-use crate::types::{AccountId, Date, Fen, InstrumentCode, PledgeId, Price};
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, PledgeId, Price};
 
 tables! {
     PledgeTables in pledge;
@@ -29,6 +30,10 @@ tables! {
     Insurance(insurer: AccountId, pledge: PledgeId)
         in insurances: BTreeMap<(AccountId, PledgeId), Insurance>;
     CollateralSale(date: Date, trade: u64) in sales: BTreeMap<(Date, u64), CollateralSale>;
+    /// A firm's consent to a bank's searches. It is kept after its end, with the bank's last search.
+    SearchConsent(account: AccountId, bank: BankId)
+        in search_consents: ByAccountAndBank<SearchConsent>;
+    VerificationCode(pledge: PledgeId) in verification_codes: BTreeMap<PledgeId, u64>;
 }
 
 impl Claimant for PledgeTables {

@@ -11,6 +11,7 @@ use crate::calendar::beijing_midnight;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::holder::account::positive_quantity;
+use crate::holder::institution;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -78,7 +79,11 @@ impl Stored for Undertaking {
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
         let (terms, due) = Stored::read(reader)?;
-        let earlier_allocation = if reader.is_empty() { 0 } else { Stored::read(reader)? };
+        let written = (!reader.is_empty()).then(|| u64::read(reader)).transpose()?;
+        if written == Some(0) {
+            return Err("names allocation 0".to_owned());
+        }
+        let earlier_allocation = written.unwrap_or_default();
         Ok(Self { terms, due, earlier_allocation })
     }
 }
@@ -187,7 +192,8 @@ impl Ledger {
         id: u64,
     ) -> Result<Receipt, Rejection> {
         let is_party = |bank: &BankId| {
-            self.require_firm(actor, account).is_ok() || actor == format!("bank/{}", bank.0)
+            self.require_firm(actor, account).is_ok()
+                || institution(actor) == format!("bank/{}", bank.0)
         };
         let Some(bank) =
             self.pledge.undertakings.get(&(account, id)).map(|it| it.terms.bank).filter(is_party)

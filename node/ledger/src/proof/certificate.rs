@@ -4,6 +4,8 @@
 //! A proof of the original event would not do, because it would not show that nothing has changed
 //! since. A false certificate stays in the journal, where every audit detects it.
 
+use std::borrow::Cow;
+
 use sha2::{Digest as _, Sha256};
 
 use super::{ProofEvent, messages, record};
@@ -11,14 +13,14 @@ use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
 use crate::emissions::IntensityPeriod;
 use crate::encoding::codec::Writer;
 use crate::encoding::stored::{Stored, stored_struct};
-use crate::holder::{firm_of, is_of_firm};
+use crate::holder::{bank_of, firm_of, is_of_firm};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
-use crate::pledge::PledgeRef;
+use crate::pledge::{Pledge, PledgeRef};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::CERTIFICATES_ARE_REUSED_PER_CALLER;
+use crate::rules::{CERTIFICATES_ARE_REUSED_PER_CALLER, PLEDGE_CERTIFICATES_ARE_DATED};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
 /// If an actor requests an identical certificate again within this time, it gets the existing one
@@ -30,6 +32,9 @@ const CERTIFICATE_REUSE_INTERVAL_MS: i64 = 60_000;
 pub enum CertificateSubject {
     /// A pledge in any state.
     Pledge(PledgeId),
+    /// A pledge in any state, with the time of its activation. The ledger does not store that time,
+    /// so the leader reads it from the journal.
+    DatedPledge { pledge: PledgeId, activated_at: Option<LedgerTime> },
     /// A compliance year whose obligation is fulfilled.
     Compliance { account: AccountId, year: ComplianceYear },
     /// One of the account's voluntary cancellations.
@@ -43,6 +48,8 @@ pub enum CertificateSubject {
     Intensity { account: AccountId, period: IntensityPeriod },
     /// The verified change in an installation's intensity since a reduction measure.
     Measure { account: AccountId, measure: u64, year: ComplianceYear },
+    /// A firm's allowances and all claims on them.
+    Encumbrances { account: AccountId },
 }
 
 /// An account's totals for the period from the start of `from` to the end of `to`, in Beijing.
@@ -94,12 +101,14 @@ impl CertificateSubject {
     fn key(&self) -> (u32, u64) {
         match self {
             Self::Pledge(id) => (151, id.0),
+            Self::DatedPledge { pledge, .. } => (247, pledge.0),
             Self::Compliance { account, .. } => (153, account.0.into()),
             Self::Cancellation { number, .. } => (154, *number),
             Self::Surrender { number, .. } => (155, *number),
             Self::Statement { account, .. } => (156, account.0.into()),
             Self::Intensity { account, .. } => (216, account.0.into()),
             Self::Measure { measure, .. } => (218, *measure),
+            Self::Encumbrances { account } => (239, account.0.into()),
         }
     }
 }
@@ -110,9 +119,18 @@ impl Ledger {
         actor: &str,
         about: &CertificateSubject,
     ) -> Result<Receipt, Rejection> {
-        self.signing_policy()?;
+        // A bank needs the report of a search even if the registry cannot sign it yet.
+        if !matches!(about, CertificateSubject::Encumbrances { .. }) {
+            self.signing_policy()?;
+        }
         let what = match about {
+            CertificateSubject::Encumbrances { account } => {
+                self.search_encumbrances(actor, *account)?
+            }
             CertificateSubject::Pledge(id) => self.pledge_certificate(actor, *id)?,
+            CertificateSubject::DatedPledge { pledge, activated_at } => {
+                self.dated_pledge_certificate(actor, *pledge, *activated_at)?
+            }
             CertificateSubject::Compliance { account, year } => {
                 self.year_certificate(*account, *year)?
             }
@@ -184,14 +202,18 @@ impl Ledger {
         })
     }
 
-    /// Builds a pledge's certificate. It omits the loan's terms, which are private to the parties.
-    /// Another firm's pledge is reported as unknown.
-    fn pledge_certificate(&self, actor: &str, id: PledgeId) -> Result<EventKind, Rejection> {
+    /// Returns a pledge that the actor may read. Another firm's pledge is reported as unknown.
+    fn pledge_to_certify(&self, actor: &str, id: PledgeId) -> Result<Cow<'_, Pledge>, Rejection> {
+        bank_of(actor).map_or(Ok(()), |bank| self.check_pledge_reader(bank, id, self.today()))?;
         let may_see = |pledgor| firm_of(actor).is_none() || is_of_firm(actor, pledgor);
-        let Some(pledge) = self.pledge(id).filter(|pledge| may_see(pledge.pledgor)) else {
-            let message = messages::unknown_pledge(id.0);
-            return Err(Rejection::new(Reason::UnknownPledge, "pledge_id", message));
-        };
+        self.pledge(id).filter(|pledge| may_see(pledge.pledgor)).ok_or_else(|| {
+            Rejection::new(Reason::UnknownPledge, "pledge_id", messages::unknown_pledge(id.0))
+        })
+    }
+
+    /// Builds a pledge's certificate. It omits the loan's terms, which are private to the parties.
+    fn pledge_certificate(&self, actor: &str, id: PledgeId) -> Result<EventKind, Rejection> {
+        let pledge = self.pledge_to_certify(actor, id)?;
         let (pledgor_uscc, pledgor_name) = self.code_and_name(pledge.pledgor)?;
         Ok(EventKind::Proof(ProofEvent::PledgeCertified {
             pledge: PledgeRef { id, pledgor: pledge.pledgor, pledgee: pledge.pledgee },
@@ -205,6 +227,37 @@ impl Ledger {
             pledgor_uscc,
             pledgor_name,
             pledgee_name: self.bank_name(pledge.pledgee).unwrap_or_default().to_owned(),
+        }))
+    }
+
+    fn dated_pledge_certificate(
+        &self,
+        actor: &str,
+        id: PledgeId,
+        activated_at: Option<LedgerTime>,
+    ) -> Result<EventKind, Rejection> {
+        self.require_rules(PLEDGE_CERTIFICATES_ARE_DATED)?;
+        let pledge = self.pledge_to_certify(actor, id)?;
+        // The activation can be committed after the leader has read the journal.
+        if activated_at.is_some() != (pledge.activated_log_index > 0) {
+            let message = messages::activated_meanwhile(id.0);
+            return Err(Rejection::new(Reason::StaleVersion, "pledge_id", message));
+        }
+        let (pledgor_uscc, pledgor_name) = self.code_and_name(pledge.pledgor)?;
+        Ok(EventKind::Proof(ProofEvent::PledgeCertificateIssued {
+            pledge: PledgeRef { id, pledgor: pledge.pledgor, pledgee: pledge.pledgee },
+            version: pledge.version,
+            state: pledge.state,
+            instrument: pledge.instrument,
+            quantity: pledge.quantity,
+            stays: pledge.stays,
+            filing_reference: pledge.filing_reference.clone(),
+            activated_log_index: pledge.activated_log_index,
+            pledgor_uscc,
+            pledgor_name,
+            pledgee_name: self.bank_name(pledge.pledgee).unwrap_or_default().to_owned(),
+            activated_at: activated_at.unwrap_or(LedgerTime(0)),
+            issuer: self.issuer_name(),
         }))
     }
 

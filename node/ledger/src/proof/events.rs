@@ -1,6 +1,6 @@
 //! The events of the topic `proof`, and the subjects under which they are indexed.
 
-use super::{SigningRole, StatementFigures};
+use super::{EncumbranceReport, SigningRole, StatementFigures};
 use crate::compliance::ComplianceYear;
 use crate::emissions::{ClassIntensity, Figure, IntensityPeriod, Measure};
 use crate::journal::{Subject, topic_events};
@@ -125,14 +125,38 @@ topic_events! {
         base_intensity: Figure,
         intensity: Figure,
     }
+    /// Certifies a firm's allowances and all claims on them. The actor searched for them.
+    EncumbrancesCertified = 239 {
+        report: Box<EncumbranceReport>,
+    }
+    /// Certifies the facts of `PledgeCertified`, the effective time and the issuing body.
+    PledgeCertificateIssued = 247 {
+        pledge: PledgeRef,
+        version: u32,
+        state: PledgeState,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+        stays: u32,
+        filing_reference: String,
+        activated_log_index: u64,
+        pledgor_uscc: String,
+        pledgor_name: String,
+        pledgee_name: String,
+        /// The time at which the pledge became active, or 0 if it never became active.
+        activated_at: LedgerTime,
+        issuer: String,
+    }
 }
 
 impl ProofEvent {
     pub(crate) fn subjects(&self) -> Vec<Subject> {
         match *self {
+            // A firm sees who has searched its encumbrances.
+            Self::EncumbrancesCertified { ref report } => vec![Subject::Account(report.account)],
             // These events are not indexed under any account. Otherwise an account holder could see
             // who requested a proof certificate about its account.
             Self::PledgeCertified { .. }
+            | Self::PledgeCertificateIssued { .. }
             | Self::ComplianceCertified { .. }
             | Self::CancellationCertified { .. }
             | Self::SurrenderCertified { .. }

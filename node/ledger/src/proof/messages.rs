@@ -30,4 +30,7 @@ crate::messages! {
         "the request is signed with a key that is not in force for {actor}; two officers must \
          register the key first";
     signature_wrong() = "the signature does not match this request and this cluster";
+    activated_meanwhile(pledge: Integer) =
+        "pledge {pledge} took effect while its certificate was being prepared; request a new \
+         certificate";
 }

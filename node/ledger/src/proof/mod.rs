@@ -5,6 +5,7 @@
 //! describes the components that do.
 
 mod certificate;
+mod encumbrances;
 mod events;
 mod keys;
 pub(crate) mod messages;
@@ -26,6 +27,7 @@ use crate::rules::PROOFS;
 use crate::types::Date;
 pub(crate) use certificate::LastCertificate;
 pub use certificate::{CertificateSubject, Movement, StatementFigures};
+pub use encumbrances::{ComingSurrender, EncumbranceReport, InstrumentEncumbrances};
 pub(crate) use keys::SigningKeys;
 pub use policy::SigningPolicy;
 pub use signing::{Signed, SigningKey, SigningRole};

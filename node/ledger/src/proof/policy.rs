@@ -45,6 +45,14 @@ impl Ledger {
         Err(Rejection::new(Reason::NoPolicy, "", message))
     }
 
+    /// Returns the body that issues certificates, as a comment in the latest policy names it. The
+    /// name is empty if there is no such comment.
+    pub(crate) fn issuer_name(&self) -> String {
+        let policy = self.signing_policies().next_back().map_or("", |(_, it)| it.text.as_str());
+        let name = policy.lines().find_map(|line| line.strip_prefix("# issuer "));
+        name.unwrap_or_default().to_owned()
+    }
+
     /// Iterates over the signing policies that have not yet been endorsed under the previous
     /// policy. A policy is skipped if the previous policy is void.
     ///

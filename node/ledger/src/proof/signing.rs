@@ -103,6 +103,7 @@ fn needs_signature(command: &Command) -> bool {
                     | PledgeCommand::Release { .. }
                     | PledgeCommand::AcceptSubstitution { .. }
                     | PledgeCommand::Default { .. }
+                    | PledgeCommand::CorrectClaim { .. }
             )
     )
 }

@@ -28,7 +28,7 @@ impl<V> Deref for ByAccountAndBank<V> {
     }
 }
 
-impl<V: Copy> ByAccountAndBank<V> {
+impl<V: Clone> ByAccountAndBank<V> {
     /// Iterates over the values whose account and bank sort after `after`, in order. If `bank` is
     /// set, only that bank's values are visited.
     pub(crate) fn after(
@@ -38,13 +38,15 @@ impl<V: Copy> ByAccountAndBank<V> {
     ) -> Box<dyn Iterator<Item = (AccountId, BankId, V)> + '_> {
         let Some(bank) = bank else {
             let later = self.values.range((Excluded(after), Unbounded));
-            return Box::new(later.map(|((account, bank), value)| (*account, *bank, *value)));
+            return Box::new(
+                later.map(|((account, bank), value)| (*account, *bank, value.clone())),
+            );
         };
         let first = (bank, after.0);
         let first = if bank > after.1 { Included(first) } else { Excluded(first) };
         let later = self.by_bank.range((first, Included((bank, AccountId(u32::MAX)))));
         Box::new(later.filter_map(|(bank, account)| {
-            Some((*account, *bank, *self.values.get(&(*account, *bank))?))
+            Some((*account, *bank, self.values.get(&(*account, *bank))?.clone()))
         }))
     }
 }

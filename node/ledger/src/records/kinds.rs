@@ -131,6 +131,9 @@ kinds! {
     107 compliance::CollectedRecall;
     108 compliance::SurrenderReduction;
     109 cash::ReopenedWithdrawal;
+    110 pledge::SearchConsent;
+    111 pledge::VerificationCode;
+    113 controls::BankSecondPerson;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

@@ -82,8 +82,10 @@ impl RepoCommand {
                     true => Purpose::RepoOfferWithInterest,
                     false => Purpose::RepoOffer,
                 };
-                Facts::limited(Commitment::new(terms.seller, terms.quantity, interest))
-                    .requests(Outflow::new(terms.seller, purpose))
+                Facts::limited(Commitment::new(terms.seller, terms.quantity, interest)).requests(
+                    Outflow::new(terms.seller, purpose)
+                        .of_trading(terms.instrument, terms.quantity),
+                )
             }
             Self::Accept { repo, account } => {
                 let repo = ledger.repo.repos.get(*repo).filter(|repo| repo.terms.buyer == *account);
@@ -137,6 +139,12 @@ impl Ledger {
             it.vintage < vintage && it.opened_at < end && (is_kept || it.closed_at >= end)
         });
         bought.fold(0, |sum, it| sum.saturating_add(it.quantity.0.into()))
+    }
+
+    /// Iterates over the terms of an account's repos whose return leg is still to come.
+    pub(crate) fn open_repo_terms(&self, account: AccountId) -> impl Iterator<Item = RepoTerms> {
+        let open = self.repo.repos.matching(Some(account), Some(RepoState::Open), 0);
+        open.filter_map(|number| Some(self.repo.repos.get(RepoId(number))?.terms))
     }
 
     pub(crate) fn execute_repo_command(

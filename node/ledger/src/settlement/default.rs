@@ -107,8 +107,10 @@ impl Ledger {
             return Err(NoCoverOutcome::Waits);
         }
         let may_give = |account, purpose| self.blocker(Outflow::new(account, purpose)).is_none();
-        let may_use_own = may_give(trade.seller, Purpose::CoverFromRegistered);
-        let own = if may_use_own { held.registered.0 } else { 0 };
+        let spare = self.registered_beyond_recall(trade.seller, trade.instrument);
+        let own_cover = Outflow::new(trade.seller, Purpose::CoverFromRegistered)
+            .of_registered(trade.instrument, spare);
+        let own = if self.blocker(own_cover).is_none() { spare.0 } else { 0 };
         let lender = terms.reserve_account.filter(|lender| {
             *lender != trade.seller && may_give(*lender, Purpose::CoverFromReserve)
         });

@@ -36,6 +36,7 @@ mod pledge_filing;
 mod pledge_golden;
 mod pledge_payment;
 mod pledge_products;
+mod pledge_search;
 mod pledge_steps;
 mod pre_trade;
 mod prices;

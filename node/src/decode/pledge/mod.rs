@@ -1,6 +1,8 @@
 //! Decodes pledge commands.
 
+pub(crate) mod bank_order;
 pub(crate) mod products;
+pub(crate) mod search;
 
 use registry_ledger::{
     Command, PledgeCommand, PledgeId, PledgeOffer, PledgeTerms, Reason, Rejection,
@@ -89,6 +91,16 @@ pub(crate) fn release(message: &proto::ReleasePledgeRequest) -> Decoded {
     Ok(Command::Pledge(PledgeCommand::Release { pledge, version, quantity }))
 }
 
+pub(crate) fn release_whole(message: &proto::PledgeRequest) -> Decoded {
+    step(message, |pledge, version| PledgeCommand::Release { pledge, version, quantity: None })
+}
+
+pub(crate) fn release_part(message: &proto::ReleasePledgeRequest) -> Decoded {
+    let (pledge, version) = seen(message.pledge_id, message.version)?;
+    let quantity = Some(fields::quantity(message.quantity_tco2e, "quantity_tco2e")?);
+    Ok(Command::Pledge(PledgeCommand::Release { pledge, version, quantity }))
+}
+
 pub(crate) fn offer_substitution(message: &proto::OfferSubstitutionRequest) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
     let Some(wire) = &message.offer else { return fields::missing("offer") };
@@ -118,6 +130,13 @@ pub(crate) fn declare_default(message: &proto::DeclareDefaultRequest) -> Decoded
     let claim = amount::parse_yuan(&message.claim_yuan, "claim_yuan")?;
     let evidence_sha256 = fields::sha256(&message.evidence_sha256, "evidence_sha256")?;
     Ok(Command::Pledge(PledgeCommand::Default { pledge, version, claim, evidence_sha256 }))
+}
+
+pub(crate) fn correct_claim(message: &proto::DeclareDefaultRequest) -> Decoded {
+    let (pledge, version) = seen(message.pledge_id, message.version)?;
+    let claim = amount::parse_yuan(&message.claim_yuan, "claim_yuan")?;
+    let evidence_sha256 = fields::sha256(&message.evidence_sha256, "evidence_sha256")?;
+    Ok(Command::Pledge(PledgeCommand::CorrectClaim { pledge, version, claim, evidence_sha256 }))
 }
 
 pub(crate) fn sell(message: &proto::SellPledgedRequest) -> Decoded {

@@ -4,7 +4,7 @@ mod events;
 pub(super) mod flows;
 mod repetition;
 
-use registry_ledger::Ledger;
+use registry_ledger::{BankView, Ledger};
 use registry_proto::registry as proto;
 use registry_proto::registry::cash_service_server::CashService;
 use registry_proto::registry::{Bank, Consistency, ListBanksReply, ListBanksRequest};
@@ -105,7 +105,9 @@ impl CashService for Cash {
         let (stamp, mut banks) = self
             .0
             .read(request.get_ref().consistency, |ledger| {
-                Ok(ledger.banks().iter().map(encode::bank).collect::<Vec<_>>())
+                let encoded =
+                    |it: &BankView| encode::bank(it, ledger.bank_requires_second_person(it.id));
+                Ok(ledger.banks().iter().map(encoded).collect::<Vec<_>>())
             })
             .await?;
         banks.iter_mut().for_each(|bank| show_to(&caller, bank));
@@ -152,6 +154,7 @@ fn show_to(caller: &Caller, bank: &mut Bank) {
     bank.interbank_yuan.clear();
     bank.withdrawn_yuan.clear();
     bank.proceeds_yuan.clear();
+    bank.second_person.clear();
 }
 
 #[cfg(test)]
@@ -169,6 +172,7 @@ mod tests {
             interbank_yuan: "1.00".into(),
             withdrawn_yuan: "0.50".into(),
             proceeds_yuan: "0.25".into(),
+            second_person: "on".into(),
         };
         let caller = |role, name: &str, scope| Caller {
             principal: Principal { role, name: name.into() },
@@ -186,6 +190,7 @@ mod tests {
         assert_eq!(shown(&own, 103).balance_yuan, "");
         assert_eq!(shown(&own, 103).withdrawn_yuan, "");
         assert_eq!(shown(&own, 103).proceeds_yuan, "");
+        assert_eq!(shown(&own, 103).second_person, "");
         assert_eq!(shown(&own, 103).name, "a bank");
         assert_eq!(shown(&caller(Role::Registry, "officer-1", Scope::All), 103), bank(103));
         // A firm must not be treated as the bank, even if its account number equals the bank's id.

@@ -7,6 +7,7 @@ events! {
 
     Reversed { reversed_event: event, document: document };
     PersonRegistered { person: person, identities: identities, document: document };
+    BankSecondPersonSet { bank_id: bank, is_required: required, document: document };
     TimeSetBack { from_time_ms: from, document: document };
     TradeReversed { date: date, trade_number: trade, document: document };
     Proposed { proposal_id: proposal, content_sha256: content_sha256, expires_at_ms: expires_at };

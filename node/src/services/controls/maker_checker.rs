@@ -3,7 +3,7 @@
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
     ComplianceReceipt, InclusiveReceipt, Ledger, LedgerTime, MarketReceipt, Proposal, ProposalId,
-    Quantity, Reason, Receipt, Rejection,
+    Quantity, Reason, Receipt, Rejection, institution,
 };
 use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::control_service_server::ControlService;
@@ -213,8 +213,10 @@ impl ControlService for Control {
 fn may_see(caller: &Caller, actor: &str, open: &Proposal) -> bool {
     let role = caller.principal.role;
     let authority = || ProposalAuthority::of_bytes(&open.content);
-    let decides = || role == Role::Firm && caller.is_party(authority().party);
-    (caller.scope != Scope::Own || open.maker == actor || decides())
+    let decides = || matches!(role, Role::Firm | Role::Bank) && caller.is_party(authority().party);
+    // A province's staff see each other's proposals, so that they do not propose the same twice.
+    let is_own = institution(&open.maker) == institution(actor);
+    (caller.scope != Scope::Own || is_own || decides())
         && (role != Role::Operator || authority().is_of_operators)
 }
 

@@ -70,7 +70,7 @@ pub(super) fn cash(bank: BankId, balance: &CashBalance) -> proto::CashBalance {
     }
 }
 
-pub(super) fn bank(view: &BankView) -> proto::Bank {
+pub(super) fn bank(view: &BankView, requires_second_person: bool) -> proto::Bank {
     proto::Bank {
         bank_id: u32::from(view.id.0),
         name: view.name.clone(),
@@ -79,6 +79,7 @@ pub(super) fn bank(view: &BankView) -> proto::Bank {
         interbank_yuan: format_yuan(view.interbank),
         withdrawn_yuan: format_yuan(view.control_accounts.withdrawn),
         proceeds_yuan: format_yuan(view.proceeds),
+        second_person: if requires_second_person { "on" } else { "off" }.to_owned(),
     }
 }
 

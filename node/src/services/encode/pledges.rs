@@ -35,6 +35,16 @@ pub(in crate::services) fn pledge(pledge: &Pledge) -> proto::Pledge {
     }
 }
 
+pub(in crate::services) fn margin_basis(ledger: &Ledger) -> proto::MarginBasis {
+    let prices =
+        ledger.latest_margin_prices().map(|(code, date, price)| proto::LatestMarginPrice {
+            instrument: code.to_string(),
+            date: date.to_string(),
+            price_yuan: format_price(price),
+        });
+    proto::MarginBasis { uses_margin_prices: ledger.is_strict(), prices: prices.collect() }
+}
+
 pub(in crate::services) fn value(view: &PledgeView) -> proto::PledgeValue {
     #[cfg(feature = "planted")]
     if crate::planted::is(crate::planted::Bug::OldPriceShown) {

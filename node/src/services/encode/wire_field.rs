@@ -34,7 +34,7 @@ macro_rules! on_wire {
     )+};
 }
 
-pub(super) use on_wire;
+pub(in crate::services) use on_wire;
 
 on_wire! {
     bool => bool: |value| *value;

@@ -1,12 +1,14 @@
 //! The pledge service: the parties' commands, verification from either city, court freezes and a
 //! stream of pledge events.
 
+pub(super) mod search;
+
 use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
 use registry_ledger::{
-    FreezeId, Ledger, PledgeFilter, PledgeId, PledgePage, PledgeRef, PledgeState, PledgeView,
-    Reason, Rejection, SearchText,
+    BankId, FreezeId, Ledger, PledgeFilter, PledgeId, PledgePage, PledgeRef, PledgeState,
+    PledgeView, Reason, Rejection, SearchText, VerificationCode,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
@@ -19,6 +21,7 @@ use crate::decode::fields;
 use crate::security::{Caller, Role};
 use crate::services::encode::events::events;
 use crate::services::encode::{self, pledges};
+use crate::services::parameters::today;
 use crate::services::query::event;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::status;
@@ -49,6 +52,9 @@ impl PledgeService for Pledges {
         declare_default: DeclareDefault(DeclareDefaultRequest) -> PledgeReply;
         sell_pledged: SellPledged(SellPledgedRequest) -> SettleTradeReply;
         pay_claim: PayClaim(PayClaimRequest) -> PledgeReply;
+        release_whole_pledge: ReleaseWholePledge(PledgeRequest) -> PledgeReply;
+        release_part_of_pledge: ReleasePartOfPledge(ReleasePledgeRequest) -> PledgeReply;
+        correct_claim: CorrectClaim(DeclareDefaultRequest) -> PledgeReply;
         take_proceeds: TakeProceeds(TakeProceedsRequest) -> TakeProceedsReply;
     }
 
@@ -57,7 +63,7 @@ impl PledgeService for Pledges {
         request: Request<VerifyPledgeRequest>,
     ) -> Reply<VerifyPledgeReply> {
         let caller = Caller::of_party(request.extensions())?;
-        verify(&self.0, &caller, request.get_ref()).await.map(Response::new)
+        verify(&self.0, &caller, request.get_ref(), None).await.map(Response::new)
     }
 
     async fn verify_pledges(
@@ -77,7 +83,7 @@ impl PledgeService for Pledges {
                 let (gateway, caller) = (gateway.clone(), caller.clone());
                 async move {
                     let request = request?;
-                    let outcome = match verify(&gateway, &caller, &request).await {
+                    let outcome = match verify(&gateway, &caller, &request, None).await {
                         Ok(reply) => Outcome::Verified(reply),
                         Err(status) => Outcome::Refused(encode::refusal(&status)),
                     };
@@ -98,8 +104,10 @@ impl PledgeService for Pledges {
         let _caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        let (stamp, (page, more)) =
-            self.0.read(message.consistency, |ledger| list(ledger, &message, limit)).await?;
+        let read = |ledger: &Ledger| {
+            list(ledger, &message, limit).map(|page| (page, pledges::margin_basis(ledger)))
+        };
+        let (stamp, ((page, more), margin_basis)) = self.0.read(message.consistency, read).await?;
         let shown = |view: &PledgeView| proto::PledgeWithValue {
             pledge: Some(pledges::pledge(&view.pledge)),
             value: Some(pledges::value(view)),
@@ -111,6 +119,7 @@ impl PledgeService for Pledges {
         let last = last + u64::from(crate::planted::is(crate::planted::Bug::PageSkipsOne));
         Ok(Response::new(proto::ListPledgesReply {
             stamp: Some(stamp),
+            margin_basis: Some(margin_basis),
             pledges,
             next_after_pledge_id: if more { last } else { 0 },
             notice: pledges::NOTICE,
@@ -132,6 +141,8 @@ impl PledgeService for Pledges {
             let shown =
                 filed.filter(|(_, pledgor)| caller.require_account(pledgor.0.into()).is_ok());
             let ids: Vec<_> = shown.map(|(id, _)| id).take(limit + 1).collect();
+            // Leaving out a private pledge would tell the bank that the filing covers nothing.
+            ids.iter().try_for_each(|id| check_reader(ledger, &caller, *id))?;
             Ok(ledger.pledge_page(&ids))
         };
         let (stamp, page) = self.0.read(message.consistency, found).await?;
@@ -202,6 +213,7 @@ async fn verify(
     gateway: &Gateway,
     caller: &Caller,
     message: &VerifyPledgeRequest,
+    code: Option<VerificationCode>,
 ) -> Result<VerifyPledgeReply, Status> {
     let id = PledgeId(message.pledge_id);
     let unknown = || {
@@ -209,6 +221,10 @@ async fn verify(
         Rejection::new(Reason::UnknownPledge, "pledge_id", message)
     };
     let found = |ledger: &Ledger| {
+        match code {
+            Some(code) => ledger.check_verification_code(id, code)?,
+            None => check_reader(ledger, caller, id)?,
+        }
         let parties = ledger.pledge_parties(id).ok_or_else(unknown)?;
         let pledgee = ledger.bank_name(parties.pledgee).unwrap_or_default().to_owned();
         Ok((parties, ledger.pledge_page(&[id]), ledger.account(parties.pledgor), pledgee))
@@ -248,6 +264,15 @@ async fn verify(
     })
 }
 
+/// Rejects a bank that may not read the pledge without a verification code.
+fn check_reader(ledger: &Ledger, caller: &Caller, id: PledgeId) -> Result<(), Rejection> {
+    if caller.principal.role != Role::Bank {
+        return Ok(());
+    }
+    let bank = caller.principal.id().and_then(|id| u16::try_from(id).ok());
+    ledger.check_pledge_reader(BankId(bank.unwrap_or_default()), id, today(ledger))
+}
+
 fn list(
     ledger: &Ledger,
     message: &proto::ListPledgesRequest,
@@ -281,6 +306,7 @@ events! {
     MarginCalled { pledge: pledge, price_yuan: price, date: date, cure_deadline_ms: cure_deadline };
     MarginCured { pledge: pledge, price_yuan: price, date: date };
     PledgeDefaulted { pledge: pledge, claim_yuan: claim, evidence_sha256: evidence_sha256 };
+    ClaimCorrected { pledge: pledge, claim_yuan: claim, evidence_sha256: evidence_sha256 };
     PledgeEnforcing { pledge: pledge, document: document };
     PledgedSold {
         pledge: pledge, date: date, trade_number: trade, quantity_tco2e: quantity, left_tco2e: left
@@ -291,6 +317,8 @@ events! {
     Substituted { pledge: pledge, instrument: instrument, quantity_tco2e: quantity };
     SubstitutionEnded { pledge: pledge };
     ProceedsTaken {};
+    SearchConsentSet { account_id: account, bank_id: bank, until_date: until };
+    VerificationCodeIssued { pledge: pledge };
     UndertakingMade { account_id: account, terms: terms };
     UndertakingEnded { undertaking_id: undertaking, account_id: account, bank_id: bank };
     UndertakingFulfilled {

@@ -13,6 +13,13 @@ events! {
         activated_log_index: activated_log_index, pledgor_uscc: pledgor_uscc,
         pledgor_name: pledgor_name, pledgee_name: pledgee_name
     };
+    PledgeCertificateIssued {
+        pledge: pledge, version: version, status: state, instrument: instrument,
+        quantity_tco2e: quantity, stays: stays, filing_reference: filing_reference,
+        activated_log_index: activated_log_index, pledgor_uscc: pledgor_uscc,
+        pledgor_name: pledgor_name, pledgee_name: pledgee_name, activated_at_ms: activated_at,
+        issuer: issuer
+    };
     ComplianceCertified {
         account_id: account, uscc: uscc, name: name, year: year, verified_tco2e: verified,
         surrendered: surrendered, in_time_tco2e: in_time
@@ -41,4 +48,5 @@ events! {
         account_id: account, uscc: uscc, name: name, measure_id: id, measure: measure, year: year,
         base_intensity: base_intensity, intensity: intensity
     };
+    EncumbrancesCertified { report: report };
 }

@@ -1,6 +1,7 @@
 //! The proof service: proof certificates, log checkpoints, tiles, signing policies and
 //! participants' keys.
 
+mod activation;
 mod events;
 mod statement;
 mod tree;
@@ -9,8 +10,8 @@ use registry_ledger::{Ledger, MarketReceipt, Receipt, SigningRole};
 use registry_proof::PublicKey;
 use registry_proto::registry as proto;
 use registry_proto::registry::proof_service_server::ProofService;
-use registry_proto::storage::CertifyStatement;
 use registry_proto::storage::log_command::Command;
+use registry_proto::storage::{CertifyStatement, IssuePledgeCertificate};
 use tonic::{Extensions, Request, Response, Status};
 
 pub(super) use statement::figures;
@@ -37,17 +38,30 @@ impl Proofs {
     }
 
     async fn written(&self, call: &Extensions, command: Command) -> Reply<proto::CertifyReply> {
-        let caller = operations::caller(&command, call)?;
-        let (stamp, receipt) = self.0.write(&caller, command).await?;
-        let event = match &receipt {
-            Receipt::Market(market) if let MarketReceipt::Recorded { event } = **market => event,
-            other => return Err(unexpected(other)),
-        };
-        let history = LiveHistory::of(&self.0, Basis::Quorum);
-        let stored = history.look_up(move |it| Ok(it.journal().event(event)?)).await?;
-        let canonical = stored.bytes.into();
-        Ok(Response::new(proto::CertifyReply { stamp: Some(stamp), event, canonical }))
+        record(&self.0, call, command).await.map(Response::new)
     }
+}
+
+/// Executes a command whose receipt is an event's number, and reads that event's bytes.
+pub(super) async fn record(
+    gateway: &Gateway,
+    call: &Extensions,
+    command: Command,
+) -> Result<proto::CertifyReply, Status> {
+    let caller = operations::caller(&command, call)?;
+    let (stamp, receipt) = gateway.write(&caller, command).await?;
+    let event = match &receipt {
+        Receipt::Market(market) if let MarketReceipt::Recorded { event } = **market => event,
+        other => return Err(unexpected(other)),
+    };
+    let history = LiveHistory::of(gateway, Basis::Quorum);
+    // A new event is usually still in memory, and then need not wait behind historical queries.
+    let recent = history.journal().in_memory(event);
+    let bytes = match recent {
+        Some(sealed) => sealed.bytes.clone(),
+        None => history.look_up(move |it| Ok(it.journal().event(event)?)).await?.bytes,
+    };
+    Ok(proto::CertifyReply { stamp: Some(stamp), event, canonical: bytes.into() })
 }
 
 #[tonic::async_trait]
@@ -57,6 +71,17 @@ impl ProofService for Proofs {
         request: Request<proto::CertifyPledgeRequest>,
     ) -> Reply<proto::CertifyReply> {
         self.certify(request, Command::CertifyPledge).await
+    }
+
+    async fn issue_pledge_certificate(
+        &self,
+        request: Request<proto::CertifyPledgeRequest>,
+    ) -> Reply<proto::CertifyReply> {
+        let (_, call, asked) = request.into_parts();
+        self.0.replica.leading().map_err(|why| self.0.unavailable(&why))?;
+        let activated_at_ms = activation::find_time_ms(&self.0, asked.pledge_id).await?;
+        let dated = IssuePledgeCertificate { request: Some(asked), activated_at_ms };
+        self.written(&call, Command::IssuePledgeCertificate(dated)).await
     }
 
     async fn certify_compliance(

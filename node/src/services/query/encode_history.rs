@@ -126,7 +126,9 @@ pub(super) fn overview(
     let mut account = encode::account(&found.account);
     let withdrawals = found.withdrawals.iter().filter(|open| there(open.bank));
     let claims = found.claims.iter().filter(|(of, _)| there(*of));
+    let numbers = withdrawals.clone().map(|open| open.number);
     let mut reply = proto::GetOverviewReply {
+        reopened_withdrawal_ids: numbers.filter(|it| ledger.is_withdrawal_reopened(*it)).collect(),
         withdrawals: withdrawals.map(encode::withdrawal).collect(),
         claims: claims.map(|(of, owed)| claim(ledger, (found.account.id, *of, *owed))).collect(),
         ..Default::default()

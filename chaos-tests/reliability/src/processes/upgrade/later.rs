@@ -10,7 +10,8 @@ use registry_client::proof::{KeyKind, NamedKey, ProofClient, PublicKey};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
 use registry_client::{
-    BridgeClient, ClearingClient, ClientError, FirmClient, GreenFinanceClient, proto,
+    BankClient, BridgeClient, ClearingClient, ClientError, FirmClient, GreenFinanceClient,
+    PledgeSearchClient, proto,
 };
 
 const NOBODY: u64 = 4_000_000;
@@ -85,8 +86,10 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
     let (firm, house) = (FirmClient::new(named("firm")?), ClearingClient::new(named("clearing")?));
     let (bridge, registry, exchange) = (BridgeClient::new(named("bridge")?), cluster.registry()?, cluster.exchange()?);
     let (bank, why) = (102_u32, "a rehearsal");
+    let pledgee = BankClient::new(cluster.connect_as("bank-102")?);
     let proofs = ProofClient::new(named("firm")?);
     let finance = GreenFinanceClient::new(named("firm")?);
+    let searches = PledgeSearchClient::new(named("firm")?);
     let period = message!(IntensityPeriod { year: 2025_u32, first_month: 1_u32, last_month: 1_u32, base_year: 2024_u32 });
     let month = message!(MonthFigures { installation: why, month: 1_u32, activity: proto::Activity::default() });
     let measure = message!(Measure { installation: why, description: why, start_date: DATE, base_year: 2019_u32 });
@@ -131,6 +134,7 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
         14 "ReleaseReservations" exchange.release_reservations ReleaseReservationsRequest { date: DATE, account_id: NOBODY };
         15 "CertifyIntensity" proofs.certify_intensity CertifyIntensityRequest { account_id: NOBODY, period: period };
         15 "CertifyMeasure" proofs.certify_measure CertifyMeasureRequest { account_id: NOBODY, measure_id: NOBODY, year: 2025_u32 };
+        16 "IssuePledgeCertificate" proofs.issue_pledge_certificate CertifyPledgeRequest { pledge_id: NOBODY };
         15 "DeclareEmissions" firm.declare_emissions DeclareEmissionsRequest { account_id: NOBODY, year: 2025_u32, file_sha256: vec![7_u8; 32], months: [month] };
         15 "BeginFile" registry.begin_file BeginFileRequest { header: empty_file() };
         15 "UploadFilePart" registry.upload_file_part UploadFilePartRequest { province: 42_u32, file_id: NOBODY, rows: [message!(FirmRow { uscc: credit_code(1) })] };
@@ -142,6 +146,12 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
         15 "SetInsurer" finance.set_insurer SetInsurerRequest { pledge_id: NOBODY };
         15 "TakeOverClaim" finance.take_over_claim TakeOverClaimRequest { account_id: NOBODY, pledge_id: NOBODY, amount_yuan: "1.00" };
         15 "WaiveClaim" finance.waive_claim WaiveClaimRequest { account_id: NOBODY, pledge_id: NOBODY };
+        16 "ReleaseWholePledge" pledgee.release_whole_pledge PledgeRequest { pledge_id: NOBODY, version: 1_u32 };
+        16 "ReleasePartOfPledge" pledgee.release_part_of_pledge ReleasePledgeRequest { pledge_id: NOBODY, version: 1_u32, quantity_tco2e: 1 };
+        16 "CorrectClaim" pledgee.correct_claim DeclareDefaultRequest { pledge_id: NOBODY, version: 1_u32, claim_yuan: "1.00", evidence_sha256: vec![7_u8; 32] };
+        16 "SetSearchConsent" searches.set_search_consent SetConsentRequest { account_id: NOBODY, bank_id: bank };
+        16 "SearchEncumbrances" searches.search_encumbrances SearchEncumbrancesRequest { account_id: NOBODY };
+        16 "IssueVerificationCode" searches.issue_verification_code IssueVerificationCodeRequest { pledge_id: NOBODY };
     })
 }
 
@@ -196,6 +206,8 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         15 FileApproval { file_id: NOBODY, header: empty_file(), rows_sha256: vec![7_u8; 32] };
         15 Factor { name: "benchmark/gas", first_year: 2025_u32, last_year: 2024_u32, value: "1", source: why };
         16 TimeSetback { now_ms: 1, document: why };
+        16 BankOrder { bank_id: 999_u32, order: proto::bank_order::Order::WholeRelease(message!(PledgeRequest { pledge_id: NOBODY, version: 1_u32 })) };
+        16 BankSecondPerson { bank_id: 999_u32, document: why };
     }
 }
 

@@ -98,7 +98,7 @@ pub(super) struct Firm {
     emissions: Option<EmissionsRecord>,
     verified: Vec<InstallationActivity>,
     entitlement: Entitlement,
-    registered: i64,
+    recallable: i64,
     /// The further tonnes that may be pre-allocated, if the firm has a limit.
     pre_allocation_allowed: Option<i128>,
     /// The quantity of the deduction that was already ordered under the file's document.
@@ -155,7 +155,8 @@ impl Auditor {
             emissions,
             verified: compliance.plants.verified(account, year).to_vec(),
             entitlement: self.entitlement(account, vintage),
-            registered: self.books.tonnes(account, vintage, PositionPart::Registered),
+            recallable: self.books.tonnes(account, vintage, PositionPart::Registered)
+                + self.recallable_from_trading(account, vintage),
             pre_allocation_allowed: limit.map(|limit| limit - pre_allocated),
             ordered: compliance.entitlements.ordered_under(account, &header.document),
             deadline: deadline.and_then(Date::from_days),
@@ -314,7 +315,7 @@ impl Firm {
             0.. => change.saturating_sub(deduction_remaining).max(0),
             _ => change.max(-self.entitlement.kept()),
         };
-        let (withheld, moved) = (change - for_firm, for_firm.max(-self.registered));
+        let (withheld, moved) = (change - for_firm, for_firm.max(-self.recallable));
 
         let mut effects = Vec::new();
         let document = || header.document.clone();

@@ -84,7 +84,11 @@ impl Auditor {
         };
         same("log index of the required follow-up event", part.log_index, event.log_index)?;
         same("actor of the required follow-up event", &part.actor, &event.actor)?;
-        if !matches!(event.what, EventKind::FilePartApplied { .. }) {
+        // A move for a recall is checked together with the recall that must follow it.
+        if !matches!(
+            event.what,
+            EventKind::FilePartApplied { .. } | EventKind::RecallSecured { .. }
+        ) {
             let Some((account, surrender)) = subject else {
                 let what = "event inside a part of a compliance file";
                 return Err(Violation::new(what, "the effect of a row", event.what.name()));

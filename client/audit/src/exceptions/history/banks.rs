@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::cluster::INSTRUCTED_PAYMENTS;
+use crate::controls::actors::bank_of;
 use crate::exceptions::line::Origin;
 use crate::journal::code::{CashPot, ClusterChange, Date, beijing_days};
 use crate::journal::event::{Event, EventKind as E};
@@ -48,7 +49,7 @@ pub(crate) fn deposits(event: &Event) -> BTreeMap<u64, i64> {
 
 impl Banks {
     pub(crate) fn is_actor(event: &Event, bank: u64) -> bool {
-        event.actor.strip_prefix("bank/").is_some_and(|name| name.parse() == Ok(bank))
+        bank_of(&event.actor) == Some(bank)
     }
 
     pub(super) fn record(&mut self, event: &Event) {

@@ -12,9 +12,11 @@ pub(crate) struct Contracts {
     /// The loan principal of each pledge that has not ended.
     pub(crate) principals_fen: BTreeMap<u64, i64>,
     repos: BTreeMap<u64, Repo>,
+    /// The latest claim under each defaulted pledge that has not ended.
+    pub(crate) claims_fen: BTreeMap<u64, i64>,
 }
 
-kept!(Contracts: principals_fen, repos);
+kept!(Contracts: principals_fen, repos; added claims_fen);
 
 /// A repo. It is retained after its return, because carry-over limits are set later.
 #[derive(Clone, Copy, Debug)]
@@ -38,6 +40,11 @@ impl Contracts {
             | E::PledgeReleased { parties, left: 0, .. }
             | E::ProceedsPaid { parties, disposed: true, .. } => {
                 self.principals_fen.remove(&parties.pledge);
+                self.claims_fen.remove(&parties.pledge);
+            }
+            E::PledgeDefaulted { parties, claim_fen, .. }
+            | E::ClaimCorrected { parties, claim_fen, .. } => {
+                self.claims_fen.insert(parties.pledge, *claim_fen);
             }
             E::RepoProposed { repo, terms, .. } => {
                 self.repos

@@ -43,12 +43,19 @@ pub(super) fn pledge_default(
     let principal_fen = history.contracts.principals_fen.get(&pledge).copied().unwrap_or(0);
     let kind = match scaled(claim_fen, WHOLE_BP) > scaled(principal_fen, EXCESSIVE_CLAIM_BP) {
         true => Kind::ExcessiveClaim,
+        false if matches!(event.what, E::ClaimCorrected { .. }) => Kind::Reversal,
         false => Kind::PledgeDefault,
     };
     let (claim, principal) = (format_fen(claim_fen), format_fen(principal_fen));
-    let text = format!(
-        "the bank claims {claim} yuan under pledge {pledge}, whose principal is {principal} yuan"
-    );
+    let text = match history.contracts.claims_fen.get(&pledge).copied().map(format_fen) {
+        Some(previous) => format!(
+            "the bank corrected its claim under pledge {pledge} from {previous} to {claim} \
+             yuan, and the principal is {principal} yuan"
+        ),
+        None => format!(
+            "the bank claims {claim} yuan under pledge {pledge}, whose principal is {principal} yuan"
+        ),
+    };
     Exception::new(kind, event, text).bank(parties.pledgee).fen(claim_fen)
 }
 

@@ -121,7 +121,8 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
                 .map(|line| vec![line.bank(*pledgee)])
                 .unwrap_or_default()
         }
-        E::PledgeDefaulted { parties, claim_fen, .. } => {
+        E::PledgeDefaulted { parties, claim_fen, .. }
+        | E::ClaimCorrected { parties, claim_fen, .. } => {
             vec![contracts::pledge_default(event, history, parties, *claim_fen)]
         }
         E::RepoOpened { repo, .. } | E::RepoReturned { repo, .. } | E::RepoFailed { repo, .. } => {
@@ -211,6 +212,9 @@ fn override_description(what: &E) -> Option<&'static str> {
         E::DayResumed { .. } => "the suspended settlement day was resumed",
         E::PreviousCloseSet { .. } => "the previous close was set by hand",
         E::TopupsShortened { .. } => "the top-up window was shortened",
+        E::BankSecondPersonSet { required: false, .. } => {
+            "a bank stopped requiring a second person"
+        }
         E::TimeSetBack { .. } => "ledger time was set back",
         E::PledgeCeilingSet { document, .. } if !document.is_empty() => {
             "the maximum secured amount of a pledge was set by an official order"

@@ -55,6 +55,18 @@ fn a_claim_is_excessive_above_one_and_a_half_times_the_principal() {
 }
 
 #[test]
+fn a_corrected_claim_is_listed_as_a_correction_with_the_previous_claim() {
+    let (parties, evidence_sha256) = (PARTIES, [0; 32]);
+    let mut journal = pledged(200_000);
+    journal.add(BANK, E::PledgeDefaulted { parties, claim_fen: 20, evidence_sha256 });
+    journal
+        .on(WEDNESDAY + 1)
+        .add(BANK, E::ClaimCorrected { parties, claim_fen: 200_000, evidence_sha256 });
+    assert_eq!(journal.listed(), ["reversal 200000 fen"]);
+    assert!(journal.only(Kind::Reversal).description.contains("from 0.20 to 2000.00 yuan"));
+}
+
+#[test]
 fn collateral_is_listed_when_its_owner_may_not_move_allowances() {
     use RestrictionScope::{All, Cash, Units};
     let lock = LockParties { lock: 1, holder: 1, house: 5 };

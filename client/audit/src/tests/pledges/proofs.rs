@@ -78,6 +78,35 @@ fn a_certificate_that_the_events_do_not_bear_out_is_found() {
     }
 }
 
+#[test]
+fn a_false_effective_time_or_issuing_body_is_found() {
+    let certified = |tonnes, earlier_ms: i64, issuer: &str| {
+        let offered = Story::under(16).by(FIRM, offer(|_| {}), taken(100));
+        let story = offered.by(BANK, accept(), vec![]).controlled(activate(), vec![]);
+        let (pledgor_uscc, pledgor_name) = called();
+        let what = EventKind::PledgeCertificateIssued {
+            parties: parties(),
+            version: 3,
+            state: PledgeState::Active,
+            instrument: cea(),
+            tonnes,
+            stays: 0,
+            filing_reference: "filing".to_owned(),
+            activated_log_index: story.log_index,
+            pledgor_uscc,
+            pledgor_name,
+            pledgee_name: "ICBC".to_owned(),
+            activated_at_ms: story.now_ms - earlier_ms,
+            issuer: issuer.to_owned(),
+        };
+        story.by(BANK, what, vec![]).steps
+    };
+    audit(&certified(100, 0, "")).expect("a true certificate");
+    caught("quantity", &certified(101, 0, ""), "pledge stated");
+    caught("backdated", &certified(100, 1, ""), "effective time");
+    caught("issuer", &certified(100, 0, "A ministry"), "issuing body");
+}
+
 /// The bank has key 1, another bank key 2, and banks must sign.
 fn demanded() -> Story {
     let (document, from) = (|| "d".to_owned(), Some(date(DAY)));

@@ -131,9 +131,20 @@ fn an_opening_secures_the_purchases_that_a_pending_recall_needs() {
 #[test]
 fn a_pending_recall_blocks_a_carry_over() {
     let (limit, applied) = (carry_over::fixed(carry_over::limit()), carry_over::applied(1, 5));
-    let attempt = all![limit, recall(SELLER, 1, vec![]), applied];
-    sound(&all![carry_over::days(), attempt]);
-    forged(&all![carry_over::days(), extra(3), attempt], "has a pending recall");
+    let owing = |tonnes| all![carry_over::days(), recall(SELLER, tonnes, vec![])];
+    sound(&all![owing(1_000_000), limit, applied]);
+    sound(&all![owing(1), extra(3), limit, applied]);
+    forged(&all![owing(1_000_000), extra(3), limit, applied], "has a pending recall");
+}
+
+#[test]
+fn a_frozen_accounts_allowances_move_only_for_a_recall() {
+    let secured = |tonnes| {
+        let postings = moved(BUYER, Trading, Registered, tonnes);
+        alone(OFFICER, (EventKind::RecallSecured { account: BUYER }, postings))
+    };
+    forged(&all![frozen(BUYER), secured(300)], "Recall");
+    forged(&all![frozen(BUYER), secured(301)], "that a recall takes from trading");
 }
 
 #[test]

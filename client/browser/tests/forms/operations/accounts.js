@@ -71,6 +71,9 @@ export async function money(t) {
   await alone(OFFICER, 'bank import', { bank: 102, files: statement('I1', account) }, hasMoney(account, '9500.00'));
   await alone(BANK, 'cash report', { date: today(), balance: '123456.78' }, books({ reported_yuan: '123456.78' }));
   await alone(OFFICER, 'bank open', { bank: 901, name: '汉口银行' }, booked('bank_opened', { bank_id: 901 }));
+  await issue('bank', '901-a');
+  await issue('bank', '901-b');
+  await approved('bank-901-a', 'bank second-person', { set: 'on', ...DOCUMENT }, booked('bank_second_person_set', { bank_id: 901, is_required: true }), 'bank-901-b');
   await isStoppedEarly(t, BANK, { account: `${account}` });
 }
 

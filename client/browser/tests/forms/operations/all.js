@@ -9,6 +9,7 @@ import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices, sk
 import { emissions } from './emissions.js';
 import { locks, pledges, repos } from './financing.js';
 import { intensity, undertakings } from './green-finance.js';
+import { searches } from './pledge-search.js';
 import { settlement } from './settlement.js';
 import { complianceFiles } from './year.js';
 
@@ -17,6 +18,7 @@ export function operations() {
   it('books money', money);
   it('executes court orders', courtOrders);
   it('offers, changes and releases pledges', pledges);
+  it('searches encumbrances with a consent', searches);
   it('opens and returns repos', repos);
   it('locks allowances for a clearing house', locks);
   it('records emissions and surrenders', surrenders);

@@ -40,7 +40,7 @@ export async function pledges(t) {
   }
   await approved(OFFICER, 'pledge max-secured', { pledge, amount: 12_000, ...DOCUMENT }, booked('pledge_ceiling_set', { max_secured_yuan: '12000.00' }));
   await alone(BANK, 'pledge release', { pledge, quantity: 100 }, pledged(1400));
-  await alone(BANK, 'pledge certificate', { pledge }, booked('pledge_certified', { pledge_id: pledge }));
+  await alone(BANK, 'pledge certificate', { pledge }, booked('pledge_certificate_issued', { pledge_id: pledge }));
   await approved(OFFICER, 'pledge court-release', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'RELEASED' }));
 }
 

@@ -100,6 +100,7 @@ export async function settlement(t) {
 
   await alone(OFFICER, 'day statements', { date }, dayHas({ statements_issued: true }));
   await alone(BANK, 'cash instructions', { date }, isWorkbook('payments.xlsx'));
+  await alone(BANK, 'pledge portfolio', { fall: '12.5' }, isWorkbook('portfolio.xlsx'));
   await alone(firm(late), 'day objection raise', { date, text: '本单位未委托该笔交易' }, dayHas({ open_objections: 1 }));
   await approved(OFFICER, 'day reverse-trade', { date, trade: 2, ...DOCUMENT }, hasMoney(late, `${10 * price}.00`));
   await alone(OFFICER, 'day objection resolve', { account: late, date, text: '该笔交易已冲正' }, reviewed(/本单位未委托该笔交易/, dayHas({ open_objections: 0 })));
@@ -109,7 +110,8 @@ export async function settlement(t) {
   await approved(OFFICER, 'cash payout', { from: 'fees', bank: 102, amount: 1, ...DOCUMENT }, booked('paid_out', { amount_yuan: '1.00' }));
 
   await hasPassed((await officer(`pledge verify --pledge ${pledge}`)).cure_deadline_ms);
-  await alone(BANK, 'pledge default', { pledge, claim: 9000, evidence: EVIDENCE }, pledgeHas(pledge, { status: 'DEFAULTED', claim_yuan: '9000.00' }));
+  await alone(BANK, 'pledge default', { pledge, claim: 9, evidence: EVIDENCE }, pledgeHas(pledge, { status: 'DEFAULTED', claim_yuan: '9.00' }));
+  await alone(BANK, 'pledge correct-claim', { pledge, claim: 9000, evidence: EVIDENCE }, pledgeHas(pledge, { status: 'DEFAULTED', claim_yuan: '9000.00' }));
   await approved(OFFICER, 'pledge enforce', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'ENFORCING' }));
   const proceeds = await nextDay(t, forms, { seller, buyer, short, pledgor, pledge, price });
   await alone(firm(pledgor), 'pledge pay', { pledge, amount: 9000 - proceeds }, pledgeHas(pledge, { status: 'RELEASED' }));

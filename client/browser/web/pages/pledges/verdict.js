@@ -1,10 +1,10 @@
 // The verification result that a bank relies on before lending. It is shown only while it is current: a quorum
 // confirmed it within the last seconds, and the connection has not been interrupted since.
-import { html } from '../../vendor/ui.js';
+import { html, useState } from '../../vendor/ui.js';
 import { Actions, hasForms } from '../../actions.js';
 import { grouped, hundredths, moment } from '../../format.js';
 import { isBroken, useLine } from '../../line.js';
-import { Facts, Fault, Stamp, Told } from '../../parts.js';
+import { Ask, Facts, Fault, Stamp, Told } from '../../parts.js';
 import { useView } from '../../read.js';
 import { named, t } from '../../words.js';
 
@@ -25,8 +25,14 @@ export const Unverifiable = ({ fault }) => html`<${Answer} answer="unknown" says
 /** @param {{ pledge: string, now: Now }} props */
 export function Verdict({ pledge, now }) {
   const line = useLine((of) => of);
-  const { data, fault, askedAt } = useView('pledge', { pledge }, { everyMs: EVERY_MS });
-  const story = useView('pledge-story', data ? { pledge } : null, { version: data && `${data.version} ${data.status}`, everyMs: 60_000 });
+  // The code stays out of the page's address, and thus out of the browser's history.
+  const [code, setCode] = useState('');
+  const { data, fault, askedAt } = useView('pledge', code ? { pledge, code } : { pledge }, { everyMs: EVERY_MS });
+  const story = useView('pledge-story', data && !code ? { pledge } : null, { version: data && `${data.version} ${data.status}`, everyMs: 60_000 });
+  if (fault?.reason === 'NO_CONSENT' || (code && fault?.reason === 'MALFORMED')) {
+    return html`<${Answer} answer="unknown" says=${t('A verification code is needed')}><${Fault} fault=${fault} /><//>
+      <${Ask} label=${t('Verification code')} action=${t('Verify')} value=${code} onTyped=${setCode} />`;
+  }
   if (isBroken(line)) return html`<${Unverifiable} />`;
   if (askedAt === undefined || askedAt < (line.currentSince ?? Infinity)) {
     return html`<${Answer} answer="asking" says=${t('Verifying…')} />`;
@@ -46,7 +52,7 @@ export function Verdict({ pledge, now }) {
     <//>
     <div aria-live="off">
       <${Terms} of=${data} />
-      <${Actions} actions=${actions(data, now)} />
+      <${Actions} actions=${code ? [] : actions(data, now)} />
       ${story.data?.steps && html`<ol class="story">${story.data.steps.map((/** @type {Row} */ step) => html`<li><${Told} told=${step.told} /></li>`)}</ol>`}
     </div>`;
 }
@@ -78,7 +84,7 @@ function Terms({ of }) {
  * @param {Now} now
  */
 function actions(pledge, { role, name }) {
-  const isPledgee = role === 'bank' && name === String(pledge.pledgee_bank);
+  const isPledgee = role === 'bank' && name.split('-')[0] === String(pledge.pledgee_bank);
   const steps = pledge.status === 'PROPOSED' ? ['accept', 'decline'] : ['ACTIVE', 'MARGIN_CALL'].includes(pledge.status) ? ['release'] : [];
   return [...(isPledgee ? steps : []), ...(hasForms() ? ['certificate'] : [])]
     .map((step) => ({ command: `pledge ${step}`, values: { pledge: String(pledge.pledge_id) }, rest: `--version ${pledge.version}` }));

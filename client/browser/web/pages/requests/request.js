@@ -17,6 +17,12 @@ const ARMING_DELAY_MS = 700;
 /** @type {Record<string, string>} */
 const SHAPES = { done: 'yes', refused: 'no' };
 
+/** Names the button that saves a file. @param {string} name */
+function saveLabel(name) {
+  if (name === 'certificate.tlog-proof') return t('Save the certificate file');
+  return name === 'certificate.html' ? t('Save the printable page') : t('Save {name}', { name });
+}
+
 /** Names the state of a request that was confirmed. @param {Row} summary */
 export function outcome({ state, is_proposal: isProposal }) {
   if (state === 'done') return isProposal ? t('Submitted for approval') : t('Done');
@@ -65,9 +71,13 @@ function Outcome(props) {
   const { id, state, command } = summary;
   const isFirstAttempt = state === 'unknown' && isSending && !fault && Date.now() - summary.confirmed_at_ms < 3_000;
   const isOpen = ['unknown', 'abandoned'].includes(state);
+  // A search is headed by its verdict, because a mark of success could pass for a clean record.
+  const isReport = command === 'pledge search' && state === 'done';
+  const shape = isReport ? 'report' : (SHAPES[state] ?? 'unknown');
+  const hasHeadline = summary.is_read || isReport;
   return html`
-    <div class="verdict" data-answer=${isFirstAttempt ? 'asking' : (SHAPES[state] ?? 'unknown')} data-state=${state}>
-      <h2>${isFirstAttempt ? t('Sending…') : (summary.is_read && result.headline) || outcome(summary)}</h2>
+    <div class="verdict" data-answer=${isFirstAttempt ? 'asking' : shape} data-state=${state}>
+      <h2>${isFirstAttempt ? t('Sending…') : (hasHeadline && result.headline) || outcome(summary)}</h2>
       ${state === 'unknown' && html`<${Unknown} ...${props} />`}
       ${state === 'abandoned' && html`<p>${t('You have stopped following this request. It may have been booked.')}</p>`}
       ${state === 'refused' && html`<p>${t('This request booked nothing.')}</p>`}
@@ -76,11 +86,11 @@ function Outcome(props) {
     </div>
     <${Fault} fault=${isOpen && fault ? { message: t('The last attempt got no result.'), reason: fault.reason } : fault} />
     <p class="actions">
-      ${files.map((/** @type {string} */ name) => html`<${Download} route="download" asked=${{ id, name }} name=${name}>${t('Save {name}', { name })}<//>`)}
+      ${files.map((/** @type {string} */ name) => html`<${Download} route="download" asked=${{ id, name }} name=${name}>${saveLabel(name)}<//>`)}
       ${key && html`<a href=${`print?${new URLSearchParams({ id, key })}`} target="_blank" rel="noopener">${t('Open for printing')}</a>`}
       ${['refused', 'stopped'].includes(state) && html`<a href=${link('forms', { do: command, again: id })}>${t('Change the entries')}</a>`}
     </p>
-    ${result && !isOpen && html`<${Result} page=${summary.is_read ? { ...result, headline: null } : result} />`}`;
+    ${result && !isOpen && html`<${Result} page=${hasHeadline ? { ...result, headline: null } : result} />`}`;
 }
 
 /** @param {{ review: Row }} props */
@@ -112,6 +122,8 @@ export function Request({ id, isEarlier }) {
     if (reply.is_earlier) openRequest(reply);
   };
   const { summary, review } = request;
+  // The search field sends its request without a confirmation.
+  const reviewTitle = summary.command === 'pledge search' ? t('Details of the search') : t('What you confirmed');
   const isDraft = summary.state === 'draft';
   // After a click, the request counts as a draft only if the console has said so since.
   const isUnsure = isDraft && unsureSince > 0 && (askedAt < unsureSince || !!fault);
@@ -125,7 +137,7 @@ export function Request({ id, isEarlier }) {
     <${Fault} fault=${refusal} />
     ${isUnsure && html`<p class="fault" role="status"><strong>${t('Waiting for the console. The request may have been sent, so do not enter it again.')}</strong></p>`}
     ${isDraft && !isUnsure && html`<${Confirmation} request=${request} onConfirmed=${send('confirm')} />`}
-    ${!isDraft && !summary.is_read && html`<details open=${summary.state !== 'done'}><summary>${t('What you confirmed')}</summary><${Review} review=${review} /></details>`}
+    ${!isDraft && !summary.is_read && html`<details open=${summary.state !== 'done'}><summary>${reviewTitle}</summary><${Review} review=${review} /></details>`}
     ${!summary.is_read && html`<p class="note">${t('Request id')} <code>${id}</code></p>`}
   </section>`;
 }

@@ -54,6 +54,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("journal policy page", "ListPolicies", "Save the offline verifier").except(&[CLEARING_HOUSE]).inputs(&[output("out", "verifier.html")]),
     form("query statement", "GetPeriodStatement", "Save an account statement")
         .inputs(&[ACCOUNT.required(), ANY_BANK.only_for(&[BANK]), FIRST_DAY, LAST_DAY, output("out", "statement.xlsx")]),
+    form("pledge portfolio", "ListPledges", "Save the loan portfolio").except(&[AUDITOR, super::FIRM])
+        .inputs(&[ANY_BANK, input("fall", "Price fall, %"), output("out", "portfolio.xlsx")]),
     form("cash instructions", "GetPaymentInstructions", "Save a day's payment instructions").except(&[AUDITOR])
         .inputs(&[ANY_BANK, DAY, output("out", "payments.xlsx")]),
 ];

@@ -7,7 +7,7 @@ use super::pledges::{PLEDGE, VERIFY, pledge_that_is};
 use super::{AUDITOR, BANK, FIRM, Input, Lookup, OFFICER, Operation, Unit, form};
 
 const CONSENTS: Lookup = lookup("intensity-consent list --page-size=1000", "consents", "bank_id");
-const ROWS: Input =
+pub(super) const ROWS: Input =
     input("page-size", "Most rows to show").hint("100 if you leave it empty, and at most 1,000.");
 const BASE_YEAR: Input = input("base-year", "Base year");
 const UNDERTAKINGS: Lookup = lookup(

@@ -13,6 +13,7 @@ mod emissions;
 mod green_finance;
 mod input;
 mod money;
+mod pledge_search;
 mod pledges;
 mod settlement;
 #[cfg(test)]
@@ -139,10 +140,11 @@ impl Operation {
 }
 
 /// The operations under their headings, in the order of the console's list.
-pub(super) const GROUPS: [(&str, &[Operation]); 13] = [
+pub(super) const GROUPS: [(&str, &[Operation]); 14] = [
     ("Accounts and allowances", accounts::OPERATIONS),
     ("Money", money::OPERATIONS),
     ("Pledges", pledges::PLEDGES),
+    ("Searches for encumbrances", pledge_search::OPERATIONS),
     ("Repos and locks", pledges::REPOS_AND_LOCKS),
     ("Green finance", green_finance::OPERATIONS),
     ("Compliance", compliance::OPERATIONS),

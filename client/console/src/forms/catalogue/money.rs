@@ -71,6 +71,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("bank open", "OpenBank", "Admit a settlement bank")
         .inputs(&[input("bank", "Bank code").hint("The first three digits of the bank's interbank code."), input("name", "Name of the bank")])
         .under_strict(SecondOfficer).effect("Accounts can then hold money at {name}, under the code {bank}."),
+    form("bank second-person", "BankSecondPerson", "Set the bank's second person").except(&[super::OFFICER])
+        .inputs(&[input("set", "Requirement"), DOCUMENT])
+        .effect("Once another staff member approves, this setting applies to your bank's releases, defaults, corrections of claims and substitutions."),
     form("cash reserve fund", "FundReserve", "Pay into the reserve")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, BANK_DATE, DOCUMENT])
         .under_strict(BankOnly).effect("{amount} are credited to the settlement risk reserve at {bank}."),

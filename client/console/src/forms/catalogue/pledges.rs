@@ -88,12 +88,12 @@ pub(super) const PLEDGES: &[Operation] = &[
         .effect("Pledge {pledge} is declined, and its allowances are free again. Under strict controls, an officer needs a second officer if the bank has already accepted the pledge.")
         .showing(&[VERIFY]),
     form("pledge release", "ReleasePledge", "Release a pledge")
-        .inputs(&[IN_FORCE, VERSION, QUANTITY.hint("Leave it empty to release all the collateral.")])
-        .effect("Collateral of pledge {pledge} returns to the firm, and no longer secures the loan. Without a quantity, all of it is released. This cannot be undone.")
+        .inputs(&[IN_FORCE, VERSION, QUANTITY.hint("For a partial release."), input("all", "Release all the collateral")])
+        .effect("Collateral of pledge {pledge} returns to the firm, and no longer secures the loan. This cannot be undone. If your bank requires a second person, this becomes a proposal that a colleague must approve.")
         .showing(&[VERIFY]),
     form("pledge accept-substitution", "AcceptSubstitution", "Accept substitute collateral")
         .inputs(&[IN_FORCE, VERSION])
-        .effect("The substitute becomes the collateral of pledge {pledge}, and the current collateral is released.")
+        .effect("The substitute becomes the collateral of pledge {pledge}, and the current collateral is released. If your bank requires a second person, this becomes a proposal that a colleague must approve.")
         .showing(&[VERIFY]),
     form("pledge decline-substitution", "DeclineSubstitution", "Decline substitute collateral").except(&[FIRM])
         .inputs(&[IN_FORCE, VERSION])
@@ -101,7 +101,11 @@ pub(super) const PLEDGES: &[Operation] = &[
         .showing(&[VERIFY]),
     form("pledge default", "DeclareDefault", "Declare a default, to enforce a pledge")
         .inputs(&[pledge_that_is(&["ACTIVE", "MARGIN_CALL"]), VERSION, AMOUNT.named("claim", "Amount that the firm owes"), EVIDENCE.named("evidence", "Evidence of the default")])
-        .effect("The loan under pledge {pledge} is declared in default, with a claim of {claim}. The registry can then allow the sale of the collateral. This cannot be undone.")
+        .effect("The loan under pledge {pledge} is declared in default, with a claim of {claim}. The registry can then allow the sale of the collateral. This cannot be undone. If your bank requires a second person, this becomes a proposal that a colleague must approve.")
+        .showing(&[VERIFY]),
+    form("pledge correct-claim", "CorrectClaim", "Correct the claim after a default")
+        .inputs(&[pledge_that_is(&["DEFAULTED", "ENFORCING"]), VERSION, AMOUNT.named("claim", "Whole claim, including any part already paid"), EVIDENCE.named("evidence", "Evidence of the default")])
+        .effect("The claim under pledge {pledge} becomes {claim}. If the sale of the collateral was allowed, the registry must allow it again. If your bank requires a second person, this becomes a proposal that a colleague must approve.")
         .showing(&[VERIFY]),
     form("pledge take-proceeds", "TakeProceeds", "Take the proceeds of sold collateral")
         .inputs(&[ANY_BANK, AMOUNT])

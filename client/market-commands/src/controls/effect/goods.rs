@@ -82,14 +82,7 @@ impl EffectLookup<'_> {
     }
 
     pub(super) async fn recall(&self, order: &RecallOrder) -> Effects {
-        let RecallOrder { account_id, instrument, quantity_tco2e: quantity, .. } = order;
-        let account = self.account(*account_id).await?;
-        let who = named(&account);
-        let registered = holding(&account, instrument).registered_tco2e;
-        Ok(vec![sentence!(
-            "{who} permanently loses {quantity} t of {instrument}, out of {registered} t in its \
-             registered position"
-        )])
+        Ok(recalled(order, &self.account(order.account_id).await?))
     }
 
     pub(super) async fn transfer(&self, order: &NonTradeTransfer) -> Effects {
@@ -102,6 +95,25 @@ impl EffectLookup<'_> {
 pub(super) fn holding(account: &Account, instrument: &str) -> Holding {
     let found = account.holdings.iter().find(|held| held.instrument == instrument);
     found.cloned().unwrap_or_default()
+}
+
+/// Describes the positions from which a recall takes allowances.
+fn recalled(order: &RecallOrder, account: &Account) -> Vec<String> {
+    let RecallOrder { instrument, quantity_tco2e: quantity, .. } = order;
+    let (who, held) = (named(account), holding(account, instrument));
+    let (registered, trading) = (held.registered_tco2e, held.trading_tco2e);
+    let mut effects = vec![sentence!(
+        "{who} permanently loses {quantity} t of {instrument}, out of {registered} t in its \
+         registered position"
+    )];
+    let rest = quantity.saturating_sub(registered);
+    if (1..=trading).contains(&rest) {
+        effects.push(sentence!(
+            "the remaining {rest} t can come from its trading position of {trading} t only if the \
+             account is frozen and no trade or order needs them (since version 16 of the rules)"
+        ));
+    }
+    effects
 }
 
 /// Describes which allowances a non-trade transfer moves and which it leaves.
@@ -180,6 +192,18 @@ mod tests {
             holdings: vec![held],
             ..Default::default()
         }
+    }
+
+    #[test]
+    fn a_recall_beyond_the_registered_position_names_the_trading_position() {
+        let mut firm = account(1, 500, 800);
+        firm.holdings[0].trading_tco2e = 300;
+        let effects = |quantity_tco2e| {
+            let instrument = "CEA-2020".to_owned();
+            recalled(&RecallOrder { instrument, quantity_tco2e, ..Default::default() }, &firm)
+        };
+        assert_eq!(effects(500).len(), 1);
+        assert!(effects(520)[1].contains("20 t can come from its trading position of 300 t"));
     }
 
     #[test]

@@ -4,6 +4,7 @@
 //! allowances. The maker and the checker therefore see each holder's name, the assets that it would
 //! lose, and any reason why the command would be rejected.
 
+mod bank_order;
 mod day;
 mod factor;
 mod freeze;
@@ -36,7 +37,7 @@ use crate::settlement::calendar::skipped_days;
 pub(crate) use day::voided;
 pub(crate) use goods::cancelled;
 pub(crate) use insurance::{claim_taken_over, claim_waived};
-pub(crate) use pledge::defaulted;
+pub(crate) use pledge::{ClaimStep, is_low_claim, review_claim};
 pub(crate) use surrender::{helped, surrendered};
 
 /// Looks up the effects of a command, with the caller's own permissions.
@@ -70,6 +71,8 @@ impl EffectLookup<'_> {
             Command::RestrictionLifting(order) => self.restriction_lifting(order).await,
             Command::AccountLimits(order) => self.limits(order).await,
             Command::AccountClosure(order) => self.closure(order).await,
+            Command::BankOrder(order) => self.bank_order(order).await,
+            Command::BankSecondPerson(_) => Ok(Vec::new()),
             Command::FirmOrder(order) => self.order(order).await,
             Command::Recall(order) => self.recall(order).await,
             Command::NonTradeTransfer(order) => self.transfer(order).await,

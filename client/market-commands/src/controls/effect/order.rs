@@ -79,6 +79,6 @@ pub(super) fn refused(why: &str) -> Vec<String> {
     vec![sentence!("as things stand this would be refused: {why}")]
 }
 
-fn into_client_error(error: anyhow::Error) -> ClientError {
+pub(super) fn into_client_error(error: anyhow::Error) -> ClientError {
     error.downcast().unwrap_or_else(|other| ClientError::Setup(other.to_string()))
 }

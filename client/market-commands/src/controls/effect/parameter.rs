@@ -1,6 +1,6 @@
 //! The effects of a parameter change: the value that it replaces, and the entries that override it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use registry_client::proto::{
     ListParametersReply, ListParametersRequest, Parameter, ParameterChange, ParameterName,
@@ -60,10 +60,13 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     let begins =
         if change.valid_from_date.is_empty() { &now.date } else { &change.valid_from_date };
     let later = rows().filter(|row| scope_of(row) == own_scope && row.valid_from_date > *begins);
-    if let Some(day) = later.map(|row| &row.valid_from_date).min() {
+    // If several rows begin on one day, the row that was entered last applies.
+    let scheduled: BTreeMap<_, _> = later.map(|row| (&row.valid_from_date, &row.value)).collect();
+    if let Some((day, value)) = scheduled.into_iter().find(|(_, value)| **value != change.value) {
+        let value = measured(change.name(), value);
         effects.push(sentence!(
-            "another value is already scheduled for {day}, and replaces this value from that \
-             day on"
+            "warning: the value {value} is already scheduled for {day} and will replace this \
+             value, unless you also set this value with that date in --from"
         ));
     }
     let apart: BTreeSet<String> = rows().filter_map(scope_of).collect();
@@ -100,12 +103,15 @@ mod tests {
         let change = ParameterChange { name, value: "7.5".to_owned(), ..Default::default() };
         let expected = [
             "the price band of listed trades changes from 10% to 7.5%",
-            "another value is already scheduled for 2027-01-04, and replaces this value from \
-                 that day on",
+            "warning: the value 5% is already scheduled for 2027-01-04 and will replace this \
+             value, unless you also set this value with that date in --from",
             "this value does not apply to these instruments or years, which have their own \
              values: CCER",
         ];
         assert_eq!(replaced(&change, &now), expected);
+        let mut cancelled = now.clone();
+        cancelled.rows.push(row("", "7.5", "2027-01-04"));
+        assert_eq!(replaced(&change, &cancelled), [expected[0], expected[2]]);
         let of_one = ParameterChange { instrument: "CCER".to_owned(), ..change };
         assert_eq!(replaced(&of_one, &now).len(), 1);
     }

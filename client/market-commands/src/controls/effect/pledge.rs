@@ -1,10 +1,12 @@
 //! The effects of commands about pledges, on the pledgor and on the bank.
 
 use registry_client::ClientError;
+use registry_client::amount::parse_fen;
 use registry_client::proto::{VerifyPledgeReply, VerifyPledgeRequest};
 use registry_command_context::global::Global;
 use registry_command_context::proposals::display::Effects;
 use registry_presentation::sentence;
+use registry_presentation::words::grouped;
 
 use super::EffectLookup;
 
@@ -15,19 +17,25 @@ struct Pledged {
     bank: String,
     principal_yuan: String,
     claim_yuan: String,
+    /// The principal in the format of the API, for calculations.
+    plain_principal_yuan: String,
+    low_claim_warning: Option<String>,
 }
 
 impl Pledged {
     fn of(reply: VerifyPledgeReply) -> Self {
         let pledge = reply.pledge.unwrap_or_default();
-        let (quantity, instrument) = (pledge.quantity_tco2e, &pledge.instrument);
+        let (quantity, instrument) = (grouped(pledge.quantity_tco2e), &pledge.instrument);
         let (account, name) = (pledge.pledgor_account, &reply.pledgor_name);
         let (bank, bank_name) = (pledge.pledgee_bank, &reply.pledgee_name);
+        let principal = pledge.terms.map(|terms| terms.principal_yuan).unwrap_or_default();
         Self {
             tonnes: sentence!("{quantity} t of {instrument} of account {account} ({name})"),
             bank: sentence!("bank {bank} ({bank_name})"),
-            principal_yuan: pledge.terms.map(|terms| terms.principal_yuan).unwrap_or_default(),
-            claim_yuan: pledge.claim_yuan,
+            principal_yuan: grouped(&principal),
+            claim_yuan: grouped(&pledge.claim_yuan),
+            low_claim_warning: low_claim_warning(&pledge.claim_yuan, &principal),
+            plain_principal_yuan: principal,
         }
     }
 }
@@ -48,11 +56,13 @@ impl EffectLookup<'_> {
     }
 
     pub(super) async fn enforcement(&self, pledge_id: u64) -> Effects {
-        let Pledged { tonnes, bank, principal_yuan, claim_yuan } = self.pledged(pledge_id).await?;
-        Ok(vec![sentence!(
+        let Pledged { tonnes, bank, principal_yuan, claim_yuan, low_claim_warning, .. } =
+            self.pledged(pledge_id).await?;
+        let effect = sentence!(
             "{tonnes} may then be sold until {bank} has recovered {claim_yuan} yuan; the loan \
              was {principal_yuan} yuan"
-        )])
+        );
+        Ok([effect].into_iter().chain(low_claim_warning).collect())
     }
 
     pub(super) async fn court_release(&self, pledge_id: u64) -> Effects {
@@ -78,21 +88,55 @@ impl EffectLookup<'_> {
     }
 }
 
-/// Describes a bank's declaration of default. The claim is the amount that the bank may recover
-/// from selling the collateral.
-pub(crate) async fn defaulted(
+/// The commands in which a bank states its claim.
+#[derive(Clone, Copy)]
+pub(crate) enum ClaimStep {
+    Default,
+    Correction,
+}
+
+/// Returns the effects of a bank's claim, and a warning if the claim is probably mistyped. The claim
+/// is the amount that the bank may recover from selling the collateral.
+pub(crate) async fn review_claim(
     global: &Global,
     pledge_id: u64,
     claim_yuan: &str,
-) -> anyhow::Result<Vec<String>> {
+    step: ClaimStep,
+) -> anyhow::Result<(Vec<String>, Option<String>)> {
     let request = VerifyPledgeRequest { pledge_id, consistency: global.consistency() };
-    let Pledged { tonnes, bank, principal_yuan, .. } =
-        Pledged::of(global.reads()?.verify_pledge(request).await?);
-    Ok(vec![
-        sentence!("{bank} declares the loan of {principal_yuan} yuan to be in default"),
+    let Pledged {
+        tonnes, bank, principal_yuan, claim_yuan: previous, plain_principal_yuan, ..
+    } = Pledged::of(global.reads()?.verify_pledge(request).await?);
+    let warning = low_claim_warning(claim_yuan, &plain_principal_yuan);
+    let claim_yuan = grouped(claim_yuan);
+    let effects = vec![
+        match step {
+            ClaimStep::Default => {
+                sentence!("{bank} declares the loan of {principal_yuan} yuan to be in default")
+            }
+            ClaimStep::Correction => sentence!("the previous claim of {previous} yuan is replaced"),
+        },
         sentence!(
             "the bank claims {claim_yuan} yuan: once two registry officers agree, {tonnes} may \
              be sold until the claim is paid"
         ),
-    ])
+    ];
+    Ok((effects, warning))
+}
+
+/// Returns whether a claim is below a tenth of the principal, and therefore probably mistyped.
+pub(crate) fn is_low_claim(claim_yuan: &str, principal_yuan: &str) -> bool {
+    let amounts = parse_fen(claim_yuan).ok().zip(parse_fen(principal_yuan).ok());
+    amounts.is_some_and(|(claim, principal)| claim > 0 && claim.saturating_mul(10) < principal)
+}
+
+fn low_claim_warning(claim_yuan: &str, principal_yuan: &str) -> Option<String> {
+    is_low_claim(claim_yuan, principal_yuan).then(|| {
+        let (claim_yuan, principal_yuan) = (grouped(claim_yuan), grouped(principal_yuan));
+        sentence!(
+            "warning: the claim of {claim_yuan} yuan is less than a tenth of the principal of \
+             {principal_yuan} yuan, and paying it frees all the collateral; amounts are in yuan, \
+             not in 10,000 yuan, so the bank must correct a mistyped claim at once"
+        )
+    })
 }

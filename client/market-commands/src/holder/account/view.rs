@@ -110,9 +110,17 @@ pub(crate) fn bank(bank: &Bank) -> Record {
             "interbank_yuan",
             "withdrawn_yuan",
             "proceeds_yuan",
+            "second_person",
         ],
     )
-    .narrowed_to(&["bank_id", "name", "balance_yuan", "deposited_yuan", "interbank_yuan"])
+    .narrowed_to(&[
+        "bank_id",
+        "name",
+        "balance_yuan",
+        "deposited_yuan",
+        "interbank_yuan",
+        "second_person",
+    ])
 }
 
 pub(crate) fn instrument(instrument: &Instrument) -> Record {

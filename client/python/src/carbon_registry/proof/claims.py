@@ -5,7 +5,7 @@ Each function reads the fields in the order of their encoding.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import TypeAlias
 
@@ -44,6 +44,10 @@ class PledgeClaim:
     pledgor_uscc: str
     pledgor_name: str
     pledgee_name: str
+    activated_at_ms: int | None = None
+    """When the pledge took effect, or 0 if it never did. `None` in an older certificate."""
+    issuer: str | None = None
+    """The issuing body, or "" if the registry has named none. `None` in an older certificate."""
 
     @property
     def recognised(self) -> bool:
@@ -186,6 +190,51 @@ class MeasureClaim(_Holder):
 
 
 @dataclass(frozen=True)
+class InstrumentEncumbrances:
+    """The quantities of one instrument in a search report, as `encumbrance.proto` defines them."""
+
+    instrument: str
+    held_tco2e: int
+    free_tco2e: int
+    pledged_tco2e: int
+    offered_tco2e: int
+    reserve_security_tco2e: int
+    frozen_tco2e: int
+    stayed_tco2e: int
+    queued_tco2e: int
+    locked_tco2e: int
+    set_aside_tco2e: int
+    committed_tco2e: int
+    bought_today_tco2e: int
+    repo_bought_tco2e: int
+    repo_sold_tco2e: int
+    undertaken_tco2e: int
+    recalled_tco2e: int
+
+
+@dataclass(frozen=True)
+class ComingSurrender:
+    """A firm's obligation to surrender allowances for one year."""
+
+    year: int
+    verified_tco2e: int
+    shortfall_tco2e: int
+    deadline_date: str
+
+
+@dataclass(frozen=True)
+class EncumbrancesClaim(_Holder):
+    """The report of a search: a firm's allowances and all claims on them."""
+
+    issuer: str
+    account_frozen: bool
+    account_restricted: bool
+    owes_reserve: bool
+    instruments: tuple[InstrumentEncumbrances, ...]
+    surrenders: tuple[ComingSurrender, ...]
+
+
+@dataclass(frozen=True)
 class PolicyClaim:
     """The registry set a new policy. Review its text before you trust it."""
 
@@ -200,6 +249,7 @@ Claim: TypeAlias = (
     | StatementClaim
     | IntensityClaim
     | MeasureClaim
+    | EncumbrancesClaim
     | PolicyClaim
 )
 
@@ -212,7 +262,7 @@ def _allowances(it: Reader) -> tuple[str, int]:
     return it.instrument(), it.signed()
 
 
-def _pledge(it: Reader) -> Claim:
+def _pledge(it: Reader) -> PledgeClaim:
     return PledgeClaim(
         pledge_id=it.unsigned(),
         pledgor_account=it.unsigned(),
@@ -279,6 +329,17 @@ def _measure(it: Reader) -> Claim:
     return MeasureClaim(*holder, number, *texts, start_date, *years, it.figure(), it.figure())
 
 
+def _encumbrance_line(it: Reader) -> InstrumentEncumbrances:
+    return InstrumentEncumbrances(it.instrument(), *(it.signed() for _ in range(16)))
+
+
+def _encumbrances(it: Reader) -> Claim:
+    holder, issuer, flags = _holder(it), it.string(), (it.flag(), it.flag(), it.flag())
+    lines = it.items(_encumbrance_line)
+    years = it.items(lambda it: ComingSurrender(it.unsigned(), it.signed(), it.signed(), it.date()))
+    return EncumbrancesClaim(*holder, issuer, *flags, lines, years)
+
+
 _KINDS: dict[int, Callable[[Reader], Claim]] = {
     150: lambda it: PolicyClaim(it.string()),
     151: _pledge,
@@ -288,6 +349,8 @@ _KINDS: dict[int, Callable[[Reader], Claim]] = {
     156: _statement,
     216: _intensity,
     218: _measure,
+    239: _encumbrances,
+    247: lambda it: replace(_pledge(it), activated_at_ms=it.signed(), issuer=it.string()),
 }
 
 

@@ -1,5 +1,6 @@
 """Calls with one result."""
 
+import logging
 from collections.abc import Callable, Iterable
 from typing import TypeVar
 
@@ -17,11 +18,18 @@ from carbon_registry.v1.proof_pb2 import ListPoliciesReply, ListPoliciesRequest
 
 Result = TypeVar("Result")
 
+_log = logging.getLogger("carbon_registry")
 _LIST_POLICIES = Method("ProofService", "ListPolicies", Kind.READ, ListPoliciesReply)
 
 
 def call(session: Session, method: Method[Reply], request: Message) -> Reply:
     """Performs a unary call. A write without a request id gets a random id for all its attempts."""
+    if method.name == "ReleasePledge" and not getattr(request, "quantity_tco2e", 0):
+        # `warnings.warn` would break programs that treat warnings as errors.
+        _log.warning(
+            "release_pledge with a quantity of 0 releases all the collateral; "
+            "use release_whole_pledge or release_part_of_pledge"
+        )
     request_ids = []
     if method.kind == Kind.WRITE:
         request_ids = [request_id_of(request) or new_request_id()]

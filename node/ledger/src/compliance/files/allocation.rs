@@ -122,7 +122,7 @@ impl Ledger {
         kept: Quantity,
     ) -> Result<RowResult, Rejection> {
         let (vintage, owed) = (header.year.vintage(), excess.min(kept));
-        let recalled = owed.min(self.holding_of(account, vintage).registered);
+        let recalled = owed.min(self.recallable(account, vintage));
         if recalled.0 > 0 {
             self.check_new_allocation(account, vintage, AllocationKind::Recall, &header.document)?;
         }

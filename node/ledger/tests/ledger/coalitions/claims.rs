@@ -26,7 +26,7 @@ enum Claim {
     OwedForTrades,
     ReservedForOrders,
     ReserveDebt,
-    /// The registered allowances of an account from which allowances are still to be recalled.
+    /// The registered allowances that an account needs for its pending recall.
     PendingRecall,
     /// A province's undistributed allowances. No province auctions in these runs.
     Undistributed,
@@ -173,7 +173,8 @@ impl Claims {
         let claims = [
             (
                 Claim::PendingRecall,
-                before.to_recall > 0 && (registered(after) < registered(before) || has_offered),
+                after.holding.registered.0 < before.to_recall
+                    && (registered(after) < registered(before) || has_offered),
             ),
             (Claim::Freeze, (money_left || tonnes_left) && self.freezes.contains_key(&account)),
             (Claim::UnitsRestriction, tonnes_left && self.units.contains(&account)),

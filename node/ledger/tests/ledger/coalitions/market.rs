@@ -289,6 +289,7 @@ impl Market {
         let inflow = self.money.check(step).map_err(violated("confirmed money"))?;
         self.claims.check(step).map_err(violated("claims"))?;
         self.products.check(step).map_err(violated("products"))?;
+        super::security::check(step).map_err(violated("security"))?;
         if !is_decision {
             self.values.check(self.coalition, step, inflow).map_err(violated("value"))?;
         } else if step.reversed_trade().is_some() {

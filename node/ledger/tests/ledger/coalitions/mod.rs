@@ -2,10 +2,10 @@
 //! rule. Here a coalition performs random operations that its roles permit under `strict`, while
 //! honest parties run the market around it.
 //!
-//! Five properties are checked after every accepted command. They are written from what the
+//! Six properties are checked after every accepted command. They are written from what the
 //! controls promise, and none of them asks the ledger whether something is allowed:
-//! [`value`], [`claims`], [`money`], [`punctuality`] and [`products`]. [`open_holes`] has an example
-//! of each known loss that the rules still permit.
+//! [`value`], [`claims`], [`money`], [`punctuality`], [`products`] and [`security`].
+//! [`open_holes`] has an example of each known loss that the rules still permit.
 //!
 //! `COALITION_SEEDS=1000` runs more seeds. `COALITION_SEED=7` replays one seed and prints its
 //! commands.
@@ -25,6 +25,7 @@ mod open_holes;
 mod product_moves;
 mod products;
 mod punctuality;
+mod security;
 mod step;
 mod value;
 

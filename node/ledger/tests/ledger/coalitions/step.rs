@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, Asset, BankId, Command, ControlsCommand, HolderCommand, Holding, Ledger, LockState,
-    PledgeFilter, PledgeId, PledgeState, TradeNumber, TradeStatus,
+    Pledge, PledgeFilter, PledgeId, PledgeState, TradeNumber, TradeStatus,
 };
 
 use super::market::{ACCOUNTS, BANKS, INSURER, YEAR};
@@ -56,6 +56,8 @@ pub(super) struct Snapshot {
     /// The money of accounts that were imported during the run.
     pub(super) imported: i64,
     pub(super) close: i64,
+    /// All pledges, in order of number.
+    pub(super) pledges: Vec<Pledge>,
 }
 
 fn index_of(bank: BankId) -> usize {
@@ -108,6 +110,7 @@ impl Snapshot {
                 state if state.is_open() => it.collateral += pledge.quantity.0,
                 _ => {}
             }
+            all.pledges.push(pledge);
         }
         for lock in ledger.locks_after(None, 0, usize::MAX) {
             if lock.state == LockState::Offered {

@@ -1,7 +1,9 @@
 //! Courts queue behind each other for allowances and for money.
 
 use registry_ledger::journal::{EventKind, FreezeEvent};
-use registry_ledger::{Command, Fen, FreezeId, FreezeTarget, FreezeTerms, Quantity, Reason};
+use registry_ledger::{
+    Command, Fen, FreezeId, FreezeTarget, FreezeTerms, PledgeId, Quantity, Reason,
+};
 
 use super::frozen_money::{money, pay};
 use super::{assert_needs_version_13, assert_rejected, cash_at};
@@ -146,5 +148,23 @@ fn a_queue_ignores_freezes_of_other_assets() {
         let expected = (Reason::InsufficientCash, "amount_yuan");
         assert_rejected(&mut it, OFFICER, queue(money(1_001)), expected);
         assert_eq!(ranks(&it.after([lift(3)])), [Some((1_000, 0)), Some((0, 200)), None]);
+    }
+}
+
+#[test]
+fn courts_queue_before_they_stay_a_pledge_from_version_16_on() {
+    for (rules, expected_stays) in [(15, 2), (16, 1)] {
+        let _rules = pin_rules(rules);
+        let it = Checked::new(crate::pledge::active());
+        let free = holding(&it.world, SELLER, cea()).trading.0;
+        let it = it.after([free, 600, free + 1].map(|ordered| queue(tonnes_of(SELLER, ordered))));
+        assert_eq!(it.world.ledger.pledge(PledgeId(1)).unwrap().stays, expected_stays);
+        // The first court seizes all but 700 t.
+        let it = it.after([execute(1, BUYER, free - 700), lift(1)]);
+        let expected = match rules {
+            15 => [None, Some((0, 0)), Some((700, free - 1_699))],
+            _ => [None, Some((600, 0)), Some((100, free - 100))],
+        };
+        assert_eq!(ranks(&it), expected);
     }
 }

@@ -100,15 +100,17 @@ fn the_next_opening_keeps_later_purchases_off_the_market_for_a_pending_recall() 
 }
 
 #[test]
-fn a_pending_recall_blocks_each_step_of_a_carry_over() {
-    let world = carry_over::applied().after([set_pending_recall(SELLER, 1)]);
+fn an_uncovered_recall_blocks_each_step_of_a_carry_over() {
+    let world = carry_over::applied();
+    let owed = holding(&world, SELLER, cea()).registered.0 + 1;
+    let world = world.after([set_pending_recall(SELLER, owed)]);
     let steps = [
         (carry_over::apply(SELLER, 1), "account_id"),
         (carry_over::process(&[1]), "application_ids[0]"),
     ];
     for (step, field) in steps {
         let it = assert_extra(world.clone(), step.clone(), (Reason::RecallPending, field));
-        it.after([recall(SELLER, cea(), 1), step]);
+        it.after([set_pending_recall(SELLER, 1), step]);
     }
 }
 

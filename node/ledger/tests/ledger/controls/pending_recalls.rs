@@ -12,7 +12,7 @@ use crate::compliance::{apply, cancel, recall, record};
 use crate::default::overdue;
 use crate::fixture::*;
 use crate::holder::{ask_help, give_help, transfer};
-use crate::{locks, pledge, repo};
+use crate::{locks, pledge, pre_trade, repo};
 
 pub(crate) fn set_pending(account: AccountId, tonnes: i64) -> Command {
     let (instrument, quantity, document) = (cea(), Quantity(tonnes), document());
@@ -82,7 +82,8 @@ fn a_claim_needs_a_firm_with_a_province_and_a_quantity() {
 }
 
 #[test]
-fn a_claim_blocks_moves_to_trading_offers_gifts_and_repos() {
+fn a_claim_blocks_moves_to_trading_offers_gifts_and_repos_before_version_16() {
+    let _rules = pin_rules(15);
     let offer = repo::propose_for(repo::terms(), HOUR_MS);
     let at_one_price = RepoTerms { return_price: repo::terms().opening_price, ..repo::terms() };
     let world = holder().after([record(BUYER, 2020, 100), ask_help(BUYER, SELLER), offer.clone()]);
@@ -108,7 +109,7 @@ fn a_claim_blocks_moves_to_trading_offers_gifts_and_repos() {
 }
 
 #[test]
-fn an_earlier_offer_does_not_become_binding_while_a_recall_is_pending() {
+fn an_earlier_offer_does_not_become_binding_while_a_recall_is_uncovered() {
     let mut offered = holder().after([locks::offer(SELLER, FUND, 1)]);
     ok_as(&mut offered, "firm/1", pledge::offered(pledge::offer()));
     let mut accepted = offered.clone();
@@ -119,7 +120,9 @@ fn an_earlier_offer_does_not_become_binding_while_a_recall_is_pending() {
         (accepted, OFFICER, pledge::activate(2, "filing 1"), "pledge_id"),
     ];
     for (world, actor, command, field) in cases {
-        let worlds = without_and_with(world, SELLER);
+        let registered = holding(&world, SELLER, cea()).registered.0;
+        let worlds = [registered, registered + 1]
+            .map(|owed| Checked::new(world.clone().after([set_pending(SELLER, owed)])));
         assert_newly_rejected(worlds, actor, command, (Reason::RecallPending, field));
     }
 }
@@ -147,4 +150,55 @@ fn the_firm_can_still_surrender_and_move_allowances_to_registered() {
 fn an_empty_account_with_a_claim_is_not_closed() {
     let expected = (Reason::AccountInUse, "account_id");
     assert_newly_rejected(without_and_with(market(), POOR), OFFICER, close(POOR, None), expected);
+}
+
+#[test]
+fn a_claim_blocks_only_its_own_quantity() {
+    let cases = [
+        (OFFICER, to_trading(SELLER, Quantity(1_000))),
+        ("firm/1", pledge::offered(pledge::offer())),
+        ("firm/1", locks::offer(SELLER, FUND, 1_000)),
+        ("firm/1", cancel(SELLER, cea(), 1_000)),
+    ];
+    for (actor, command) in cases {
+        let worlds =
+            [4_000, 4_001].map(|owed| Checked::new(holder().after([set_pending(SELLER, owed)])));
+        assert_newly_rejected(worlds, actor, command, (Reason::RecallPending, "account_id"));
+    }
+}
+
+#[test]
+fn a_firm_adds_all_tradable_allowances_to_a_pledge_except_the_recalled_tonne() {
+    let mut it =
+        Checked::new(pledge::active().after([assign(SELLER, hubei()), set_pending(SELLER, 1)]));
+    let all = holding(&it.world, SELLER, cea()).trading.0;
+    assert_rejected(&mut it, "firm/1", pledge::add(3, all), (Reason::RecallPending, "account_id"));
+    assert_accepted(&mut it, "firm/1", pledge::add(3, all - 1));
+}
+
+#[test]
+fn a_default_is_covered_from_the_allowances_beyond_a_recall() {
+    let is_settled = [499, 500].map(|tonnes| {
+        let world = overdue([issue_of(POOR, cea(), tonnes)], &[sale(1)]);
+        let world = world.after([set_pending(POOR, 400), fail(&[1])]);
+        world.ledger.trade(today(), TradeNumber(1)).unwrap().status.is_settled()
+    });
+    assert_eq!(is_settled, [false, true]);
+}
+
+#[test]
+fn a_recall_takes_the_unreserved_tradable_allowances_of_a_frozen_account() {
+    let stock = [issue_of(BUYER, cea(), 100), to_trading(BUYER, Quantity(90))];
+    let world = market().after(stock).day("2021-12-16", &[trade(1)], DayState::Open);
+    let mut it = Checked::new(world.after([pre_trade::reserve(BUYER, pre_trade::tonnes(20))]));
+    let short = (Reason::InsufficientHolding, "quantity_tco2e");
+    assert_rejected(&mut it, OFFICER, recall(BUYER, cea(), 11), short);
+    let mut it = it.after([freeze(BUYER)]);
+    assert_rejected(&mut it, OFFICER, recall(BUYER, cea(), 81), short);
+    let events = it.recorded(recall(BUYER, cea(), 80));
+    assert_eq!(postings_text(&events[0]), "2 Trading -70, 2 Registered 70");
+    let it = it.after([super::reversal_of(&events[1..])]);
+    let held = holding(&it.world, BUYER, cea());
+    assert_eq!((held.registered.0, held.trading.0), (80, 20));
+    it.check_history();
 }

@@ -11,7 +11,7 @@ use super::banks::difference;
 use super::cover::short_buyer;
 use super::punctuality::{apply, owing, status};
 use super::{assert_rejected, document};
-use crate::compliance::approve;
+use crate::compliance::{approve, recall, record};
 use crate::fixture::*;
 use crate::pledge;
 
@@ -159,4 +159,14 @@ fn a_surrender_that_was_reversed_in_the_future_leaves_the_reports_at_the_setback
     let it = repaired(it.later(JUMP_MS).after([reversal]));
     let report = it.world.ledger.year_as_of(SELLER, year(2020), date("2021-12-31"));
     assert_eq!(report.surrendered.total(), 0);
+}
+
+#[test]
+fn recalls_reversals_and_emissions_from_the_future_count_from_the_setback() {
+    let mut it = Checked::new(market().after([issue_of(SELLER, cea(), 100)]));
+    let reversal = super::reversal_of(&it.recorded(recall(SELLER, cea(), 30)));
+    let future = [reversal, recall(SELLER, cea(), 7), record(SELLER, 2020, 50)];
+    let it = repaired(it.later(JUMP_MS).after(future));
+    let report = it.world.ledger.year_as_of(SELLER, year(2020), date("2021-12-31"));
+    assert_eq!((report.recalled.0, report.obligation.map(|owed| owed.0)), (7, Some(50)));
 }

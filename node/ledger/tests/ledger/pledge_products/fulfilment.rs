@@ -211,7 +211,8 @@ fn an_undertaking_waits_again_once_every_allocation_after_it_is_reversed() {
     // The firm's earlier allocation would cover the offer.
     let mut world = super::market().after([allocate(EMPTY, 1_000)]);
     ok_as(&mut world, BORROWER, undertake(EMPTY, terms()));
-    let mut it = Checked::new(restarted(&mut world));
+    restarted(&mut world.clone());
+    let mut it = Checked::new(world);
     let [first, second] = [5, 6].map(|tonnes| reversal_of(&it.recorded(allocate(EMPTY, tonnes))));
     let pledged = |it: &Checked| {
         holding(&it.world.clone().after([Command::ExpireDue]), EMPTY, cea()).pledged.0

@@ -1,5 +1,7 @@
 //! Undertakings to pledge a future allocation, and the insurers of pledges.
 
+mod bank_orders;
+mod claim_corrections;
 mod claims;
 mod fulfilment;
 mod golden;

@@ -22,7 +22,7 @@ fn blocks_of_allowances() -> [(Command, Reason); 4] {
         (freeze(EMPTY), Reason::AccountFrozen),
         (restrict(EMPTY, Restricted::Units), Reason::AccountRestricted),
         (restrict(EMPTY, Restricted::All), Reason::AccountRestricted),
-        (set_pending_recall(EMPTY, 1), Reason::RecallPending),
+        (set_pending_recall(EMPTY, 2_000), Reason::RecallPending),
     ]
 }
 

@@ -2,7 +2,8 @@
 
 use registry_ledger::journal::{EventKind, ProofEvent};
 use registry_ledger::{
-    CertificateSubject, Fen, Movement, PledgeState, Quantity, Reason, StatementFigures,
+    CertificateSubject, Command, Fen, LedgerTime, Movement, PledgeId, PledgeState, ProofCommand,
+    Quantity, Reason, StatementFigures,
 };
 
 use super::{certify, complied, of_cancellation, of_pledge, of_surrender, of_year, pledged};
@@ -124,4 +125,28 @@ fn since_version_16_no_certificate_states_a_surrender_of_zero_tonnes() {
     it.play(activation(16));
     assert_eq!(it.refused(of_surrender(SELLER, 1)).reason, Reason::NotSurrendered);
     assert_eq!(lines(&mut it), []);
+}
+
+fn of_dated_pledge(activated_at: Option<LedgerTime>) -> Command {
+    certify(CertificateSubject::DatedPledge { pledge: PledgeId(1), activated_at })
+}
+
+#[test]
+fn a_dated_certificate_appends_the_time_and_the_issuer_to_the_older_encoding() {
+    let (origin, text) = ("ets/a".to_owned(), "# issuer AB\nlog ets/a\n".to_owned());
+    let policy = Command::Proof(ProofCommand::SetPolicy { origin, text });
+    let mut world = at_least(16, pledged()).after([policy]);
+    let [older, dated] = [of_pledge(1), of_dated_pledge(Some(LedgerTime(5)))].map(|command| {
+        world.ok(command);
+        let events = world.ledger.take_events();
+        hex(&event_body(&decoded(&events.last().unwrap().bytes)))
+    });
+    let fields = older.strip_prefix("97").unwrap().strip_suffix("00").unwrap();
+    assert_eq!(dated, format!("f7{fields}0a02414200"));
+}
+
+#[test]
+fn an_active_pledge_is_not_certified_without_its_effective_time() {
+    let mut world = at_least(16, pledged());
+    assert_eq!(world.refused_as(PLEDGEE, of_dated_pledge(None)).reason, Reason::StaleVersion);
 }

@@ -166,3 +166,13 @@ fn a_report_shows_the_books_as_they_were_at_the_end_of_a_date() {
     assert_eq!(as_of("2027-01-01"), [500, 300, 900, 800, 100]);
     assert_eq!(as_of("2027-02-01"), [500, 300, 850, 800, 50]);
 }
+
+#[test]
+fn an_excess_is_recalled_from_the_trading_position_of_a_frozen_account() {
+    let mut world = verified_market();
+    world.apply_row(PreAllocation, 2025, row(1, 100));
+    let (instrument, from) = (code("CEA-2025"), FreePosition::Registered);
+    world.ok(Command::MoveHolding { account: FIRM, instrument, from, quantity: Quantity(95) });
+    let mut world = world.after([freeze(FIRM)]);
+    assert_eq!(moved(&world.apply_row(FinalAllocation, 2025, row(1, 80))), [0, 0, 20, 0, 0]);
+}

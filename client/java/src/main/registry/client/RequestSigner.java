@@ -40,6 +40,9 @@ public final class RequestSigner {
           "registry.v1.PledgeService/ReleasePledge", 54,
           "registry.v1.PledgeService/AcceptSubstitution", 56,
           "registry.v1.PledgeService/DeclareDefault", 58,
+          "registry.v1.PledgeService/ReleaseWholePledge", 63,
+          "registry.v1.PledgeService/ReleasePartOfPledge", 64,
+          "registry.v1.PledgeService/CorrectClaim", 65,
           "registry.v1.EmissionsService/DeclareEmissions", 160);
 
   private static final String ALGORITHM = "Ed25519";

@@ -173,6 +173,18 @@ public final class ProofTest {
   }
 
   @Test
+  public void datedPledgesAndSearchesHaveTheRecordedFacts() throws ProofException {
+    Claim.Pledge pledge = (Claim.Pledge) verify("dated pledge").claim();
+    assertEquals(Optional.of(Instant.parse("2021-12-15T08:01:00Z")), pledge.activatedAt());
+    assertEquals("示例登记机构", pledge.issuer());
+    assertEquals(Optional.empty(), ((Claim.Pledge) verify("dated offer").claim()).activatedAt());
+    Claim.Encumbrances search = (Claim.Encumbrances) verify("search with every claim").claim();
+    assertEquals(
+        "[CEA-2021, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]",
+        List.copyOf(search.report().getInstruments(0).getAllFields().values()).toString());
+  }
+
+  @Test
   public void intensitiesHaveTheRecordedFigures() throws ProofException {
     Claim.Holder firm = new Claim.Holder(3768, "91310000MA1K00001X", "沪江电力有限公司");
     BigDecimal before = new BigDecimal("0.826100");

@@ -6,6 +6,7 @@ import java.time.LocalDate;
 import java.util.List;
 import java.util.Optional;
 import registry.v1.Emissions.InstallationClass;
+import registry.v1.Encumbrance.EncumbranceReport;
 import registry.v1.PledgeOuterClass.PledgeStatus;
 
 /**
@@ -21,7 +22,8 @@ public sealed interface Claim {
 
   /**
    * The state of a pledge. {@code stays} is the number of court freezes that block the collateral.
-   * {@code activatedLogIndex} is 0 if the pledge has not been activated.
+   * {@code activatedLogIndex} is 0 if the pledge has not been activated. {@code activatedAt} and
+   * {@code issuer} are empty if the certificate does not state them.
    */
   record Pledge(
       long pledgeId,
@@ -33,8 +35,37 @@ public sealed interface Claim {
       String pledgeeName,
       String filingReference,
       long stays,
-      long activatedLogIndex)
+      long activatedLogIndex,
+      Optional<Instant> activatedAt,
+      String issuer)
       implements Claim {
+    /** Creates a claim without an effective time or an issuing body. */
+    public Pledge(
+        long pledgeId,
+        long version,
+        PledgeStatus status,
+        Allowances collateral,
+        Holder pledgor,
+        long pledgeeBank,
+        String pledgeeName,
+        String filingReference,
+        long stays,
+        long activatedLogIndex) {
+      this(
+          pledgeId,
+          version,
+          status,
+          collateral,
+          pledgor,
+          pledgeeBank,
+          pledgeeName,
+          filingReference,
+          stays,
+          activatedLogIndex,
+          Optional.empty(),
+          "");
+    }
+
     /** Returns whether the pledge was in force. A released pledge has a valid certificate too. */
     public boolean isInForce() {
       return switch (status) {
@@ -56,6 +87,9 @@ public sealed interface Claim {
       List<Allowances> surrendered,
       long inTimeTonnes)
       implements Claim {}
+
+  /** The report of a search: a firm's allowances and all claims on them. */
+  record Encumbrances(EncumbranceReport report) implements Claim {}
 
   /** A voluntary cancellation. */
   record Cancellation(

@@ -13,6 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import registry.client.Yuan;
 import registry.v1.Emissions.InstallationClass;
+import registry.v1.Encumbrance.ComingSurrender;
+import registry.v1.Encumbrance.EncumbranceReport;
+import registry.v1.Encumbrance.InstrumentEncumbrances;
 import registry.v1.PledgeOuterClass.PledgeStatus;
 
 /** Decodes an event that certifies a fact, as docs/formats.md defines it. */
@@ -87,7 +90,7 @@ final class EventReader {
   private Claim claim() throws ProofException {
     return switch (u8()) {
       case 150 -> new Claim.NextPolicy(string());
-      case 151 -> pledge();
+      case 151 -> pledge(false);
       case 153 ->
           new Claim.Compliance(holder(), unsigned(), signed(), list(this::allowances), signed());
       case 154 ->
@@ -118,11 +121,13 @@ final class EventReader {
               unsigned(),
               figure(),
               figure());
+      case 239 -> new Claim.Encumbrances(report());
+      case 247 -> pledge(true);
       default -> throw notACertificate();
     };
   }
 
-  private Claim pledge() throws ProofException {
+  private Claim pledge(boolean isDated) throws ProofException {
     long id = unsigned();
     long account = unsigned();
     long bank = unsigned();
@@ -144,7 +149,54 @@ final class EventReader {
         string(),
         filing,
         stays,
-        activated);
+        activated,
+        isDated ? Optional.of(time()).filter(at -> !at.equals(Instant.EPOCH)) : Optional.empty(),
+        isDated ? string() : "");
+  }
+
+  private EncumbranceReport report() throws ProofException {
+    return EncumbranceReport.newBuilder()
+        .setAccountId(unsigned())
+        .setUscc(string())
+        .setName(string())
+        .setIssuer(string())
+        .setAccountFrozen(flag())
+        .setAccountRestricted(flag())
+        .setOwesReserve(flag())
+        .addAllInstruments(list(this::encumbrances))
+        .addAllSurrenders(list(this::comingSurrender))
+        .build();
+  }
+
+  private InstrumentEncumbrances encumbrances() throws ProofException {
+    return InstrumentEncumbrances.newBuilder()
+        .setInstrument(instrument())
+        .setHeldTco2E(signed())
+        .setFreeTco2E(signed())
+        .setPledgedTco2E(signed())
+        .setOfferedTco2E(signed())
+        .setReserveSecurityTco2E(signed())
+        .setFrozenTco2E(signed())
+        .setStayedTco2E(signed())
+        .setQueuedTco2E(signed())
+        .setLockedTco2E(signed())
+        .setSetAsideTco2E(signed())
+        .setCommittedTco2E(signed())
+        .setBoughtTodayTco2E(signed())
+        .setRepoBoughtTco2E(signed())
+        .setRepoSoldTco2E(signed())
+        .setUndertakenTco2E(signed())
+        .setRecalledTco2E(signed())
+        .build();
+  }
+
+  private ComingSurrender comingSurrender() throws ProofException {
+    return ComingSurrender.newBuilder()
+        .setYear((int) count())
+        .setVerifiedTco2E(signed())
+        .setShortfallTco2E(signed())
+        .setDeadlineDate(date().toString())
+        .build();
   }
 
   private Claim.Holder holder() throws ProofException {

@@ -1,0 +1,99 @@
+//! A bank's second person, who approves the operations by which the bank can lose collateral.
+
+use super::{ControlsCommand, ControlsEvent, messages, record};
+use crate::command::Command;
+use crate::entry::Entry;
+use crate::holder::bank_of;
+use crate::holder::staff::is_staff_member;
+use crate::ledger::Ledger;
+use crate::pledge::PledgeCommand;
+use crate::receipt::Receipt;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::NAMED_STAFF;
+use crate::types::BankId;
+use crate::validation::text;
+
+fn can_be_ordered(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::Pledge(
+            PledgeCommand::Release { .. }
+                | PledgeCommand::Default { .. }
+                | PledgeCommand::CorrectClaim { .. }
+                | PledgeCommand::AcceptSubstitution { .. }
+        )
+    )
+}
+
+/// Checks that two named staff members of a bank decide that bank's proposal.
+///
+/// The bank's shared identity does not count, because either person may also have its key.
+pub(super) fn check_bank_deciders(deciders: [&str; 2], command: &Command) -> Result<(), Rejection> {
+    let Command::Controls(
+        ControlsCommand::BankOrder { bank, .. } | ControlsCommand::SetBankSecondPerson { bank, .. },
+    ) = command
+    else {
+        return Ok(());
+    };
+    if deciders.into_iter().all(|actor| is_staff_member(actor) && bank_of(actor) == Some(*bank)) {
+        return Ok(());
+    }
+    let message = messages::two_staff_members_needed(bank.0);
+    Err(Rejection::new(Reason::WrongDeciders, "proposal_id", message))
+}
+
+impl Ledger {
+    /// Returns whether the bank has switched its requirement of a second person on.
+    #[must_use]
+    pub fn bank_requires_second_person(&self, bank: BankId) -> bool {
+        self.controls.bank_second_persons.contains_key(&bank)
+    }
+
+    /// Rejects a directly submitted command for which the actor's bank requires a second person.
+    pub(super) fn check_bank_may_act_alone(
+        &self,
+        actor: &str,
+        command: &Command,
+    ) -> Result<(), Rejection> {
+        if can_be_ordered(command)
+            && let Some(bank) = bank_of(actor)
+            && self.bank_requires_second_person(bank)
+        {
+            let message = messages::two_staff_members_needed(bank.0);
+            return Err(Rejection::new(Reason::SecondPersonNeeded, "pledge_id", message));
+        }
+        Ok(())
+    }
+
+    /// Executes an approved order. The command's handler checks that the bank is the pledgee.
+    pub(super) fn execute_bank_order(
+        &mut self,
+        entry: &Entry,
+        command: &Command,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(NAMED_STAFF)?;
+        if !can_be_ordered(command) {
+            return Err(Rejection::new(Reason::Malformed, "order", messages::not_an_order()));
+        }
+        self.execute_command(entry, command)
+    }
+
+    pub(super) fn set_bank_second_person(
+        &mut self,
+        bank: BankId,
+        required: bool,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(NAMED_STAFF)?;
+        self.known_bank(bank, "bank_id")?;
+        text::check_line(document, "document")?;
+
+        match required {
+            true => self.put(record::BankSecondPerson(bank), self.next_event()),
+            false => self.remove(record::BankSecondPerson(bank)),
+        }
+        let document = document.to_owned();
+        let what = ControlsEvent::BankSecondPersonSet { bank, required, document };
+        Ok(self.record_decision(what, Vec::new()))
+    }
+}

@@ -1,0 +1,70 @@
+//! Protects a pledgee from a mistyped claim, whose payment would free all the collateral.
+
+use super::check::{FIELD, require_pledgee};
+use super::{Pledge, PledgeEvent, PledgeState, messages};
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::CLAIMS_CAN_BE_CORRECTED;
+use crate::types::{Fen, PledgeId};
+
+impl Ledger {
+    /// Replaces the claim. Officers allowed a sale for the previous claim only, so a pledge under
+    /// enforcement returns to `Defaulted`.
+    ///
+    /// A court's stay does not prevent a correction. Otherwise the pledgor could pay the wrong
+    /// claim at the moment when the stay ends.
+    pub(super) fn correct_claim(
+        &mut self,
+        actor: &str,
+        id: PledgeId,
+        version: u32,
+        claim: Fen,
+        evidence_sha256: [u8; 32],
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(CLAIMS_CAN_BE_CORRECTED)?;
+        require_pledgee(actor, &*self.known_pledge(id)?)?;
+        self.require_claim_with_pledgee(id)?;
+        // An older version is accepted, so that the pledgor cannot delay this by paying one fen.
+        let needed = [PledgeState::Defaulted, PledgeState::Enforcing];
+        let pledge = &*self.pledge_at_or_after_version(id, version, &needed)?;
+        self.check_corrected_claim(pledge, claim)?;
+        let pledge = pledge.to_ref();
+
+        self.change_pledge(id, |pledge| {
+            pledge.state = PledgeState::Defaulted;
+            pledge.claim = claim;
+        });
+        self.record(PledgeEvent::ClaimCorrected { pledge, claim, evidence_sha256 }, Vec::new());
+        self.pledge_receipt(id)
+    }
+
+    fn check_corrected_claim(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
+        let refuse = |reason, message| Err(Rejection::new(reason, "claim_yuan", message));
+        if claim <= pledge.proceeds {
+            return refuse(Reason::OutOfRange, messages::claim_not_above_proceeds(pledge.proceeds));
+        }
+        if claim == pledge.claim {
+            return refuse(Reason::OutOfRange, messages::claim_unchanged(claim));
+        }
+        // Even under basic controls, a bank must not outrun the pledgor's payments for ever.
+        let twice = Fen(pledge.terms.principal.0.saturating_mul(2));
+        let ceiling = self.pledge_ceiling(pledge.id).unwrap_or(twice);
+        if claim > ceiling.max(pledge.claim) {
+            let message = messages::claim_exceeds_ceiling(pledge.id.0, ceiling, claim);
+            return refuse(Reason::ClaimExceeded, message);
+        }
+        Ok(())
+    }
+
+    /// Under the extra controls, rejects the full payment of a claim below a tenth of the principal
+    /// until two officers have reviewed that claim and allowed enforcement.
+    pub(super) fn check_claim_may_be_paid_off(&self, pledge: &Pledge) -> Result<(), Rejection> {
+        let is_low = pledge.claim.0.saturating_mul(10) < pledge.terms.principal.0;
+        if is_low && pledge.state == PledgeState::Defaulted && self.has_extra_controls() {
+            let message = messages::low_claim_unconfirmed(pledge.claim, pledge.terms.principal);
+            return Err(Rejection::new(Reason::PledgeNotActive, FIELD, message));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,50 @@
+//! Searches for encumbrances, their consents, and the privacy of pledges.
+
+mod consents;
+mod golden;
+mod privacy;
+mod reports;
+
+use registry_ledger::{
+    AccountId, BankId, CertificateSubject, Command, DisclosureCommand, ParameterName, PledgeId,
+    ProofCommand, Reason,
+};
+
+use crate::fixture::*;
+
+/// The bank [`ABC`], which is no party to the pledge.
+const SEARCHER: &str = "bank/103";
+const PLEDGE: PledgeId = PledgeId(1);
+
+fn consent(account: AccountId, bank: BankId, until: Option<&str>) -> Command {
+    Command::Disclosure(DisclosureCommand::SetSearchConsent {
+        account,
+        bank,
+        until: until.map(date),
+    })
+}
+
+/// Firm 1 lets [`SEARCHER`] search until the end of the test day.
+fn consent_for_today() -> Command {
+    consent(SELLER, ABC, Some("2021-12-16"))
+}
+
+fn search(account: AccountId) -> Command {
+    Command::Proof(ProofCommand::Certify(CertificateSubject::Encumbrances { account }))
+}
+
+fn issue_code(pledge: PledgeId) -> Command {
+    Command::Disclosure(DisclosureCommand::IssueVerificationCode { pledge })
+}
+
+#[test]
+fn every_command_needs_version_16() {
+    let mut world = built_under(15, crate::pledge::active);
+    for command in [consent_for_today(), search(SELLER), issue_code(PLEDGE)] {
+        assert_eq!(world.refused_as(PLEDGOR, command).reason, Reason::RulesVersion);
+    }
+    assert_eq!(
+        world.refused(set(ParameterName::PrivatePledges, "on")).reason,
+        Reason::RulesVersion
+    );
+}
