@@ -83,7 +83,7 @@ export function setAside() {
     ]) {
       const page = await look(t, site, 'compliance', options);
       await seesRow(page, '.surrenders', row(words.confirming, words));
-      await sees(page, '.surrenders .note', words.note);
+      await sees(page, '.surrenders .note:not(.scope)', words.note);
       await seesRow(page, '.obligations', obligation(0, `(${words.confirming} 3,000) 700`, '100,000'));
       await fits(page, `compliance-confirming-${name}`);
       tabs.push([page, words, obligation]);
@@ -102,7 +102,7 @@ export function setAside() {
     for (const [page, words, obligation] of tabs) {
       await seesRow(page, '.surrenders', row(words.approved, words));
       await seesRow(page, '.obligations', obligation('3,000', '700', '97,000'));
-      await page.locator('.surrenders .note').waitFor({ state: 'detached' });
+      await page.locator('.surrenders .note:not(.scope)').waitFor({ state: 'detached' });
     }
   });
 }
