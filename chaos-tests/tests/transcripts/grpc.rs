@@ -6,8 +6,9 @@ use prost::{Message, Name};
 use prost_reflect::{DescriptorPool, DynamicMessage, Kind, ReflectMessage as _, Value as Field};
 use registry_chaos_tests::cluster::Cluster;
 use registry_client::proto::pledge_service_client::PledgeServiceClient;
+use registry_client::proto::proof_service_client::ProofServiceClient;
 use registry_client::proto::settlement_service_client::SettlementServiceClient;
-use registry_client::proto::{SettleTradeRequest, VerifyPledgeRequest};
+use registry_client::proto::{CertifyPledgeRequest, SettleTradeRequest, VerifyPledgeRequest};
 use serde_json::{Map, Value, json};
 use tonic::Status;
 use tonic_types::StatusExt as _;
@@ -26,6 +27,11 @@ pub(crate) async fn call(
         [method, request] if method == "SettleTrade" => {
             let request: SettleTradeRequest = parse(&protos, request)?;
             let reply = SettlementServiceClient::new(channel).settle_trade(request).await;
+            outcome(&protos, vec![reply.map(tonic::Response::into_inner)])
+        }
+        [method, request] if method == "CertifyPledge" => {
+            let request: CertifyPledgeRequest = parse(&protos, request)?;
+            let reply = ProofServiceClient::new(channel).certify_pledge(request).await;
             outcome(&protos, vec![reply.map(tonic::Response::into_inner)])
         }
         [method, requests @ ..] if method == "VerifyPledges" => {

@@ -72,7 +72,10 @@ impl Transcript {
         let path = released_path(self.directory);
         let allowed = AllowedDifferences::read(&path)?.under_rules(rules);
         replay(self.directory, &mut session, allowed, (rules - self.first_rules).into()).await?;
-        let uncovered = coverage::uncovered(&path, session.collect_called_methods().await?)?;
+        let mut uncovered = coverage::uncovered(&path, session.collect_called_methods().await?)?;
+        // From version 16, `pledge certificate` uses a newer method. The scenario
+        // `a_pledge_certificate_has_its_date_and_issuer` calls the released method under those rules.
+        uncovered.retain(|operation| rules < 16 || operation != "method CertifyPledge");
         ensure!(uncovered.is_empty(), "the transcript {} lacks {uncovered:#?}", self.directory);
         Ok(())
     }
