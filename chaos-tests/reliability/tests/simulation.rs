@@ -88,20 +88,18 @@ fn a_kind_of_fault_that_is_left_out_never_comes() {
 
 /// The check of reports would prove nothing if the searches failed or never met a pledge.
 #[test]
-fn searches_find_pledges_under_successive_leaders() {
-    let is_shown = (1..=20).any(|seed: u64| {
+fn a_search_after_a_failover_finds_an_earlier_pledge() {
+    // A city is lost in every eighth seed.
+    let is_shown = (5..200).step_by(8).any(|seed: u64| {
         let report = tempfile::tempdir().expect("a folder");
         let arguments = ["--trace", "--seed", &seed.to_string(), "--report"];
         let output =
             Command::new(SIMULATE).args(arguments).arg(report.path()).output().expect("it runs");
         assert!(output.status.success(), "seed {seed}");
         let trace = String::from_utf8_lossy(&output.stdout);
-        let terms = trace.lines().filter_map(|line| {
-            let (_, response) = line.split_once(" search (")?.1.split_once("): ")?;
-            let (stamp, pledged) = response.split_once(" t pledged")?.0.split_once(' ')?;
-            (pledged != "0").then_some(stamp.split_once('.')?.0)
-        });
-        terms.collect::<BTreeSet<_>>().len() > 1
+        let mut after_failover =
+            trace.lines().skip_while(|line| !line.contains("the others go on"));
+        after_failover.any(|line| line.contains(" t pledged") && !line.contains(" 0 t pledged"))
     });
-    assert!(is_shown, "no run has reports of an active pledge from two terms");
+    assert!(is_shown, "no run has a report of an active pledge after a failover");
 }

@@ -11,10 +11,12 @@ use tokio::time::sleep;
 
 use super::failover::Operators;
 use super::officers::credit;
-use super::{Desk, INTERVAL, Loss, Lost};
+use super::{Desk, INTERVAL, Loss, Lost, TRADERS, pledges, searches};
 
 /// Numbers of credits that nobody used before a city was lost.
 pub(crate) const FIRST_CREDIT: u64 = 1_000_000;
+/// The firm that pledges just before the loss, and that a bank searches throughout the failover.
+const BORROWER: u64 = TRADERS + 1;
 
 /// Loses the city. If the ledger `splits`, that city then fails over too.
 pub(super) async fn run(desk: &Desk, city: &'static str, splits: bool) -> anyhow::Result<()> {
@@ -29,6 +31,7 @@ pub(super) async fn run(desk: &Desk, city: &'static str, splits: bool) -> anyhow
     let is_over = Cell::new(false);
     let recovered = async {
         one_lags(desk, &operators.first, city).await?;
+        pledges::make_lasting_pledge(desk, BORROWER).await?;
         desk.stage.lost.set(Some(Lost { city, phase: Loss::Gone }));
         fail_over(desk, &operators, city, &others, None).await;
         desk.history.note("the others go on");
@@ -39,7 +42,13 @@ pub(super) async fn run(desk: &Desk, city: &'static str, splits: bool) -> anyhow
         is_over.set(true);
         anyhow::Ok(())
     };
-    futures::try_join!(recovered, credits(desk, 1, &is_over), credits(desk, 2, &is_over))?;
+    let searched = searches::repeat(desk, BORROWER, "failover", || is_over.get());
+    futures::try_join!(
+        recovered,
+        searched,
+        credits(desk, 1, &is_over),
+        credits(desk, 2, &is_over)
+    )?;
     match sealed {
         Some(sealed) => split(desk, city, &sealed).await,
         None => Ok(()),

@@ -6,8 +6,8 @@ use registry_chaos_tests::pledging::{Close, activation, offer};
 use registry_client::amount::parse_fen;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
-    Consistency, ListInstrumentsRequest, PledgeRequest, PledgeStatus, ProposePledgeRequest,
-    ReleasePledgeRequest, VerifyPledgeRequest,
+    Consistency, ListInstrumentsRequest, PledgeReply, PledgeRequest, PledgeStatus,
+    ProposePledgeRequest, ReleasePledgeRequest, VerifyPledgeRequest,
 };
 use registry_client::{BankClient, FirmClient, ReadClient};
 use tokio::time::sleep;
@@ -39,26 +39,7 @@ struct Race {
 }
 
 async fn races(mut desk: Desk, account: u64) -> anyhow::Result<()> {
-    let cities = ["shanghai", "wuhan"];
-    let firm = |city| {
-        let cluster = desk.cluster_from(&format!("firm-{account}"), city)?;
-        anyhow::Ok(FirmClient::new(cluster.connector()?))
-    };
-    let banks = [bank_of(account), bank_of(account + 1)];
-    let bank = |place: usize| {
-        let cluster = desk.cluster_from(&format!("bank-{}", banks[place]), cities[place])?;
-        anyhow::Ok(BankClient::new(cluster.connector()?))
-    };
-    let race = Race {
-        account,
-        firm: [firm(cities[0])?, firm(cities[1])?],
-        firm_calls: [0, 1].map(|_| desk.caller(format!("firm/{account}"))),
-        bank: [bank(0)?, bank(1)?],
-        bank_calls: banks.map(|bank| desk.caller(format!("bank/{bank}"))),
-        officers: Officers::new(&desk)?,
-        reads: ReadClient::new(desk.cluster("auditor-1")?.connector()?),
-        reader: desk.caller("auditor/1"),
-    };
+    let race = Race::new(&desk, account)?;
     for round in 1.. {
         if !desk.works() {
             break;
@@ -73,7 +54,40 @@ async fn races(mut desk: Desk, account: u64) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Makes a pledge that is never released. Does nothing if no day has been settled.
+pub(super) async fn make_lasting_pledge(desk: &Desk, account: u64) -> anyhow::Result<()> {
+    let race = Race::new(desk, account)?;
+    let Some(close) = race.close().await? else { return Ok(()) };
+    if let Some(step) = race.propose("lasting", 0, &close).await.and_then(|reply| reply.pledge) {
+        race.recognise("lasting", 0, step.pledge_id, step.version).await;
+    }
+    Ok(())
+}
+
 impl Race {
+    fn new(desk: &Desk, account: u64) -> anyhow::Result<Self> {
+        let cities = ["shanghai", "wuhan"];
+        let firm = |city| {
+            let cluster = desk.cluster_from(&format!("firm-{account}"), city)?;
+            anyhow::Ok(FirmClient::new(cluster.connector()?))
+        };
+        let banks = [bank_of(account), bank_of(account + 1)];
+        let bank = |place: usize| {
+            let cluster = desk.cluster_from(&format!("bank-{}", banks[place]), cities[place])?;
+            anyhow::Ok(BankClient::new(cluster.connector()?))
+        };
+        Ok(Self {
+            account,
+            firm: [firm(cities[0])?, firm(cities[1])?],
+            firm_calls: [0, 1].map(|_| desk.caller(format!("firm/{account}"))),
+            bank: [bank(0)?, bank(1)?],
+            bank_calls: banks.map(|bank| desk.caller(format!("bank/{bank}"))),
+            officers: Officers::new(desk)?,
+            reads: ReadClient::new(desk.cluster("auditor-1")?.connector()?),
+            reader: desk.caller("auditor/1"),
+        })
+    }
+
     /// The last settled close, once there is one.
     async fn close(&self) -> anyhow::Result<Option<Close>> {
         let consistency = Consistency::Linearizable.into();
@@ -85,18 +99,19 @@ impl Race {
         Ok(Some(Close { date: known.last_close_date, price_fen }).filter(|it| !it.date.is_empty()))
     }
 
+    async fn propose(&self, id: &str, place: usize, close: &Close) -> Option<PledgeReply> {
+        let bank = bank_of(self.account + place as u64);
+        let offered = offer(self.account, bank, PLEDGEABLE, close);
+        let ask = async |request_id| {
+            let request = ProposePledgeRequest { request_id, ..offered.clone() };
+            self.firm[place].propose_pledge(request).await
+        };
+        self.firm_calls[place].write("pledge", &format!("pledge-{id}-{place}"), ask).await
+    }
+
     /// Both cities at once; who won may lend, and gives everything back.
     async fn run(&self, id: &str, close: &Close, recognises: bool) -> anyhow::Result<()> {
-        let ask = async |place: usize| {
-            let bank = bank_of(self.account + place as u64);
-            let offered = offer(self.account, bank, PLEDGEABLE, close);
-            let ask = async |request_id| {
-                let request = ProposePledgeRequest { request_id, ..offered.clone() };
-                self.firm[place].propose_pledge(request).await
-            };
-            self.firm_calls[place].write("pledge", &format!("pledge-{id}-{place}"), ask).await
-        };
-        let (one, other) = futures::join!(ask(0), ask(1));
+        let (one, other) = futures::join!(self.propose(id, 0, close), self.propose(id, 1, close));
         Broken::Duplicated.unless(one.is_none() || other.is_none(), || {
             format!("pledged twice: {one:?} and {other:?}")
         })?;

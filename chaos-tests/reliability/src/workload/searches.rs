@@ -22,7 +22,6 @@ pub(super) async fn run(desk: Desk, account_id: u64) -> anyhow::Result<()> {
     desk.begun().await;
     let bank_id = bank_of(account_id);
     let firm = PledgeSearchClient::new(desk.cluster(&format!("firm-{account_id}"))?.connector()?);
-    let bank = PledgeSearchClient::new(desk.cluster(&format!("bank-{bank_id}"))?.connector()?);
     let end = LedgerTime(desk.history.wall_ms(desk.history.now()) + CONSENT_MS);
     let until = calendar::beijing_date(end).context("the consent's last day")?;
     let consent = async |request_id| {
@@ -32,14 +31,31 @@ pub(super) async fn run(desk: Desk, account_id: u64) -> anyhow::Result<()> {
     };
     desk.caller(format!("firm/{account_id}")).insist("consent", "consent", consent).await?;
 
+    repeat(&desk, account_id, "search", || !desk.works()).await?;
+    desk.finished();
+    Ok(())
+}
+
+/// Searches repeatedly. The last search begins after `is_over` has become true.
+pub(super) async fn repeat(
+    desk: &Desk,
+    account_id: u64,
+    id_prefix: &str,
+    is_over: impl Fn() -> bool,
+) -> anyhow::Result<()> {
+    let bank_id = bank_of(account_id);
+    let bank = PledgeSearchClient::new(desk.cluster(&format!("bank-{bank_id}"))?.connector()?);
     let calls = desk.caller(format!("bank/{bank_id}"));
-    for round in (1_u64..).take_while(|_| desk.works()) {
-        let search = async |request_id| {
-            bank.search_encumbrances(SearchEncumbrancesRequest { request_id, account_id }).await
-        };
-        calls.write("search", &format!("search-{account_id}-{round}"), search).await;
+    let search = async |request_id| {
+        bank.search_encumbrances(SearchEncumbrancesRequest { request_id, account_id }).await
+    };
+    for round in 1_u64.. {
+        let is_last = is_over();
+        calls.write("search", &format!("{id_prefix}-{account_id}-{round}"), &search).await;
+        if is_last {
+            break;
+        }
         sleep(SEARCH_INTERVAL).await;
     }
-    desk.finished();
     Ok(())
 }
