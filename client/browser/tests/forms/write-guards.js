@@ -70,10 +70,6 @@ export function writeGuards() {
   it('refuses or warns in the review where a confirmation would mislead', async (t) => {
     const [first, second, bank] = await Promise.all([`firm-${market.FIRM}-a`, `firm-${market.FIRM}-b`, 'bank-102'].map((who) => serve(t, who)));
     const refusal = (command, entered) => post(bank, 'review', { command, entered });
-    const pledge = `${(await officer(`pledge list --account ${market.FIRM}`)).pledges[0].pledge_id}`;
-    // Neither an empty quantity nor a quantity of 0 releases everything.
-    assert.match((await refusal('pledge release', { pledge })).error.message, /nter a quantity/);
-    assert.match((await refusal('pledge release', { pledge, quantity: '0' })).fields.quantity, /greater than 0/);
     assert.match((await refusal('cash confirm-withdrawal', { withdrawal: '9999' })).fields.withdrawal, /no longer available/);
     assert.match((await refusal('cash deposit', { account: `${market.FIRM}`, amount: '1', 'bank-reference': 'x' })).error.message, /basic controls/);
 

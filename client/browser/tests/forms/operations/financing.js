@@ -1,7 +1,9 @@
 // The forms for pledges, repos and locks. A pledge's default needs a new closing price, so `settlement.js` has those forms.
+import assert from 'node:assert/strict';
+import { serve } from '../../browser.js';
 import { issue, market, until } from '../../cluster.js';
 import { INSTRUMENT as instrument, holder } from '../../market.js';
-import { BANK, DOCUMENT, EXCHANGE, OFFICER, REASON, booked, firm, listEvents, shows, steps, today } from './driver.js';
+import { BANK, DOCUMENT, EXCHANGE, OFFICER, REASON, booked, firm, listEvents, json, shows, steps, today } from './driver.js';
 import { deposit, holds, openFirm } from './firms.js';
 
 export const pledgeHas = (pledge, values) => shows(`pledge verify --pledge ${pledge}`, values);
@@ -39,6 +41,11 @@ export async function pledges(t) {
     await alone(who, command, { pledge }, pledged(tonnes));
   }
   await approved(OFFICER, 'pledge max-secured', { pledge, amount: 12_000, ...DOCUMENT }, booked('pledge_ceiling_set', { max_secured_yuan: '12000.00' }));
+  // Neither an empty quantity nor a quantity of 0 releases everything.
+  const site = await serve(t, BANK);
+  const review = (entered) => json(site, 'review', { command: 'pledge release', entered: { pledge: `${pledge}`, ...entered } });
+  assert.equal((await review({})).error.reason, 'USAGE');
+  assert.match((await review({ quantity: '0' })).fields.quantity, /大于/);
   await alone(BANK, 'pledge release', { pledge, quantity: 100 }, pledged(1400));
   await alone(BANK, 'pledge certificate', { pledge }, booked('pledge_certificate_issued', { pledge_id: pledge }));
   await approved(OFFICER, 'pledge court-release', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'RELEASED' }));
