@@ -53,7 +53,6 @@ export function guards() {
     assert.ok(!file.includes(site.key));
     assert.equal(statSync(file).mode & 0o777, 0o600);
     assert.ok(readFileSync(file, 'utf8').includes(`url=${site.link}`));
-    await ask(site, '/');
     site.child.kill('SIGINT');
     assert.deepEqual(await once(site.child, 'exit'), [0, null]);
     assert.ok(!existsSync(file));

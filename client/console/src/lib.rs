@@ -157,6 +157,7 @@ impl Console {
             None => self.on_loopback().await?,
         };
         let tls = door.certificate.clone().map(ServerCertificate::acceptor).transpose()?;
+        let stop = stop_asked();
         if is_new {
             door.print_link(global)?;
         }
@@ -174,7 +175,7 @@ impl Console {
             never = listen::serve(&door.listener, tls, router) => match never {},
             never = Box::pin(renewal::watch(&site, identity, door.certificate)) => match never {},
             never = Box::pin(site.pulse.beat(&site.global, &site.holder)) => match never {},
-            asked = stop_asked() => asked?,
+            asked = stop => asked?,
         }
         Ok(Page::default())
     }

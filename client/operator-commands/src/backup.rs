@@ -391,9 +391,10 @@ impl Follow {
         };
         let client = BackupClient::new(global.connector()?);
         let progress = bar("log entries");
+        let signal = stop_asked();
         let stop = async {
             // If the signal handler cannot be installed, run until the process is killed.
-            if stop_asked().await.is_err() {
+            if signal.await.is_err() {
                 std::future::pending::<()>().await;
             }
         };

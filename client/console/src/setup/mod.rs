@@ -67,6 +67,7 @@ pub(super) async fn run(console: &Console, global: &Global) -> Result<Page> {
         saved,
     };
     let frontend = console.on_loopback().await?;
+    let stop = stop_asked();
     frontend.print_link(global)?;
     output::note(
         "import your TLS certificate in the browser, and keep this window open; press Ctrl-C to \
@@ -79,7 +80,7 @@ pub(super) async fn run(console: &Console, global: &Global) -> Result<Page> {
     let name = tokio::select! {
         never = listen::serve(&frontend.listener, None, router) => match never {},
         name = changes.wait_for(Option::is_some) => name?.clone().unwrap_or_default(),
-        stopped = stop_asked() => return Ok(stopped.map(|()| Page::default())?),
+        stopped = stop => return Ok(stopped.map(|()| Page::default())?),
     };
     output::note(&say!("context {name} is saved"));
     let global = Global { connection: Connection::of_context(&name), ..global.clone() };
