@@ -4,6 +4,7 @@ use crate::cells::Record;
 use crate::characters::{half_width, is_blank, key, typed};
 use crate::column::Holds;
 use crate::row::Head;
+use crate::units;
 
 /// The labels with which such a line begins, in normalized form.
 #[rustfmt::skip]
@@ -17,6 +18,8 @@ const LABELS: &[&str] = &[
     "checkedby", "reviewedby", "approvedby", "signedby", "signature",
     "date", "note", "notes", "remarks", "source", "unit",
 ];
+/// Words with which a remark begins that has no label.
+const OPENINGS: [&str; 5] = ["以上", "本表", "表中", "注1", "※"];
 /// Words that may follow a label, as in 负责人（签字）.
 const SIGNED: [&str; 5] = ["签字", "签名", "签章", "盖章", "公章"];
 
@@ -29,7 +32,10 @@ pub(crate) fn is_footer(head: &Head, record: &Record, follows_footer: bool) -> b
     }
     let mut filled = record.cells().filter(|cell| !cell.trim_matches(is_blank).is_empty());
     filled.next().is_some_and(|first| {
-        has_label(first) || (follows_footer && filled.next().is_none() && !is_in_name(head, record))
+        let is_page_number = first.starts_with(['第', '共']) && first.ends_with('页');
+        let is_remark =
+            follows_footer || is_page_number || OPENINGS.iter().any(|word| first.starts_with(word));
+        has_label(first) || (is_remark && filled.next().is_none() && !is_in_name(head, record))
     })
 }
 
@@ -44,7 +50,7 @@ fn is_in_name(head: &Head, record: &Record) -> bool {
 pub(crate) fn has_label(cell: &str) -> bool {
     let label = key(cell.split(|c| half_width(c) == ':').next().unwrap_or_default());
     let bare = SIGNED.iter().find_map(|word| label.strip_suffix(word)).unwrap_or(&label);
-    LABELS.contains(&label.as_str()) || LABELS.contains(&bare)
+    LABELS.contains(&label.as_str()) || LABELS.contains(&bare) || units::is_declaration(cell)
 }
 
 pub(crate) fn has_values(head: &Head, record: &Record) -> bool {

@@ -112,6 +112,7 @@ impl EffectLookup<'_> {
             // The content of these commands is self-explanatory.
             Command::BookLoading(_)
             | Command::Allocation(_)
+            | Command::CarriedEntitlements(_)
             | Command::EmissionsCorrection(_)
             | Command::CarryOver(_)
             | Command::PreviousClose(_)
