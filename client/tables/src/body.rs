@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use crate::cells::Record;
 use crate::characters::key;
+use crate::column::Holds;
 use crate::dialect::SummaryFinder;
 use crate::export::{Margins, TextRow};
 use crate::fault::{Fault, Problem, REPORT_LIMIT, shortened};
@@ -137,7 +138,7 @@ impl<'h> Body<'h> {
             self.review.show(Note::RowOfUnits { line, text: shortened(&record.text()) });
             return self.apply_row_of_units(record);
         }
-        if is_header(head, record) {
+        if is_header(head, record) || (!self.review.is_settled && numbers_columns(head, record)) {
             return Ok(());
         }
         self.review.is_settled = true;
@@ -178,7 +179,7 @@ impl<'h> Body<'h> {
         self.faults.truncate(head.fault_limit);
         Fault::gather(self.faults)?;
         let conversions = self.cells.conversions.iter().map(|(column, scale)| {
-            let heading = head.heading(*column).to_owned();
+            let heading = head.heading(*column).replace(['\r', '\n'], "");
             let (from, to) = (scale.from.clone(), scale.to.to_owned());
             match self.totals.sum(*column) {
                 Some(total) => Note::Converted { heading, from, to, total },
@@ -203,6 +204,16 @@ impl<'h> Body<'h> {
         let margins = Margins { titles, summaries: self.summaries, headings, places };
         Ok(Origin { head: head.clone(), notes, margins, review: self.review })
     }
+}
+
+/// Returns whether a row only numbers the columns, as 甲, 乙, 1, 2 does in a statistical form. One of
+/// the characters must be in a column of codes, because 甲 could also be a name.
+fn numbers_columns(head: &Head, record: &Record) -> bool {
+    let is_label = |cell: &str| ["栏次", "甲", "乙", "丙", "丁", "戊"].contains(&cell);
+    let numbers = record.cells().filter(|cell| !cell.is_empty() && !is_label(cell));
+    let mut columns = head.columns.iter().zip(&head.header.places);
+    columns.any(|(column, at)| matches!(column.holds, Holds::Code) && is_label(record.cell(*at)))
+        && numbers.zip(1_u32..).all(|(cell, number)| key(cell) == number.to_string())
 }
 
 /// Returns whether a row repeats the header, as on each page of a printed table.

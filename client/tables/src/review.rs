@@ -133,6 +133,8 @@ impl Review {
             || (source != Source::Title && has_any(&text, wording::CORRECTIONS))
             || (!is_title && source != Source::Cell && wording::states_amount(&text))
             || (matches!(source, Source::Footer | Source::TextBox) && wording::names_row(&text))
+            || (source == Source::Remark && wording::spells_amount(&text))
+            || (!is_margin && has_any(&text, wording::REFUSALS))
             || (!is_margin && ["例", "示例", "样例", "example"].contains(&&*text));
         Ok(unit.or(period).or((is_changed && !is_disclaimer).then_some(Concern::Remark)))
     }

@@ -58,6 +58,9 @@ pub(crate) fn is_denial(cell: &str) -> bool {
     const WORDS: &[&str] =
         &["否", "不", "不是", "正常", "零", "no", "n", "x", "nan", "false", "nan", "doesnotapply"];
     const NEGATIONS: &[&str] = &["无", "不", "未", "非", "否", "没有", "not", "no"];
+    // A phrase of only these words, such as 正常核定, says that the ordinary rule applies.
+    const ORDINARY: &[&str] =
+        &["正常", "常规", "按", "基准法", "核定", "分配", "运行", "生产", "在运"];
     const FILLERS: &[&str] = &[
         "本",
         "该",
@@ -100,6 +103,7 @@ pub(crate) fn is_denial(cell: &str) -> bool {
     let first = first.unwrap_or_default();
     is_none(first)
         || WORDS.contains(&&*letters(first))
+        || ORDINARY.iter().fold(text.clone(), |rest, word| rest.replace(word, "")).is_empty()
         || text.bytes().all(|byte| byte == b'0')
         || (rest.is_empty() && NEGATIONS.iter().any(|word| text.contains(word)))
 }

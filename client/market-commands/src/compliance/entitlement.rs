@@ -68,7 +68,10 @@ pub(super) async fn show(query: &Obligation, global: &Global) -> Result<Page> {
         .with("inherited_tco2e", reply.inherited_tco2e.to_string())
         .with("unexplained_tco2e", reply.unexplained_tco2e.to_string());
     let page = Page::default().one(record);
-    Ok(page.list("earlier_steps", reply.carried.as_slice(), carried_view).stamp(stamp(reply.stamp)))
+    // A row of zeros would look like a statement that the previous system gave nothing.
+    let carried =
+        reply.carried.filter(|it| it.given_tco2e != 0 || it.withheld_tco2e != 0 || it.is_final);
+    Ok(page.list("earlier_steps", carried.as_slice(), carried_view).stamp(stamp(reply.stamp)))
 }
 
 pub(crate) fn carried_view(line: &CarriedSteps) -> Record {

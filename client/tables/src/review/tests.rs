@@ -164,6 +164,10 @@ fn standard_phrases_and_descriptions_need_no_confirmation() {
         "不足1吨的部分向下取整",
         "按2024年度排放量的70%预分配",
         "豁免原因可以留空",
+        "配额量为2024年度经核查排放量的70%",
+        "代码应为18位，配额量应为整数",
+        "黄色单元格必填",
+        "意见分为同意和不同意",
     ];
     check(footers.map(|text| (format!("{PLAIN}注：{text}\n"), "120")));
     check_titles("120", "报送日期：2025年3月6日|编号：2026-001|2000MW电厂|装机单位：万千瓦");
@@ -198,11 +202,47 @@ fn a_text_that_could_change_a_row_or_the_period_is_a_doubt() {
         ("代码,配额量,调整后配额量\nA1,5,4\n", "doubt Column"),
         ("代码,配额量,是否作废\nA1,5,√\n", "doubt Column"),
         ("代码,配额量,备注\nA1,5,以98000为准\n", "doubt Remark"),
-        ("代码,配额量\nA1,5\n注：第2行另行处理\n", "doubt Remark"),
+        ("代码,配额量\nA1,5\n注：第2行见附页\n", "doubt Remark"),
         ("代码,配额量,状态\nA1,5,已撤销\n", "doubt Remark"),
-        ("代码,配额量,备注\nA1,5,其中3吨另行处理\n", "doubt Remark"),
+        ("代码,配额量,备注\nA1,5,其中3吨见附页\n", "doubt Remark"),
         ("代码,配额量\nA1,5\n注：第一家暂缓发放\n", "doubt Remark"),
     ]);
+}
+
+#[test]
+fn a_verdict_or_a_second_amount_is_a_doubt_only_if_it_contradicts_the_row() {
+    for (heading, harmless, doubtful, doubt) in [
+        ("是否发放", "是", "否", "doubt Column"),
+        ("本次是否通过（√/×）", "√", "×", "doubt Column"),
+        ("实发数", "5", "4", "doubt Column"),
+        ("调整后配额量", "5", "0", "doubt Column"),
+        ("其中：司法冻结", "0", "2", "doubt Column"),
+        ("审核意见", "同意", "不同意", "doubt Remark"),
+        ("备注", "百万机组", "按三十万发", "doubt Remark"),
+    ] {
+        let file = |cell| format!("代码,配额量,{heading}\nA1,5,{cell}\n");
+        check([(file(harmless), "5"), (file(doubtful), doubt)]);
+    }
+    let footers = ["标黄企业见附页", "甲厂另行处理"];
+    check(footers.map(|text| (format!("{PLAIN}注：{text}\n"), "doubt Remark")));
+}
+
+#[test]
+fn a_year_in_chinese_numerals_is_a_period() {
+    check_titles("doubt Period", "二〇二四年度配额|二零二四年配额表");
+    check_titles("120", "二〇二五年度第二批配额|二〇二六年三月|二〇二六年十二月二十一日");
+}
+
+#[test]
+fn column_numbers_sections_and_notices_are_not_rows() {
+    check([
+        ("代码,配额量\n甲,1\nA1,5\n", "5"),
+        ("代码,配额量\n一、武汉市,\nA1,5\n（二）水泥行业,\nA2,6\n", "5; 6"),
+        ("代码,配额量\nA1,5\n重要提示：请妥善保管\n", "5"),
+    ]);
+    assert!(table(format!("{PLAIN}二、收回,\nA2,6\n")).is_err());
+    let notes = table("代码,\"配额量\n（万吨）\"\nA1,1\n").expect("a table").notes;
+    assert!(notes[0].to_string().starts_with("column 配额量（万吨） was"));
 }
 
 #[test]
@@ -252,8 +292,7 @@ fn a_header_of_two_rows_gives_its_total_column() {
 #[test]
 fn a_word_for_none_grants_nothing() {
     let file = |word| format!("代码,配额量,水分,豁免原因\nA1,5,/,{word}\n");
-    let words =
-        "无|不涉及|/|——|N/A|无。|否|0|×|本机组不涉及豁免|无（正常运行）|not exempt|NaN|\\N|?";
+    let words = "无|不涉及|/|——|N/A|无。|否|0|×|本机组不涉及豁免|无（正常运行）|正常核定|按基准法分配|not exempt|NaN|\\N|?";
     check(words.split('|').map(|word| (file(word), "5")));
     check([(file("无烟煤机组"), "5 无烟煤机组"), (file("#N/A"), "NotComputed")]);
 }

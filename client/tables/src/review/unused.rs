@@ -28,6 +28,10 @@ enum Kind {
     Remarks,
     /// Any entry withdraws or corrects its row, as under 是否作废.
     Flag,
+    /// A "no" withdraws its row, as under 是否发放.
+    Approval,
+    /// An amount replaces the amount that is read, as under 调整后配额量.
+    Replacement,
     /// The heading resembles those of the columns at these places.
     Similar(Vec<usize>),
     Other,
@@ -141,6 +145,11 @@ fn concern(head: &Head, record: &Record, kind: &Kind, cell: &str) -> Option<Conc
             (is_other && !words::is_none(cell)).then_some(Concern::Period)
         }
         Kind::Flag if is_entry() => Some(Concern::Column),
+        Kind::Approval if !is_entry() => Some(Concern::Column),
+        Kind::Replacement if is_entry() || cell.starts_with('0') => {
+            let mut read = head.amount_columns().map(|at| record.cell(head.header.places[at]));
+            read.all(|amount| amount.trim() != cell).then_some(Concern::Column)
+        }
         Kind::Similar(places) if places.iter().any(is_empty) && is_entry() => Some(Concern::Column),
         _ => None,
     }
@@ -186,7 +195,11 @@ fn kind(head: &Head, place: usize, heading: &str) -> Option<Kind> {
     let follows_unused = place.checked_sub(1).is_some_and(|left| {
         !head.header.places.contains(&left) && head.header.headings[left].ends_with('量')
     });
-    let flags = [wording::WITHDRAWALS, wording::REPLACEMENTS, &["豁免", "是否关停"]];
+    let flags = [wording::WITHDRAWALS, &["豁免", "是否关停"]];
+    let is_encumbered = text.starts_with("其中") && has_any(&text, &["冻结", "质押"]);
+    let question = text.split_once("是否").map(|(_, rest)| split_unit(rest).0);
+    let is_actual =
+        ["实发数", "实发量", "实发配额", "实际发放"].iter().any(|it| text.starts_with(it));
     Some(match key(heading).as_str() {
         "" => Kind::Unnamed,
         "单位" | "计量单位" if follows_unused => Kind::Remarks,
@@ -196,7 +209,11 @@ fn kind(head: &Head, place: usize, heading: &str) -> Option<Kind> {
             has_any(&text, &["状态", "status"]).then_some(Kind::Other)?
         }
         name if wording::YEARS.contains(&name) => Kind::Year,
-        _ if flags.iter().any(|words| has_any(&text, words)) => Kind::Flag,
+        _ if is_encumbered || flags.iter().any(|words| has_any(&text, words)) => Kind::Flag,
+        _ if question.is_some_and(|word| wording::APPROVALS.contains(&word)) => Kind::Approval,
+        _ if has_any(&text, wording::REPLACEMENTS) || (is_actual && similar.is_empty()) => {
+            Kind::Replacement
+        }
         _ if has_any(&text, wording::REMARKS) => Kind::Remarks,
         _ if has_any(&text, wording::IDENTITIES) => return None,
         _ if !similar.is_empty() && !is_part => Kind::Similar(similar),

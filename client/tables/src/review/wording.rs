@@ -21,12 +21,19 @@ pub(super) const CORRECTIONS: &[&str] = &[
     "待确认", "暂定", "暂估", "重复", "减半", "另加", "应扣", "需扣", "乘以", "关停", "停用", "已注销",
     "破产", "并入", "迁出", "已发放", "豁免", "should be", "wrong", "duplicate", "provisional",
     "一半", "折半", "加倍", "翻倍", "多报", "少报", "多写", "少写", "多算", "少算", "小数点错",
+    "另行处理", "单独处理", "下一批", "本次不发",
 ];
+/// Words with which a reviewer rejects a row. Below a table, they may only list the allowed values.
+pub(super) const REFUSALS: &[&str] = &["不同意", "未同意", "不通过", "未通过", "未批准"];
+/// Words after 是否 ("whether") in the heading of a column in which "no" withdraws the row.
+pub(super) const APPROVALS: &[&str] =
+    &["发放", "分配", "有效", "同意", "通过", "批准", "纳入", "导入", "成交"];
 /// Standard phrases of forms. They contain such words, but say nothing about this file's rows.
 #[rustfmt::skip]
 const STANDARD_PHRASES: &[&str] = &[
     "如有错误", "若有错误", "如有误", "若有误", "如数据有误", "如信息有误", "如发现错误", "不再另行通知",
     "涂改无效", "复印无效", "复印件无效", "盖章无效", "公章无效", "避免重复", "不能重复", "豁免原因",
+    "应为18位", "应为整数", "应为正", "应为非负", "应为数", "应为文本", "应为全称",
 ];
 /// Words in the heading of a column that describes a measurement, and does not hold its result.
 const DESCRIPTIONS: &[&str] =
@@ -105,8 +112,22 @@ pub(super) fn states_amount(text: &str) -> bool {
     })
 }
 
-/// Returns whether a text refers to a particular row, as in 第3行.
+/// Returns whether a text has a large number in Chinese numerals, other than a capacity.
+pub(super) fn spells_amount(text: &str) -> bool {
+    text.match_indices(['千', '万', '亿']).any(|(start, _)| {
+        let before = text[..start].trim_end_matches('百');
+        before.ends_with(|c| "一二两三四五六七八九十".contains(c)) && !text.contains("千瓦")
+    })
+}
+
+/// Returns whether a text refers to particular rows, by number (第3行) or by colour (标黄).
 pub(super) fn names_row(text: &str) -> bool {
+    const COLOURS: &[&str] = &["标黄", "标红", "标灰", "黄色", "红色", "灰色", "highlighted"];
+    // A form also uses colours for the cells that must be filled in, or that are computed.
+    if has_any(text, COLOURS) && !["填", "公式", "自动"].iter().any(|word| text.contains(word))
+    {
+        return true;
+    }
     text.split('第').skip(1).any(|rest| {
         let after = rest.trim_start_matches(|c| "0123456789一二三四五六七八九十、-至 ".contains(c));
         after.starts_with(['行', '家', '笔'])
@@ -120,11 +141,26 @@ pub(super) fn shares_subject(heading: &str, column: &Column) -> bool {
         && !has_any(&heading.replace("累计发", ""), COMPARISONS)
 }
 
+/// Rewrites each year in Chinese numerals, such as 二〇二四, in digits.
+fn with_years_in_digits(text: String) -> String {
+    if !text.contains('二') {
+        return text;
+    }
+    let digit = |c: char| {
+        let mut numerals = "零○〇一二三四五六七八九".chars().zip("000123456789".chars());
+        numerals.find(|(numeral, _)| *numeral == c).map(|(_, digit)| digit)
+    };
+    let characters: Vec<char> = text.chars().collect();
+    let runs = characters.chunk_by(|a, b| digit(*a).is_some() == digit(*b).is_some());
+    runs.flat_map(|run| run.iter().map(move |c| digit(*c).filter(|_| run.len() == 4).unwrap_or(*c)))
+        .collect()
+}
+
 /// Returns whether a text names periods, but not the expected period. A remark may mention any
 /// year, as in 2019年投产, so only a title's years count without a word such as 年度.
 pub(super) fn names_other_period(text: &str, options: Options, is_title: bool) -> bool {
     // The title of a cited document may have any year.
-    let text: String = text.split(['《', '》']).step_by(2).collect();
+    let text = with_years_in_digits(text.split(['《', '》']).step_by(2).collect());
     let is_digit = |c: char| c.is_ascii_digit();
     let (mut years, mut days) = (Vec::new(), Vec::new());
     for (start, _) in text.match_indices("20") {
@@ -145,7 +181,9 @@ pub(super) fn names_other_period(text: &str, options: Options, is_title: bool) -
         let is_basis =
             REFERENCES.iter().any(|word| before.ends_with(word)) && !after.contains('填');
         let is_history = !is_title && ["纳入", "投产"].iter().any(|word| after.ends_with(word));
-        if (is_basis || is_history) && Some(year) != options.year {
+        // An example is 配额为2024年度排放量的70%.
+        let is_formula = after.contains("为基") || (after.contains('的') && after.contains('%'));
+        if (is_basis || is_history || is_formula) && Some(year) != options.year {
             continue;
         }
         let is_other = after.starts_with(is_digit)
@@ -153,7 +191,8 @@ pub(super) fn names_other_period(text: &str, options: Options, is_title: bool) -
             || after.starts_with(['吨', '元', '家', '号', '版', '.'])
             || ["年版", "年修订"].iter().any(|word| after.starts_with(word))
             || (after.starts_with(')') && after.contains('号'))
-            || (after.ends_with('月') && after.len() <= "年12月".len());
+            || (after.ends_with('月') && after.len() <= "年十二月".len())
+            || (after.ends_with('日') && after.len() <= "年十二月二十一日".len());
         if is_named || (is_title && !is_other) || Some(year) == options.year {
             years.push(year);
         }

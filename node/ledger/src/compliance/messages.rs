@@ -305,6 +305,9 @@ crate::messages! {
     figures_superseded(total: Integer) =
         "the allocation cannot be checked, because the installations' figures do not add up to \
          the verified {total} t; correct them with a file of verified emissions";
+    row_ignores_successor(quantity: Integer) =
+        "the firm has passed an advance of {quantity} t to a successor, which this row may \
+         allocate again; state only the share that remains with the firm";
     row_ignores_import(account: Integer, quantity: Integer, instrument: Instrument) =
         "account {account} had {quantity} t of {instrument} of unknown origin, which this row may \
          allocate again; have officers record what the firm was already given with `compliance \

@@ -360,6 +360,11 @@ impl Ledger {
             review
                 .find(if stops { FindingKind::Implausible } else { FindingKind::Notice }, message);
         }
+        let inherited = entitlement.inherited;
+        let passed = inherited.given.0.saturating_add(inherited.withheld.0).saturating_neg();
+        if header.step == ComplianceStep::PreAllocation && passed > 0 {
+            review.find(FindingKind::Implausible, messages::row_ignores_successor(passed));
+        }
         if header.step == ComplianceStep::FinalAllocation {
             let figures = self.verified_figures(account, year);
             review.find_exemptions(figures, plan);

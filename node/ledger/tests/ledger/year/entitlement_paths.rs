@@ -236,6 +236,30 @@ fn an_uncounted_recall_ends_when_it_is_withdrawn_or_explained() {
     }
 }
 
+/// Uploads a pre-allocation for the imported firm, and returns the kinds of its findings.
+fn pre_allocation_findings(world: &mut World, tonnes: i64) -> Vec<FindingKind> {
+    let file = world.upload_file(&world.new_header(PreAllocation, 2025, 1), &[row(6, tonnes)]);
+    let part = world.ledger.file_part(hubei(), file, 1).unwrap();
+    let reviews =
+        world.ledger.review_part(world.ledger.compliance_file(hubei(), file).unwrap(), &part);
+    reviews[0].findings.iter().map(|it| it.kind).collect()
+}
+
+#[test]
+fn a_pre_allocation_that_repeats_a_passed_advance_stops_the_file() {
+    let world = imported_market().after([carry(&[steps(EMPTY, 500, 0, None)])]);
+    let division = || pass_on(TransferCause::Division, EMPTY, Some(200));
+    for (transfer, tonnes, expected) in [
+        (pass_on(TransferCause::Merger, EMPTY, None), 500, vec![FindingKind::Implausible]),
+        (division(), 500, vec![FindingKind::Implausible]),
+        (division(), 300, Vec::new()),
+        (pass_on(TransferCause::Court, EMPTY, None), 600, Vec::new()),
+    ] {
+        let mut after = world.clone().after([transfer]);
+        assert_eq!(pre_allocation_findings(&mut after, tonnes), expected);
+    }
+}
+
 #[test]
 fn only_a_known_import_stops_a_file_and_only_under_strict_controls() {
     let [_, upgraded] = before_and_under(16, built_under(15, imported_market));
@@ -244,11 +268,7 @@ fn only_a_known_import_stops_a_file_and_only_under_strict_controls() {
         (imported_market(), FindingKind::Notice),
         (strict(upgraded), FindingKind::Notice),
     ] {
-        let file = world.upload_file(&world.new_header(PreAllocation, 2025, 1), &[row(6, 100)]);
-        let part = world.ledger.file_part(hubei(), file, 1).unwrap();
-        let reviews =
-            world.ledger.review_part(world.ledger.compliance_file(hubei(), file).unwrap(), &part);
-        assert_eq!(reviews[0].findings.iter().map(|it| it.kind).collect::<Vec<_>>(), [expected]);
+        assert_eq!(pre_allocation_findings(&mut world, 100), [expected]);
     }
 }
 
