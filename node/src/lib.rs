@@ -34,7 +34,6 @@ mod security;
 mod services;
 mod storage;
 
-use std::io;
 use std::path::Path;
 use std::pin::pin;
 use std::sync::Arc;
@@ -90,7 +89,7 @@ pub fn run(config: Config) -> anyhow::Result<()> {
     loop {
         let threads = StorageThreads::default();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-        let ended = runtime.block_on(serve(config.clone(), &threads, listen_for_stop));
+        let ended = runtime.block_on(serve(config.clone(), &threads, Box::pin(stop_asked())));
         // Dropping the runtime ends every task that could still use the storage.
         drop(runtime);
         threads.join_when_idle();
@@ -205,8 +204,7 @@ pub fn run_simulated(
     Box::pin(async {
         let config = Arc::new(config);
         let threads = StorageThreads::default();
-        let ended =
-            serve(config.clone(), &threads, || Ok(Box::pin(std::future::pending()))).await?;
+        let ended = serve(config.clone(), &threads, Box::pin(std::future::pending())).await?;
         Ok(ended.map(|closed| {
             let between: BetweenRuns = Box::new(move || with_storage_closed(&config, closed));
             between
@@ -217,25 +215,24 @@ pub fn run_simulated(
 /// Serves until the node stops. Returns the recovery or wipe, if any, to run once the storage is
 /// closed.
 ///
-/// This future is boxed to save compile time. A future is compiled again wherever its type is named,
-/// and this future contains the whole node.
+/// This future and `stop_asked` are boxed to save compile time. A future is compiled again wherever
+/// its type is named, and this future contains the whole node.
 fn serve<'a>(
     config: Arc<Config>,
     threads: &'a StorageThreads,
-    listen_for_stop: fn() -> io::Result<StopSignal>,
+    stop_asked: LocalBoxFuture<'a, anyhow::Result<()>>,
 ) -> LocalBoxFuture<'a, anyhow::Result<Option<Closed>>> {
-    Box::pin(serve_until(config, threads, listen_for_stop))
+    Box::pin(serve_until(config, threads, stop_asked))
 }
 
 async fn serve_until(
     config: Arc<Config>,
     threads: &StorageThreads,
-    listen_for_stop: fn() -> io::Result<StopSignal>,
+    stop_asked: LocalBoxFuture<'_, anyhow::Result<()>>,
 ) -> anyhow::Result<Option<Closed>> {
     let certificates = Arc::new(Certificates::load(&config)?);
     tokio::spawn(certificates.clone().follow_files(Hangups::listen()?));
     let running = raft::start(config.clone(), certificates.clone(), threads).await?;
-    let stop_asked = listen_for_stop()?;
     let (stop, stopping) = oneshot::channel::<()>();
     let (requests, quotas) = (Requests::new(), Quotas::new(&config.limits));
     let mut peer_port = pin!(running.serve_peer_port(config.clone()));
@@ -266,7 +263,7 @@ async fn serve_until(
         ended = &mut peer_port => return ended.and(Err(anyhow!("the peer port closed unexpectedly"))),
         ended = &mut client_port => return Ok(ended?).and(Err(anyhow!("the client port closed unexpectedly"))),
         failure = running.failure() => return Err(failure),
-        () = stop_asked => None,
+        asked = stop_asked => { asked?; None },
         closed = running.consensus.to_be_closed() => Some(closed),
     };
     if closed.is_none() {
@@ -333,7 +330,7 @@ pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow
         ));
         tokio::select! {
             ended = &mut client_port => return Ok(ended?),
-            () = listen_for_stop()? => {}
+            asked = stop_asked() => asked?,
         }
         drop(stop);
         match tokio::time::timeout(DRAIN, client_port).await {
@@ -345,18 +342,10 @@ pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow
     }))
 }
 
-/// Resolves when the node is asked to stop.
-type StopSignal = LocalBoxFuture<'static, ()>;
-
-/// Installs the handlers of SIGTERM and Ctrl-C. Call it before a port opens, so that a node which
-/// has been seen running always stops in order.
-fn listen_for_stop() -> io::Result<StopSignal> {
+async fn stop_asked() -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    Ok(Box::pin(async move {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-    }))
+    tokio::select! {
+        _ = terminate.recv() => Ok(()),
+        interrupted = tokio::signal::ctrl_c() => Ok(interrupted?),
+    }
 }

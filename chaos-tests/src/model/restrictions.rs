@@ -231,7 +231,8 @@ impl Model {
     /// that they are right.
     pub fn learn_numbers(&mut self, ledger: &Ledger) {
         self.learn_booking_event(ledger);
-        self.learn_ids(ledger);
+        self.learn_files(ledger);
+        self.learn_undertaking(ledger);
         if let Some((account, newest)) = self.restrictions.last_mut()
             && newest.number == UNNUMBERED
             && let Some(found) = ledger.holder(*account).and_then(|it| it.restrictions.last())

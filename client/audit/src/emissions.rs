@@ -98,8 +98,7 @@ impl Auditor {
             | EventKind::MeasureCertified { account, uscc, name, .. } => {
                 self.check_certified_holder(*account, uscc, name)?;
                 self.check_intensity_reader(event, *account)?;
-                let superseded = self.superseded_years(*account);
-                self.compliance.plants.check_certificate(&event.what, &superseded)?;
+                self.compliance.plants.check_certificate(&event.what)?;
             }
             _ => {}
         }

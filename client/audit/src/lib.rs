@@ -46,7 +46,6 @@ mod state;
 mod tests;
 
 pub use auditor::{AuditCounts, Auditor};
-pub use compliance::entitlements::OverAllocation;
 pub use journal::bytes::{DecodeError, Reader, Wire};
 pub use journal::checkpoint::Checkpoint;
 pub use journal::code::{
@@ -70,7 +69,7 @@ pub use journal::code::{
 #[doc(no_inline)]
 pub use journal::event::EventKind as What;
 pub use journal::export::{ExportReport, export};
-pub use journal::export_file::{FileReport, Statement, audit_file, audit_file_with_books};
+pub use journal::export_file::{FileReport, Statement, audit_file};
 pub use journal::posting::Posting;
 pub use journal::terms::{
     AuctionNotice, CarryOverLimit, ComingSurrender, DailyLimits, EarlierTotals, EncumbranceReport,

@@ -109,7 +109,6 @@ fn commands_about_accounts() -> Vec<Command> {
         Command::AccountSectors(message()),
         Command::PersonRegistration(message()),
         Command::TimeSetback(message()),
-        Command::CarriedEntitlements(message()),
         Command::BankOrder(message()),
         Command::BankSecondPerson(message()),
     ];

@@ -2,11 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use registry_tables::{Fault, Problem};
+use registry_tables::{Fault, Problem, Row};
 use rust_decimal::Decimal;
 
 use super::Factors;
-use super::entry::Entry;
 use super::formulas::Carbon;
 use super::items::Fuel;
 
@@ -30,7 +29,7 @@ pub(super) const MEASURED: [&str; 7] = [
 
 /// Builds the fault for a line that is well formed, but that the formulas cannot use.
 pub(super) fn unusable(
-    row: &Entry,
+    row: &Row<'_>,
     column: &str,
     why: impl Into<String>,
     remedy: impl Into<String>,
@@ -48,7 +47,7 @@ pub(super) fn number(text: &str) -> Option<Decimal> {
 
 /// The measured values of one line, and the registry's factors.
 pub(super) struct Values<'a> {
-    pub(super) row: &'a Entry,
+    pub(super) row: &'a Row<'a>,
     pub(super) factors: &'a Factors,
 }
 

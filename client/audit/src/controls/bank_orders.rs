@@ -34,8 +34,6 @@ impl Auditor {
             EventKind::PledgeReleased { .. } => !matches!(awaited, Some(Awaited::Release { .. })),
             EventKind::PledgeDefaulted { .. }
             | EventKind::ClaimCorrected { .. }
-            | EventKind::InsurerRemoved { .. }
-            | EventKind::UndertakingEnded { .. }
             | EventKind::Substituted { .. } => true,
             _ => false,
         };

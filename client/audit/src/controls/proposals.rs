@@ -81,7 +81,6 @@ impl Proposals {
             | Awaited::Freeze
             | Awaited::AfterReversal { .. }
             | Awaited::MaybeDate
-            | Awaited::Inheritance { .. }
             | Awaited::Reopening { .. }
             | Awaited::Restoration(_)
             | Awaited::SecuredRecall { .. }

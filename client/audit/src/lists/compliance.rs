@@ -10,9 +10,6 @@ use crate::compliance::{Compliance, set_aside};
 use crate::journal::code::Instrument;
 use crate::journal::event::{Event, EventKind};
 
-/// First rules version in which a correction of emissions belongs to the firm's current province.
-const CORRECTIONS_MOVE: u32 = 16;
-
 impl Lists {
     pub(crate) fn emissions(&self, number: u64) -> Option<&Emissions> {
         self.emissions.get(number)
@@ -26,12 +23,7 @@ impl Lists {
         self.surrenders.0.values()
     }
 
-    pub(super) fn note_emissions(
-        &mut self,
-        event: &Event,
-        compliance: &Compliance,
-        rules_version: u32,
-    ) {
+    pub(super) fn note_emissions(&mut self, event: &Event, compliance: &Compliance) {
         match event.what {
             EventKind::EmissionsRecorded { emissions, account, year, tonnes, report_sha256 } => {
                 self.emissions.add(Emissions {
@@ -45,6 +37,7 @@ impl Lists {
                     ..Default::default()
                 });
             }
+            // The corrected record keeps the verifying province, even if the firm has moved since.
             EventKind::EmissionsCorrected {
                 emissions,
                 corrects,
@@ -53,11 +46,7 @@ impl Lists {
                 ref document,
                 ..
             } => {
-                let Some(mut before) = self.emissions.get(corrects).cloned() else { return };
-                if rules_version >= CORRECTIONS_MOVE {
-                    before.province =
-                        compliance.province_of(before.account_id).map_or(0, u32::from);
-                }
+                let Some(before) = self.emissions.get(corrects).cloned() else { return };
                 self.emissions.add(Emissions {
                     emissions_id: emissions,
                     verified_tco2e: tonnes,

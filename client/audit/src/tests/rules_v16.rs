@@ -5,7 +5,6 @@ mod bank_orders;
 mod bookings;
 mod claim_corrections;
 mod controls;
-mod entitlements;
 mod freeze_queue;
 mod orders;
 mod searches;

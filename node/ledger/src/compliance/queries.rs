@@ -170,7 +170,7 @@ impl Ledger {
         account: AccountId,
         instrument: InstrumentCode,
     ) -> bool {
-        self.entitlement(account, instrument).due().is_some()
+        self.compliance.final_allocations.contains_key(&(account, instrument))
     }
 
     pub(crate) fn obligation_index(&self) -> &ObligationIndex {

@@ -7,7 +7,6 @@ mod declaration;
 mod default_factors;
 mod estimate;
 mod events;
-mod exemption;
 mod factors;
 mod figure;
 mod flags;

@@ -196,10 +196,7 @@ impl EvictedDay {
     }
 
     /// Computes every account's net sales, which the ledger then keeps.
-    ///
-    /// # Errors
-    /// Fails like [`Self::fetch`].
-    pub fn sum_sales(&self) -> Result<(), CorruptRecord> {
+    pub(crate) fn sum_sales(&self) -> Result<(), CorruptRecord> {
         let _held = self.fetch()?;
         if let DayTrades::Away(away) = &self.day.trades {
             self.day.evicted_sales(away);

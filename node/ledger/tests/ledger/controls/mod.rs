@@ -25,7 +25,6 @@ mod instructions;
 mod locked_proceeds;
 mod overlapping_grace;
 mod parameter_checks;
-mod past_reports;
 mod pending_recalls;
 mod persons;
 mod pledges;
