@@ -34,6 +34,7 @@ mod security;
 mod services;
 mod storage;
 
+use std::io;
 use std::path::Path;
 use std::pin::pin;
 use std::sync::Arc;
@@ -89,7 +90,7 @@ pub fn run(config: Config) -> anyhow::Result<()> {
     loop {
         let threads = StorageThreads::default();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-        let ended = runtime.block_on(serve(config.clone(), &threads, Box::pin(stop_asked())));
+        let ended = runtime.block_on(serve(config.clone(), &threads, listen_for_stop));
         // Dropping the runtime ends every task that could still use the storage.
         drop(runtime);
         threads.join_when_idle();
@@ -204,7 +205,8 @@ pub fn run_simulated(
     Box::pin(async {
         let config = Arc::new(config);
         let threads = StorageThreads::default();
-        let ended = serve(config.clone(), &threads, Box::pin(std::future::pending())).await?;
+        let ended =
+            serve(config.clone(), &threads, || Ok(Box::pin(std::future::pending()))).await?;
         Ok(ended.map(|closed| {
             let between: BetweenRuns = Box::new(move || with_storage_closed(&config, closed));
             between
@@ -215,24 +217,25 @@ pub fn run_simulated(
 /// Serves until the node stops. Returns the recovery or wipe, if any, to run once the storage is
 /// closed.
 ///
-/// This future and `stop_asked` are boxed to save compile time. A future is compiled again wherever
-/// its type is named, and this future contains the whole node.
+/// This future is boxed to save compile time. A future is compiled again wherever its type is named,
+/// and this future contains the whole node.
 fn serve<'a>(
     config: Arc<Config>,
     threads: &'a StorageThreads,
-    stop_asked: LocalBoxFuture<'a, anyhow::Result<()>>,
+    listen_for_stop: fn() -> io::Result<StopSignal>,
 ) -> LocalBoxFuture<'a, anyhow::Result<Option<Closed>>> {
-    Box::pin(serve_until(config, threads, stop_asked))
+    Box::pin(serve_until(config, threads, listen_for_stop))
 }
 
 async fn serve_until(
     config: Arc<Config>,
     threads: &StorageThreads,
-    stop_asked: LocalBoxFuture<'_, anyhow::Result<()>>,
+    listen_for_stop: fn() -> io::Result<StopSignal>,
 ) -> anyhow::Result<Option<Closed>> {
     let certificates = Arc::new(Certificates::load(&config)?);
     tokio::spawn(certificates.clone().follow_files(Hangups::listen()?));
     let running = raft::start(config.clone(), certificates.clone(), threads).await?;
+    let stop_asked = listen_for_stop()?;
     let (stop, stopping) = oneshot::channel::<()>();
     let (requests, quotas) = (Requests::new(), Quotas::new(&config.limits));
     let mut peer_port = pin!(running.serve_peer_port(config.clone()));
@@ -263,7 +266,7 @@ async fn serve_until(
         ended = &mut peer_port => return ended.and(Err(anyhow!("the peer port closed unexpectedly"))),
         ended = &mut client_port => return Ok(ended?).and(Err(anyhow!("the client port closed unexpectedly"))),
         failure = running.failure() => return Err(failure),
-        asked = stop_asked => { asked?; None },
+        () = stop_asked => None,
         closed = running.consensus.to_be_closed() => Some(closed),
     };
     if closed.is_none() {
@@ -330,7 +333,7 @@ pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow
         ));
         tokio::select! {
             ended = &mut client_port => return Ok(ended?),
-            asked = stop_asked() => asked?,
+            () = listen_for_stop()? => {}
         }
         drop(stop);
         match tokio::time::timeout(DRAIN, client_port).await {
@@ -342,10 +345,18 @@ pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow
     }))
 }
 
-async fn stop_asked() -> anyhow::Result<()> {
+/// Resolves when the node is asked to stop.
+type StopSignal = LocalBoxFuture<'static, ()>;
+
+/// Installs the handlers of SIGTERM and Ctrl-C. Call it before a port opens, so that a node which
+/// has been seen running always stops in order.
+fn listen_for_stop() -> io::Result<StopSignal> {
     let mut terminate = signal(SignalKind::terminate())?;
-    tokio::select! {
-        _ = terminate.recv() => Ok(()),
-        interrupted = tokio::signal::ctrl_c() => Ok(interrupted?),
-    }
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    Ok(Box::pin(async move {
+        tokio::select! {
+            _ = terminate.recv() => {}
+            _ = interrupt.recv() => {}
+        }
+    }))
 }

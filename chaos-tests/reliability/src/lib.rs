@@ -7,6 +7,7 @@
 
 pub mod check;
 pub mod history;
+mod message;
 pub mod processes;
 pub mod report;
 pub mod simulation;

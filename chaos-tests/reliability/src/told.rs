@@ -41,6 +41,7 @@ replies! {
         }
         other => format!("{other:?}"),
     };
+    CertifyReply: |it| format!("event {}", it.event);
     ClearingReply: |it| {
         let banks = it.banks.iter();
         let banks = banks.map(|of| (of.bank_id, fen(&of.receives_yuan), fen(&of.pays_yuan)));
@@ -51,7 +52,11 @@ replies! {
         let state = day.state().as_str_name().trim_start_matches("DAY_STATE_");
         format!("{} {state}: {} trades, {} delivered", day.date, day.trade_count, day.delivered_count)
     };
+    DeclarationsReply: |it| {
+        format!("declaration {}", it.declarations.first().map_or(0, |of| of.number))
+    };
     DepositReply: |it| available(it.balance.as_ref());
+    FileReply: |it| format!("event {}", it.file_id);
     GetAccountReply: |it| account(&it.account.clone().unwrap_or_default());
     ListEventsReply: |it| {
         events(it.events.iter().map(|event| &event.canonical[..]), it.next_after_event)
@@ -84,6 +89,8 @@ replies! {
     MoveHoldingReply: |it| holding(it.holding.as_ref());
     PledgeReply: |it| pledge(&it.pledge.unwrap_or_default());
     ProposeReply: |it| format!("proposal {}", it.proposal_id);
+    RecordedReply: |it| format!("event {}", it.event);
+    ReservationReply: |it| format!("event {}", it.event);
     SearchEncumbrancesReply: |it| {
         let lines = it.report.iter().flat_map(|report| &report.instruments);
         collateral(lines.map(|of| [of.pledged_tco2e, of.offered_tco2e, of.free_tco2e]))
@@ -275,6 +282,7 @@ pub(crate) fn of_receipt(receipt: &Receipt) -> String {
             MarketReceipt::Consent { bank, until: Some(until), .. } => {
                 format!("consent to bank {} until {until}", bank.0)
             }
+            MarketReceipt::Declared { first } => format!("declaration {first}"),
             MarketReceipt::Recorded { event } => format!("event {event}"),
             MarketReceipt::Offset { offset: it } => offset(it.number, [it.left.0, it.used.0]),
             MarketReceipt::Instruction { instruction: it } => {

@@ -48,6 +48,8 @@ fn nothing_is_lost_doubled_or_wrong_under_any_fault() {
     let totals = totals.unwrap_or_else(|error| panic!("{error:#}"));
     eprintln!("{totals}");
     assert!(totals.missing().is_empty(), "never bit: {:?}: {totals}", totals.missing());
+    let never_accepted = totals.never_accepted();
+    assert!(never_accepted.is_empty(), "never accepted: {never_accepted:?}: {totals}");
     assert!(totals.operations > 1_000 * SEEDS, "too weak a load: {totals}");
 }
 

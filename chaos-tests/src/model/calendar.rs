@@ -11,7 +11,7 @@ fn leap(year: u32) -> bool {
     (year.is_multiple_of(4) && !year.is_multiple_of(100)) || year.is_multiple_of(400)
 }
 
-fn month_days(year: u32, month: u32) -> i64 {
+pub(super) fn month_days(year: u32, month: u32) -> i64 {
     match month {
         4 | 6 | 9 | 11 => 30,
         2 if leap(year) => 29,

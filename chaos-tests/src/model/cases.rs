@@ -76,6 +76,7 @@ impl Model {
             Command::Lock(command) => return Some(format!("lock {}", variant(command))),
             Command::PreTrade(command) => return Some(format!("pre-trade {}", variant(command))),
             Command::File(command) => return Some(format!("file {}", variant(command))),
+            Command::Emissions(command) => return Some(variant(command)),
             Command::Disclosure(command) => return Some(variant(command)),
             Command::Proof(ProofCommand::Certify(about)) => {
                 return Some(format!("certify {}", variant(about)));

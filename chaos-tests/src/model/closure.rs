@@ -126,6 +126,9 @@ impl Model {
         let closure = Closure { successor, document: document.to_owned(), closed_at: self.now };
         self.decline_incoming(account);
         self.closures.insert(account, closure);
+        if let Some(heir) = successor {
+            self.inherit_everything([account, heir]);
+        }
         Ok(Receipt::Account(account))
     }
 

@@ -83,6 +83,7 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     super::controls::compare_controls(model, ledger)?;
     super::pre_trade::compare_pre_trade(model, ledger)?;
     super::orders::compare_orders(model, ledger)?;
+    super::emissions::compare_figures(model, ledger)?;
     super::files::compare_files(model, ledger)?;
     super::undertakings::compare_undertakings(model, ledger)?;
     super::insurers::compare_insurers(model, ledger)?;

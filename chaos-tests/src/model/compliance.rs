@@ -199,7 +199,7 @@ impl Model {
         let year = vintage(of).filter(|_| self.has_seventh_rules())?;
         let mut earlier = (2019..year).rev().filter_map(ComplianceYear::from_year);
         let verified = earlier.find_map(|year| self.counting(firm, year))?.verified;
-        let mut has = 0;
+        let mut has = self.carried_steps(firm, of).map_or(0, |it| i128::from(it.given.0.max(0)));
         let all = self.lasting_allocations();
         for entry in all.filter(|entry| (entry.account, entry.instrument) == (firm, of)) {
             match entry.kind {
@@ -223,11 +223,18 @@ impl Model {
         let tonnes = self.check_registered(own, *instrument, *quantity)?;
         check_text(document, 200, "document")?;
         self.check_allocation_is_new((*account, *instrument, *kind), document)?;
+        self.check_still_due(
+            *account,
+            *instrument,
+            tonnes,
+            *kind == AllocationKind::PreAllocation,
+        )?;
         if *kind == AllocationKind::PreAllocation
             && self.may_pre_allocate(*account, *instrument).is_some_and(|may| tonnes > may)
         {
             return refuse(Reason::PreAllocationLimit, QUANTITY);
         }
+        self.forget_excess_recalls(*account, *instrument);
         self.post(own, *instrument, Position::Registered, -tonnes);
         self.post(*account, *instrument, Position::Registered, tonnes);
         Ok(self.add_allocation(*province, *account, *instrument, *kind, *quantity, document))
@@ -343,7 +350,12 @@ impl Model {
             true => Quantity(verified.0.saturating_add(before.verified.0)),
             false => verified,
         };
-        let (account, province, year) = (before.account, before.province, before.year);
+        let (account, year) = (before.account, before.year);
+        let province = match self.province_of(account) {
+            Some(current) if self.has_sixteenth_rules() => current,
+            _ => before.province,
+        };
+        self.remember_correction((account, year), None);
         let corrects = Some(corrects);
         self.add_emissions(account, province, year, verified, report_sha256, corrects, document)
     }

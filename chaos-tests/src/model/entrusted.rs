@@ -40,9 +40,12 @@ impl Model {
             return refuse(Reason::OverSurrender, QUANTITY);
         }
         check_text(document, 200, "document")?;
+        self.check_entrustment_is_new(account, instrument, document)?;
+        self.check_still_due(account, instrument, withheld, false)?;
         if withheld > surrendered {
             self.check_no_deduction(province, account)?;
         }
+        self.forget_excess_recalls(account, instrument);
         self.post(own, instrument, Position::Registered, -withheld);
         let surplus = Quantity(fits(withheld - surrendered));
         if surplus.0 > 0 {

@@ -89,6 +89,7 @@ use control::Waiting;
 use controls::ControlsBook;
 use day::Day;
 use deeds::LimitBook;
+use emissions::FigureBook;
 use files::FileBook;
 use freezes::Order;
 use inclusive::PersonsBook;
@@ -190,6 +191,7 @@ pub struct Model {
     /// Each bank's net receipts from other banks that are in its instructions.
     instructed_interbank: BTreeMap<BankId, i128>,
     files: FileBook,
+    plant_figures: FigureBook,
     /// The open undertakings, the oldest first.
     undertakings: Vec<Undertaking>,
     insurers: BTreeMap<PledgeId, (AccountId, Insurance)>,

@@ -299,9 +299,25 @@ pub enum Planted {
     ReversedTakingStillCounts,
     /// The report of a search omits active pledges. Only a workload with searches reveals it.
     ReportOmitsPledges,
+    /// Another spelling of an installation's name adds a second installation.
+    SpellingAddsInstallation,
+    /// The correction of a declared month is flagged as late.
+    CorrectedMonthIsLate,
+    /// A factor's first row applies instead of its latest row.
+    OldestFactorApplies,
+    /// A bank gets a certificate of intensity without the firm's consent.
+    IntensityWithoutConsent,
 }
 
 impl Planted {
+    /// The wrong rules that only a workload with installations can reveal.
+    pub const OF_EMISSIONS: [Self; 4] = [
+        Self::SpellingAddsInstallation,
+        Self::CorrectedMonthIsLate,
+        Self::OldestFactorApplies,
+        Self::IntensityWithoutConsent,
+    ];
+
     /// The wrong rules that the default workload can reveal. It reverses no taken lock, so
     /// [`Self::ReversedTakingStillCounts`] has its own test.
     pub const ALL: &[Self] = &[

@@ -1,7 +1,7 @@
 //! What can be certified and when, and participants' keys. The model writes no events: what a
 //! certificate says, and who signed what, is for the auditor to judge.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use registry_ledger::{
     AccountId, CertificateSubject, MarketReceipt, ProofCommand, Reason, Receipt, SurrenderState,
@@ -13,7 +13,8 @@ use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 pub(super) struct ProofBook {
     pub(super) has_policy: bool,
     policy: String,
-    registered: BTreeSet<[u8; 32]>,
+    /// Every key that was ever registered, with its holder.
+    pub(super) registered: BTreeMap<[u8; 32], String>,
     revoked: BTreeSet<[u8; 32]>,
 }
 
@@ -27,6 +28,12 @@ impl Model {
     pub fn issuer_name(&self) -> String {
         let names = self.proofs.policy.lines().filter_map(|line| line.strip_prefix("# issuer "));
         names.take(1).collect()
+    }
+
+    /// Returns an actor's keys that are not revoked.
+    pub(super) fn keys_of(&self, actor: &str) -> Vec<[u8; 32]> {
+        let own = self.proofs.registered.iter().filter(|(_, holder)| holder.as_str() == actor);
+        own.map(|(key, _)| *key).filter(|key| !self.proofs.revoked.contains(key)).collect()
     }
 
     pub(super) fn decide_proof(&mut self, actor: &str, command: &ProofCommand) -> Outcome {
@@ -47,15 +54,16 @@ impl Model {
                 return refuse(Reason::NoPolicy, "");
             }
             ProofCommand::Certify(about) => self.check_certifiable(actor, about)?,
-            ProofCommand::RegisterKey { key, document, .. } => {
+            ProofCommand::RegisterKey { holder, key, document } => {
                 check_text(document, 200, "document")?;
-                if !self.proofs.registered.insert(*key) {
+                if self.proofs.registered.contains_key(key) {
                     return refuse(Reason::KeyUsed, "public_key");
                 }
+                self.proofs.registered.insert(*key, holder.clone());
             }
             ProofCommand::RevokeKey { key, document } => {
                 check_text(document, 200, "document")?;
-                if !self.proofs.registered.contains(key) || !self.proofs.revoked.insert(*key) {
+                if !self.proofs.registered.contains_key(key) || !self.proofs.revoked.insert(*key) {
                     return refuse(Reason::UnknownKey, "public_key");
                 }
             }
@@ -127,11 +135,11 @@ impl Model {
             }
             CertificateSubject::Statement { account, .. }
             | CertificateSubject::Encumbrances { account } => exists(*account),
-            // The model has no figures of installations, and the workload requests none of these.
-            CertificateSubject::Intensity { account, .. }
-            | CertificateSubject::Measure { account, .. } => {
-                exists(*account)?;
-                refuse(Reason::NoFigures, "year")
+            CertificateSubject::Intensity { account, period } => {
+                self.check_intensity_certificate(actor, *account, *period)
+            }
+            CertificateSubject::Measure { account, measure, year } => {
+                self.check_measure_certificate(actor, *account, *measure, *year)
             }
         }
     }

@@ -231,8 +231,7 @@ impl Model {
     /// that they are right.
     pub fn learn_numbers(&mut self, ledger: &Ledger) {
         self.learn_booking_event(ledger);
-        self.learn_files(ledger);
-        self.learn_undertaking(ledger);
+        self.learn_ids(ledger);
         if let Some((account, newest)) = self.restrictions.last_mut()
             && newest.number == UNNUMBERED
             && let Some(found) = ledger.holder(*account).and_then(|it| it.restrictions.last())

@@ -56,8 +56,7 @@ impl Model {
 
     pub(super) fn check_pledge_reader(&self, actor: &str, id: PledgeId) -> Result<(), Refused> {
         let contract = self.contract(id)?;
-        let is_stranger =
-            |bank| bank != contract.pledgee && !self.may_search(bank, contract.pledgor);
+        let is_stranger = |bank| bank != contract.pledgee;
         if self.is_on(ParameterName::PrivatePledges) && bank_of(actor).is_some_and(is_stranger) {
             return refuse(Reason::NoConsent, "pledge_id");
         }

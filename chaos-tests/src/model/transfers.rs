@@ -44,6 +44,7 @@ impl Model {
             let entry =
                 Reorganisation { number, cause, from, to, succession, document, registered_at };
             self.reorganisations.push(entry);
+            self.inherit_by_transfer(cause, [from, to], &moved);
         }
         Ok(ComplianceReceipt::Transferred { from, to, moved }.into())
     }

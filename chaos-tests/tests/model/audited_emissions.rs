@@ -195,9 +195,17 @@ impl Books {
     fn verify(&mut self) {
         let mut installations = self.ledger.installations_of(ACCOUNT).to_vec();
         installations.retain(|_| self.rng.chance(80));
-        let verified =
-            installations.into_iter().map(|it| (it.name, self.activity(it.class))).collect();
-        let (quantity, report_sha256) = (Quantity(self.rng.between(0, 2)), Some([2; 32]));
+        let (mut verified, mut sum) = (Vec::new(), Figure::ZERO);
+        for Installation { name, class, .. } in installations {
+            let activity = self.activity(class);
+            if !matches!(class, InstallationClass::Sintering | InstallationClass::Ironmaking) {
+                sum = sum + activity.emissions;
+            }
+            verified.push((name, activity));
+        }
+        // Some totals are too far from the sum, so that the installations' figures do not count.
+        let quantity = Quantity(sum.tonnes().0 + self.rng.between(0, 2).pow(4));
+        let report_sha256 = Some([2; 32]);
         let row = FirmRow { quantity, report_sha256, verified, ..FirmRow::default() };
         self.apply_file(ComplianceStep::VerifiedEmissions, row);
     }

@@ -1,14 +1,62 @@
-//! The random markets send no command about emission figures, but the upgrade test does. The naive
-//! model must therefore give the ledger's result for them.
+//! Random markets with installations, declarations, factors and measures. The module `markets`
+//! requires the other commands of rules 14 and 15, which the default workload sends.
 
-use registry_chaos_tests::model::{Model, Run, without_sentence};
+use registry_chaos_tests::model::{Failure, Model, Planted, Run, Workload, without_sentence};
 use registry_ledger::{
     AccountId, BankId, Command, ComplianceYear, Date, EmissionsCommand, Entry, LedgerTime, Measure,
     RULES_KNOWN, Reason, Request,
 };
 
+use crate::allowance_reversals::play_until_covered;
+use crate::markets::{CHECK_EVERY, COMMANDS_PER_SEED};
+
 const NOBODY: AccountId = AccountId(4_000_000);
 
+const CASES: &[&str] = &[
+    "Declare: done",
+    "Declare: SIGNATURE_NEEDED",
+    "Declare: UNKNOWN_INSTALLATION",
+    "Declare: MONTH_DECLARED",
+    "Declare: FUTURE_DAY",
+    "Declare: MALFORMED",
+    "Declare: OUT_OF_RANGE",
+    "Declare: FIELD_MISSING",
+    "declaration: jump",
+    "SetFactor: done",
+    "SetFactor: PERIOD_REVERSED",
+    "SetFactor: OUT_OF_RANGE",
+    "SetIntensityConsent: done",
+    "RecordMeasure: done",
+    "RecordMeasure: UNKNOWN_INSTALLATION",
+    "certify Intensity: done",
+    "certify Intensity: NO_CONSENT",
+    "certify Intensity: NO_FIGURES",
+    "certify Measure: done",
+    "certify Measure: UNKNOWN_MEASURE",
+    "certify Measure: NO_FIGURES",
+];
+
+fn compare_market(seed: u64, model: Model) -> Result<Vec<String>, Box<Failure>> {
+    let mut run = Run::new(seed, model, CHECK_EVERY).with_workload(Workload::with_emissions(seed));
+    Ok(run.play(COMMANDS_PER_SEED)?.keys().cloned().collect())
+}
+
+#[test]
+fn a_few_markets_record_the_emission_figures_that_the_naive_model_expects() {
+    let seeds = play_until_covered(CASES, |seed| {
+        // The replay command that a failure displays would use the default workload.
+        compare_market(seed, Model::new()).unwrap_or_else(|failure| {
+            let Failure { command_number, entry, difference, .. } = *failure;
+            panic!("seed {seed}, command {command_number}: {difference}\n  {entry:?}")
+        })
+    });
+    for planted in Planted::OF_EMISSIONS {
+        let differs = |seed| compare_market(seed, Model::with_planted(planted)).is_err();
+        assert!(seeds.clone().any(differs), "{planted:?} was not noticed");
+    }
+}
+
+/// The upgrade test sends these commands for an account that does not exist.
 #[test]
 fn a_few_emission_commands_are_refused_as_the_model_expects() {
     let mut runs = (1..100).map(|seed| {

@@ -6,11 +6,13 @@
 mod allowance_reversals;
 mod audited;
 mod audited_emissions;
+mod carried_entitlements;
 mod claim_corrections;
 mod corrections;
 mod emission_commands;
 mod history;
 mod markets;
+mod mixed_allocations;
 mod pre_trade_feed;
 mod searches;
 mod signing;

@@ -316,8 +316,9 @@ fn required_cases() -> Vec<&'static str> {
         Reason::InconsistentState,
         // The node finds this before a file's approval reaches the log.
         Reason::RowsRefused,
-        // The ledger's own tests open that many files, and have installations.
+        // The ledger's own tests open that many files.
         Reason::TooManyFiles,
+        // Only the markets of `emission_commands` have installations.
         Reason::UnknownInstallation,
         Reason::MonthDeclared,
         Reason::NoFigures,

@@ -68,6 +68,7 @@ topic! { compliance:
 }
 
 topic! { compliance_files:
+    a_correction_reaches_every_derived_figure
     a_difference_needs_acceptance
     a_file_is_proposed_only_when_it_is_in_order
     a_report_shows_an_earlier_day

@@ -70,6 +70,45 @@ async fn a_file_that_bbe6f6ea_was_still_applying_is_completed() -> anyhow::Resul
     run(&cluster, "audit").await.map(drop)
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_allocations_that_bbe6f6ea_stored_become_entitlements() -> anyhow::Result<()> {
+    let stored = extract(BASIC_DATA).await?;
+    let plan = scratch::plan("released-entitlements", Layout::SingleNode, |_| {})?
+        .of_cluster("restored")?;
+    let data = plan.work_dir().join("data/sh-1");
+    scratch::copy(&stored.path().join("applying-data"), &data)?;
+    let mut cluster = Cluster::start_bootstrapped(plan, Duration::ZERO).await?;
+    // The release's transcript shows these totals for its two allocation files.
+    let expected = [20_034, 10_200 + 9_534, 300];
+    assert_eq!(entitlement_totals(&cluster).await?, expected);
+
+    let proposal = run(&cluster, "cluster rules activate --to 16 --document upgrade").await?;
+    let hash = proposal["content_sha256"].as_str().context("no hash")?;
+    let approve = format!("control approve --proposal {} --sha256 {hash}", proposal["proposal_id"]);
+    cluster.registryctl("registry-officer-2", approve.split(' ')).await?;
+    cluster.stop_all().await?;
+    let kinds = stored_kinds(&data.join("ledger"))?;
+    assert_eq!([85, 86, 112].map(|kind| kinds.contains(&kind)), [false, false, true]);
+    cluster.start_all(&cluster.node_ids()).await?;
+    assert_eq!(entitlement_totals(&cluster).await?, expected);
+    run(&cluster, "audit").await.map(drop)
+}
+
+/// Returns the due, given and withheld tonnes of the two firms in the release's files.
+async fn entitlement_totals(cluster: &Cluster) -> anyhow::Result<[i64; 3]> {
+    let mut totals = [0; 3];
+    for account in [9, 10] {
+        let shown =
+            run(cluster, &format!("compliance entitlement --account {account} --year 2025"))
+                .await?;
+        let keys = ["final_allocation_tco2e", "given_tco2e", "withheld_tco2e"];
+        for (total, key) in totals.iter_mut().zip(keys) {
+            *total += shown[key].as_str().context(key)?.parse::<i64>()?;
+        }
+    }
+    Ok(totals)
+}
+
 async fn run(cluster: &Cluster, command: &str) -> anyhow::Result<Value> {
     let arguments = command.split(' ').chain(["--output", "json"]);
     Ok(serde_json::from_str(&cluster.registryctl("registry-officer-1", arguments).await?)?)

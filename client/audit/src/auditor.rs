@@ -313,7 +313,9 @@ impl Auditor {
         trades: &[TradeLine],
     ) -> Result<(), Finding> {
         self.check(event, trades).map_err(|wrong| wrong.at(event.number, event.what.name()))?;
-        self.lists.note(event, &self.compliance);
+        self.lists.note(event, &self.compliance, self.cluster.rules_version());
+        self.compliance.entitlements.record(event);
+        self.note_carried_steps(event);
         self.cancellations.note(event);
         self.pledges.note_allocation(event);
         self.note_for_controls(event);
@@ -371,7 +373,7 @@ impl Auditor {
         let mut step = Step { trades, awaited, just_held, follows };
         self.check_in_topic(event, &mut step)?;
         let mut follows = step.follows;
-        self.take_entitlement(event)?;
+        follows.extend(self.check_entitlement(event, awaited)?);
         if rules_version >= ACCOUNT_LIFECYCLE {
             self.holders.check_unrestricted(event)?;
         }

@@ -83,6 +83,9 @@ pub(crate) const FURTHER_CONTROLS: u32 = 13;
 /// First rules version with compliance files, deductions, declarations of emissions, certificates
 /// of intensity, undertakings to pledge, and insurers of pledges.
 pub(crate) const COMPLIANCE_FILES: u32 = 15;
+/// From this version of the rules, an older file cannot undo a newer decision, and installations'
+/// figures count only while they add up to the firm's verified emissions.
+pub(crate) const FIGURES_FOLLOW_THEIR_SOURCE: u32 = 16;
 /// The rules version from which a disputed day accepts further chunks of trades.
 pub(crate) const DISPUTED_DAYS_ACCEPT_TRADES: u32 = 16;
 /// The rules version that introduced the parameter `short-bank-hold`.

@@ -4,7 +4,7 @@
 mod allocation;
 mod carry_over;
 pub(crate) mod cut_offs;
-mod entitlements;
+pub(crate) mod entitlements;
 mod entrusted;
 pub(crate) mod events;
 mod excess;
@@ -297,6 +297,11 @@ impl Compliance {
         }
         let what = format!("quantity that account {account} carried over into {to}");
         Err(Violation::new(what, format!("at most {limit}"), *carried))
+    }
+
+    /// Returns the tonnes of a firm's verified emissions in force.
+    pub(crate) fn emissions_in_force(&self, account: u64, year: u64) -> Option<i64> {
+        self.owed.get(&(year, account)).map(|owed| owed.tonnes)
     }
 }
 

@@ -98,7 +98,8 @@ impl Auditor {
             | EventKind::MeasureCertified { account, uscc, name, .. } => {
                 self.check_certified_holder(*account, uscc, name)?;
                 self.check_intensity_reader(event, *account)?;
-                self.compliance.plants.check_certificate(&event.what)?;
+                let superseded = self.superseded_years(*account);
+                self.compliance.plants.check_certificate(&event.what, &superseded)?;
             }
             _ => {}
         }

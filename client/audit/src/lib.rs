@@ -46,6 +46,7 @@ mod state;
 mod tests;
 
 pub use auditor::{AuditCounts, Auditor};
+pub use compliance::entitlements::OverAllocation;
 pub use journal::bytes::{DecodeError, Reader, Wire};
 pub use journal::checkpoint::Checkpoint;
 pub use journal::code::{
@@ -69,7 +70,7 @@ pub use journal::code::{
 #[doc(no_inline)]
 pub use journal::event::EventKind as What;
 pub use journal::export::{ExportReport, export};
-pub use journal::export_file::{FileReport, Statement, audit_file};
+pub use journal::export_file::{FileReport, Statement, audit_file, audit_file_with_books};
 pub use journal::posting::Posting;
 pub use journal::terms::{
     AuctionNotice, CarryOverLimit, ComingSurrender, DailyLimits, EarlierTotals, EncumbranceReport,

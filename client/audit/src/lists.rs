@@ -178,8 +178,8 @@ impl<T: Row> Wire for Rows<T> {
 impl Lists {
     /// Updates the rows for an event that has passed the audit and is already in the compliance
     /// books.
-    pub(crate) fn note(&mut self, event: &Event, compliance: &Compliance) {
-        self.note_emissions(event, compliance);
+    pub(crate) fn note(&mut self, event: &Event, compliance: &Compliance, rules_version: u32) {
+        self.note_emissions(event, compliance, rules_version);
         self.note_surrender(event);
         self.note_application(event);
         self.note_movement(event, compliance);

@@ -9,11 +9,12 @@ use registry_proto::registry::{
 use std::sync::Arc;
 
 use super::live::feed::Feed;
-use super::live::pages::FetchedEvent;
+use super::live::pages::{FetchedEvent, Source};
 use registry_core::error::ClientError;
 
 use crate::auditor::{AuditCounts, Auditor};
 use crate::cluster::FINANCIAL_CONTROLS;
+use crate::compliance::entitlements::Entitlements;
 use crate::finding::{
     AuditError, CheckResult, Finding, NODE_STATE_KIND, Violation, same, same_hash,
 };
@@ -33,6 +34,7 @@ pub(crate) mod feed;
 mod lists;
 pub(crate) mod pages;
 pub(crate) mod registry;
+pub(crate) mod replay;
 mod reservations;
 
 const PAGE_SIZE: u32 = 1_000;
@@ -132,7 +134,15 @@ pub async fn audit_node_from(
     let reads: &Arc<dyn Registry> = &(Arc::new(reads.clone()) as Arc<dyn Registry>);
     let consistency = consistency.into();
     let start = state.checkpoint().zip(Some(state.auditor.tree().clone()));
-    let (passed, auditor) = state.into_parts();
+    let (passed, mut auditor) = state.into_parts();
+    if let Some((saved, _)) = start
+        && !auditor.compliance.entitlements.cover(saved.event_count)
+    {
+        let (source, mut rebuilt) =
+            (Source { reads: Arc::clone(reads), consistency }, Entitlements::default());
+        Box::pin(replay::replay(&source, saved, |event| rebuilt.record(event))).await?;
+        auditor.compliance.entitlements = rebuilt;
+    }
     let mut audit = Audit {
         feed: Feed::behind(reads, consistency, auditor.event_count()),
         reads,

@@ -147,6 +147,14 @@ impl AuditState {
         (event_count > 0).then_some(Checkpoint { event_count, root_sha256 })
     }
 
+    /// Returns the firms that were given more than is due. See [`Auditor::over_allocations`].
+    ///
+    /// The state of an older release lists no firm until an audit has resumed from it.
+    #[must_use]
+    pub fn over_allocations(&self) -> Vec<crate::OverAllocation> {
+        self.auditor.over_allocations()
+    }
+
     /// Additionally requires the journal to be consistent with the checkpoint `given`.
     ///
     /// # Errors

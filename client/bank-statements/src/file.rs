@@ -87,7 +87,7 @@ pub fn parse_in_layout(
         }
         return Ok(statements);
     }
-    match xml::is_xml(bytes) {
+    match xml::is_xml(bytes) && !registry_tables::is_workbook(bytes) {
         true => camt::read(&xml::parse(bytes, &file.file)?),
         false => Ok(vec![table::read(path, bytes, layout, notes, reporter)?]),
     }

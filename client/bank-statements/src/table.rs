@@ -10,9 +10,10 @@ use std::path::Path;
 
 use anyhow::Result;
 use registry_presentation::say;
+use registry_support::errors::with_further;
 use registry_support::reporter::Reporter;
 use registry_support::table_file;
-use registry_tables::{Column, Fault, Holds, Margins, Problem, Row};
+use registry_tables::{Column, Fault, Holds, Margins, Options, Problem, Row};
 
 use self::line::{Line, Signs, check_references_are_intact};
 use self::totals::Turnover;
@@ -124,6 +125,14 @@ fn read_in_any_layout(
 ) -> Result<Statement> {
     let standard = Layout::built_in(STANDARD).expect("a built-in layout");
     read_in(&standard, path, bytes, warnings, reporter).or_else(|error| {
+        // A doubt must not select another layout, which may take the references from another column.
+        let confirming =
+            Reporter { options: |_| Options { confirmed: true, ..Options::default() }, ..reporter };
+        if table_file::needs_confirmation(&error)
+            && read_in(&standard, path, bytes, &mut Vec::new(), confirming).is_ok()
+        {
+            return Err(error);
+        }
         let file = Position { file: path.display().to_string().into(), ..Position::default() };
         let rows = registry_tables::first_rows(bytes);
         let layout = choice::choose(&rows, &standard, &file)?.ok_or(error)?;
@@ -141,8 +150,13 @@ fn read_in(
     reporter: Reporter,
 ) -> Result<Statement> {
     let (mut headings, mut count) = (Vec::new(), 0);
-    let export =
-        registry_tables::read_export(bytes, COLUMNS, &layout.dialect(), |row: &Row<'_>| {
+    let options = (reporter.options)(path);
+    let export = registry_tables::read_export_with(
+        bytes,
+        COLUMNS,
+        &layout.dialect(),
+        options,
+        |row: &Row<'_>| {
             if headings.is_empty() {
                 headings =
                     COLUMNS.iter().map(|column| row.heading(column.name).to_owned()).collect();
@@ -152,7 +166,8 @@ fn read_in(
             // `check_entry_count` then rejects the file.
             let columns = COLUMNS.iter().filter(|_| count <= ENTRY_LIMIT);
             Ok(columns.map(|column| row.text(column.name).to_owned()).collect::<Vec<_>>())
-        });
+        },
+    );
     let (table, margins) =
         export.map_err(|fault| table_file::misread(with_layout_advice(fault), path, reporter))?;
     let mut table = table_file::rows(path, Ok(table), reporter)?;
@@ -201,12 +216,17 @@ fn statement(
     let signs = Signs::of(lines);
     let (mut entries, mut steps) = (Vec::new(), Vec::new());
     let (mut turnover, mut balances) = (Vec::new(), Vec::new());
-    for line in lines {
+    let mut read = lines.iter().map(|line| {
         let entry = (!line.is_balance_only()?).then(|| line.entry(signs)).transpose()?;
         // Skip the balance in the row of a pending or foreign-currency entry, because it is not the
         // booked balance in CNY.
         let is_booked = entry.as_ref().is_none_or(|entry| entry.is_final && entry.currency == CNY);
         let balance_fen = if is_booked { line.amount("balance_yuan")? } else { None };
+        anyhow::Ok((line, entry, is_booked, balance_fen))
+    });
+    while let Some(next) = read.next() {
+        let (line, entry, is_booked, balance_fen) =
+            next.map_err(|first| with_further(first, read.by_ref().filter_map(Result::err)))?;
         if is_booked {
             steps.push(Step {
                 position: line.at("balance_yuan"),
@@ -254,6 +274,10 @@ fn stated_account(
 /// is.
 fn with_layout_advice(mut fault: Fault) -> Fault {
     let remedy = match fault.problem {
+        Problem::Several(all) => {
+            let problem = Problem::Several(all.into_iter().map(with_layout_advice).collect());
+            return Fault { problem, place: fault.place };
+        }
         Problem::NoHeader { .. } | Problem::MissingColumns { .. } | Problem::SameMeaning { .. } => {
             "write out a layout with `bank layout general --out FILE`, enter the file's headings \
              in it, and pass it with --layout"

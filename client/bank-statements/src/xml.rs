@@ -21,8 +21,7 @@ pub(super) const ELEMENT_LIMIT: usize = 1_000_000;
 
 /// The remedy for a file that its issuer must correct.
 pub(super) const ASK_FOR_NEW_FILE: &str = "ask the bank for a complete and correct file";
-/// The advice for a file in an unsupported format. It mentions spreadsheets because online banking
-/// often exports a web page with the extension `.xls`.
+/// The advice for a file in an unsupported format.
 pub(super) const ASK_FOR_SUPPORTED_FORMAT: &str = "ask the bank for camt.053 or camt.054 in \
     version 02 or later, without a DTD. If the file opens in a spreadsheet, save it there as xlsx";
 

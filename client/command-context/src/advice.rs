@@ -56,6 +56,7 @@ fn for_message(id: &str) -> Option<&'static str> {
             "nothing was searched; the firm allows a search with `search-consent give`, and no other consent does"
         }
         "pledge.no_consent_to_withdraw" => "find the bank with `search-consent list`",
+        "pledge.certificate_private" => "ask the firm or its lender for the certificate",
         "pledge.pledge_private" => {
             "ask the firm for its consent with `search-consent give`; a code from `pledge code` works only with `pledge verify --code`"
         }

@@ -13,7 +13,8 @@ use registry_client::{ClientError, RejectedError};
 use registry_presentation::language::{self, Language, messages, say, translate};
 use registry_presentation::output::{self, Format};
 use registry_presentation::words::with_readable_times;
-use registry_support::errors::{Advice, Alarm, Coded, Place, Usage};
+use registry_support::errors::{Advice, Alarm, Coded, FurtherErrors, Place, Usage};
+use registry_support::table_file::needs_confirmation;
 use registry_tables::Fault;
 use serde_json::{Value, json};
 use tonic::Code;
@@ -151,7 +152,13 @@ pub fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
             }
         }
     }
+    lines.extend(further(error).iter().map(|other| for_people(other, asked)));
     lines.join("\n")
+}
+
+/// Returns the other errors that were found in the same file.
+pub fn further(error: &anyhow::Error) -> &[anyhow::Error] {
+    error.downcast_ref::<FurtherErrors>().map_or(&[], |it| it.errors.as_slice())
 }
 
 /// Formats an error as one JSON object.
@@ -185,9 +192,16 @@ pub fn as_json(error: &anyhow::Error, asked: &AdviceContext) -> Value {
             "sheet": fault.place.sheet,
             "line": fault.place.line,
             "column": fault.place.column,
+            "heading": fault.place.heading,
             "found": fault.place.found,
             "remedy": fault.remedy(),
         });
+    }
+    if needs_confirmation(error) {
+        object["needs_confirmation"] = true.into();
+    }
+    if !further(error).is_empty() {
+        object["further_errors"] = further(error).iter().map(|it| as_json(it, asked)).collect();
     }
     match client_error(error) {
         Some(ClientError::Rejected(rejected)) => {

@@ -7,15 +7,15 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail};
 use registry_client::proto::Trade;
 use registry_client::sample::{
-    DayTrade, Population, SampleFileError, read_trade_table, write_day_trades,
+    DayTrade, Population, SampleFileError, read_trade_table_with, write_day_trades,
 };
 use registry_client::workflow::wire_day_trade;
 use registry_presentation::say;
 use registry_support::output_file::{Audience, OutputFile};
 use registry_support::table_file::{Rows, misread, opened, report_notes, rows};
-use registry_tables::{Cell, Fault, Sheet, Table, write_workbook};
+use registry_tables::{Cell, Fault, Options, Sheet, Table, write_workbook};
 
-use crate::notes::REPORTER;
+use crate::notes::{REPORTER, options};
 
 /// The columns that are written to a workbook as text rather than as numbers.
 const TEXT_COLUMNS: [&str; 5] = ["uscc", "name", "kind", "instrument", "traded_at"];
@@ -27,28 +27,30 @@ const UNSUPPORTED_EXTENSIONS: [&str; 7] = ["xls", "xlsm", "et", "ods", "doc", "d
 /// Reads a table, and prints any notes about it.
 pub fn table<T>(
     path: &Path,
-    read: impl FnOnce(File) -> Result<Table<T>, Fault>,
+    read: impl FnOnce(File, Options) -> Result<Table<T>, Fault>,
 ) -> Result<Rows<T>> {
-    rows(path, read(opened(path)?), REPORTER)
+    rows(path, read(opened(path)?, options(path)), REPORTER)
 }
 
-pub(crate) fn trade_table(path: &Path) -> Result<Rows<DayTrade>> {
-    table(path, read_trade_table)
+/// Reads the trades of a day. A title that names another day needs the user's confirmation.
+fn trade_table(path: &Path, date: &str) -> Result<Rows<DayTrade>> {
+    let day = registry_support::date::date(date).ok();
+    table(path, |input, options| read_trade_table_with(input, Options { day, ..options }))
 }
 
 pub fn trades(path: &Path) -> Result<Vec<DayTrade>> {
-    Ok(trade_table(path)?.rows)
+    Ok(table(path, read_trade_table_with)?.rows)
 }
 
 /// Reads trades whose account numbers are already the registry's own.
-pub fn wire_trade_table(path: &Path) -> Result<Rows<Trade>> {
-    let Rows { rows, lines, file, notes } = trade_table(path)?;
+pub fn wire_trade_table(path: &Path, date: &str) -> Result<Rows<Trade>> {
+    let Rows { rows, lines, file, notes } = trade_table(path, date)?;
     Ok(Rows { rows: rows.iter().map(wire_day_trade).collect(), lines, file, notes })
 }
 
 /// Reads a file that must contain exactly one trade.
-pub fn single_trade(path: &Path) -> Result<Trade> {
-    match trades(path)?.as_slice() {
+pub fn single_trade(path: &Path, date: &str) -> Result<Trade> {
+    match trade_table(path, date)?.rows.as_slice() {
         [trade] => Ok(wire_day_trade(trade)),
         trades => bail!(say!(
             "{} contains {} trades, but must contain exactly one",
@@ -64,7 +66,7 @@ pub fn population(path: &Path) -> Result<Population> {
 
 /// Reads the firms, and also returns the notes that were shown about the file.
 pub fn population_with_notes(path: &Path) -> Result<(Population, Vec<String>)> {
-    let read = Population::read_table(opened(path)?);
+    let read = Population::read_table_with(opened(path)?, options(path));
     let (population, notes) = read.map_err(|fault| misread(fault, path, REPORTER))?;
     Ok((population, report_notes(&notes, path, REPORTER)))
 }
@@ -151,6 +153,7 @@ fn workbook(csv: &[u8], sheet: &str) -> Result<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
+    use registry_client::sample::read_trade_table;
     use registry_support::errors::{Advice, Place};
     use registry_tables::Problem;
 

@@ -1,6 +1,7 @@
 //! The flags that every command shares.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 use clap::{Args, FromArgMatches as _};
 use registry_client::Connector;
@@ -44,6 +45,9 @@ pub struct Global {
     /// terminal.
     #[arg(long, global = true)]
     pub yes: bool,
+    /// Import this file despite the doubts that an earlier run listed. Repeat the flag for each file.
+    #[arg(long, global = true, value_name = "FILE")]
+    pub confirm_file: Vec<PathBuf>,
     /// Output format.
     #[arg(long, global = true, value_enum, default_value_t = Format::Table)]
     pub output: Format,

@@ -25,8 +25,8 @@ pub(crate) enum Command {
 impl Command {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
-            Self::Market(command) => notes::collect(global.output, command.run(global)).await,
-            Self::Operator(command) => notes::collect(global.output, command.run(global)).await,
+            Self::Market(command) => notes::collect(global, command.run(global)).await,
+            Self::Operator(command) => notes::collect(global, command.run(global)).await,
             Self::Verify(command) => command.run(verify_document),
         }
     }

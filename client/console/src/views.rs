@@ -245,7 +245,7 @@ fn published(site: &Site, _: &QueryParams) -> Result<Value> {
 }
 
 pub(super) fn published_days(path: &Path) -> Result<Value> {
-    let days = files::table(path, sample::read_published_days)?.rows.into_iter();
+    let days = files::table(path, sample::read_published_days_with)?.rows.into_iter();
     Ok(days
         .map(|day| json!({ "instrument": day.instrument, "date": day.figures.date.to_string() }))
         .collect())

@@ -56,7 +56,7 @@ pub(crate) fn end_with_trade(global: &Global, file: &Path, date: &str) -> Result
     if !preview::is_wanted(global) {
         return Ok(());
     }
-    preview::end_with(trades(&files::wire_trade_table(file)?, date)?)
+    preview::end_with(trades(&files::wire_trade_table(file, date)?, date)?)
 }
 
 #[cfg(test)]

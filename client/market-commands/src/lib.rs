@@ -16,6 +16,8 @@ mod inbox;
 mod inclusive;
 mod instrument;
 mod lock;
+#[cfg(test)]
+mod office_tests;
 mod parameters;
 mod pledge;
 mod pre_trade;

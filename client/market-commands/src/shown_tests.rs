@@ -109,6 +109,7 @@ fn commands_about_accounts() -> Vec<Command> {
         Command::AccountSectors(message()),
         Command::PersonRegistration(message()),
         Command::TimeSetback(message()),
+        Command::CarriedEntitlements(message()),
         Command::BankOrder(message()),
         Command::BankSecondPerson(message()),
     ];

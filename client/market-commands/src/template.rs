@@ -105,8 +105,10 @@ impl Import {
 
     /// Encodes the template as an xlsx workbook.
     pub fn workbook(self, language: Language) -> Result<Vec<u8>> {
-        let is_offered = |column: &&Column| {
-            !matches!(self, Self::BankStatement) || STATEMENT_COLUMNS.contains(&column.name)
+        let is_offered = |column: &&Column| match self {
+            Self::BankStatement => STATEMENT_COLUMNS.contains(&column.name),
+            // `year submit` computes the hashes from the reports.
+            _ => column.name != "report_sha256",
         };
         let columns: Vec<&Column> = self.columns().iter().filter(is_offered).collect();
         Ok(write_template(&columns, language == Language::Zh)?)

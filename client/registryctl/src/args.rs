@@ -62,7 +62,7 @@ pub(crate) enum Command {
 
 impl Command {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
-        notes::collect(global.output, Box::pin(self.dispatch(global))).await
+        notes::collect(global, Box::pin(self.dispatch(global))).await
     }
 
     async fn dispatch(&self, global: &Global) -> Result<Page> {

@@ -263,6 +263,8 @@ const LINES: &[&str] = &[
     "parameter list --date 2027-01-04 --instrument CEA-2025 --year 2025 --all",
     "compliance province --province 42",
     "compliance obligation --account 1 --year 2025 --province 42",
+    "compliance entitlement --account 1 --year 2025 --province 42",
+    "compliance carry-entitlement --account 1 --instrument CEA-2025 --given 5 --document d",
     "compliance shortfall --year 2025 --province 42 --all --after 3 --page-size 10",
     "compliance emissions --account 1",
     "compliance surrenders --province 42 --after 7",

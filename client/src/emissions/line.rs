@@ -1,10 +1,11 @@
 //! Computes what one line of the detailed file adds to its installation's month.
 
 use registry_proto::registry::InstallationClass as Class;
-use registry_tables::{Fault, Row};
+use registry_tables::Fault;
 use rust_decimal::Decimal;
 
 use super::Factors;
+use super::entry::Entry;
 use super::formulas::{anode_effects, anodes, by_factor, combustion};
 use super::items::{ITEMS, Product, Role, is_steel, usually_leaves};
 use super::measured::{EMISSION_FACTOR, Values, number, unusable};
@@ -25,7 +26,7 @@ pub(super) struct Line {
 }
 
 impl Line {
-    pub(super) fn read(row: &Row<'_>, class: Class, factors: &Factors) -> Result<Self, Fault> {
+    pub(super) fn read(row: &Entry, class: Class, factors: &Factors) -> Result<Self, Fault> {
         let item = row.text("item").trim();
         let role =
             Role::of(item, class, factors).ok_or_else(|| unknown_item(row, class, factors))?;
@@ -40,7 +41,7 @@ impl Line {
     }
 }
 
-fn unknown_item(row: &Row<'_>, class: Class, factors: &Factors) -> Fault {
+fn unknown_item(row: &Entry, class: Class, factors: &Factors) -> Fault {
     let accepted = ITEMS.iter().filter(|(name, _)| Role::of(name, class, factors).is_some());
     let is_chinese = !row.heading("item").is_ascii();
     let names = accepted.map(|(name, also)| *also.first().filter(|_| is_chinese).unwrap_or(name));
@@ -53,7 +54,7 @@ fn unknown_item(row: &Row<'_>, class: Class, factors: &Factors) -> Fault {
     )
 }
 
-fn amount(row: &Row<'_>, role: &Role) -> Result<Decimal, Fault> {
+fn amount(row: &Entry, role: &Role) -> Result<Decimal, Fault> {
     let refused =
         || row.refuse("amount", "write a number from 0 to 9,999,999,999, without its unit");
     let is_in_range = |amount: &Decimal| *amount <= LARGEST_FIGURE.into();
@@ -71,7 +72,7 @@ fn amount(row: &Row<'_>, role: &Role) -> Result<Decimal, Fault> {
     Some(converted).filter(is_in_range).ok_or_else(refused)
 }
 
-fn leaves(row: &Row<'_>, class: Class, role: &Role) -> Result<bool, Fault> {
+fn leaves(row: &Entry, class: Class, role: &Role) -> Result<bool, Fault> {
     let given = match row.text("direction").trim() {
         "" => None,
         "in" => Some(false),

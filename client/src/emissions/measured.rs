@@ -2,10 +2,11 @@
 
 use std::ops::RangeInclusive;
 
-use registry_tables::{Fault, Problem, Row};
+use registry_tables::{Fault, Problem};
 use rust_decimal::Decimal;
 
 use super::Factors;
+use super::entry::Entry;
 use super::formulas::Carbon;
 use super::items::Fuel;
 
@@ -29,7 +30,7 @@ pub(super) const MEASURED: [&str; 7] = [
 
 /// Builds the fault for a line that is well formed, but that the formulas cannot use.
 pub(super) fn unusable(
-    row: &Row<'_>,
+    row: &Entry,
     column: &str,
     why: impl Into<String>,
     remedy: impl Into<String>,
@@ -47,7 +48,7 @@ pub(super) fn number(text: &str) -> Option<Decimal> {
 
 /// The measured values of one line, and the registry's factors.
 pub(super) struct Values<'a> {
-    pub(super) row: &'a Row<'a>,
+    pub(super) row: &'a Entry,
     pub(super) factors: &'a Factors,
 }
 

@@ -5,7 +5,9 @@
 //! finds the declaration that a month would repeat or correct. [`formulas`] has the arithmetic for
 //! programs that read no file. `docs/market/emissions.md` describes the file.
 
+mod by_month;
 mod declared;
+mod entry;
 mod factors;
 mod file;
 pub mod formulas;
@@ -17,9 +19,9 @@ mod month;
 mod tests;
 mod units;
 
-pub use declared::{in_force, is_same_activity, replaced_declaration};
+pub use declared::{in_force, is_same_activity, replaced_declaration, yearly_figures};
 pub use factors::Factors;
-pub use file::{COLUMNS, read_months};
+pub use file::{COLUMNS, read_months, read_months_with};
 pub use items::ITEMS;
 pub use month::ComputedMonth;
 pub use units::UNITS;

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use registry_proto::registry::{Activity, Installation, MonthFigures};
-use registry_tables::{Fault, Place, Problem, Row};
+use registry_tables::{Fault, Place, Problem};
 use rust_decimal::Decimal;
 
+use super::entry::Entry;
 use super::formulas::rounded;
 use super::items::{Product, Role};
 use super::line::{LARGEST_FIGURE, Line};
@@ -51,7 +52,7 @@ pub(super) struct MonthSums {
 }
 
 impl MonthSums {
-    pub(super) fn add(&mut self, row: &Row<'_>, line: &Line) -> Result<(), Fault> {
+    pub(super) fn add(&mut self, row: &Entry, line: &Line) -> Result<(), Fault> {
         self.check_is_new(row, line)?;
         self.by_formulas += line.tonnes;
         match &line.role {
@@ -84,7 +85,7 @@ impl MonthSums {
     }
 
     /// Refuses a repeated item, because a line that was pasted twice would double its emissions.
-    fn check_is_new(&mut self, row: &Row<'_>, line: &Line) -> Result<(), Fault> {
+    fn check_is_new(&mut self, row: &Entry, line: &Line) -> Result<(), Fault> {
         let item = match line.role {
             Role::Output(Product::Electricity | Product::OfProcess) => "output",
             _ => row.text("item").trim(),

@@ -49,7 +49,13 @@ fn read_file(file: &str) -> Result<Vec<ComputedMonth>, Fault> {
         ..Default::default()
     });
     let factors = Factors::new(2025, &rows).expect("factors");
-    Ok(read_months(file.as_bytes(), &installations, &factors)?.rows)
+    Ok(read_months_with(
+        file.as_bytes(),
+        &installations,
+        &factors,
+        registry_tables::Options::default(),
+    )?
+    .rows)
 }
 
 /// Reads lines of one installation's March. `|` separates the lines, which begin with the item.
@@ -181,10 +187,8 @@ fn a_month_or_a_heading_that_could_mean_something_else_is_refused() {
         let file = format!("installation,month,item,amount,unit\nBed,{month},output,0,MWh\n");
         assert_eq!(read_file(&file).expect_err(month).place.column, Some("month"), "{month}");
     }
-    for heading in ["低位发热量（kcal/kg）", "元素碳含量（%）"] {
-        let file = format!("installation,month,item,amount,unit,{heading}\nBed,1,output,0,MWh,\n");
-        assert!(read_file(&file).expect_err(heading).in_full().contains("states a unit"));
-    }
+    let file = "installation,month,item,amount,unit,低位发热量（kcal/kg）\nBed,1,output,0,MWh,\n";
+    assert!(read_file(file).expect_err("kcal").in_full().contains("states a unit"));
     assert!(read_file(HEADER).is_err());
 }
 
@@ -217,4 +221,73 @@ fn only_the_declaration_in_force_is_repeated_or_replaced() {
         &month.activity,
         &Activity { exemption: "new".to_owned(), ..Default::default() }
     ));
+}
+
+#[test]
+fn measured_carbon_is_used_and_a_word_for_none_is_no_exemption() {
+    for (heading, carbon, none) in
+        [("燃煤收到基元素碳含量（tC/t）", "0.3", "不涉及"), ("元素碳含量（%）", "30", "否")]
+    {
+        let file = format!(
+            "机组,月份,项目,数量,单位,{heading},豁免原因\n\
+             Unit 1,1,燃煤,100,吨,{carbon},{none}\nUnit 1,1,发电量,1,MWh,/,无\n"
+        );
+        let activity = read_file(&file).expect(heading).remove(0).activity;
+        assert_eq!((&*activity.emissions, &*activity.exemption), ("110", ""), "{heading}");
+    }
+}
+
+const BY_MONTH: &str = "机组,参数,单位,1月,2月,3月,合计\nUnit 1,燃煤消耗量,t,100,200,,300\n\
+    Unit 1,收到基元素碳含量,tC/t,0.3,,,0.5\nUnit 1,发电量,MWh,1,2,,3\n";
+
+#[test]
+fn a_sheet_may_have_a_column_for_each_month() {
+    let two_rows = BY_MONTH.replace("1月,2月,3月,合计", "月份,,,合计\n,,,1月,2月,3月,");
+    for file in [BY_MONTH, &two_rows] {
+        let months = read_file(file).expect(file);
+        let months: Vec<_> = months.iter().map(|it| (it.month, &*it.activity.emissions)).collect();
+        assert_eq!(months, [(1, "110"), (2, "440")]);
+    }
+}
+
+#[test]
+fn a_wrong_total_and_every_bad_month_are_reported_together() {
+    let file = BY_MONTH.replace(",300", ",310").replace("MWh,1,2", "MWh,-1,-2");
+    let faults = read_file(&file).expect_err("bad cells").into_all();
+    let places: Vec<_> = faults.iter().map(|it| (it.place.line, &*it.place.heading)).collect();
+    assert_eq!(places, [(Some(2), "合计"), (Some(4), "1月"), (Some(4), "2月")]);
+}
+
+#[test]
+fn a_measured_line_below_two_fuels_must_name_its_fuel() {
+    let lines = |item| format!("coal,100,t|lignite,10,t|{item},0.3,tC/t|output,1,MWh");
+    let refusal = read("Unit 1", &lines("收到基元素碳含量")).expect_err("two fuels").in_full();
+    assert!(refusal.contains("which fuel"), "{refusal}");
+    assert_eq!(read("Unit 1", &lines("燃煤收到基元素碳含量")).expect("a month").emissions, "132");
+}
+
+#[test]
+fn only_a_complete_year_is_added_up_and_its_exemptions_are_left_out() {
+    let installations = [Installation { name: "Bed".to_owned(), ..Default::default() }];
+    let activity = Activity {
+        emissions: "10.05".to_owned(),
+        exemption: "new".to_owned(),
+        ..Default::default()
+    };
+    let figures = Some(InstallationActivity {
+        installation: "Bed".to_owned(),
+        activity: Some(activity),
+        ..Default::default()
+    });
+    let month = |month| Declaration {
+        number: month,
+        month,
+        figures: figures.clone(),
+        ..Default::default()
+    };
+    let year: Vec<_> = (1..=12).map(month).collect();
+    assert_eq!(yearly_figures(&installations, &year[1..]).1, None);
+    let (sums, total) = yearly_figures(&installations, &year);
+    let sum = sums[0].activity.as_ref().expect("a sum");
+    assert_eq!((&*sum.emissions, &*sum.exemption, total), ("120.6", "", Some(121)));
 }

@@ -18,11 +18,12 @@ pub use registry_audit::{
     Factor, Figure, FileHeader, FileReport, Finding, FirmRow, FreePart, FreezeTarget, GoodsPot,
     HolderKind, Installation, InstallationActivity, InstallationClass, InstructionKind, Instrument,
     InstrumentEncumbrances, Intensity, IntensityPeriod, LockParties, Measure, Movement, NodeReport,
-    OffsetItem, OffsetRefusal, OtherTonnes, ParameterName, PledgeParties, PledgeState, PledgeTerms,
-    PositionPart, Posting, Reader, RepoState as RepoMark, RepoTerms, RestrictionScope, Sector,
-    Shortage, SigningRole, StateError, Statement, StatementFigures, TradeLine, TradeRange,
-    TradeStatus as TradeMark, TradeWay, TransferCause, Tree, UndertakingTerms,
-    VoucherState as VoucherMark, Wire, audit_file, audit_node_from, kind_name, leaf_hash,
+    OffsetItem, OffsetRefusal, OtherTonnes, OverAllocation, ParameterName, PledgeParties,
+    PledgeState, PledgeTerms, PositionPart, Posting, Reader, RepoState as RepoMark, RepoTerms,
+    RestrictionScope, Sector, Shortage, SigningRole, StateError, Statement, StatementFigures,
+    TradeLine, TradeRange, TradeStatus as TradeMark, TradeWay, TransferCause, Tree,
+    UndertakingTerms, VoucherState as VoucherMark, Wire, audit_file, audit_file_with_books,
+    audit_node_from, kind_name, leaf_hash,
 };
 
 /// Audits the registry that `reads` is connected to. See [`registry_audit::audit_node`].

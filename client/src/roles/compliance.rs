@@ -3,12 +3,13 @@
 use registry_proto::registry::{
     ApplySurrenderRequest, AskHelpRequest, AssignProvinceReply, AssignProvinceRequest,
     CancelUnitsReply, CancelUnitsRequest, Cancellation, Consistency, DeclineHelpRequest,
-    EmissionsReply, GetComplianceDocumentReply, GetComplianceDocumentRequest, GetObligationReply,
-    GetObligationRequest, GetProvinceReply, GetProvinceRequest, GiveHelpRequest,
-    ListAllocationsReply, ListCancellationsReply, ListCancellationsRequest, ListCarryOversReply,
-    ListCarryOversRequest, ListComplianceRequest, ListEmissionsReply, ListObligationsReply,
-    ListObligationsRequest, ListReorganisationsReply, ListReorganisationsRequest,
-    ListSurrendersReply, Obligation, RecordEmissionsRequest, SurrenderReply,
+    EmissionsReply, GetComplianceDocumentReply, GetComplianceDocumentRequest, GetEntitlementReply,
+    GetObligationReply, GetObligationRequest, GetProvinceReply, GetProvinceRequest,
+    GiveHelpRequest, ListAllocationsReply, ListCancellationsReply, ListCancellationsRequest,
+    ListCarryOversReply, ListCarryOversRequest, ListComplianceRequest, ListEmissionsReply,
+    ListObligationsReply, ListObligationsRequest, ListReorganisationsReply,
+    ListReorganisationsRequest, ListSurrendersReply, Obligation, RecordEmissionsRequest,
+    SurrenderReply,
 };
 
 use crate::error::ClientError;
@@ -51,6 +52,8 @@ impl ReadClient {
         get_province(GetProvinceRequest) -> GetProvinceReply;
         /// Returns a firm's compliance obligation for a year.
         get_obligation(GetObligationRequest) -> GetObligationReply;
+        /// Returns how much of a year's vintage is due to a firm, and how much it was given.
+        get_entitlement(GetObligationRequest) -> GetEntitlementReply;
         /// Returns a firm's obligation as a signed notice or certificate. Verify it with
         /// [`crate::verify_compliance`].
         get_compliance_document(GetComplianceDocumentRequest) -> GetComplianceDocumentReply;

@@ -237,7 +237,7 @@ fn read_row(row: &Row<'_>) -> Result<DayFigures, Fault> {
 fn read_session(row: &Row<'_>, listed_quantity_tco2e: i64) -> Result<Option<SessionPrices>, Fault> {
     if listed_quantity_tco2e == 0 {
         for column in ["open_yuan", "high_yuan", "low_yuan"] {
-            if !row.text(column).is_empty() {
+            if !row.stated(column).is_empty() {
                 return Err(
                     row.refuse(column, "leave this cell empty on a day without listed trades")
                 );

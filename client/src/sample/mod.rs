@@ -45,9 +45,12 @@ pub use generate::{
 };
 pub use names::{SETTLEMENT_BANKS, SettlementBank};
 pub use population::{COLUMNS as POPULATION_COLUMNS, DEFAULT_FIRM_COUNT, Firm, Population};
-pub use published::{PublishedDay, read_published_days, write_published_days};
+pub use published::{
+    PublishedDay, read_published_days, read_published_days_with, write_published_days,
+};
 pub use rules::contradictions;
 pub use trade::{
     BEIJING, COLUMNS as TRADE_COLUMNS, DayTrade, Method, SampleTrade, TradeKind, TradeOf,
-    instrument_on_wire, read_trade_table, read_trades, write_day_trades, write_trades,
+    instrument_on_wire, read_trade_table, read_trade_table_with, read_trades, write_day_trades,
+    write_trades,
 };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 use std::io::{Read, Write};
 
-use registry_tables::{Column, Fault, Holds, Note, Row};
+use registry_tables::{Column, Fault, Holds, Note, Options, Row};
 
 use super::cells::{SampleFileError, Values as _, credit_code};
 use super::money::{FEN_PER_YUAN, yuan};
@@ -128,10 +128,24 @@ impl Population {
     /// # Errors
     /// Same as [`Population::read`].
     pub fn read_table<R: Read>(input: R) -> Result<(Self, Vec<Note>), Fault> {
+        Self::read_table_with(input, Options::default()).map_err(Fault::into_first)
+    }
+
+    /// Reads a file like [`Population::read_table`], but with the user's options.
+    ///
+    /// # Errors
+    /// Returns all bad cells, or the doubts that the user has not confirmed.
+    pub fn read_table_with<R: Read>(
+        input: R,
+        options: Options,
+    ) -> Result<(Self, Vec<Note>), Fault> {
         let (mut codes, mut next_id) = (HashSet::new(), 0);
-        let table = registry_tables::read(input, COLUMNS, |row| {
+        let table = registry_tables::read_with(input, COLUMNS, options, |row| {
             next_id += 1;
-            let firm = read_row(row, next_id)?;
+            let firm = read_row(row, next_id);
+            // One gap must not make every later row wrong.
+            next_id = row.id("account_id").unwrap_or(next_id);
+            let firm = firm?;
             if !codes.insert(firm.uscc.clone()) {
                 return Err(row.refuse(
                     "uscc",

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{Read, Write};
 
 use registry_core::random::Random;
-use registry_tables::{Fault, Row, Table};
+use registry_tables::{Fault, Options, Row, Table};
 
 use super::auction::AuctionFigures;
 use super::cells::{SampleFileError, Values as _};
@@ -90,8 +90,19 @@ impl PublishedDay {
 /// # Errors
 /// Fails at the first bad row. The error gives the column, its value and how to correct it.
 pub fn read_published_days<R: Read>(input: R) -> Result<Table<PublishedDay>, Fault> {
+    read_published_days_with(input, Options::default()).map_err(Fault::into_first)
+}
+
+/// Reads a file like [`read_published_days`], but with the user's options.
+///
+/// # Errors
+/// Returns all bad cells, or the doubts that the user has not confirmed.
+pub fn read_published_days_with<R: Read>(
+    input: R,
+    options: Options,
+) -> Result<Table<PublishedDay>, Fault> {
     let mut seen = BTreeSet::new();
-    registry_tables::read(input, WITH_AUCTIONS, |row| {
+    registry_tables::read_with(input, WITH_AUCTIONS, options, |row| {
         let (instrument, figures) = read_new_row(row, &mut seen)?;
         Ok(PublishedDay { instrument, figures, auctions: read_auctions(row)? })
     })

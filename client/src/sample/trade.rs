@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::io::{Read, Write};
 use std::ops::Range;
 
-use registry_tables::{Column, Fault, Holds, Row, Table};
+use registry_tables::{Column, Fault, Holds, Options, Row, Table};
 use time::macros::{format_description, offset};
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
 
@@ -139,11 +139,11 @@ impl From<&SampleTrade> for DayTrade {
 /// Fails at the first bad row. The error gives the column, its value and how to correct it. Trade
 /// numbers must be unique.
 pub fn read_trades<R: Read>(input: R) -> Result<Vec<SampleTrade>, SampleFileError> {
-    let table = read_as(input, |trade, row| {
+    let table = read_as(input, Options::default(), |trade, row| {
         let remedy = "write listed (挂牌协议) or block (大宗协议)";
         trade.as_sample().ok_or_else(|| row.refuse("kind", remedy))
     });
-    Ok(table?.rows)
+    Ok(table.map_err(Fault::into_first)?.rows)
 }
 
 /// Reads trades like [`read_trades`], but including auction trades. Also returns each trade's line
@@ -152,16 +152,28 @@ pub fn read_trades<R: Read>(input: R) -> Result<Vec<SampleTrade>, SampleFileErro
 /// # Errors
 /// Same as [`read_trades`].
 pub fn read_trade_table<R: Read>(input: R) -> Result<Table<DayTrade>, Fault> {
-    read_as(input, |trade, _| Ok(trade))
+    read_trade_table_with(input, Options::default()).map_err(Fault::into_first)
+}
+
+/// Reads a file like [`read_trade_table`], but with the user's options.
+///
+/// # Errors
+/// Returns all bad cells, or the doubts that the user has not confirmed.
+pub fn read_trade_table_with<R: Read>(
+    input: R,
+    options: Options,
+) -> Result<Table<DayTrade>, Fault> {
+    read_as(input, options, |trade, _| Ok(trade))
 }
 
 fn read_as<T>(
     input: impl Read,
+    options: Options,
     taken: impl Fn(DayTrade, &Row<'_>) -> Result<T, Fault>,
 ) -> Result<Table<T>, Fault> {
     let mut numbers = HashSet::new();
-    registry_tables::read(input, COLUMNS, |row| {
-        let trade = read_row(row)?;
+    registry_tables::read_with(input, COLUMNS, options, |row| {
+        let trade = read_row(row).map_err(|fault| fault.and(bad_cells(row)))?;
         if !numbers.insert(trade.trade_number) {
             let remedy =
                 "give every trade of the day a unique number; this number already appears above";
@@ -186,44 +198,61 @@ pub fn instrument_on_wire(code: &str) -> String {
 }
 
 fn read_row(row: &Row<'_>) -> Result<DayTrade, Fault> {
-    let bank = |column| {
-        let id = u32::try_from(row.id(column)?).ok();
-        id.filter(|id| (100..=999).contains(id))
-            .ok_or_else(|| row.refuse(column, "write the bank's code, 100 to 999"))
-    };
-    let instrument = instrument_on_wire(row.text("instrument"));
-    if !is_instrument(&instrument) {
-        return Err(row.refuse("instrument", "write an instrument, such as CEA-2020 or CCER"));
-    }
-    let quantity_tco2e = row.quantity_tco2e("quantity_tco2e")?;
-    if quantity_tco2e == 0 {
-        return Err(row.refuse("quantity_tco2e", "write at least 1 tonne"));
-    }
     Ok(DayTrade {
+        instrument: instrument(row)?,
+        quantity_tco2e: quantity(row)?,
         trade_number: row.id("trade_number")?,
-        kind: match row.text("kind") {
-            "listed" => Method::Listed,
-            "block" => Method::Block,
-            "auction" => Method::Auction,
-            _ => {
-                let remedy = "write listed (挂牌协议), block (大宗协议) or auction (单向竞价)";
-                return Err(row.refuse("kind", remedy));
-            }
-        },
-        instrument,
+        kind: method(row)?,
         buyer_account: row.id("buyer_account")?,
         seller_account: row.id("seller_account")?,
-        buyer_bank: bank("buyer_bank")?,
-        seller_bank: bank("seller_bank")?,
-        quantity_tco2e,
+        buyer_bank: bank(row, "buyer_bank")?,
+        seller_bank: bank(row, "seller_bank")?,
         price_fen: row.price_fen("price_yuan")?,
-        traded_at_ms: parse_time(row.text("traded_at")).ok_or_else(|| {
-            row.refuse(
-                "traded_at",
-                "write the date and time in Beijing time, such as 2021-12-16 09:30:00",
-            )
-        })?,
+        traded_at_ms: traded_at(row)?,
     })
+}
+
+/// Checks each cell of a refused row on its own.
+fn bad_cells(row: &Row<'_>) -> Vec<Fault> {
+    let ids = ["trade_number", "buyer_account", "seller_account"].map(|it| row.id(it).err());
+    let banks = ["buyer_bank", "seller_bank"].map(|it| bank(row, it).err());
+    let numbers = [quantity(row), row.price_fen("price_yuan"), traded_at(row)].map(Result::err);
+    ids.into_iter().chain([method(row).err()]).chain(banks).chain(numbers).flatten().collect()
+}
+
+fn bank(row: &Row<'_>, column: &str) -> Result<u32, Fault> {
+    let id = u32::try_from(row.id(column)?).ok();
+    id.filter(|id| (100..=999).contains(id))
+        .ok_or_else(|| row.refuse(column, "write the bank's code, 100 to 999"))
+}
+
+fn instrument(row: &Row<'_>) -> Result<String, Fault> {
+    let instrument =
+        Some(instrument_on_wire(row.text("instrument"))).filter(|it| is_instrument(it));
+    instrument
+        .ok_or_else(|| row.refuse("instrument", "write an instrument, such as CEA-2020 or CCER"))
+}
+
+fn quantity(row: &Row<'_>) -> Result<i64, Fault> {
+    match row.quantity_tco2e("quantity_tco2e")? {
+        0 => Err(row.refuse("quantity_tco2e", "write at least 1 tonne")),
+        tonnes => Ok(tonnes),
+    }
+}
+
+fn method(row: &Row<'_>) -> Result<Method, Fault> {
+    let remedy = "write listed (挂牌协议), block (大宗协议) or auction (单向竞价)";
+    match row.text("kind") {
+        "listed" => Ok(Method::Listed),
+        "block" => Ok(Method::Block),
+        "auction" => Ok(Method::Auction),
+        _ => Err(row.refuse("kind", remedy)),
+    }
+}
+
+fn traded_at(row: &Row<'_>) -> Result<i64, Fault> {
+    let remedy = "write the date and time in Beijing time, such as 2021-12-16 09:30:00";
+    parse_time(row.text("traded_at")).ok_or_else(|| row.refuse("traded_at", remedy))
 }
 
 /// Writes trades in the form that [`read_trades`] reads.

@@ -43,7 +43,7 @@ fn read(text: &str, today: Date) -> Result<Day, Malformed> {
 }
 
 /// Parses a numeric date. It must start with a four-digit year, which makes the order unambiguous.
-fn date(text: &str) -> Result<Date, String> {
+pub fn date(text: &str) -> Result<Date, String> {
     let is_packed = text.len() == 8 && text.bytes().all(|byte| byte.is_ascii_digit());
     let parts = if is_packed { packed(text) } else { parts(text) };
     let found = parts.and_then(|(year, month, day)| {

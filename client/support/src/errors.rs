@@ -55,3 +55,28 @@ impl fmt::Display for Advice {
         f.write_str(&self.0)
     }
 }
+
+/// The other errors that were found in the same file. They are printed after the first error.
+#[derive(Debug, thiserror::Error)]
+#[error("{first}")]
+pub struct FurtherErrors {
+    /// The text of the first error, so that attaching the other errors does not change it.
+    first: String,
+    pub errors: Vec<anyhow::Error>,
+}
+
+/// The most errors that are reported after the first error of a file.
+const FURTHER_LIMIT: usize = 49;
+
+/// Attaches the other errors of a file to its first error.
+pub fn with_further(
+    first: anyhow::Error,
+    others: impl Iterator<Item = anyhow::Error>,
+) -> anyhow::Error {
+    let errors: Vec<_> = others.take(FURTHER_LIMIT).collect();
+    if errors.is_empty() {
+        return first;
+    }
+    let further = FurtherErrors { first: first.to_string(), errors };
+    first.context(further)
+}

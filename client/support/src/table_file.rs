@@ -5,9 +5,9 @@ use std::io::BufReader;
 use std::path::Path;
 
 use anyhow::{Context as _, Error, Result};
-use registry_tables::{Fault, Lines, Note, Table};
+use registry_tables::{Fault, Lines, Note, Problem, Table};
 
-use crate::errors::{Advice, Place};
+use crate::errors::{Advice, Place, with_further};
 use crate::reporter::Reporter;
 
 /// The rows of a file, with their line numbers.
@@ -54,13 +54,36 @@ fn named(path: &Path, sheet: Option<&str>, reporter: Reporter) -> String {
     }
 }
 
-/// Converts a fault into an error that includes its location and the remedy.
-pub fn misread(mut fault: Fault, path: &Path, reporter: Reporter) -> Error {
-    fault.place.file = Some(path.display().to_string());
-    let file = named(path, fault.place.sheet.as_deref(), reporter);
-    let place = place(&file, fault.place.line, &fault.place.heading);
-    let advice = Advice(fault.remedy());
-    Error::new(fault).context(advice).context(place)
+/// Converts a fault into an error that includes its location and the remedy, and the file's other
+/// faults or doubts.
+pub fn misread(fault: Fault, path: &Path, reporter: Reporter) -> Error {
+    let locate = |at: &registry_tables::Place| {
+        place(&named(path, at.sheet.as_deref(), reporter), at.line, &at.heading)
+    };
+    let single = |mut fault: Fault| {
+        let file = path.display().to_string();
+        let (advice, doubts) = match &fault.problem {
+            Problem::Unconfirmed(doubts) => (
+                format!(
+                    "check each listed place. Correct the file, or add --confirm-file {file} to read its cells as they stand"
+                ),
+                doubts.clone(),
+            ),
+            _ => (fault.remedy(), Vec::new()),
+        };
+        fault.place.file = Some(file);
+        let place = locate(&fault.place);
+        let doubts =
+            doubts.iter().skip(1).map(|it| Error::msg(it.to_string()).context(locate(&it.place)));
+        with_further(Error::new(fault).context(Advice(advice)).context(place), doubts)
+    };
+    let mut faults = fault.into_all();
+    with_further(single(faults.remove(0)), faults.into_iter().map(single))
+}
+
+/// Returns whether a file was refused only because its user has not confirmed the reader's doubts.
+pub fn needs_confirmation(error: &Error) -> bool {
+    error.downcast_ref::<Fault>().is_some_and(|it| matches!(it.problem, Problem::Unconfirmed(_)))
 }
 
 /// Names a file, one of its lines, or a cell if `heading` is not empty.

@@ -53,7 +53,8 @@ impl Record {
     }
 
     pub(crate) fn marks(&self, place: usize) -> impl Iterator<Item = &Mark> {
-        self.marks.iter().filter(move |(of_cell, _)| *of_cell == place).map(|(_, mark)| mark)
+        let marks = &self.marks[self.marks.partition_point(|(of_cell, _)| *of_cell < place)..];
+        marks.iter().take_while(move |(of_cell, _)| *of_cell == place).map(|(_, mark)| mark)
     }
 
     /// Returns whether any cell repeats the text of a merged cell above it.
@@ -83,6 +84,20 @@ impl Record {
 
     pub(crate) fn cells(&self) -> impl Iterator<Item = &str> {
         (0..self.width()).map(|place| self.cell(place))
+    }
+
+    /// Returns the cells with commas between them.
+    pub(crate) fn joined(&self) -> String {
+        self.cells().filter(|cell| !cell.is_empty()).collect::<Vec<_>>().join(",")
+    }
+
+    pub(crate) fn contains(&self, c: char) -> bool {
+        self.text.contains(c)
+    }
+
+    /// Estimates the row's memory in bytes.
+    pub(crate) fn size(&self) -> usize {
+        size_of::<Self>() + self.text.len() + size_of_val(&*self.ends) + size_of_val(&*self.marks)
     }
 
     /// Returns the words of all cells on one line, for a message.

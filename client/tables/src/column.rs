@@ -1,8 +1,10 @@
 //! The names and content types of a table's columns.
 
+use crate::units::{Dimension, Unit};
+
 /// A column of a user-supplied table. It must be in the header, unless it is marked with
 /// [`Column::or_absent`].
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Column {
     /// The column's name in the registry's own files.
     pub name: &'static str,
@@ -35,6 +37,29 @@ impl Column {
         Self { may_be_absent: true, ..self }
     }
 
+    pub(crate) fn is_price(&self) -> bool {
+        matches!(self.holds, Holds::Yuan)
+            && (self.name.contains("price") || self.also.iter().any(|name| name.contains('价')))
+    }
+
+    fn parsed_units(&self) -> impl Iterator<Item = Unit> {
+        self.holds.units().iter().filter_map(|unit| Unit::parse(unit))
+    }
+
+    /// Returns whether the unit depends on the row, like a capacity in MW or in tonnes.
+    pub(crate) fn is_mixed(&self) -> bool {
+        let mut dimensions = self.parsed_units().map(|unit| unit.dimension);
+        dimensions.next().is_some_and(|first| dimensions.any(|other| other != first))
+    }
+
+    /// Returns whether a row of totals has the sum of this column, as opposed to an average.
+    pub(crate) fn is_additive(&self) -> bool {
+        let is_rate = |unit: Unit| {
+            unit.per.is_some() || matches!(unit.dimension, Dimension::PerCent | Dimension::Time)
+        };
+        !self.is_price() && !self.parsed_units().next().is_some_and(is_rate)
+    }
+
     /// Returns the heading under which the column is written, in Chinese or in English.
     #[must_use]
     pub fn heading(&self, is_chinese: bool) -> String {
@@ -49,7 +74,7 @@ impl Column {
 }
 
 /// The type of a column's values, which determines how its cells are parsed.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub enum Holds {
     /// A name. It is read exactly as the user entered it, except that surrounding blanks are
     /// removed.

@@ -99,6 +99,7 @@ fn is_translation(text: &str) -> bool {
     letters.len() > 3
         && letters.chars().all(is_english)
         && !units::is_any(text)
+        && !lower.rsplit(" in ").next().is_some_and(units::is_any)
         && !words.any(|word| SCALES.contains(&word.trim_end_matches('s')))
 }
 

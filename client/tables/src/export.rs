@@ -4,13 +4,14 @@ use std::rc::Rc;
 
 use crate::cells::Record;
 use crate::column::Column;
+use crate::containers::is_workbook;
 use crate::dialect::Dialect;
-use crate::fault::Fault;
+use crate::fault::{Fault, REPORT_LIMIT};
 use crate::header::Search;
 use crate::numbers::{self, Commas};
 use crate::row::Row;
-use crate::table::{COMPOUND, Table, ZIP, collect};
-use crate::{text_file, workbook, xls};
+use crate::table::{Options, Table, collect, read_any};
+use crate::{text_file, workbook};
 
 /// Maximum number of cells that are kept of a row outside the table.
 const CELL_LIMIT: usize = 256;
@@ -44,7 +45,7 @@ pub struct Margins {
     pub places: Vec<(&'static str, usize)>,
 }
 
-/// Reads a table like [`read`](crate::read), but in a dialect. It also accepts an xls workbook.
+/// Reads a table like [`read`](crate::read), but in a dialect.
 ///
 /// # Errors
 /// Returns the first error, which comes either from reading the file or from the callback `row`.
@@ -55,21 +56,31 @@ pub fn read_export<T>(
     row: impl FnMut(&Row<'_>) -> Result<T, Fault>,
 ) -> Result<(Table<T>, Margins), Fault> {
     let search = Search::in_dialect(columns, Some(Rc::new(dialect.clone())));
-    collect(row, |take| match bytes.get(..ZIP.len()) {
-        Some(ZIP) => workbook::read(&mut bytes, search, take),
-        Some(COMPOUND) => xls::read(bytes, search, take),
-        _ => text_file::read(&mut bytes, search, take),
-    })
+    collect(row, |take| read_any(&mut bytes, search, take))
+}
+
+/// Reads a table like [`read_with`](crate::read_with), but in a dialect.
+///
+/// # Errors
+/// Returns up to 50 faults, which [`Fault::all`] lists, or else the unconfirmed doubts.
+pub fn read_export_with<T>(
+    mut bytes: &[u8],
+    columns: &'static [Column],
+    dialect: &Dialect,
+    options: Options,
+    row: impl FnMut(&Row<'_>) -> Result<T, Fault>,
+) -> Result<(Table<T>, Margins), Fault> {
+    let search = Search::in_dialect(columns, Some(Rc::new(dialect.clone())));
+    collect(row, |take| read_any(&mut bytes, search.with(options, REPORT_LIMIT), take))
 }
 
 /// Returns the rows that may be a file's header, so that the caller can choose a dialect. A line of
 /// a text file is returned once for each separator. A damaged file gives fewer rows, or no rows.
 #[must_use]
 pub fn first_rows(mut bytes: &[u8]) -> Vec<TextRow> {
-    match bytes.get(..ZIP.len()) {
-        Some(ZIP) => workbook::first_rows(bytes).unwrap_or_default(),
-        Some(COMPOUND) => xls::first_rows(bytes).unwrap_or_default(),
-        _ => text_file::first_rows(&mut bytes),
+    match is_workbook(bytes) {
+        true => workbook::first_rows(bytes).unwrap_or_default(),
+        false => text_file::first_rows(&mut bytes),
     }
 }
 

@@ -2,10 +2,13 @@
 
 use std::io;
 
+use crate::containers::budget::{MAX_FILE_BYTES, MAX_UNPACKED_BYTES};
+use crate::doubt::Doubt;
 use crate::text_file::MAX_ROW_BYTES;
-use crate::unpacked::{MAX_FILE_BYTES, MAX_UNPACKED_BYTES};
 
 const MEGABYTE: u64 = 1 << 20;
+/// Maximum number of faults, of remarks, and of doubts of one kind that are reported for a file.
+pub(crate) const REPORT_LIMIT: usize = 50;
 /// Maximum number of characters of a cell that an error shows.
 const SHOWN_CHARS: usize = 64;
 
@@ -53,8 +56,8 @@ pub enum Problem {
          give different names"
     )]
     TwoEncodings,
-    /// The file is an xls workbook or is password-protected.
-    #[error("this workbook is in the old xls format or is password-protected")]
+    /// The file is a damaged xls workbook or is password-protected.
+    #[error("the file is not a readable xls workbook, or is password-protected")]
     OldWorkbook,
     /// The file is a zip archive that is not an xlsx workbook, or is a damaged workbook.
     #[error("the file is not a readable xlsx workbook: {0}")]
@@ -113,7 +116,7 @@ pub enum Problem {
     /// The last row is truncated.
     #[error("the file ends within its last row")]
     CutOff,
-    /// A row is a total of other rows.
+    /// A row is a total of other rows, and cannot be checked.
     #[error("this row is a total of other rows")]
     Total,
     /// A row of units below the header has a unit that its column does not accept.
@@ -141,10 +144,10 @@ pub enum Problem {
     /// formulas.
     #[error("the file contains this formula but not its result")]
     NoResult,
-    /// The file declares a scaled unit, such as `单位：万元`.
-    #[error("the file declares a unit larger than yuan, tonnes or grams")]
+    /// A declared unit contradicts another unit, or cannot be assigned to rows and columns safely.
+    #[error("the file declares a unit that cannot be applied with certainty")]
     Unit,
-    /// A heading states a unit that its column does not accept, such as `金额（万元）`.
+    /// A heading states a unit that its column does not accept, such as `金额（美元）`.
     #[error("this heading states a unit that the column does not accept")]
     HeadingUnit,
     /// A cell's number format, such as `0"万吨"`, shows another amount than the cell stores.
@@ -203,9 +206,40 @@ pub enum Problem {
         /// How to correct the cell.
         remedy: String,
     },
+    /// A total differs from the sum of its rows.
+    #[error("the rows add up to {sum}, which differs from this total")]
+    WrongTotal {
+        /// The sum of the rows, in the unit in which the column is read.
+        sum: String,
+    },
+    /// The file has doubts that the user has not confirmed. The first doubt is displayed.
+    #[error("{}", .0.first().map(|doubt| doubt.concern.to_string()).unwrap_or_default())]
+    Unconfirmed(Vec<Doubt>),
+    /// The file has several faults. The first fault is displayed, and [`Fault::all`] lists them.
+    #[error("{}", .0.first().map(|fault| fault.problem.to_string()).unwrap_or_default())]
+    Several(Vec<Fault>),
 }
 
 impl Fault {
+    /// Returns every fault that was found, in the order of the file.
+    #[must_use]
+    pub fn all(&self) -> &[Self] {
+        match &self.problem {
+            Problem::Several(faults) => faults,
+            _ => std::slice::from_ref(self),
+        }
+    }
+
+    /// Fails with all these faults, if there are any.
+    pub(crate) fn gather(mut faults: Vec<Self>) -> Result<(), Self> {
+        match &faults[..] {
+            [first, _, ..] => {
+                Err(Self { place: first.place.clone(), problem: Problem::Several(faults) })
+            }
+            _ => faults.pop().map_or(Ok(()), Err),
+        }
+    }
+
     /// Creates a fault that concerns the whole file.
     #[must_use]
     pub fn of_file(problem: impl Into<Problem>) -> Self {
@@ -287,6 +321,15 @@ impl Problem {
             Self::NoHeader { expected } | Self::MissingColumns { expected, .. } => {
                 format!("give every column its name in the first row: {expected}")
             }
+            Self::Several(faults) => faults.first().map(Fault::remedy).unwrap_or_default(),
+            Self::Unconfirmed(_) => {
+                "correct the file, or confirm that its cells are to be read as they stand"
+                    .to_owned()
+            }
+            Self::WrongTotal { .. } => {
+                "check for a missing or changed row, and then correct or remove the total"
+                    .to_owned()
+            }
             Self::NoRows => "check that this is the right file".to_owned(),
             Self::SameMeaning { .. } => "remove one of the two columns from the file".to_owned(),
             Self::OpenQuote | Self::StrayQuote => {
@@ -316,8 +359,8 @@ impl Problem {
                     .to_owned()
             }
             Self::Unit | Self::HeadingUnit | Self::RowOfUnits => {
-                "write all digits, in yuan, tonnes or grams, and remove the other unit from the \
-                 file"
+                "write the amounts in the units of the template, and remove the other unit from \
+                 the file"
                     .to_owned()
             }
             Self::NumberFormat(_) => {

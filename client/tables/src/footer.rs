@@ -4,6 +4,7 @@ use crate::cells::Record;
 use crate::characters::{half_width, is_blank, key, typed};
 use crate::column::Holds;
 use crate::row::Head;
+use crate::units;
 
 /// The labels with which such a line begins, in normalized form.
 #[rustfmt::skip]
@@ -15,8 +16,11 @@ const LABELS: &[&str] = &[
     "签名", "签章", "盖章", "公章", "单位", "日期", "打印人", "打印日期", "打印时间", "导出时间",
     "注", "附注", "备注", "说明", "填表说明", "数据来源", "以下空白", "preparedby",
     "checkedby", "reviewedby", "approvedby", "signedby", "signature",
-    "date", "note", "notes", "remarks", "source", "unit",
+    "date", "note", "notes", "remarks", "source", "unit", "提示", "重要提示", "温馨提示", "声明",
+    "注意", "注意事项", "填报说明",
 ];
+/// Words with which a remark begins that has no label.
+const OPENINGS: [&str; 5] = ["以上", "本表", "表中", "注1", "※"];
 /// Words that may follow a label, as in 负责人（签字）.
 const SIGNED: [&str; 5] = ["签字", "签名", "签章", "盖章", "公章"];
 
@@ -29,8 +33,21 @@ pub(crate) fn is_footer(head: &Head, record: &Record, follows_footer: bool) -> b
     }
     let mut filled = record.cells().filter(|cell| !cell.trim_matches(is_blank).is_empty());
     filled.next().is_some_and(|first| {
-        has_label(first) || (follows_footer && filled.next().is_none() && !is_in_name(head, record))
+        let is_page_number = first.starts_with(['第', '共']) && first.ends_with('页');
+        let is_remark = follows_footer
+            || is_page_number
+            || is_section(first)
+            || OPENINGS.iter().any(|word| first.starts_with(word));
+        has_label(first) || (is_remark && filled.next().is_none() && !is_in_name(head, record))
     })
+}
+
+/// Returns whether a text heads the rows of a region or a sector, as in 一、武汉市. Any other heading
+/// could change the meaning of its rows.
+fn is_section(text: &str) -> bool {
+    let rest = text.trim_start_matches(|c| "(（一二三四五六七八九十".contains(c));
+    rest.starts_with(['、', ')', '）'])
+        && ["省", "市", "州", "区", "县", "行业"].iter().any(|word| rest.ends_with(word))
 }
 
 /// Returns whether a name column, other than the sheet's first column, is filled. The row may then
@@ -44,7 +61,7 @@ fn is_in_name(head: &Head, record: &Record) -> bool {
 pub(crate) fn has_label(cell: &str) -> bool {
     let label = key(cell.split(|c| half_width(c) == ':').next().unwrap_or_default());
     let bare = SIGNED.iter().find_map(|word| label.strip_suffix(word)).unwrap_or(&label);
-    LABELS.contains(&label.as_str()) || LABELS.contains(&bare)
+    LABELS.contains(&label.as_str()) || LABELS.contains(&bare) || units::is_declaration(cell)
 }
 
 pub(crate) fn has_values(head: &Head, record: &Record) -> bool {

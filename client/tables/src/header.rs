@@ -1,5 +1,6 @@
 //! Finds a table's header row and maps its cells to columns.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use crate::cells::Record;
@@ -8,10 +9,14 @@ use crate::column::{Column, Holds};
 use crate::dialect::Dialect;
 use crate::export::TextRow;
 use crate::fault::{Fault, Problem, shortened};
+use crate::headings::Matches;
 use crate::moments::DayCount;
 use crate::numbers::Commas;
 use crate::row::Head;
-use crate::{likeness, units};
+use crate::scales::Scales;
+use crate::table::Options;
+use crate::units::Unit;
+use crate::{footer, likeness};
 
 /// Maximum number of rows searched for the header. Titles, dates and similar rows may precede it.
 pub(crate) const ROWS_ABOVE: usize = 100;
@@ -22,21 +27,34 @@ const DATE_HEADINGS: [&str; 7] =
     ["成交日期", "交易日期", "成交日", "交易日", "日期", "date", "tradedate"];
 
 /// The mapping between a row's cells and the table's columns.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Header {
+    pub(crate) line: u64,
     /// For each column, the index of its cell.
     pub(crate) places: Vec<usize>,
     /// For each cell, its heading in the file.
     pub(crate) headings: Vec<String>,
     /// Headings that match no column.
     pub(crate) left_out: Vec<String>,
-    /// Indexes of the file's unit columns, such as 单位, in which each row states the unit of its
-    /// numbers.
-    pub(crate) units: Vec<usize>,
+    /// The units that the headings state.
+    pub(crate) scales: Scales,
+    /// In a header of two rows, the upper headings of the columns that are read.
+    pub(crate) groups: Vec<String>,
+    /// The text of each row above the header, by line.
+    pub(crate) texts: BTreeMap<u64, String>,
     /// The index of the cell that has the date, if a timestamp's own cell has only a time.
     pub(crate) date: Option<usize>,
     /// The rows above the header.
     pub(crate) titles: Vec<TextRow>,
+}
+
+/// An accepted heading.
+pub(crate) struct Name {
+    /// The heading in normalized form.
+    pub(crate) key: String,
+    pub(crate) column: usize,
+    /// Whether the heading includes the unit in which the column is read.
+    pub(crate) has_unit: bool,
 }
 
 /// Searches for the header row by row.
@@ -45,21 +63,19 @@ pub(crate) struct Search {
     pub(crate) has_all_columns: bool,
     /// The separator at which the current row of a text file was split.
     pub(crate) separator: u8,
-    columns: &'static [Column],
-    dialect: Option<Rc<Dialect>>,
-    /// Every accepted heading in normalized form, with the index of its column.
-    names: Vec<(String, usize)>,
+    pub(crate) columns: &'static [Column],
+    pub(crate) dialect: Option<Rc<Dialect>>,
+    pub(crate) options: Options,
+    fault_limit: usize,
+    pub(crate) names: Vec<Name>,
     /// The sheet being searched.
     sheet: Option<String>,
     rows: usize,
     /// The best candidate for the header so far: the number of column names that the row matches,
     /// and the error that lists the row's missing columns.
     nearest: Option<(usize, Fault)>,
-    /// The error to report if a row above the header declares a scaled unit, such as 10,000 t.
-    unit: Option<Fault>,
-    /// The error for a scaled unit in the current row. It is discarded if this row is the header,
-    /// because the header's unused columns may have any unit.
-    unit_of_row: Option<Fault>,
+    /// The text of each row so far, by line.
+    texts: BTreeMap<u64, String>,
     /// Each row so far that was not the header, with its separator.
     above: Vec<(u8, TextRow)>,
 }
@@ -80,11 +96,16 @@ impl Search {
             };
             names.into_iter().flat_map(move |name| {
                 let units = std::iter::once(&"").chain(column.holds.units());
-                units.map(move |unit| (key(&format!("{name}{unit}")), place))
+                let ending = column.name.rsplit_once('_').filter(|_| name == key(column.name));
+                let has_unit = ending.is_some_and(|(_, unit)| Unit::parse(unit).is_some());
+                units.map(move |unit| Name {
+                    key: key(&format!("{name}{unit}")),
+                    column: place,
+                    has_unit: has_unit || !unit.is_empty(),
+                })
             })
         });
         let names = names.collect();
-        let (unit, unit_of_row) = (None, None);
         Self {
             has_all_columns: false,
             separator: 0,
@@ -94,21 +115,28 @@ impl Search {
             sheet: None,
             rows: 0,
             nearest: None,
-            unit,
-            unit_of_row,
+            options: Options::default(),
+            fault_limit: 1,
+            texts: BTreeMap::new(),
             above: Vec::new(),
         }
     }
 
+    /// Sets the options, and the number of faults after which reading stops.
+    pub(crate) fn with(self, options: Options, fault_limit: usize) -> Self {
+        Self { options, fault_limit, ..self }
+    }
+
     /// Returns a new search for the same header.
     pub(crate) fn restarted(&self) -> Self {
-        Self::in_dialect(self.columns, self.dialect.clone())
+        Self::in_dialect(self.columns, self.dialect.clone()).with(self.options, self.fault_limit)
     }
 
     /// Returns the context of the rows below the header that this search found.
     pub(crate) fn head(&self, header: Header, commas: Commas, days: Option<DayCount>) -> Head {
         let (dialect, sheet) = (self.dialect.clone(), self.sheet.clone());
-        Head { columns: self.columns, dialect, header, sheet, commas, days }
+        let Self { columns, options, fault_limit, .. } = *self;
+        Head { columns, dialect, header, sheet, commas, days, options, fault_limit }
     }
 
     fn key(&self, heading: &str) -> String {
@@ -119,7 +147,7 @@ impl Search {
     fn required(&self, is_absent: impl Fn(usize) -> bool) -> String {
         let absent = self.columns.iter().enumerate().filter(|(index, _)| is_absent(*index));
         let absent = absent.map(|(_, column)| column);
-        let Some(dialect) = &self.dialect else { return names(absent) };
+        let Some(dialect) = &self.dialect else { return names(absent, self.options.is_chinese) };
         let absent: Vec<&str> = absent.map(|column| column.name).collect();
         let groups = dialect.required.iter();
         let lacking = groups.filter(|group| group.iter().all(|name| absent.contains(name)));
@@ -129,43 +157,33 @@ impl Search {
     /// Advances to the next row. Returns `false` once the search has passed `ROWS_ABOVE` rows.
     pub(crate) fn goes_on(&mut self) -> bool {
         self.rows += 1;
-        self.unit = self.unit.take().or(self.unit_of_row.take());
         self.rows <= ROWS_ABOVE
     }
 
     /// Restarts the search at the first row of a sheet.
     pub(crate) fn begin(&mut self, sheet: &str) {
         (self.rows, self.sheet) = (0, Some(sheet.to_owned()));
-        (self.unit, self.unit_of_row) = (None, None);
+        self.texts.clear();
         self.above.clear();
-        if let Some(problem) = units::refused(sheet, self.columns) {
-            let fault = Fault::of_file(problem).in_sheet(self.sheet.as_ref());
-            self.unit = Some(fault.finding(sheet));
-        }
     }
 
     fn fault(&self, problem: Problem, line: u64) -> Fault {
         Fault::in_line(problem, line).in_sheet(self.sheet.as_ref())
     }
 
-    /// Checks a text above the header for another unit, such as 万元 or 美元, and stores the error to
-    /// report if it has such a unit.
-    pub(crate) fn record_unit(&mut self, text: &str, line: u64) {
-        if self.unit_of_row.is_none() {
-            let problem = units::refused(text, self.columns);
-            self.unit_of_row = problem.map(|problem| self.fault(problem, line).finding(text));
-        }
+    /// Stores the text of a line above the header, which need not be a well-formed row.
+    pub(crate) fn record_title(&mut self, text: &str, line: u64) {
+        self.texts.insert(line, text.to_owned());
+    }
+
+    pub(crate) fn name(&self, heading: &str) -> Option<&Name> {
+        let heading = self.key(heading);
+        self.names.iter().find(|name| name.key == heading)
     }
 
     /// Returns the column that a heading names.
     pub(crate) fn column(&self, heading: &str) -> Option<&'static Column> {
-        let heading = self.key(heading);
-        self.names.iter().find(|(name, _)| *name == heading).map(|(_, place)| &self.columns[*place])
-    }
-
-    /// Returns whether a heading names a column of units that the caller checks.
-    fn is_checked_unit(&self, heading: &str) -> bool {
-        self.column(heading).is_some_and(|column| matches!(column.holds, Holds::Unit(_)))
+        self.name(heading).map(|name| &self.columns[name.column])
     }
 
     /// Refuses a row of the table above its header, which would otherwise pass for a title.
@@ -182,88 +200,112 @@ impl Search {
 
     /// Checks whether a row is the header. If it is, returns the mapping of its cells to columns.
     pub(crate) fn look(&mut self, record: &Record) -> Result<Option<Header>, Fault> {
-        let headings: Vec<String> =
-            record.cells().map(|cell| shortened(cell.trim_matches(is_blank))).collect();
-        let mut places: Vec<Option<usize>> = vec![None; self.columns.len()];
-        let (mut left_out, mut twice) = (Vec::new(), None);
-        for (place, heading) in headings.iter().enumerate() {
-            let heading_key = self.key(heading);
-            let named = self.names.iter().find(|(name, _)| *name == heading_key);
-            match named.map(|(_, column)| &mut places[*column]) {
-                None if heading_key.is_empty() => {}
-                None => left_out.push(heading.clone()),
-                Some(Some(first)) => twice = Some((*first, place)),
-                Some(none) => *none = Some(place),
-            }
-        }
-        let other_unit = self.find_other_units(&headings, &mut places);
-        let found = places.iter().flatten().count();
-        let missing = self.required(|column| places[column].is_none());
+        let headings = headings(record);
+        let matches = self.match_headings(&headings);
+        let (found, missing) = (matches.places.iter().flatten().count(), self.missing(&matches));
         self.has_all_columns = missing.is_empty();
+        if let Some(upper) = self.upper_row(record, &matches)
+            && let Some(mut header) = self.stacked(&upper.cells, record, &matches.places)?
+        {
+            header.texts.remove(&upper.line);
+            return Ok(Some(header));
+        }
         // Report duplicate headings only if the row matches at least two columns. A title above the
         // header may contain a single column name.
-        if missing.is_empty() || (found > 1 && twice.is_some()) {
-            if let Some((first, second)) = twice {
-                let [first, second] = [first, second].map(|place| headings[place].clone());
-                return Err(self.fault(Problem::SameMeaning { first, second }, record.line));
-            }
-            if let Some(heading) = other_unit {
-                return Err(self.fault(Problem::HeadingUnit, record.line).finding(heading));
-            }
-            if let Some(fault) = self.unit.take() {
-                return Err(fault);
-            }
-            for text in left_out.iter().filter(|heading| units::is_declaration(heading)) {
-                if let Some(problem) = units::refused(text, self.columns) {
-                    return Err(self.fault(problem, record.line).finding(text));
-                }
-            }
-            let places: Vec<_> = places.into_iter().map(|place| place.unwrap_or(ABSENT)).collect();
-            self.check_rows_above(&places)?;
-            let of_units = headings.iter().enumerate().filter(|(_, name)| units::is_heading(name));
-            let of_units = of_units.filter(|(_, name)| !self.is_checked_unit(name));
-            let units = of_units.map(|(place, _)| place).collect();
-            let date = self.find_date(&headings);
-            let above = self.above.iter().filter(|(separator, _)| *separator == self.separator);
-            let titles = above.map(|(_, row)| row.clone()).collect();
-            return Ok(Some(Header { places, headings, left_out, units, date, titles }));
+        if missing.is_empty() || (found > 1 && matches.twice.is_some()) {
+            return self.header(headings, matches, record.line).map(Some);
         }
-        headings.iter().for_each(|heading| self.record_unit(heading, record.line));
         if found > 0 && self.nearest.as_ref().is_none_or(|(most, _)| found > *most) {
             let problem = Problem::MissingColumns { missing, expected: self.required(|_| true) };
             let fault = self.fault(problem, record.line).finding(&headings.join(", "));
             self.nearest = Some((found, fault));
         }
+        self.texts.entry(record.line).or_insert_with(|| record.joined());
         self.above.push((self.separator, TextRow::of(record)));
         Ok(None)
     }
 
-    /// Finds the missing columns that the file has in another unit, such as 金额（万元）, and adds
-    /// them to `places`. Returns the first such heading.
-    fn find_other_units<'h>(
+    fn missing(&self, matches: &Matches) -> String {
+        self.required(|column| matches.places[column].is_none())
+    }
+
+    /// Returns the previous row if it may be the upper row of a header. It must name a column
+    /// above an empty or merged cell. A title has a colon, as in 企业名称：.
+    fn upper_row(&self, lower: &Record, matches: &Matches) -> Option<&TextRow> {
+        let (_, upper) = self.above.iter().rfind(|(separator, _)| *separator == self.separator)?;
+        let is_shared = |(place, cell): (usize, &String)| {
+            ["", cell].contains(&lower.cell(place))
+                && !cell.trim_end().ends_with([':', '：'])
+                && (self.name(cell).is_some() || self.split(cell).is_some())
+        };
+        let has_names =
+            matches.places.iter().any(Option::is_some) || !lower.cells().any(likeness::is_value);
+        (has_names && upper.cells.iter().enumerate().any(is_shared)).then_some(upper)
+    }
+
+    /// Returns the header of two rows, if it has all required columns and all `known` columns.
+    fn stacked(
         &self,
-        headings: &'h [String],
-        places: &mut [Option<usize>],
-    ) -> Option<&'h str> {
-        let mut first = None;
-        for (place, heading) in headings.iter().enumerate() {
-            let heading_key = self.key(heading);
-            for (name, column) in &self.names {
-                let is_missing = places[*column].is_none() && !places.contains(&Some(place));
-                // A figure can be in any unit, such as (kcal/kg).
-                let has_any_unit = matches!(self.columns[*column].holds, Holds::Figure(_))
-                    && heading.contains(['(', '（', '/']);
-                let is_unit = |rest: &str| has_any_unit || units::is_suffix(rest);
-                if is_missing
-                    && self.columns[*column].holds.is_amount()
-                    && heading_key.strip_prefix(name).is_some_and(is_unit)
-                {
-                    places[*column] = Some(place);
-                    first.get_or_insert(heading.as_str());
-                }
-            }
+        upper: &[String],
+        lower: &Record,
+        known: &[Option<usize>],
+    ) -> Result<Option<Header>, Fault> {
+        let (headings, groups) = self.stack(upper, &headings(lower));
+        let matches = self.match_headings(&headings);
+        let is_lost =
+            known.iter().zip(&matches.places).any(|(old, new)| old.is_some() && new.is_none());
+        if self.dialect.is_some() || is_lost || !self.missing(&matches).is_empty() {
+            return Ok(None);
         }
-        first
+        let groups = matches.places.iter().flatten().map(|place| groups[*place].clone()).collect();
+        Ok(Some(Header { groups, ..self.header(headings, matches, lower.line)? }))
+    }
+
+    /// Joins a header with the row below it, if that row has further headings.
+    pub(crate) fn extend(head: &Head, lower: &Record) -> Result<Option<Head>, Fault> {
+        let is_few = lower.cells().filter(|cell| !cell.trim().is_empty()).count() < 2;
+        let is_other =
+            is_few || head.is_row_of_units(lower) || footer::is_footer(head, lower, false);
+        if is_other || footer::has_values(head, lower) {
+            return Ok(None);
+        }
+        let search = Self::in_dialect(head.columns, head.dialect.clone());
+        let (sheet, texts) = (head.sheet.clone(), head.header.texts.clone());
+        let search = Self { sheet, texts, options: head.options, ..search };
+        let known: Vec<_> =
+            head.header.places.iter().map(|at| (*at != ABSENT).then_some(*at)).collect();
+        let header = search.stacked(&head.header.headings, lower, &known)?;
+        Ok(header.map(|header| Head { header, ..head.clone() }))
+    }
+
+    fn header(&self, headings: Vec<String>, matches: Matches, line: u64) -> Result<Header, Fault> {
+        let Matches { places, scales, twice, other_unit } = matches;
+        if let Some((first, second)) = twice {
+            let [first, second] = [first, second].map(|place| headings[place].clone());
+            return Err(self.fault(Problem::SameMeaning { first, second }, line));
+        }
+        if let Some(place) = other_unit {
+            return Err(self.fault(Problem::HeadingUnit, line).finding(&headings[place]));
+        }
+        let places: Vec<_> = places.into_iter().map(|place| place.unwrap_or(ABSENT)).collect();
+        self.check_rows_above(&places)?;
+        let unused = headings.iter().enumerate().filter(|(place, _)| !places.contains(place));
+        let left_out = unused.map(|(_, name)| name.clone()).filter(|name| !key(name).is_empty());
+        let (left_out, date) = (left_out.collect(), self.find_date(&headings));
+        let above = self.above.iter().filter(|(separator, _)| *separator == self.separator);
+        let (titles, mut texts) = (above.map(|(_, row)| row.clone()).collect(), self.texts.clone());
+        texts.remove(&line);
+        Ok(Header {
+            line,
+            places,
+            headings,
+            left_out,
+            scales,
+            groups: Vec::new(),
+            texts,
+            date,
+            titles,
+        })
     }
 
     /// Finds the file's only column of dates, unless the table reads its dates separately.
@@ -284,10 +326,14 @@ impl Search {
     }
 }
 
+fn headings(record: &Record) -> Vec<String> {
+    record.cells().map(|cell| shortened(cell.trim_matches(is_blank))).collect()
+}
+
 /// Joins the names of the required columns.
-fn names<'c>(columns: impl IntoIterator<Item = &'c Column>) -> String {
+fn names<'c>(columns: impl IntoIterator<Item = &'c Column>, is_chinese: bool) -> String {
     let columns = columns.into_iter().filter(|column| !column.may_be_absent);
-    columns.map(|column| column.name).collect::<Vec<_>>().join(",")
+    columns.map(|column| column.heading(is_chinese)).collect::<Vec<_>>().join(",")
 }
 
 #[cfg(test)]
@@ -320,8 +366,8 @@ mod tests {
     }
 
     #[test]
-    fn a_column_in_another_unit_is_refused_unless_the_file_also_has_the_right_unit() {
-        for heading in ["金额（万元）", "金额/万", "金额（美元）", "sum_yuan (million yuan)"]
+    fn an_inconvertible_column_is_refused_unless_the_file_also_has_the_right_unit() {
+        for heading in ["金额（万吨）", "金额/分", "金额（美元）", "sum_yuan (million USD)"]
         {
             let fault = look(&["name", heading]).expect_err(heading);
             assert!(matches!(fault.problem, Problem::HeadingUnit), "{fault}");

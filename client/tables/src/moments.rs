@@ -137,7 +137,7 @@ fn counted(text: String, count: Option<DayCount>) -> Result<String, Problem> {
 }
 
 /// Parses the date at the start of the text, and returns it with the remaining text.
-fn day(text: &str) -> Result<Option<(Date, &str)>, Problem> {
+pub(crate) fn day(text: &str) -> Result<Option<(Date, &str)>, Problem> {
     let Some((year, rest)) = number(text, 4) else { return Ok(None) };
     let year_digits = text.len() - rest.len();
     let signs = ['-', '/', '.', '年'];

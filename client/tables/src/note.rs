@@ -1,8 +1,58 @@
 //! Notes for the user about a table that was read successfully.
 
+use crate::doubt::Doubt;
+
 /// A remark about a table that is valid, but may not have been read as the user intended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Note {
+    /// A column's amounts were converted from the unit that the file states.
+    #[error("column {heading} was converted from {from} to {to}, and its total is {total}")]
+    Converted {
+        /// The column's name in the file.
+        heading: String,
+        /// The unit that the file states.
+        from: String,
+        /// The unit in which the column is read.
+        to: String,
+        /// The sum of the column after the conversion.
+        total: String,
+    },
+    /// A column of prices or shares, which has no total, was converted.
+    #[error("the values of column {heading} were converted from {from} to {to}")]
+    ConvertedRate {
+        /// The column's name in the file.
+        heading: String,
+        /// The unit that the file states.
+        from: String,
+        /// The unit in which the column is read.
+        to: String,
+    },
+    /// A row of totals was skipped. The sums that it states match the rows.
+    #[error("line {line} is a row of totals, which was checked and skipped")]
+    Total {
+        /// The line, starting at 1.
+        line: u64,
+    },
+    /// A remark or a comment has no word that is known to change a row.
+    #[error("the remark in line {line} was not applied: {text}")]
+    Remark {
+        /// The line, starting at 1.
+        line: u64,
+        /// The remark, truncated if it is long.
+        text: String,
+    },
+    /// A text box has no word that is known to change a row.
+    #[error("a text box was not applied: {0}")]
+    TextBox(String),
+    /// The user confirmed that the file is read in spite of this doubt.
+    #[error("confirmed: {0}")]
+    Confirmed(Doubt),
+    /// The file has more remarks, totals or doubts than are listed.
+    #[error("further notes are not shown: {count}")]
+    Omitted {
+        /// The number of notes that are not listed.
+        count: u64,
+    },
     /// The workbook has several sheets, and only the named sheet was read.
     #[error("only the sheet {0} of this workbook was read")]
     OneSheet(String),
@@ -64,6 +114,16 @@ pub enum Note {
         /// The first of the numbers that look rounded.
         found: String,
         /// The line that contains the number in `found`, starting at 1.
+        line: u64,
+    },
+    /// Rows whose text or background has another colour were read like all other rows.
+    #[error(
+        "rows that are marked with a colour were read too: {count} in all, beginning with line {line}"
+    )]
+    ColouredRows {
+        /// The number of marked rows.
+        count: u64,
+        /// The first marked line, starting at 1.
         line: u64,
     },
 }

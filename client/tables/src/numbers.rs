@@ -72,6 +72,22 @@ pub(crate) fn figure(cell: &str, commas: Commas, to: &mut String) -> Result<(), 
     Ok(())
 }
 
+/// Multiplies a normalized number by ten to the power `shift`. Returns `None` for any other text.
+pub(crate) fn shifted(number: &str, shift: i32) -> Option<String> {
+    let (sign, number) = number.split_at(usize::from(number.starts_with('-')));
+    let (whole, decimals) = number.split_once('.').unwrap_or((number, ""));
+    let zeros = "0".repeat(shift.unsigned_abs() as usize);
+    let digits = format!("{zeros}{whole}{decimals}{zeros}");
+    if whole.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    let point = (zeros.len() + whole.len()).checked_add_signed(shift as isize)?;
+    let (whole, decimals) = digits.split_at(point);
+    let (whole, decimals) = (whole.trim_start_matches('0'), decimals.trim_end_matches('0'));
+    let point = if decimals.is_empty() { "" } else { "." };
+    Some(format!("{sign}{whole:0>1}{point}{decimals}"))
+}
+
 /// Splits a number into the parts before and after the decimal point.
 fn parts(cell: &str, commas: Commas) -> Result<(String, String), Problem> {
     let text = typed(cell);

@@ -4,39 +4,24 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use crate::cells::{Mark, Record};
-use crate::characters::{key, typed};
+use crate::characters::typed;
 use crate::column::{Column, Holds};
 use crate::dialect::Dialect;
-use crate::fault::{Fault, Problem};
-use crate::footer::has_values;
+use crate::fault::{Fault, Place, Problem, REPORT_LIMIT, shortened};
+use crate::footer::{has_label, has_values};
 use crate::header::{ABSENT, Header};
 use crate::moments::{self, DayCount};
 use crate::note::Note;
 use crate::numbers::{self, Commas, looks_rounded};
-use crate::{units, words};
-
-/// Words that mark a row of totals.
-const TOTALS: [&str; 13] = [
-    "合计",
-    "总计",
-    "小计",
-    "共计",
-    "总和",
-    "汇总",
-    "合计数",
-    "本页合计",
-    "total",
-    "totals",
-    "grandtotal",
-    "subtotal",
-    "sum",
-];
+use crate::scales::{Scale, Scales};
+use crate::table::Options;
+use crate::{likeness, totals, units, words};
 
 /// Maximum length in bytes of a cell that marks a total, including blanks and punctuation.
 const LONGEST_TOTAL: usize = 30;
 
 /// The context that all rows of a table share.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Head {
     pub(crate) columns: &'static [Column],
     pub(crate) dialect: Option<Rc<Dialect>>,
@@ -44,6 +29,9 @@ pub(crate) struct Head {
     pub(crate) sheet: Option<String>,
     pub(crate) commas: Commas,
     pub(crate) days: Option<DayCount>,
+    pub(crate) options: Options,
+    /// The number of faults after which reading stops.
+    pub(crate) fault_limit: usize,
 }
 
 /// The normalized cells of a row, by column.
@@ -58,6 +46,22 @@ pub(crate) struct NormalizedCells {
     pub(crate) rounded: Rounded,
     /// Whether any row so far took a timestamp's date from a separate column.
     pub(crate) has_joined_date: bool,
+    /// The conversions in all rows so far, each with its column.
+    pub(crate) conversions: Vec<(usize, Rc<Scale>)>,
+}
+
+impl NormalizedCells {
+    pub(crate) fn get(&self, column: usize) -> &str {
+        let begin = column.checked_sub(1).map_or(0, |before| self.ends[before]);
+        &self.text[begin..self.ends[column]]
+    }
+
+    fn record_conversion(&mut self, column: usize, scale: Rc<Scale>) {
+        let is_new = scale.shift != 0 && !self.conversions.contains(&(column, Rc::clone(&scale)));
+        if is_new && self.conversions.len() < REPORT_LIMIT {
+            self.conversions.push((column, scale));
+        }
+    }
 }
 
 /// Tracks whether all long numeric identifiers so far look rounded.
@@ -93,9 +97,30 @@ impl Row<'_> {
     /// typed.
     #[must_use]
     pub fn text(&self, column: &str) -> &str {
+        self.place(column).map_or("", |place| self.cells.get(place))
+    }
+
+    /// Returns the text of a cell that grants something, such as the reason for an exemption. A
+    /// word for "none" is returned as an empty string, and so is a name such as 否 or 不豁免.
+    #[must_use]
+    pub fn stated(&self, column: &str) -> &str {
         let Some(place) = self.place(column) else { return "" };
-        let begin = place.checked_sub(1).map_or(0, |before| self.cells.ends[before]);
-        &self.cells.text[begin..self.cells.ends[place]]
+        let (text, holds) = (self.cells.get(place), &self.head.columns[place].holds);
+        let is_denied = matches!(holds, Holds::Name) && words::is_denial(text);
+        if is_denied || words::is_none(text) { "" } else { text }
+    }
+
+    /// Builds the fault for a word that its column does not have. It lists the allowed values.
+    #[must_use]
+    pub fn refuse_word(&self, column: &str) -> Fault {
+        let words = match self.place(column).map(|place| &self.head.columns[place].holds) {
+            Some(Holds::Word(words) | Holds::Unit(words)) => *words,
+            _ => &[],
+        };
+        let is_shown = |name: &&&str| self.head.options.is_chinese && !name.is_ascii();
+        let names = words.iter().map(|(word, also)| *also.iter().find(is_shown).unwrap_or(word));
+        let values = names.collect::<Vec<_>>().join(", ");
+        self.refuse(column, format!("write one of these values: {values}"))
     }
 
     /// Returns the column's name in the file's header, or an empty string if the file omits the
@@ -141,18 +166,15 @@ impl Row<'_> {
 
 impl Head {
     /// Normalizes the row's cells into `cells`, each according to its column's type.
-    pub(crate) fn spell(&self, record: &Record, cells: &mut NormalizedCells) -> Result<(), Fault> {
+    pub(crate) fn spell(
+        &self,
+        record: &Record,
+        scales: &Scales,
+        cells: &mut NormalizedCells,
+    ) -> Result<(), Fault> {
         cells.text.clear();
         cells.ends.clear();
-        for unit in self.header.units.iter().map(|place| record.cell(*place)) {
-            if let Some(problem) = units::refused(unit, self.columns) {
-                return Err(self.in_row(record, problem).finding(unit));
-            }
-        }
-        if let Some(fault) = self.no_values(record) {
-            return Err(fault);
-        }
-        let mut lacking = None;
+        let mut faults = Vec::new();
         for (place, column) in self.columns.iter().enumerate() {
             let (begin, of_row) = (cells.text.len(), self.header.places[place]);
             let joined = self.join_date(record, &column.holds, of_row)?;
@@ -160,34 +182,65 @@ impl Head {
             let cell = joined.as_deref().unwrap_or_else(|| record.cell(of_row));
             let rewritten = self.dialect.as_ref().and_then(|of| of.rewrite(column, cell));
             let cell = rewritten.as_deref().unwrap_or(cell);
-            let spelled = check_marks(record, of_row, &column.holds)
-                .and_then(|()| self.normalize_cell(&column.holds, cell, &mut cells.text));
-            // If this is a row of totals, report that fact instead of an error about its empty or
-            // non-numeric cells.
-            if let Err(problem) = spelled {
-                return Err(self
-                    .total(record, true)
-                    .unwrap_or_else(|| self.fault(record, place, problem)));
-            }
-            let is_needed = column.needed && of_row != ABSENT;
-            if is_needed && cells.text.len() == begin && lacking.is_none() {
-                lacking = Some(place);
+            match self.read_cell(record, place, cell, scales, &mut cells.text) {
+                Ok(Some(scale)) => cells.record_conversion(place, scale),
+                Ok(None) if column.needed && of_row != ABSENT && cells.text.len() == begin => {
+                    let remedy = "fill in the cell, or remove the row".to_owned();
+                    faults.push(self.fault(record, place, Problem::Empty { remedy }));
+                }
+                Ok(None) => {}
+                Err(problem) => faults.push(self.fault(record, place, problem)),
             }
             if matches!(column.holds, Holds::Id) {
                 self.watch(record, place, &cells.text[begin..], &mut cells.rounded);
             }
             cells.ends.push(cells.text.len());
         }
-        if let Some(total) = self.total(record, lacking.is_some()) {
-            return Err(total);
+        // The empty or non-numeric cells of a row of totals are not faults.
+        self.total(record, !faults.is_empty()).map_or_else(|| Fault::gather(faults), Err)
+    }
+
+    /// Appends a cell's normalized text. Returns the scale if the cell's amount was converted.
+    #[inline]
+    pub(crate) fn read_cell(
+        &self,
+        record: &Record,
+        column: usize,
+        cell: &str,
+        scales: &Scales,
+        to: &mut String,
+    ) -> Result<Option<Rc<Scale>>, Problem> {
+        let definition = &self.columns[column];
+        let holds = &definition.holds;
+        check_marks(record, self.header.places[column], holds)?;
+        if holds.is_amount()
+            && let Some(scale) = self.convert(record, column, scales, to).map_err(of_figure)?
+        {
+            return Ok(Some(scale));
         }
-        match lacking {
-            Some(place) => {
-                let remedy = "fill in the cell, or remove the row".to_owned();
-                Err(self.fault(record, place, Problem::Empty { remedy }))
-            }
-            None => Ok(()),
+        if definition.needed || !self.says_none(definition, cell) {
+            self.normalize_cell(holds, cell, to)?;
         }
+        Ok(None)
+    }
+
+    /// Returns whether an optional cell is read as empty. This excludes whole amounts, because an
+    /// empty amount can mean "as much as possible".
+    fn says_none(&self, column: &Column, cell: &str) -> bool {
+        matches!(column.holds, Holds::Name | Holds::Code | Holds::Word(_) | Holds::Figure(_))
+            && self.dialect.is_none()
+            && words::is_none(cell)
+            && !words::is_not_computed(cell)
+            && !likeness::is_word_of(column, cell)
+    }
+
+    /// Returns whether units are converted. A bank's export in 万元 is not exact to the fen.
+    pub(crate) fn converts(&self) -> bool {
+        self.dialect.is_none()
+    }
+
+    pub(crate) fn has_money(&self) -> bool {
+        self.columns.iter().any(|column| matches!(column.holds, Holds::Yuan))
     }
 
     /// Returns the whole timestamp if a cell has only its time and another column has its date.
@@ -236,40 +289,29 @@ impl Head {
         }
     }
 
-    /// Returns a fault if this row is not data, but a Markdown fence, a remark about another unit, or
-    /// a row of units that the columns do not accept.
-    pub(crate) fn no_values(&self, record: &Record) -> Option<Fault> {
-        let filled = || record.cells().map(str::trim).filter(|cell| !cell.is_empty());
-        if self.is_row_of_units(record) {
-            if let Some(multiple) = filled().find(|cell| units::is_multiple(cell)) {
-                return Some(self.in_row(record, Problem::Unit).finding(multiple));
-            }
-            let (column, _) = self.amounts(record).find(|(column, cell)| {
-                !key(cell).is_empty() && !units::is_unit_of(&self.columns[*column].holds, cell)
-            })?;
-            return Some(self.fault(record, column, Problem::RowOfUnits));
-        }
-        let only = filled().next().filter(|_| filled().nth(1).is_none())?;
-        let problem = match only.starts_with("```") || only.starts_with("~~~") {
-            true => Problem::Fence,
-            false => units::refused_in_remark(only, self.columns)?,
-        };
-        (!has_values(self, record)).then(|| self.in_row(record, problem).finding(only))
+    /// Returns a fault if this row is a Markdown fence.
+    pub(crate) fn fence(&self, record: &Record) -> Option<Fault> {
+        let first = record.cell(0).trim_start();
+        let is_fence =
+            (first.starts_with("```") || first.starts_with("~~~")) && !has_values(self, record);
+        is_fence.then(|| self.in_row(record, Problem::Fence).finding(first))
     }
 
-    /// Returns whether a row has no values, but a unit in a column of amounts.
+    /// Returns whether a row has no values, but a unit in a column of amounts. A row that begins
+    /// with a label such as 单位： is a remark on the whole table instead.
     pub(crate) fn is_row_of_units(&self, record: &Record) -> bool {
-        // Fast path: an amount that starts with a digit is a value, as in most rows.
-        let is_text = |cell: &str| cell.starts_with(|c: char| !c.is_ascii_digit());
-        self.amounts(record).any(|(_, cell)| is_text(cell) && units::is_any(cell))
-            && !has_values(self, record)
+        let is_labelled = |cell: &str| cell.contains([':', '：']) && has_label(cell);
+        let mut amounts = self.amount_columns().map(|at| record.cell(self.header.places[at]));
+        !has_values(self, record)
+            && amounts.any(units::is_any)
+            && !record.cells().find(|cell| !cell.is_empty()).is_some_and(is_labelled)
     }
 
-    /// Returns the index and the cell of each column of amounts.
-    fn amounts<'r>(&self, record: &'r Record) -> impl Iterator<Item = (usize, &'r str)> {
-        let places = self.header.places.iter().enumerate();
-        let places = places.filter(|(column, _)| self.columns[*column].holds.is_amount());
-        places.map(|(column, place)| (column, record.cell(*place)))
+    /// Returns the index of each column of amounts that the file has.
+    pub(crate) fn amount_columns(&self) -> impl Iterator<Item = usize> {
+        let is_read =
+            |at: &usize| self.columns[*at].holds.is_amount() && self.header.places[*at] != ABSENT;
+        (0..self.columns.len()).filter(is_read)
     }
 
     /// Returns a fault if this row is a total of other rows.
@@ -278,14 +320,20 @@ impl Head {
     /// could be a real name, so the row must also be incomplete. In a row that is incomplete,
     /// or that merged cells complete, the word may be in any cell.
     fn total(&self, record: &Record, is_lacking: bool) -> Option<Fault> {
-        if is_lacking || record.has_repeated_cells() {
-            let is_total = |cell: &&str| {
-                let word = key(cell.split(['(', '（', ':', '：']).next().unwrap_or_default());
-                TOTALS.contains(&&*word) || word.ends_with("合计") || word.ends_with("小计")
-            };
-            if let Some(word) = record.cells().find(is_total) {
-                return Some(self.in_row(record, Problem::Total).finding(word));
-            }
+        let is_anywhere = is_lacking || record.has_repeated_cells();
+        let label =
+            is_anywhere.then(|| record.cells().find(|cell| totals::is_label(cell))).flatten();
+        // No installation, month or item is called 小计, so such a row is a total even if complete.
+        let label = label.or_else(|| {
+            let is_possible = self.dialect.is_none() && record.contains('计');
+            let cells =
+                is_possible.then_some(&self.header.places)?.iter().map(|at| record.cell(*at));
+            cells
+                .filter(|cell| !cell.is_ascii())
+                .find(|cell| totals::is_word(cell) || cell.ends_with("小计"))
+        });
+        if let Some(label) = label {
+            return Some(self.in_row(record, Problem::Total).finding(label));
         }
         // Fast path: most rows start with a digit or a long code, and so cannot be a total.
         let first = record.cell(0);
@@ -294,7 +342,7 @@ impl Head {
         }
         let mut cells = record.cells().enumerate();
         let (place, first) = cells.find(|(_, cell)| !cell.trim().is_empty())?;
-        if first.len() > LONGEST_TOTAL || !TOTALS.contains(&&*key(first)) {
+        if first.len() > LONGEST_TOTAL || !totals::is_label(first) {
             return None;
         }
         let column = self.header.places.iter().position(|of_column| *of_column == place);
@@ -317,7 +365,15 @@ impl Head {
         }
     }
 
-    fn heading(&self, column: usize) -> &str {
+    /// Returns the location of a text in this sheet. `place` is the index of its cell.
+    pub(crate) fn locate(&self, line: Option<u64>, place: Option<usize>, text: &str) -> Place {
+        let heading =
+            place.and_then(|at| self.header.headings.get(at)).cloned().unwrap_or_default();
+        let found = (!text.is_empty()).then(|| shortened(text));
+        Place { sheet: self.sheet.clone(), line, heading, found, ..Place::default() }
+    }
+
+    pub(crate) fn heading(&self, column: usize) -> &str {
         let place = self.header.places.get(column);
         place.and_then(|place| self.header.headings.get(*place)).map_or("", String::as_str)
     }
@@ -349,9 +405,6 @@ fn of_figure(problem: Problem) -> Problem {
 fn check_marks(record: &Record, place: usize, holds: &Holds) -> Result<(), Problem> {
     record.marks(place).try_for_each(|mark| match mark {
         Mark::NoResult(_) => Err(Problem::NoResult),
-        Mark::Format(format) if format.applies_to(holds) => {
-            Err(Problem::NumberFormat(format.code.clone()))
-        }
         // An amount that is merged over several rows may be their total, or apply to each of them.
         Mark::MergedDown if holds.is_amount() => Err(Problem::Merged),
         Mark::MergedAcross => Err(Problem::Merged),

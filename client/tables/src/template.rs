@@ -1,28 +1,37 @@
 //! Writes an empty workbook for a user to fill in.
 
-use rust_xlsxwriter::{DataValidation, Format, Workbook, XlsxError};
+use rust_xlsxwriter::{Format, Workbook, XlsxError};
 
+use crate::choices::{Choices, Lists};
 use crate::column::{Column, Holds};
 
 /// The width of every column in characters, which fits a credit code or a timestamp.
 const WIDTH: f64 = 24.0;
-/// The index of a sheet's last row.
-const LAST_ROW: u32 = 1_048_575;
 
 /// Encodes a workbook that has only a header with these columns, in Chinese or in English.
 ///
 /// Identifiers are formatted as text, because a spreadsheet would round a credit code of 18 digits.
-/// A column with a fixed set of words offers them in a list, unless Excel cannot hold so many.
+/// A column with a fixed set of words offers them in a list.
 ///
 /// # Errors
 /// Fails if there are more columns than a sheet has.
 pub fn write_template(columns: &[&Column], is_chinese: bool) -> Result<Vec<u8>, XlsxError> {
-    let mut book = Workbook::new();
+    write_template_with_choices(columns, is_chinese, &[])
+}
+
+/// Encodes a template like [`write_template`]. Each column that `choices` names, by its heading or
+/// its name, offers those values.
+///
+/// # Errors
+/// Fails if there are more columns than a sheet has.
+pub fn write_template_with_choices(
+    columns: &[&Column],
+    is_chinese: bool,
+    choices: &[Choices],
+) -> Result<Vec<u8>, XlsxError> {
+    let (mut book, mut lists) = (Workbook::new(), Lists::default());
     let sheet = book.add_worksheet().set_freeze_panes(1, 0)?;
     let bold = Format::new().set_bold();
-    let choose = |name: &'static str, also: &[&'static str]| {
-        also.iter().copied().find(|other| is_chinese && !other.is_ascii()).unwrap_or(name)
-    };
     for (place, column) in (0..).zip(columns) {
         let heading = column.heading(is_chinese);
         let format = match column.holds {
@@ -36,16 +45,16 @@ pub fn write_template(columns: &[&Column], is_chinese: bool) -> Result<Vec<u8>, 
             Holds::Moment => "yyyy-mm-dd\\ hh:mm:ss",
         };
         sheet.set_column_format(place, &Format::new().set_num_format(format))?;
-        sheet.set_column_width(place, WIDTH)?.write_string_with_format(0, place, heading, &bold)?;
-        if let Holds::Word(words) | Holds::Unit(words) = column.holds {
-            let words: Vec<&str> = words.iter().map(|(word, also)| choose(word, also)).collect();
-            // Excel limits a list to 255 characters.
-            if let Ok(list) = DataValidation::new().allow_list_strings(&words) {
-                sheet.add_data_validation(1, place, LAST_ROW, place, &list)?;
-            }
+        sheet
+            .set_column_width(place, WIDTH)?
+            .write_string_with_format(0, place, &heading, &bold)?;
+        let given =
+            choices.iter().find(|list| list.heading == heading || list.heading == column.name);
+        if let Some(choices) = given.or(Choices::of(column, is_chinese).as_ref()) {
+            lists.offer(sheet, place, choices)?;
         }
     }
-    book.save_to_buffer()
+    lists.save(book)
 }
 
 #[cfg(test)]

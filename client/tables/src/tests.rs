@@ -84,7 +84,8 @@ fn lines_are_those_of_an_editor() {
     for file in [file.to_owned(), file.replace('\n', "\r\n"), file.replace('\n', "\r")] {
         let table = table(file.as_bytes()).expect("a table");
         assert_eq!([0, 1].map(|row| table.lines.of(row)), [Some(4), Some(7)]);
-        assert_eq!(table.notes, [Note::LeftOut("remark".to_owned())]);
+        assert_eq!(table.notes[0], Note::LeftOut("remark".to_owned()));
+        assert!(matches!(table.notes[1..], [Note::Remark { line: 4, .. }]));
     }
 }
 
@@ -107,8 +108,8 @@ fn what_is_not_certain_is_refused_with_its_place() {
             "line 2: the row has fewer cells than the header, and a comma may have split",
         ),
         ("A1,,1,,", "line 2, column name: the cell is empty"),
-        ("合计,,1200,,", "line 2: this row is a total of other rows: \"合计\""),
-        ("Total:,x,1200,,", "line 2: this row is a total of other rows: \"Total:\""),
+        ("合计,,1200,,", "line 2, column tonnes: the rows add up to 0,"),
+        ("Total:,x,about 1200,,", "line 2: this row is a total of other rows: \"Total:\""),
     ];
     for (row, expected) in cases {
         let told = refused(&format!("code,name,tonnes,price_yuan,date\n{row}\n"));
@@ -254,8 +255,8 @@ fn with_sheet(sheet: &str) -> Vec<u8> {
 
 /// Otherwise numbers would be taken for ten thousand times less.
 #[test]
-fn units_of_another_size_are_refused_wherever_they_stand() {
-    let header = "code,name,tonnes,price_yuan,date";
+fn a_scaled_unit_that_contradicts_a_heading_is_refused_wherever_it_stands() {
+    let header = "code,name,tonnes (t),price_yuan,date";
     let files = [
         (format!("持仓表,,,单位：万元,\n{header}\nA1,x,1,,\n"), "line 1: "),
         (format!("\"甲\" 乙 (单位：万吨)\n\n{header}\nA1,x,1,,\n"), "line 1: "),
@@ -265,8 +266,8 @@ fn units_of_another_size_are_refused_wherever_they_stand() {
     ];
     for (file, line) in files {
         let told = refused(&file);
-        assert!(told.starts_with(&format!("{line}the file declares a unit larger")), "{told}");
-        assert!(told.contains("in yuan, tonnes or grams"), "{told}");
+        assert!(told.starts_with(&format!("{line}the file declares a unit that")), "{told}");
+        assert!(told.contains("in the units of the template"), "{told}");
     }
     let others = format!("单位：元、吨\n{header},市值（万元）\nA1,x,1,,,5\n");
     assert_eq!(rows(others.as_bytes()).len(), 1);
@@ -345,7 +346,7 @@ fn other_files_are_no_workbooks() {
     let told = |file: &[u8]| table(file).expect_err("no workbook").in_full();
     assert!(told(b"PK\x03\x04").starts_with("the file is not a readable xlsx workbook"));
     assert!(
-        told(b"\xd0\xcf\x11\xe0\xa1\xb1").starts_with("this workbook is in the old xls format")
+        told(b"\xd0\xcf\x11\xe0\xa1\xb1").starts_with("the file is not a readable xls workbook")
     );
 }
 
@@ -353,12 +354,12 @@ fn other_files_are_no_workbooks() {
 fn a_row_of_units_and_a_fence_are_called_what_they_are() {
     let (header, rows) = PLAIN.split_once('\n').expect("a header");
     let cases = [
-        (format!("{header}\n,,克,元/吨,\n{rows}"), "line 2, column tonnes: this row of units"),
+        (format!("{header}\n,,MWh,元/吨,\n{rows}"), "line 2, column tonnes: this row of units"),
         (
             format!("{header}\n单位,-,t,USD,-\n{rows}"),
             "line 2, column price_yuan: this row of units",
         ),
-        (format!("{header}\n,,万吨,元,\n{rows}"), "line 2: the file declares a unit larger"),
+        (format!("{PLAIN},,万吨,元,\n{rows}"), "line 4: the file declares a unit that"),
         (format!("```csv\n{PLAIN}```\n"), "line 5: this line is a Markdown code fence"),
         (format!("```\n{PLAIN}```"), "line 5: this line is a Markdown code fence"),
     ];

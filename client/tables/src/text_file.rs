@@ -2,6 +2,7 @@
 
 use std::io::Read;
 
+use crate::body::read_rows;
 use crate::cells::{Cut, Record, RowParseError, cut, line_ends};
 use crate::dialect::SummaryFinder;
 use crate::encoding::Text;
@@ -11,7 +12,7 @@ use crate::footer::is_footer;
 use crate::header::{Header, ROWS_ABOVE, Search};
 use crate::numbers::Commas;
 use crate::row::Head;
-use crate::table::{Origin, Take, read_rows};
+use crate::table::{Origin, Take};
 
 /// Maximum size of a row. An unclosed quotation mark would otherwise turn the rest of the file into
 /// one row.
@@ -139,7 +140,7 @@ impl<'r> Rows<'r> {
                 }
             }
             let row = row.unwrap_or_else(|| self.first_line());
-            search.record_unit(self.text[self.at..self.at + row.bytes].trim(), self.line);
+            search.record_title(self.text[self.at..self.at + row.bytes].trim(), self.line);
             self.pass(row);
         }
         Ok(None)
@@ -212,7 +213,7 @@ fn check_width(head: &Head, separator: u8, cut: Cut, record: &Record) -> Result<
     if cells == expected || record.is_blank() {
         return Ok(());
     }
-    if let Some(fault) = head.no_values(record) {
+    if let Some(fault) = head.fence(record) {
         return Err(fault);
     }
     let problem = if cells > expected {

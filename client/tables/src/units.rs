@@ -1,81 +1,221 @@
-//! Detects scaled units, such as 单位：万元 (unit: 10,000 yuan), above a table or next to its numbers.
+//! The grammar of units: any scales, a base and a substance, as in 万 + 吨 + CO2.
 //!
-//! If that unit were overlooked, every amount would be read as 10,000 times too small.
+//! Units of one dimension differ by a power of ten, so every conversion is exact.
+
+use std::sync::LazyLock;
 
 use crate::characters::{half_width, is_blank, key};
-use crate::column::{Column, Holds};
-use crate::fault::Problem;
+use crate::column::Holds;
 
-/// Headings of a column that states each row's unit.
-const HEADINGS: [&str; 7] =
-    ["单位", "计量单位", "金额单位", "数量单位", "货币单位", "unit", "units"];
-/// Powers of ten in Chinese.
-const POWERS: [char; 10] = ['十', '百', '千', '仟', '万', '萬', '亿', '億', '兆', '拾'];
-/// Unit suffixes. A longer suffix comes before any shorter one that it contains.
-const UNITS: [&str; 10] =
-    ["吨二氧化碳当量", "吨二氧化碳", "tco2e", "tco2", "吨", "元", "克", "yuan", "rmb", "t"];
-/// Words that may directly precede a unit, without a separator.
-const BEFORE: [&str; 5] = ["单位", "人民币", "为", "以", "是"];
-
-const ENGLISH_POWERS: [&str; 12] = [
-    "thousand",
-    "thousands",
-    "million",
-    "millions",
-    "billion",
-    "billions",
-    "000",
-    "000s",
-    "k",
-    "m",
-    "mn",
-    "bn",
-];
-const ENGLISH_UNITS: [&str; 15] = [
-    "yuan", "rmb", "cny", "renminbi", "t", "ton", "tons", "tonne", "tonnes", "tco2", "tco2e", "g",
-    "gram", "grams", "of",
-];
-/// Units that are themselves multiples of a tonne or a gram.
-const MULTIPLES: [&str; 12] = [
-    "kt",
-    "mt",
-    "ktco2",
-    "mtco2",
-    "ktco2e",
-    "mtco2e",
-    "kg",
-    "kilogram",
-    "kilograms",
-    "kilotonnes",
-    "megatonnes",
-    "公斤",
-];
-
-/// Units that are not multiples, but that no column or only some columns accept.
-const OTHERS: [&str; 24] = [
-    "吨", "克", "元", "t", "g", "角", "分", "fen", "%", "美元", "欧元", "港元", "港币", "usd",
-    "eur", "hkd", "手", "kw", "gw", "kwh", "gwh", "mj", "tj", "度",
-];
-
-/// Returns whether the end of a heading, after the column's name, is a unit of any kind.
-pub(crate) fn is_suffix(text: &str) -> bool {
-    let text = text.strip_prefix("单位").unwrap_or(text);
-    OTHERS.contains(&text)
-        || text.starts_with(POWERS)
-        || mentions_multiple(text)
-        || ENGLISH_POWERS
-            .iter()
-            .any(|power| text.strip_prefix(power).is_some_and(|unit| ENGLISH_UNITS.contains(&unit)))
+/// The kind of quantity that a unit measures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Dimension {
+    /// A scale without a base, such as 万.
+    Bare,
+    Mass,
+    Carbon,
+    Money,
+    Power,
+    Electricity,
+    Heat,
+    Volume,
+    Time,
+    PerCent,
+    /// A unit without one exact conversion. For example, MT is a metric tonne or a megatonne.
+    Inexact,
 }
 
-/// Returns whether a sentence mentions a scaled unit anywhere, as in 注：数量按万吨填写.
-pub(crate) fn mentions_multiple(text: &str) -> bool {
-    let mut after_powers = text.split(POWERS).skip(1);
-    is_multiple(text) || after_powers.any(|rest| UNITS.iter().any(|unit| rest.starts_with(unit)))
+#[derive(Clone, Copy)]
+enum Token {
+    Scale(i32),
+    Base(Dimension, i32),
+    /// A substance after a unit of mass.
+    Substance(Dimension),
+}
+
+const TOKENS: &[(Token, &[&str])] = &[
+    (Token::Scale(1), &["十", "拾", "ten"]),
+    (Token::Scale(2), &["百", "佰", "hundred"]),
+    (Token::Scale(3), &["千", "仟", "k", "kilo", "thousand", "thousands", "'000", "000s"]),
+    (Token::Scale(3), &["thousands of"]),
+    (Token::Scale(4), &["万", "萬"]),
+    (Token::Scale(6), &["兆", "m", "mn", "mega", "million", "millions", "millions of"]),
+    (Token::Scale(8), &["亿", "億"]),
+    (Token::Scale(9), &["吉", "bn", "billion", "billions"]),
+    (Token::Base(Dimension::Mass, 0), &["吨", "噸", "公吨", "t", "ton", "tons", "tonne", "tonnes"]),
+    (Token::Base(Dimension::Mass, -3), &["公斤"]),
+    (Token::Base(Dimension::Mass, -6), &["克", "g", "gram", "grams"]),
+    (
+        Token::Base(Dimension::Money, 0),
+        &["元", "人民币", "yuan", "rmb", "cny", "renminbi", "¥", "￥"],
+    ),
+    (Token::Base(Dimension::Power, -6), &["瓦", "w"]),
+    (Token::Base(Dimension::Power, 3), &["gw"]),
+    (Token::Base(Dimension::Electricity, -6), &["瓦时", "瓦小时", "wh", "w·h", "w.h"]),
+    (Token::Base(Dimension::Electricity, -3), &["度"]),
+    (Token::Base(Dimension::Electricity, 3), &["gwh"]),
+    (Token::Base(Dimension::Heat, -9), &["焦", "焦耳", "j"]),
+    (Token::Base(Dimension::Heat, 0), &["gj"]),
+    (Token::Base(Dimension::Heat, 3), &["tj", "太焦"]),
+    (Token::Base(Dimension::Volume, 0), &["nm3", "标准立方米", "标立方米", "标方"]),
+    (Token::Base(Dimension::Time, 0), &["小时", "h", "hours"]),
+    (Token::Base(Dimension::PerCent, 0), &["%"]),
+    (Token::Base(Dimension::PerCent, -1), &["‰"]),
+    (Token::Base(Dimension::Inexact, 0), &["mt", "mg", "斤", "磅", "lb", "手", "cal", "大卡"]),
+    (Token::Substance(Dimension::Mass), &["co2", "co2e", "co2eq", "co2-eq", "-co2", "of co2"]),
+    (Token::Substance(Dimension::Mass), &["二氧化碳", "当量", "配额", "/年", "/a"]),
+    (Token::Substance(Dimension::Carbon), &["c", "碳"]),
+    (Token::Substance(Dimension::Inexact), &["ce", "标煤", "标准煤"]),
+];
+/// The sorted first characters of all tokens. They rule out most positions in a text quickly.
+static INITIALS: LazyLock<Vec<char>> = LazyLock::new(|| {
+    let words = TOKENS.iter().flat_map(|(_, words)| *words);
+    let mut initials: Vec<char> = words.filter_map(|word| word.chars().next()).collect();
+    initials.sort_unstable();
+    initials
+});
+/// Maximum number of tokens on one side of a unit's slash.
+const TOKEN_LIMIT: usize = 6;
+/// Headings of a column that states each row's unit.
+const HEADINGS: [&str; 10] = [
+    "单位",
+    "计量单位",
+    "金额单位",
+    "数量单位",
+    "货币单位",
+    "unit",
+    "units",
+    "币种",
+    "币别",
+    "currency",
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Unit {
+    pub(crate) dimension: Dimension,
+    pub(crate) per: Option<Dimension>,
+    /// The power of ten relative to t, yuan, MW, MWh, GJ, Nm³, hours or per cent.
+    pub(crate) exponent: i32,
+}
+
+impl Unit {
+    /// Parses a text that is only a unit, such as `（单位：万吨）`.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let text = folded(text).replace(['(', ')'], " ");
+        let text = text.trim_matches([' ', '/', '_', ':', '*', ',']);
+        let bare = ["单位", "unit"].iter().find_map(|label| text.strip_prefix(label));
+        let (unit, rest) = Self::parse_start(bare.unwrap_or(text).trim_start_matches([':', ' ']))?;
+        // A lone 100 or K is a value.
+        let is_value = unit.dimension == Dimension::Bare
+            && (text.len() == 1 || text.bytes().all(|byte| byte.is_ascii_digit()));
+        (rest.is_empty() && !is_value).then_some(unit)
+    }
+
+    /// Parses the unit at the start of a [`folded`] text, and returns it with the remaining text.
+    pub(crate) fn parse_start(text: &str) -> Option<(Self, &str)> {
+        let (unit, rest) = term(text)?;
+        let divisor = rest.trim_start().strip_prefix(['/', '每']).and_then(term);
+        Some(divisor.map_or((unit, rest), |(per, rest)| {
+            let exponent = unit.exponent - per.exponent;
+            (Self { per: Some(per.dimension), exponent, ..unit }, rest)
+        }))
+    }
+
+    /// Returns how numbers in this unit are converted for a column, if the column accepts it.
+    pub(crate) fn conversion(self, holds: &Holds) -> Option<(i32, &'static str)> {
+        holds.units().iter().find_map(|name| {
+            let own = Self::parse(name)?;
+            let shift = match (self.dimension, own.dimension, own.per) {
+                // For a figure, 万 alone may stand for 万kW as well as for 万MW.
+                (Dimension::Bare, Dimension::Mass | Dimension::Money, None)
+                    if !matches!(holds, Holds::Figure(_)) =>
+                {
+                    self.exponent
+                }
+                (Dimension::PerCent, Dimension::Carbon, Some(Dimension::Mass)) => self.exponent - 2,
+                _ if (self.dimension, self.per) == (own.dimension, own.per) => {
+                    self.exponent - own.exponent
+                }
+                _ => return None,
+            };
+            Some((shift, *name))
+        })
+    }
+}
+
+/// Parses one side of a unit's slash.
+fn term(text: &str) -> Option<(Unit, &str)> {
+    use Dimension::{Bare, Inexact, Mass, Money};
+    let (mut dimension, mut exponent, mut rest, mut found) = (Bare, 0, text, None);
+    for _ in 0..TOKEN_LIMIT {
+        let Some((token, after)) = token(rest.trim_start()) else { break };
+        match (token, dimension) {
+            // ¥1000 is an amount, unlike RMB million.
+            (Token::Scale(_), Money) if rest.trim_start().starts_with('1') => break,
+            // km is not a thousand millions.
+            (Token::Scale(_), _)
+                if exponent != 0 && rest.starts_with('m') && text.starts_with(['k', 'm']) =>
+            {
+                break;
+            }
+            (Token::Scale(power), Bare | Money) => exponent += power,
+            (Token::Base(base, power), Bare) => (dimension, exponent) = (base, exponent + power),
+            (Token::Base(Money, _), Money) | (Token::Substance(_), Inexact) => {}
+            (Token::Substance(substance), Mass) => dimension = substance,
+            _ => break,
+        }
+        let is_letter = |c: char| c.is_ascii_alphabetic();
+        if !(after.starts_with(is_letter) && text[..text.len() - after.len()].ends_with(is_letter))
+        {
+            found = Some((Unit { dimension, per: None, exponent }, after));
+        }
+        rest = after;
+    }
+    found
+}
+
+/// Parses the longest token at the start of a text.
+fn token(text: &str) -> Option<(Token, &str)> {
+    let number = text.strip_prefix(['×', 'x']).unwrap_or(text);
+    if let Some(power) = number.strip_prefix("10") {
+        let (power, rest) = match power.strip_prefix('^') {
+            Some(power) => (power.get(..1)?.parse().ok()?, &power[1..]),
+            None => {
+                let zeros = power.bytes().take(8).take_while(|byte| *byte == b'0').count();
+                (zeros as i32 + 1, &power[zeros..])
+            }
+        };
+        let is_longer = rest.starts_with(|c: char| c.is_ascii_digit());
+        return (!is_longer).then_some((Token::Scale(power), rest));
+    }
+    INITIALS.binary_search(&text.chars().next()?).ok()?;
+    let matches = TOKENS.iter().flat_map(|(token, words)| {
+        words.iter().filter_map(move |word| Some((*token, text.strip_prefix(word)?)))
+    });
+    matches.min_by_key(|(_, rest)| rest.len())
+}
+
+/// Returns a text in lower case and half width, with one kind of bracket and with `10^4` for 10⁴.
+pub(crate) fn folded(text: &str) -> String {
+    let mut plain = String::new();
+    for c in text.chars().map(half_width) {
+        let raised = "⁰¹²³⁴⁵⁶⁷⁸⁹".chars().zip('0'..='9').find(|(raised, _)| *raised == c);
+        match (c, raised) {
+            (_, Some((_, digit))) if plain.ends_with("10") => plain.extend(['^', digit]),
+            (_, Some((_, digit))) => plain.push(digit),
+            ('₂', _) => plain.push('2'),
+            ('[' | '【' | '〔', _) => plain.push('('),
+            (']' | '】' | '〕', _) => plain.push(')'),
+            ('"' | '\t' | ';' | '|' | '。', _) => plain.push(','),
+            _ if is_blank(c) => plain.push(' '),
+            _ => plain.push(c.to_ascii_lowercase()),
+        }
+    }
+    plain.replace(",000", "000")
 }
 
 /// Returns whether a sentence mentions a fraction of a yuan or a foreign currency, as in 单位：分.
-fn mentions_other_money(text: &str) -> bool {
+pub(crate) fn mentions_other_money(text: &str) -> bool {
     #[rustfmt::skip]
     const PHRASES: [&str; 16] = [
         "美元", "美金", "欧元", "港元", "港币", "日元", "英镑", "澳元", "新加坡元", "€", "£", "$",
@@ -92,189 +232,17 @@ fn mentions_other_money(text: &str) -> bool {
         || text.split(|c: char| !c.is_alphanumeric()).any(is_money)
 }
 
-/// Returns the problem with a title or a statement of units, if it changes the meaning of the
-/// amounts in these columns.
-pub(crate) fn refused(text: &str, columns: &[Column]) -> Option<Problem> {
-    let has_money = || columns.iter().any(|column| matches!(column.holds, Holds::Yuan));
-    match is_multiple(text) {
-        true => Some(Problem::Unit),
-        false => (has_money() && mentions_other_money(text)).then_some(Problem::Currency),
-    }
-}
-
-/// Returns the problem with a remark, which may mention a unit anywhere in a sentence.
-pub(crate) fn refused_in_remark(text: &str, columns: &[Column]) -> Option<Problem> {
-    mentions_multiple(text).then_some(Problem::Unit).or_else(|| refused(text, columns))
-}
-
 /// Returns whether a heading names the column that states each row's unit.
 pub(crate) fn is_heading(heading: &str) -> bool {
     HEADINGS.contains(&key(heading).as_str())
 }
 
-/// Returns whether a cell contains only the unit in which a column is read, such as 吨 or (元/吨).
-pub(crate) fn is_unit_of(holds: &Holds, cell: &str) -> bool {
-    let names = |holds: &Holds, part: &str| {
-        let part = key(part).replace('₂', "2");
-        let part =
-            ["单位", "unit"].iter().find_map(|label| part.strip_prefix(label)).unwrap_or(&part);
-        let spelled_out: &[&str] = match holds {
-            Holds::Tonnes => &[
-                "吨二氧化碳当量",
-                "吨二氧化碳",
-                "吨co2",
-                "吨co2e",
-                "ton",
-                "tons",
-                "tonne",
-                "tonnes",
-            ],
-            Holds::Grams => &["克二氧化碳当量", "克二氧化碳", "gram", "grams"],
-            Holds::Yuan => &["人民币", "元人民币", "renminbi", "¥", "￥"],
-            _ => &[],
-        };
-        holds.units().contains(&part) || spelled_out.contains(&part)
-    };
-    match cell.split_once(['/', '／']) {
-        Some((money, per)) => {
-            matches!(holds, Holds::Yuan) && names(holds, money) && names(&Holds::Tonnes, per)
-        }
-        None => names(holds, cell),
-    }
-}
-
 /// Returns whether a cell contains a unit of any kind.
 pub(crate) fn is_any(cell: &str) -> bool {
-    [Holds::Tonnes, Holds::Grams, Holds::Yuan].iter().any(|holds| is_unit_of(holds, cell))
-        || is_suffix(&key(cell))
-        || is_multiple(cell)
-        || mentions_other_money(cell)
+    Unit::parse(cell).is_some() || mentions_other_money(cell)
 }
 
 /// Returns whether a text states the unit or currency of a whole table, such as 单位：万元.
 pub(crate) fn is_declaration(text: &str) -> bool {
-    let text: String = text.chars().map(half_width).collect();
-    let is_label =
-        |what: &str| is_heading(what) || ["币种", "币别", "currency"].contains(&&*key(what));
-    text.split_once(':').is_some_and(|(what, _)| is_label(what))
-}
-
-/// Returns whether a text declares that numbers are in thousands, 万 or another multiple of a unit.
-/// A name that merely contains such a word, such as 百万吨级项目, does not count.
-pub(crate) fn is_multiple(text: &str) -> bool {
-    let text: String = text.chars().map(half_width).flat_map(char::to_lowercase).collect();
-    let is_about_units = text.contains("单位") || text.contains("unit");
-    let parts = text.split(['(', ')', '[', ']', '【', '】', ':', ';', '|', '。']);
-    parts.into_iter().any(|part| {
-        let words = part.split(|c: char| is_blank(c) || ",/、\"'".contains(c));
-        words.into_iter().any(|word| is_chinese_multiple(word, is_about_units))
-            || is_english_multiple(part, is_about_units)
-    })
-}
-
-fn is_chinese_multiple(word: &str, is_about_units: bool) -> bool {
-    let word = word.trim_end_matches("计").trim_end_matches("人民币");
-    let is_power = !word.is_empty() && word.chars().all(|c| POWERS.contains(&c));
-    if word == "公斤" || (is_about_units && (is_power || word.ends_with("公斤"))) {
-        return true;
-    }
-    let Some(number) = UNITS.iter().find_map(|unit| word.strip_suffix(unit)) else { return false };
-    let before = number.trim_end_matches(POWERS);
-    let is_lone = before.is_empty() || BEFORE.iter().any(|lead| before.ends_with(lead));
-    match before.len() < number.len() {
-        true => is_lone || is_about_units,
-        // The multiple may be written in digits, as in 单位：1000元.
-        false => is_about_units && is_power_of_ten(number),
-    }
-}
-
-/// Returns whether the digits are a power of ten. Zeros alone count too, because `10,000` may have
-/// been split at its comma.
-fn is_power_of_ten(word: &str) -> bool {
-    let zeros = word.strip_prefix('1').unwrap_or(word);
-    !zeros.is_empty() && zeros.bytes().all(|byte| byte == b'0')
-}
-
-/// Recognises English scaled units such as `in thousand tonnes`, `RMB million`, `Unit: 10,000 yuan`
-/// and `kt`.
-fn is_english_multiple(part: &str, is_about_units: bool) -> bool {
-    let words: Vec<&str> =
-        part.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    let lead = words.iter().rposition(|word| ["in", "unit", "units"].contains(word));
-    let stated = &words[lead.map_or(0, |lead| lead + 1)..];
-    let is_word = |word: &&str| ENGLISH_POWERS.contains(word);
-    let is_power = |word: &&str| {
-        is_word(word) || MULTIPLES.contains(word) || (is_about_units && is_power_of_ten(word))
-    };
-    let is_unit = |word: &&str| ENGLISH_UNITS.contains(word);
-    let has_unit = stated.iter().any(|word| is_unit(word) || MULTIPLES.contains(word));
-    stated.iter().any(is_power)
-        && stated.iter().all(|word| is_power(word) || is_unit(word))
-        && (has_unit || (lead.is_some() && stated.iter().any(is_word)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn units_that_make_numbers_greater_are_found() {
-        let texts = [
-            "单位：万元",
-            "单位:万吨",
-            "（单位：人民币 万元）",
-            "单位为千吨",
-            "金额单位：亿元  数量单位：吨",
-            "单位：元、万吨",
-            "单位：百万元/吨",
-            "持仓表（万吨）",
-            "万元",
-            "单位：万",
-            "单位：1000元",
-            "单位：千克",
-            "单位：公斤",
-            "单位：万吨二氧化碳当量",
-            "以万元计",
-            "Unit: 10,000 yuan",
-            "Unit: kt",
-            "Holdings (thousand tonnes)",
-            "Amounts in RMB million",
-            "(in thousands)",
-            "RMB'000",
-        ];
-        for text in texts {
-            assert!(is_multiple(text), "{text}");
-        }
-    }
-
-    #[test]
-    fn plain_units_and_names_are_no_multiples() {
-        let texts = [
-            "单位：元",
-            "单位：吨",
-            "单位：元/吨",
-            "（单位：人民币元）",
-            "填报单位：示例万元科技有限公司",
-            "百万吨级项目持仓表",
-            "2021年12月16日成交记录",
-            "亿元以上企业名单",
-            "Mt. Emei Power",
-            "Unit: yuan",
-            "Unit 10",
-            "填报单位：示例公司 总额：5000元",
-            "Trades in 2021",
-            "Positions in tonnes",
-            "",
-        ];
-        for text in texts {
-            assert!(!is_multiple(text), "{text}");
-        }
-    }
-
-    #[test]
-    fn another_column_may_have_a_unit_of_its_own() {
-        assert!(is_declaration("单位：万元") && is_declaration("Unit: 10,000 yuan"));
-        assert!(!is_declaration("市值（万元）"));
-        assert!(is_heading("单位") && is_heading("Unit") && !is_heading("单位名称"));
-    }
+    text.split_once([':', '：']).is_some_and(|(label, _)| is_heading(label))
 }

@@ -23,6 +23,91 @@ pub(crate) fn is_not_computed(cell: &str) -> bool {
     cell.starts_with('#') && ERRORS.contains(&cell.trim())
 }
 
+/// Returns a cell's letters and digits in lower case.
+fn letters(cell: &str) -> String {
+    key(cell).replace(|c: char| !c.is_alphanumeric(), "")
+}
+
+/// Returns whether a cell is empty, or has only a dash, a slash or a word for "none".
+pub(crate) fn is_none(cell: &str) -> bool {
+    const WORDS: &[&str] = &[
+        "无",
+        "無",
+        "暂无",
+        "没有",
+        "无此项",
+        "不涉及",
+        "未涉及",
+        "不适用",
+        "空",
+        "未测",
+        "未实测",
+        "na",
+        "none",
+        "nil",
+        "null",
+        "notapplicable",
+    ];
+    let is_stroke = |c: char| is_blank(c) || "-/\\_—–―─−".contains(half_width(c));
+    !cell.bytes().any(|byte| byte.is_ascii_digit())
+        && (cell.chars().all(is_stroke) || WORDS.contains(&&*letters(cell)))
+}
+
+/// Returns whether a cell says "none" or "no", also in a phrase such as 本机组不涉及豁免.
+pub(crate) fn is_denial(cell: &str) -> bool {
+    const WORDS: &[&str] =
+        &["否", "不", "不是", "正常", "零", "no", "n", "x", "nan", "false", "nan", "doesnotapply"];
+    const NEGATIONS: &[&str] = &["无", "不", "未", "非", "否", "没有", "not", "no"];
+    // A phrase of only these words, such as 正常核定, says that the ordinary rule applies.
+    const ORDINARY: &[&str] =
+        &["正常", "常规", "按", "基准法", "核定", "分配", "运行", "生产", "在运"];
+    const FILLERS: &[&str] = &[
+        "本",
+        "该",
+        "此",
+        "机组",
+        "企业",
+        "设施",
+        "年度",
+        "暂",
+        "均",
+        "涉及",
+        "适用",
+        "属于",
+        "存在",
+        "符合",
+        "申请",
+        "享受",
+        "需要",
+        "需",
+        "予",
+        "豁免",
+        "相关",
+        "特殊",
+        "情形",
+        "情况",
+        "原因",
+        "条件",
+        "范围",
+        "事项",
+        "项",
+        "exemption",
+        "exempted",
+        "exempt",
+    ];
+    let text = letters(cell);
+    let rest =
+        FILLERS.iter().chain(NEGATIONS).fold(text.clone(), |rest, word| rest.replace(word, ""));
+    // An explanation may follow, as in 无（正常运行）.
+    let first = cell.split(|c| "(,;。".contains(half_width(c))).find(|part| !part.is_empty());
+    let first = first.unwrap_or_default();
+    is_none(first)
+        || WORDS.contains(&&*letters(first))
+        || ORDINARY.iter().fold(text.clone(), |rest, word| rest.replace(word, "")).is_empty()
+        || text.bytes().all(|byte| byte == b'0')
+        || (rest.is_empty() && NEGATIONS.iter().any(|word| text.contains(word)))
+}
+
 /// Appends a name exactly as the user entered it, except for surrounding blanks.
 pub(crate) fn name(cell: &str, to: &mut String) -> Result<(), Problem> {
     let text = cell.trim_matches(is_blank);

@@ -1,22 +1,23 @@
-//! Finds the sheet of an xlsx workbook that contains a table, and reads it.
+//! Finds the sheet of a workbook that contains a table, and reads it.
 
+mod colours;
 mod formats;
-mod layout;
 mod other_sheet;
 mod rows;
 #[cfg(test)]
 mod tests;
 
-use std::io::{Cursor, Read};
-use std::rc::Rc;
-
-use calamine::{Reader as _, SheetType, SheetVisible, Style, Xlsx, XlsxError};
+use std::collections::HashSet;
+use std::io::Read;
 
 pub(crate) use self::formats::Misleading;
-use self::layout::Parts;
 use self::rows::Rows;
-pub(crate) use self::rows::text as cell_text;
+use crate::body::read_rows;
 use crate::cells::Record;
+use crate::choices::LIST_SHEET;
+use crate::containers;
+use crate::containers::budget::{Budget, MAX_FILE_BYTES};
+use crate::containers::grid::Grid;
 use crate::export::TextRow;
 use crate::fault::{Fault, Problem};
 use crate::footer::is_footer;
@@ -25,18 +26,14 @@ use crate::moments::DayCount;
 use crate::note::Note;
 use crate::numbers::Commas;
 use crate::row::Head;
-use crate::table::{Origin, Take, read_rows};
-use crate::unpacked::{self, MAX_FILE_BYTES, MAX_UNPACKED_BYTES};
+use crate::table::{Origin, Take};
 
-/// The built-in number formats that show the currency of the user's own computer.
-const LOCAL_CURRENCY_FORMATS: [u32; 6] = [5, 6, 7, 8, 42, 44];
 /// The number of sheets whose first rows are used to choose a dialect.
 const FIRST_SHEETS: usize = 10;
 
 /// An open workbook.
-struct Book<'f> {
-    values: Xlsx<Cursor<&'f [u8]>>,
-    parts: Parts<'f>,
+struct Book {
+    sheets: Vec<Grid>,
 }
 
 /// Reads the table from the only visible sheet that has rows below its header. Refuses the workbook
@@ -48,13 +45,10 @@ pub(crate) fn read(
 ) -> Result<Origin, Fault> {
     let mut bytes = Vec::new();
     input.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes).map_err(Fault::of_file)?;
-    if bytes.len() as u64 > MAX_FILE_BYTES {
-        return Err(Fault::of_file(Problem::LargeWorkbook));
-    }
-    let mut book = Book::open(&bytes)?;
-    let all = book.values.sheets_metadata().iter().filter(|s| s.typ == SheetType::WorkSheet);
+    let book = Book::open(&bytes)?;
+    drop(bytes);
     let all: Vec<(String, bool)> =
-        all.map(|sheet| (sheet.name.clone(), sheet.visible != SheetVisible::Visible)).collect();
+        book.sheets.iter().map(|sheet| (sheet.name.clone(), sheet.is_hidden)).collect();
     let mut visible = Vec::new();
     for (sheet, is_hidden) in &all {
         if !is_hidden {
@@ -66,10 +60,16 @@ pub(crate) fn read(
     for sheet in book.candidates(visible, &search)? {
         let Some((head, mut rows)) = book.find_header(&sheet, &mut search)? else { continue };
         let mut origin = read_rows(&head, |record| rows.next(record), take)?;
-        origin.notes.extend(rows.notes(&head.header));
-        drop(rows);
+        let Origin { head, review, notes, .. } = &mut origin;
+        notes.extend(rows.notes(&head.header));
+        review.examine_marks(head, &rows.annotations())?;
+        let mut head = head.clone();
         for (other, is_hidden) in all.iter().filter(|(other, _)| *other != sheet) {
-            other_sheet::check(&head, &mut book.rows(other)?, *is_hidden)
+            if crate::INFORMATION_ENDINGS.iter().any(|ending| other.ends_with(ending)) {
+                continue;
+            }
+            head.sheet = Some(other.clone());
+            other_sheet::check(&head, review, &mut book.rows(other)?, *is_hidden)
                 .map_err(|fault| fault.in_sheet(Some(other)))?;
         }
         if all.len() > 1 {
@@ -82,11 +82,9 @@ pub(crate) fn read(
 
 /// Returns the first rows of the first sheets.
 pub(crate) fn first_rows(bytes: &[u8]) -> Result<Vec<TextRow>, Fault> {
-    let (mut book, mut record, mut found) = (Book::open(bytes)?, Record::default(), Vec::new());
-    let sheets = book.values.sheets_metadata().iter().filter(|s| s.typ == SheetType::WorkSheet);
-    let sheets: Vec<String> = sheets.take(FIRST_SHEETS).map(|sheet| sheet.name.clone()).collect();
-    for sheet in sheets {
-        let (mut rows, end) = (book.rows(&sheet)?, found.len() + ROWS_ABOVE);
+    let (book, mut record, mut found) = (Book::open(bytes)?, Record::default(), Vec::new());
+    for sheet in book.sheets.iter().take(FIRST_SHEETS) {
+        let (mut rows, end) = (Rows::new(sheet), found.len() + ROWS_ABOVE);
         while found.len() < end && rows.next(&mut record)? {
             found.push(TextRow::of(&record));
         }
@@ -94,15 +92,22 @@ pub(crate) fn first_rows(bytes: &[u8]) -> Result<Vec<TextRow>, Fault> {
     Ok(found)
 }
 
-impl<'f> Book<'f> {
-    fn open(bytes: &'f [u8]) -> Result<Self, Fault> {
-        unpacked::check(bytes, MAX_UNPACKED_BYTES)?;
-        let values = Xlsx::new(Cursor::new(bytes)).map_err(broken)?;
-        Ok(Self { values, parts: Parts::open(bytes)? })
+impl Book {
+    fn open(bytes: &[u8]) -> Result<Self, Fault> {
+        let mut sheets = containers::load(bytes, &Budget::default())?;
+        sheets.retain(|sheet| {
+            let is_list = sheet.is_hidden && sheet.name == LIST_SHEET;
+            !(is_list && sheet.cells.iter().all(|cell| cell.at.1 == 0))
+        });
+        let mut names = HashSet::new();
+        if let Some(sheet) = sheets.iter().find(|sheet| !names.insert(&sheet.name)) {
+            return Err(Fault::of_file(Problem::SeveralSheets(sheet.name.clone())));
+        }
+        Ok(Self { sheets })
     }
 
     /// Returns the sheet that has rows of the table, or all sheets if no sheet has such rows.
-    fn candidates(&mut self, sheets: Vec<String>, search: &Search) -> Result<Vec<String>, Fault> {
+    fn candidates(&self, sheets: Vec<String>, search: &Search) -> Result<Vec<String>, Fault> {
         if sheets.len() < 2 {
             return Ok(sheets);
         }
@@ -119,17 +124,14 @@ impl<'f> Book<'f> {
         }
     }
 
-    fn has_table(&mut self, sheet: &str, search: &Search) -> Result<bool, Fault> {
+    fn has_table(&self, sheet: &str, search: &Search) -> Result<bool, Fault> {
         let mut search = search.restarted();
         let (head, mut rows) = match self.find_header(sheet, &mut search) {
             Ok(Some(found)) => found,
             Ok(None) => return Ok(false),
             Err(fault) => {
                 return match &fault.problem {
-                    Problem::Unit
-                    | Problem::Currency
-                    | Problem::HeadingUnit
-                    | Problem::AboveHeader => Ok(true),
+                    Problem::HeadingUnit | Problem::AboveHeader => Ok(true),
                     Problem::SameMeaning { .. } => Ok(search.has_all_columns),
                     _ => Err(fault),
                 };
@@ -148,20 +150,18 @@ impl<'f> Book<'f> {
         Ok(false)
     }
 
-    fn rows(&mut self, sheet: &str) -> Result<Rows<'_, 'f>, Fault> {
-        let cells = self.values.worksheet_cells_reader(sheet).map_err(broken)?;
-        let formats: Vec<_> = cells.styles().iter().map(misleading_format).collect();
-        let layout = self.parts.layout(sheet, &formats)?;
-        Ok(Rows::new(cells, layout, self.parts.awaits_computing))
+    fn rows(&self, name: &str) -> Result<Rows<'_>, Fault> {
+        let sheet = self.sheets.iter().find(|sheet| sheet.name == name);
+        sheet.map(Rows::new).ok_or_else(|| Fault::of_file(Problem::NoRows))
     }
 
     /// Searches a sheet for the header. Returns it together with the rows below it.
     fn find_header(
-        &mut self,
+        &self,
         sheet: &str,
         search: &mut Search,
-    ) -> Result<Option<(Head, Rows<'_, 'f>)>, Fault> {
-        let days = Some(DayCount { is_from_1904: self.values.has_1904_epoch() });
+    ) -> Result<Option<(Head, Rows<'_>)>, Fault> {
+        let days = Some(DayCount { is_from_1904: self.sheets.iter().any(|it| it.is_from_1904) });
         let mut rows = self.rows(sheet)?;
         let mut record = Record::default();
         search.begin(sheet);
@@ -172,19 +172,4 @@ impl<'f> Book<'f> {
         }
         Ok(None)
     }
-}
-
-fn misleading_format(style: &Style) -> Option<Rc<Misleading>> {
-    let format = style.number_format.as_ref()?;
-    if format.format_id.is_some_and(|id| LOCAL_CURRENCY_FORMATS.contains(&id)) {
-        return None;
-    }
-    Misleading::find(&format.format_code).map(Rc::new)
-}
-
-fn broken(error: XlsxError) -> Fault {
-    Fault::of_file(match error {
-        XlsxError::Password => Problem::OldWorkbook,
-        error => Problem::Workbook(error.to_string()),
-    })
 }

@@ -6,12 +6,16 @@ use std::borrow::Cow;
 use rust_xlsxwriter::{ExcelDateTime, Format, Workbook, XlsxError};
 use time::{Date, PrimitiveDateTime};
 
+use crate::choices::{Choices, Lists};
 use crate::words::looks_like_formula;
 
 /// Number of significant digits that a spreadsheet preserves.
 const KEPT_DIGITS: usize = 15;
 /// Maximum column width in characters. Up to this limit, a column is as wide as its longest cell.
 const WIDEST: usize = 72;
+/// The English and the Chinese ending of the name of a sheet that only explains another sheet. The
+/// reader does not search such a sheet for stray rows of the table.
+pub const INFORMATION_ENDINGS: [&str; 2] = [" (info)", "（参阅）"];
 const DATE_FORMAT: &str = "yyyy-mm-dd";
 const MOMENT_FORMAT: &str = "yyyy-mm-dd hh:mm:ss";
 
@@ -44,7 +48,18 @@ pub struct Sheet<'a> {
 /// # Errors
 /// Fails if a sheet has a name that Excel does not allow, or more rows than Excel supports.
 pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
-    let mut book = Workbook::new();
+    write_workbook_with_choices(sheets, &[])
+}
+
+/// Encodes sheets like [`write_workbook`]. Each column that `choices` names gets a drop-down list.
+///
+/// # Errors
+/// Fails if a sheet has a name that Excel does not allow, or more rows than Excel supports.
+pub fn write_workbook_with_choices(
+    sheets: &[Sheet<'_>],
+    choices: &[Choices],
+) -> Result<Vec<u8>, XlsxError> {
+    let (mut book, mut lists) = (Workbook::new(), Lists::default());
     let heading = Format::new().set_bold();
     let with_decimals = Format::new().set_num_format("#,##0.00");
     let [of_date, of_moment] =
@@ -57,6 +72,9 @@ pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
             let cells = sheet.rows.iter().filter_map(|row| row.get(usize::from(column)));
             let widest = cells.map(Cell::width).chain([width(name)]).max().unwrap_or_default();
             page.set_column_width(column, widest.min(WIDEST) as f64 + 2.0)?;
+            if let Some(choices) = choices.iter().find(|choices| choices.heading == *name) {
+                lists.offer(page, column, choices)?;
+            }
         }
         for (line, row) in (1..).zip(&sheet.rows) {
             for (column, cell) in (0..).zip(row) {
@@ -87,7 +105,7 @@ pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
             }
         }
     }
-    book.save_to_buffer()
+    lists.save(book)
 }
 
 fn serial(moment: PrimitiveDateTime) -> Result<ExcelDateTime, XlsxError> {

@@ -20,7 +20,7 @@ const COMBINING: &str = "claims command entry facts faults history invariants jo
 const TOPICS: &[(&str, &str)] = &[
     ("balances", "compliance query settlement"),
     ("cash", "compliance controls freeze repo settlement"),
-    ("cluster", "cash proof"),
+    ("cluster", "cash compliance proof"),
     ("compliance", "controls emissions freeze lock pledge proof query repo settlement"),
     ("controls", "cash compliance freeze inclusive lock pledge query repo settlement"),
     ("emissions", "compliance controls proof"),

@@ -98,10 +98,12 @@ pub use compliance::{
     CarryOverLimit, CarryOverStanding, CarryOverState, InstructionKind, InstructionState,
     ObligationStatus, Offset, OffsetCommand, OffsetInstruction, OffsetItem, OffsetRefusal, Sector,
 };
+pub use compliance::{CarriedSteps, Entitlement, EntitlementPart};
 pub use compliance::{
-    CheckedRow, ComplianceFile, ComplianceStep, Deduction, FILE_LINES_LIMIT, FileCommand,
-    FileHeader, FilePartView, FileState, FirmIdentity, FirmRow, OPEN_FILES_LIMIT,
-    PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT, RowResult, YearAsOf, YearPosition,
+    ChangeSubject, CheckedRow, ComplianceFile, ComplianceStep, Deduction, FILE_LINES_LIMIT,
+    FileCommand, FileHeader, FilePartView, FileState, FindingKind, FirmIdentity, FirmRow,
+    OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT, RowChange, RowFinding, RowResult,
+    RowReview, YearAsOf, YearPosition,
 };
 pub use controls::maker_checker::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,

@@ -309,6 +309,16 @@ pub(crate) const CERTIFICATES_ARE_REUSED_PER_CALLER: u32 = 16;
 /// been opened for settlement.
 pub(crate) const UNOPENED_DAYS_ARE_AWAITED: u32 = 16;
 
+/// Since version 16, a firm gets a grace period for allowances that are allocated after its due date.
+pub(crate) const LATE_ALLOCATIONS_ARE_EXCUSED: u32 = 16;
+
+/// Since version 16, only a late firm has arrears, and the ledger keeps the former delays and
+/// provinces that reports about earlier dates need.
+pub(crate) const REPORTS_ARE_DATED: u32 = 16;
+
+/// Since version 16, a correction of emissions belongs to the firm's current province.
+pub(crate) const CORRECTIONS_FOLLOW_THE_FIRM: u32 = 16;
+
 /// Since version 16, a freeze queues behind other freezes before it stays a pledge.
 pub(crate) const FREEZES_QUEUE_BEFORE_STAYING: u32 = 16;
 
@@ -331,8 +341,19 @@ pub(crate) const ENCUMBRANCES_CAN_BE_SEARCHED: u32 = 16;
 /// Since version 16, a pledge's certificate can state the effective time and the issuing body.
 pub(crate) const PLEDGE_CERTIFICATES_ARE_DATED: u32 = 16;
 
+/// Since version 16, each firm has a stored entitlement to each vintage. Before, single commands
+/// ignored a final allocation, and an imported or inherited advance was paid again.
+pub(crate) const ENTITLEMENTS_ARE_STORED: u32 = 16;
+
 /// Since version 16, a pledgee can correct its claim.
 pub(crate) const CLAIMS_CAN_BE_CORRECTED: u32 = 16;
+
+/// Since version 16, an older compliance file cannot undo a newer decision, and nothing is computed
+/// from figures that a correction has superseded.
+pub(crate) const FIGURES_FOLLOW_THEIR_SOURCE: u32 = 16;
+
+/// Since version 16, a word for "none" is not a reason for an exemption.
+pub(crate) const EXEMPTIONS_NEED_A_REASON: u32 = 16;
 
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.

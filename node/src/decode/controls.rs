@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use registry_ledger::journal::{CashControl, Event};
 use registry_ledger::{
-    AllowanceBooking, AllowanceBookingKind, BookingDetails, Command, ControlsCommand,
+    AllowanceBooking, AllowanceBookingKind, BookingDetails, CarriedSteps, Command, ControlsCommand,
     IDENTITIES_PER_PERSON_LIMIT, LedgerTime, PledgeId, Quantity, Reason, Rejection, Reversible,
     TradeNumber, amount,
 };
@@ -165,6 +165,28 @@ pub(crate) fn trade_reversal(message: &proto::TradeReversal) -> Decoded {
         number: TradeNumber(fields::number(message.trade_number, "trade_number")?),
         document: fields::line(&message.document, "document")?,
     }))
+}
+
+pub(crate) fn carried_entitlements(message: &proto::CarriedEntitlements) -> Decoded {
+    let lines = message.lines.iter().enumerate().map(|(index, line)| {
+        carried_steps(line)
+            .map_err(|it| Rejection { field: format!("lines[{index}].{}", it.field), ..it })
+    });
+    Ok(Command::Controls(ControlsCommand::CarryEntitlements {
+        lines: lines.collect::<Result<_, _>>()?,
+        document: fields::line(&message.document, "document")?,
+    }))
+}
+
+fn carried_steps(line: &proto::CarriedSteps) -> Result<CarriedSteps, Rejection> {
+    let due = Quantity(line.final_allocation_tco2e);
+    Ok(CarriedSteps {
+        account: fields::account(line.account_id, "account_id")?,
+        instrument: fields::instrument(&line.instrument, "instrument")?,
+        given: Quantity(line.given_tco2e),
+        withheld: Quantity(line.withheld_tco2e),
+        due: (line.is_final || due.0 != 0).then_some(due),
+    })
 }
 
 pub(crate) fn pending_recall(message: &proto::PendingRecall) -> Decoded {

@@ -97,6 +97,7 @@ const OTHER_CALLS: &[Rule] = &[
     ),
     client("registry.v1.ComplianceService/GetProvince", &[REGISTRY, AUDITOR, PROVINCE_OWN]),
     client("registry.v1.ComplianceService/GetObligation", COMPLIANCE_READERS),
+    client("registry.v1.ComplianceService/GetEntitlement", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/GetComplianceDocument", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/ListObligations", &[REGISTRY, AUDITOR, PROVINCE_OWN]),
     client("registry.v1.ComplianceService/ListEmissions", COMPLIANCE_READERS),

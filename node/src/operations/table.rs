@@ -313,6 +313,7 @@ controlled! {
         of province |order| files::province_of(order.header.as_ref()), since 15;
     83 Factor: emissions::factor, since 15;
     84 TimeSetback: controls::time_setback, since 16;
+    85 CarriedEntitlements: controls::carried_entitlements, since 16;
     86 BankOrder: bank_order::order, of bank |order| order.bank_id, since 16;
     87 BankSecondPerson: bank_order::second_person, of bank |order| order.bank_id, since 16;
 }

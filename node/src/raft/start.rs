@@ -11,7 +11,6 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::{Config as RaftSettings, SnapshotPolicy};
 use registry_ledger::{Genesis, Restoration};
 use registry_proto::peer::raft_service_server::RaftServiceServer;
-use tonic::transport::Server;
 
 use super::at_rest;
 use super::batcher::Batcher;
@@ -33,7 +32,8 @@ use super::membership::peer_health::PeerHealth;
 use super::membership::placement;
 use super::membership::reconcile;
 use super::membership::strangers::UnknownPeers;
-use super::peers::network::{PEER_MESSAGE_BYTES, Peers, WINDOW_BYTES};
+use super::peers::flow_control;
+use super::peers::network::{PEER_MESSAGE_BYTES, Peers};
 use super::peers::peer_service::PeerService;
 use super::peers::revocation;
 use super::progress::commits;
@@ -307,9 +307,7 @@ impl Running {
         let connections = self.consensus.inner.connections.clone();
         let incoming = secured(incoming, self.certificates.clone(), Port::Peer)
             .map_ok(move |connection| connections.track(connection));
-        Server::builder()
-            .initial_stream_window_size(WINDOW_BYTES)
-            .initial_connection_window_size(WINDOW_BYTES)
+        flow_control::server()
             .http2_keepalive_interval(Some(Duration::from_secs(5)))
             .http2_keepalive_timeout(Some(Duration::from_secs(5)))
             .add_service(service)

@@ -98,6 +98,7 @@ impl EmissionsService for Emissions {
             let year = fields::year(asked.year, "year")?;
             let (firms, next) =
                 firms(ledger, [asked.account_id, asked.after_account_id], asked.province, limit)?;
+            let planned = |firm: &FirmIdentity| ledger.planned_pre_allocation(firm.account, year);
             let emitter = |firm: &FirmIdentity| proto::Emitter {
                 firm: firm.on_wire(),
                 installations: ledger
@@ -112,6 +113,13 @@ impl EmissionsService for Emissions {
                     .collect(),
                 deductions: deductions(ledger, firm.account),
                 deduction_remaining_tco2e: ledger.deduction_remaining(firm.account).0,
+                planned_pre_allocation_tco2e: planned(firm).map_or(0, |it| it.0),
+                is_pre_allocation_planned: planned(firm).is_some(),
+                outdated_allocation_years: ledger
+                    .outdated_allocations(firm.account)
+                    .into_iter()
+                    .map(Into::into)
+                    .collect(),
             };
             Ok((firms.iter().map(emitter).collect(), next))
         };

@@ -119,6 +119,7 @@ impl Replay {
         self.entries += 1;
         let expected = self.model.apply(entry);
         let answer = self.ledger.apply(entry);
+        self.model.learn_ids(&self.ledger);
         let found = without_sentence(answer.clone());
         // The model has no topology, so it cannot tell when a promotion is repeated or too early.
         let is_promotion =

@@ -261,6 +261,8 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         splits: false,
         learner: None,
         has_newest_rules: settings.upgrades.is_none(),
+        has_offsets_and_locks: settings.upgrades.is_none(),
+        has_emissions_and_insurers: settings.upgrades.is_none(),
     };
     let stage = Rc::new(Stage::default());
     let working: Vec<_> = workers(&site, &load, rng.bits(), history, &stage, PATIENCE)?

@@ -16,6 +16,7 @@ use anyhow::{Context as _, anyhow, ensure};
 
 use super::{FAULTS, Report};
 use crate::report::Simulated;
+use crate::workload::REQUIRED_COMMANDS;
 
 /// What all of them did together.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +32,8 @@ pub struct Totals {
     pub answers: BTreeMap<String, u64>,
     /// As in [`Report`].
     pub faults: BTreeMap<String, u64>,
+    /// As in [`Report`].
+    pub accepted: BTreeMap<String, u64>,
     /// Real time.
     pub took: Duration,
 }
@@ -42,12 +45,22 @@ impl Totals {
         FAULTS.into_iter().filter(|kind| !self.faults.contains_key(*kind)).collect()
     }
 
+    /// Returns the commands of rules 14 and 15 that no simulation accepted.
+    #[must_use]
+    pub fn never_accepted(&self) -> Vec<&'static str> {
+        REQUIRED_COMMANDS.into_iter().filter(|name| !self.accepted.contains_key(*name)).collect()
+    }
+
     fn add(&mut self, report: &Report) {
         self.seeds += 1;
         self.simulated += report.simulated;
         self.operations += report.operations;
         self.leaders += report.leaders;
-        let sums = [(&mut self.answers, &report.answers), (&mut self.faults, &report.faults)];
+        let sums = [
+            (&mut self.answers, &report.answers),
+            (&mut self.faults, &report.faults),
+            (&mut self.accepted, &report.accepted),
+        ];
         for (sum, found) in sums {
             found.iter().for_each(|(kind, count)| *sum.entry(kind.clone()).or_default() += count);
         }
@@ -81,7 +94,9 @@ impl fmt::Display for Totals {
             self.operations,
             self.leaders
         )?;
-        for (what, counts) in [("answers", &self.answers), ("faults", &self.faults)] {
+        for (what, counts) in
+            [("answers", &self.answers), ("accepted", &self.accepted), ("faults", &self.faults)]
+        {
             let told = counts.iter().map(|(kind, count)| format!("{kind} {count}"));
             writeln!(f, "{what}: {}", told.collect::<Vec<_>>().join(", "))?;
         }

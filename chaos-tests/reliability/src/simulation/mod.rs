@@ -32,7 +32,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::check;
 use crate::history::History;
-use crate::workload::{Load, Seat, Site, Stage, workers};
+use crate::workload::{Load, Seat, Site, Stage, accepted_commands, workers};
 use durable::Durable;
 pub use faults::SEPARABLE;
 use faults::{FAULTS, Nemesis};
@@ -77,6 +77,8 @@ pub struct Report {
     pub leaders: u64,
     /// Answers that clients got, and what became of those that they did not.
     pub answers: BTreeMap<String, u64>,
+    /// How often each command of rules 14 and 15 was accepted.
+    pub accepted: BTreeMap<String, u64>,
     /// Faults that bit, by kind.
     pub faults: BTreeMap<String, u64>,
     /// Everything that happened, in order.
@@ -91,6 +93,12 @@ fn layout_of(seed: u64) -> Layout {
         2 => Layout::Witnessed,
         _ => Layout::SingleCity,
     }
+}
+
+/// Two groups of clients take turns, because every client makes a simulation slower. The parity of
+/// the seed's bits gives both groups every layout.
+fn has_emissions(seed: u64) -> bool {
+    !seed.count_ones().is_multiple_of(2)
 }
 
 /// Works on a thread whose clock goes by the simulation alone: for [`run`], and for what it
@@ -152,6 +160,8 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         splits: seed % 16 == 13,
         learner,
         has_newest_rules: true,
+        has_offsets_and_locks: !has_emissions(seed),
+        has_emissions_and_insurers: has_emissions(seed),
     };
     let mut sim = turmoil::Builder::new()
         .rng_seed(rng.bits())
@@ -214,6 +224,7 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         operations,
         leaders: history.leaders(),
         answers: named(history.answers()),
+        accepted: accepted_commands(&history),
         faults: named(nemesis.faults()),
         trace: history.trace(),
     })

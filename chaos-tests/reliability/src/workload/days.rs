@@ -15,10 +15,13 @@ use tokio::time::sleep;
 
 use super::{Caller, Desk, HOLDER, INTERVAL, Load, TRADERS};
 use crate::history::{Answered, Question};
+use crate::message::message;
 use crate::told;
 
 /// Numbers of single trades begin behind those of the stream.
 const FIRST_SINGLE: u64 = 1_000_000_000;
+/// The exchange reserves allowances for one of this many single trades.
+const TRADES_PER_RESERVATION: u64 = 25;
 
 pub(super) async fn run(desk: Desk, load: Load) -> anyhow::Result<()> {
     desk.begun().await;
@@ -41,6 +44,7 @@ pub(super) async fn run(desk: Desk, load: Load) -> anyhow::Result<()> {
             break;
         }
     }
+    days.desk.stage.are_days_over.set(true);
     days.desk.finished();
     Ok(())
 }
@@ -234,12 +238,49 @@ impl Days {
                 self.exchange.settle_trade(SettleTradeRequest { request_id, date, trade }).await
             };
             let request_id = format!("{date}:{number}");
+            let seller = trade.seller_account;
+            let reserves =
+                self.load.has_newest_rules && number.is_multiple_of(TRADES_PER_RESERVATION);
+            if reserves {
+                Box::pin(self.reserve(caller, date, &request_id, &trade)).await;
+            }
             if caller.write(&format!("settle {number}"), &request_id, ask).await.is_some() {
                 settled.push(trade);
+            }
+            // The day's delivery ends the reservations that are not released.
+            if reserves && number.is_multiple_of(2) {
+                Box::pin(self.release(caller, date, &request_id, seller)).await;
             }
             number += self.load.singles;
         }
         Ok(settled)
+    }
+
+    /// Reserves allowances for a larger order, of which this trade fills a part.
+    async fn reserve(&self, caller: &Caller, date: &str, id: &str, trade: &Trade) {
+        let reserve = async |id: String| {
+            let request = message!(ReserveRequest {
+                request_id: id,
+                date: date,
+                account_id: trade.seller_account,
+                instrument: trade.instrument.as_str(),
+                quantity_tco2e: trade.quantity_tco2e + 20
+            });
+            self.exchange.reserve(request).await
+        };
+        caller.write("Reserve", &format!("reserve:{id}"), reserve).await;
+    }
+
+    async fn release(&self, caller: &Caller, date: &str, id: &str, seller: u64) {
+        let release = async |id: String| {
+            let request = message!(ReleaseReservationsRequest {
+                request_id: id,
+                date: date,
+                account_id: seller
+            });
+            self.exchange.release_reservations(request).await
+        };
+        caller.write("ReleaseReservations", &format!("release:{id}"), release).await;
     }
 
     /// The seller's registered tonnes deliver the trade that it held up, once.

@@ -10,8 +10,8 @@ use tokio::time::sleep;
 
 use super::officers::YEAR;
 use super::{
-    Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, learner, locks, lost_city, offsets, proofs,
-    reads,
+    Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, insurers, learner, locks, lost_city,
+    offsets, proofs, reads,
 };
 use crate::check::Broken;
 
@@ -47,7 +47,8 @@ pub(super) async fn run(
     if load.has_newest_rules {
         offsets::set_up(&officers).await?;
         locks::set_up(&officers).await?;
-        proofs::set_up(&desk, &operator, &officers).await?;
+        let funded = Box::pin(insurers::set_up(&officers));
+        futures::try_join!(proofs::set_up(&desk, &operator, &officers), funded)?;
     }
     desk.history.note("the market stands");
     desk.stage.working_until.set(Some(desk.history.now() + load.lasts));

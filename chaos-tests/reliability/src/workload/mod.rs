@@ -4,9 +4,13 @@
 //! What got no answer is retried under the same request id until it has one: an outcome
 //! that is unknown stays unknown until the registry tells.
 
+mod coverage;
 mod days;
 mod director;
+mod emissions;
 pub(crate) mod failover;
+mod files;
+mod insurers;
 mod learner;
 mod locks;
 mod lost_city;
@@ -23,11 +27,13 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::bail;
+use anyhow::{Context as _, bail};
 use registry_chaos_tests::model::Rng;
+use registry_chaos_tests::pledging::DAY_MS;
 use registry_client::pki::{self, LaterRole, Role};
 use registry_client::proto::Stamp;
 use registry_client::{ClientError, Cluster, Dialler, Identity};
+use registry_ledger::{LedgerTime, calendar};
 use tokio::time::sleep;
 
 use crate::history::{Answered, History, Operation, Question};
@@ -41,6 +47,10 @@ const PLEDGORS: u64 = 2;
 const HOLDER: u64 = TRADERS + PLEDGORS + 1;
 /// The clearing house.
 const HOUSE: u64 = HOLDER + 1;
+/// A power plant, whose account is opened by its province's list of emitters.
+const PLANT: u64 = HOUSE + 1;
+/// The trader whose loans are insured.
+const INSURED: u64 = 1;
 /// What a page of a list has, unless it is the last one.
 pub(crate) const PAGE_SIZE: u32 = 500;
 /// The same where there are not many.
@@ -50,6 +60,7 @@ const INTERVAL: Duration = Duration::from_millis(10);
 /// Authority over all firms.
 const PROVINCE: u32 = 42;
 
+pub(crate) use coverage::{REQUIRED_COMMANDS, accepted_commands};
 pub(crate) use director::CASH_FEN as FIRST_CASH_FEN;
 pub use learner::Learner;
 pub(crate) use lost_city::FIRST_CREDIT as FIRST_LATE_CREDIT;
@@ -63,8 +74,9 @@ pub(crate) fn accounts_without_trades() -> impl Iterator<Item = u64> {
 /// Who needs a certificate beside those of [`registry_client::pki::Layout::dual_city`].
 #[must_use]
 pub fn users() -> Vec<(Role, String)> {
-    let firms =
-        accounts_without_trades().chain([HOLDER]).map(|firm| (Role::Firm, firm.to_string()));
+    let firms = accounts_without_trades()
+        .chain([HOLDER, PLANT, INSURED])
+        .map(|firm| (Role::Firm, firm.to_string()));
     firms.chain([(Role::Province, PROVINCE.to_string())]).collect()
 }
 
@@ -118,6 +130,10 @@ pub struct Load {
     pub learner: Option<Learner>,
     /// Whether every node knows offsets, locks, the cover of a default and proofs from the beginning.
     pub has_newest_rules: bool,
+    /// Whether the bridge and the clearing house work. This needs the newest rules.
+    pub has_offsets_and_locks: bool,
+    /// Whether a power plant, its province and an insurer work. This needs the newest rules.
+    pub has_emissions_and_insurers: bool,
 }
 
 /// A city that is lost for good.
@@ -148,6 +164,8 @@ pub enum Loss {
 pub struct Stage {
     working_until: Cell<Option<Duration>>,
     finished: Cell<usize>,
+    /// Whether the exchange has settled its last day.
+    are_days_over: Cell<bool>,
     runs_twice: Cell<bool>,
     lost: Cell<Option<Lost>>,
     /// The keys of those who sign are registered.
@@ -232,9 +250,15 @@ pub fn workers(
     for city in ["shanghai", "wuhan"] {
         add(&format!("reader-{city}"), city, Box::pin(reads::run(desk(city))));
     }
-    if load.has_newest_rules {
+    if load.has_offsets_and_locks {
         add("bridge", "wuhan", Box::pin(offsets::run(desk("wuhan"))));
         add("house", "shanghai", Box::pin(locks::run(desk("shanghai"))));
+    }
+    if load.has_emissions_and_insurers {
+        add("plant", "wuhan", Box::pin(emissions::run(desk("wuhan"))));
+        add("insurer", "shanghai", Box::pin(insurers::run(desk("shanghai"))));
+    }
+    if load.has_newest_rules {
         add("prover", "wuhan", Box::pin(proofs::run(desk("wuhan"))));
         for (city, account) in ["shanghai", "wuhan"].into_iter().zip(accounts_without_trades()) {
             add(&format!("searcher-{city}"), city, Box::pin(searches::run(desk(city), account)));
@@ -272,6 +296,12 @@ impl Desk {
 
     fn finished(&self) {
         self.stage.finished.set(self.stage.finished.get() + 1);
+    }
+
+    /// Returns the date in Beijing that is `days` from now.
+    fn date_after(&self, days: i64) -> anyhow::Result<String> {
+        let time = LedgerTime(self.history.wall_ms(self.history.now()) + days * DAY_MS);
+        Ok(calendar::beijing_date(time).context("a date within the calendar")?.to_string())
     }
 
     /// All nodes, those of this city first.

@@ -11,7 +11,7 @@ use registry_client::proto::{
     ControlledCommand, DepositRequest, FreezeLifting, FreezeOrder, FreezeTarget, FrozenTonnes,
     MoveHoldingRequest, Position, ProposeRequest, approve_reply,
 };
-use registry_client::{ProvinceClient, RegistryClient};
+use registry_client::{ProvinceClient, ReadClient, RegistryClient};
 use sha2::{Digest as _, Sha256};
 
 use super::{Caller, Desk, PLEDGORS, PROVINCE, TRADERS};
@@ -90,6 +90,10 @@ impl Officers {
             anyhow::Ok((client, desk.caller(format!("registry/officer-{number}"))))
         };
         Ok(Self { maker: officer(1)?, checker: officer(2)? })
+    }
+
+    pub(super) fn reads(&self) -> &ReadClient {
+        self.maker.0.reads()
     }
 
     /// Proposed by one, approved by the other; nothing if either was refused or not done.

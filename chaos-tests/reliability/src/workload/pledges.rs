@@ -44,7 +44,7 @@ async fn races(mut desk: Desk, account: u64) -> anyhow::Result<()> {
         if !desk.works() {
             break;
         }
-        let Some(close) = race.close().await? else {
+        let Some(close) = last_close(&race.reads).await? else {
             sleep(INTERVAL).await;
             continue;
         };
@@ -57,11 +57,22 @@ async fn races(mut desk: Desk, account: u64) -> anyhow::Result<()> {
 /// Makes a pledge that is never released. Does nothing if no day has been settled.
 pub(super) async fn make_lasting_pledge(desk: &Desk, account: u64) -> anyhow::Result<()> {
     let race = Race::new(desk, account)?;
-    let Some(close) = race.close().await? else { return Ok(()) };
+    let Some(close) = last_close(&race.reads).await? else { return Ok(()) };
     if let Some(step) = race.propose("lasting", 0, &close).await.and_then(|reply| reply.pledge) {
         race.recognise("lasting", 0, step.pledge_id, step.version).await;
     }
     Ok(())
+}
+
+/// The last settled close, once there is one.
+pub(super) async fn last_close(reads: &ReadClient) -> anyhow::Result<Option<Close>> {
+    let consistency = Consistency::Linearizable.into();
+    let listed = reads.list_instruments(ListInstrumentsRequest { consistency }).await;
+    let Ok(listed) = listed else { return Ok(None) };
+    let known = listed.instruments.into_iter().find(|it| it.instrument == INSTRUMENT);
+    let known = known.context("the instrument")?;
+    let price_fen = parse_fen(&known.last_close_yuan)?;
+    Ok(Some(Close { date: known.last_close_date, price_fen }).filter(|it| !it.date.is_empty()))
 }
 
 impl Race {
@@ -86,17 +97,6 @@ impl Race {
             reads: ReadClient::new(desk.cluster("auditor-1")?.connector()?),
             reader: desk.caller("auditor/1"),
         })
-    }
-
-    /// The last settled close, once there is one.
-    async fn close(&self) -> anyhow::Result<Option<Close>> {
-        let consistency = Consistency::Linearizable.into();
-        let listed = self.reads.list_instruments(ListInstrumentsRequest { consistency }).await;
-        let Ok(listed) = listed else { return Ok(None) };
-        let known = listed.instruments.into_iter().find(|it| it.instrument == INSTRUMENT);
-        let known = known.context("the instrument")?;
-        let price_fen = parse_fen(&known.last_close_yuan)?;
-        Ok(Some(Close { date: known.last_close_date, price_fen }).filter(|it| !it.date.is_empty()))
     }
 
     async fn propose(&self, id: &str, place: usize, close: &Close) -> Option<PledgeReply> {

@@ -1,5 +1,5 @@
 //! Somebody who has pledges certified and follows the checkpoints, while officers change the
-//! policy; and the keys with which the exchange and the banks sign.
+//! policy; and the keys with which the exchange, the banks and the power plant sign.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -19,7 +19,7 @@ use sha2::{Digest as _, Sha256};
 use tokio::time::sleep;
 
 use super::officers::Officers;
-use super::{Desk, INTERVAL};
+use super::{Desk, INTERVAL, PLANT};
 use crate::check::Broken;
 
 const ORIGIN: &str = "ets.example/reliability";
@@ -28,7 +28,7 @@ const ASKS_EVERY: Duration = Duration::from_millis(100);
 /// As the log names them, and as their files do.
 fn signers() -> impl Iterator<Item = (String, String)> {
     let banks = SAMPLE_BANKS.into_iter().map(|bank| ("bank", bank.to_string()));
-    let all = banks.chain([("exchange", "sh".to_owned())]);
+    let all = banks.chain([("exchange", "sh".to_owned()), ("firm", PLANT.to_string())]);
     all.map(|(role, name)| (format!("{role}/{name}"), format!("{role}-{name}")))
 }
 

@@ -5,27 +5,24 @@
 
 use std::time::Duration;
 
-use anyhow::Context as _;
 use registry_chaos_tests::market::bank_of;
 use registry_client::PledgeSearchClient;
 use registry_client::proto::{SearchEncumbrancesRequest, SetConsentRequest};
-use registry_ledger::{LedgerTime, calendar};
 use tokio::time::sleep;
 
 use super::Desk;
 
 const SEARCH_INTERVAL: Duration = Duration::from_millis(100);
 /// The consent must outlast the fault that advances all clocks by weeks.
-const CONSENT_MS: i64 = 365 * 86_400_000;
+const CONSENT_DAYS: i64 = 365;
 
 pub(super) async fn run(desk: Desk, account_id: u64) -> anyhow::Result<()> {
     desk.begun().await;
     let bank_id = bank_of(account_id);
     let firm = PledgeSearchClient::new(desk.cluster(&format!("firm-{account_id}"))?.connector()?);
-    let end = LedgerTime(desk.history.wall_ms(desk.history.now()) + CONSENT_MS);
-    let until = calendar::beijing_date(end).context("the consent's last day")?;
+    let until = desk.date_after(CONSENT_DAYS)?;
     let consent = async |request_id| {
-        let until_date = until.to_string();
+        let until_date = until.clone();
         firm.set_search_consent(SetConsentRequest { request_id, account_id, bank_id, until_date })
             .await
     };

@@ -94,6 +94,9 @@ impl Model {
     ) -> Result<(), Refused> {
         self.check_open(booking.account, "account_id")?;
         self.check_open(records.source, "account_id")?;
+        if matches!(booking.kind, Kind::Allocation | Kind::EntrustedSurrender) {
+            self.check_not_passed_on(booking)?;
+        }
         match booking.kind {
             Kind::Allocation => self.take_back_allocation(records.number),
             Kind::Recall => self.cancel_recall(booking, records.number),
@@ -160,6 +163,7 @@ impl Model {
             claim.0 = sum;
         }
         self.add_negative_entry(number);
+        self.cap_uncounted_recalls(booking.account, booking.instrument);
         Ok(())
     }
 

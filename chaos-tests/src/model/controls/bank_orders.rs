@@ -1,12 +1,15 @@
 //! The operations for which a bank can require two of its staff.
 
-use registry_ledger::{BankId, Command, PledgeCommand, Reason};
+use registry_ledger::{BankId, Command, PledgeCommand, PledgeProductCommand as Product, Reason};
 
 use super::recorded;
 use crate::model::actors::institution;
 use crate::model::{Model, Outcome, Refused, check_text, refuse};
 
 pub(in crate::model) fn risks_collateral(command: &Command) -> bool {
+    if let Command::PledgeProduct(step) = command {
+        return matches!(step, Product::EndUndertaking { .. } | Product::RemoveInsurer { .. });
+    }
     let Command::Pledge(step) = command else { return false };
     matches!(
         step,
@@ -20,6 +23,9 @@ pub(in crate::model) fn risks_collateral(command: &Command) -> bool {
 impl Model {
     pub(super) fn check_lone_banker(&self, actor: &str, command: &Command) -> Result<(), Refused> {
         let needs_two = self.controls.second_person.get(institution(actor)) == Some(&true);
+        if needs_two && matches!(command, Command::PledgeProduct(Product::EndUndertaking { .. })) {
+            return refuse(Reason::SecondPersonNeeded, "undertaking_id");
+        }
         if needs_two && risks_collateral(command) {
             return refuse(Reason::SecondPersonNeeded, "pledge_id");
         }

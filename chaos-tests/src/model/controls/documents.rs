@@ -1,6 +1,6 @@
 //! Under `strict`, one document supports one issuance or allocation.
 
-use registry_ledger::{AccountId, AllocationKind, InstrumentCode, Reason, Reversible};
+use registry_ledger::{AccountId, AllocationKind, Giver, InstrumentCode, Reason, Reversible};
 
 use crate::model::{Model, Planted, Refused, refuse};
 
@@ -17,6 +17,21 @@ pub(in crate::model) fn is_same_document(one: &str, other: &str) -> bool {
 }
 
 impl Model {
+    pub(in crate::model) fn check_entrustment_is_new(
+        &self,
+        firm: AccountId,
+        of: InstrumentCode,
+        reference: &str,
+    ) -> Result<(), Refused> {
+        let is_used = self.surrenders().iter().any(|it| {
+            let Some(Giver::Province { document, .. }) = &it.giver else { return false };
+            (it.account, it.instrument) == (firm, of)
+                && it.quantity.0 > 0
+                && is_same_document(document, reference)
+        });
+        self.refuse_used(is_used && self.has_sixteenth_rules())
+    }
+
     fn refuse_used(&self, is_used: bool) -> Result<(), Refused> {
         if is_used && self.is_strict() && !self.plants(Planted::DocumentUsedTwice) {
             return refuse(Reason::DocumentUsed, "document");

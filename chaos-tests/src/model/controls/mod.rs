@@ -115,6 +115,9 @@ impl Model {
             ControlsCommand::ReverseTrade { date, number, document } => {
                 self.reverse_trade(*date, *number, document)
             }
+            ControlsCommand::CarryEntitlements { lines, document } => {
+                self.carry_entitlements(lines, document)
+            }
             ControlsCommand::SetPendingRecall { account, instrument, quantity, document } => {
                 self.set_pending_recall(*account, *instrument, *quantity, document)
             }

@@ -122,6 +122,7 @@ impl Model {
         }
         check_text(document, 200, "document")?;
         self.record_pending_recall(account, instrument, quantity);
+        self.cap_uncounted_recalls(account, instrument);
         recorded()
     }
 

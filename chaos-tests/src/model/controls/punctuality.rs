@@ -3,11 +3,12 @@
 use std::ops::Range;
 
 use registry_ledger::{
-    AccountId, ComplianceYear, Date, DayState, Giver, LedgerTime, ParameterName, Scope, Surrender,
-    SurrenderState, TradeStatus,
+    AccountId, AllocationKind, ComplianceYear, Date, DayState, Giver, LedgerTime, ParameterName,
+    Scope, Surrender, SurrenderState, TradeStatus,
 };
 
 use crate::model::calendar::{BEIJING_MS, DAY_MS, beijing_day, date_of, day_number};
+use crate::model::files::vintage_of;
 use crate::model::help::helper_of;
 use crate::model::{Model, Planted, written};
 
@@ -38,8 +39,9 @@ impl Model {
 
         // Nothing becomes due on any other day.
         let mut days: Vec<_> = due_days.iter().copied().chain(ends_of_grace).collect();
-        let purchases = self.purchases_delivered_late(account, &days);
-        days.extend(purchases.iter().map(|(period, _)| period.end));
+        let mut late = self.purchases_delivered_late(account, &days);
+        late.extend(due_days.iter().min().and_then(|due| self.allocated_late(account, year, *due)));
+        days.extend(late.iter().map(|(period, _)| period.end));
         days.retain(|day| *day < beijing_day(self.now) && !self.is_delivery_awaited(*day));
         days.retain(|day| !self.is_opening_awaited(*day));
         days.into_iter().any(|day| {
@@ -47,7 +49,7 @@ impl Model {
             if due_days.iter().min() == Some(&day) {
                 applied = applied.min(most_at_once(&own, day));
             }
-            let excused = purchases.iter().filter(|(period, _)| period.contains(&day));
+            let excused = late.iter().filter(|(period, _)| period.contains(&day));
             applied += excused.map(|(_, tonnes)| tonnes).sum::<i128>();
             // An entry binds only as far as every later entry confirms it.
             (0..emissions.len()).any(|i| {
@@ -55,6 +57,25 @@ impl Model {
                     && emissions[i..].iter().all(|it| i128::from(it.verified.0) > applied)
             })
         })
+    }
+
+    /// Returns the days on which a firm's allocation after `due` counts as applied for, and its tonnes.
+    fn allocated_late(
+        &self,
+        firm: AccountId,
+        year: ComplianceYear,
+        due: i64,
+    ) -> Option<(Range<i64>, i128)> {
+        let late = self.compliance.allocations.iter().filter(|it| {
+            (it.account, it.instrument) == (firm, vintage_of(year))
+                && it.kind != AllocationKind::Recall
+                && beijing_day(it.decided_at) > due
+        });
+        let tonnes: i128 = late.clone().map(|it| i128::from(it.quantity.0)).sum();
+        let last =
+            late.filter(|it| it.quantity.0 > 0).map(|it| beijing_day(it.decided_at)).max()?;
+        (self.has_sixteenth_rules() && tonnes > 0)
+            .then(|| (due..self.last_day_of_grace(last), tonnes))
     }
 
     /// The surrenders that count for a firm's punctuality, each with the time from which it counts.

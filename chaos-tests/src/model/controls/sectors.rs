@@ -37,6 +37,17 @@ impl Model {
         ALL.into_iter().filter(|it| latest.is_some_and(|(_, named)| named.contains(it))).collect()
     }
 
+    /// Adds the sector of an installation, and returns whether the firm lacked it.
+    pub(in crate::model) fn add_sector(&mut self, firm: AccountId, sector: Sector) -> bool {
+        let mut sectors = self.sectors_of(firm);
+        let is_new = !sectors.contains(&sector);
+        if is_new {
+            sectors.push(sector);
+            self.controls.sectors.push((firm, sectors));
+        }
+        is_new
+    }
+
     /// One of two parameters for each sector: the first for power, the second for industry.
     fn by_sector(&self, account: AccountId, otherwise: Sector, names: [Name; 2]) -> Vec<Name> {
         let mut sectors = self.sectors_of(account);

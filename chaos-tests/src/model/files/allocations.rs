@@ -41,11 +41,20 @@ impl Model {
         firm: AccountId,
         of: InstrumentCode,
     ) -> Option<i128> {
-        self.files.final_allocations.iter().rfind(|it| (it.0, it.1) == (firm, of)).map(|it| it.2)
+        let filed = self
+            .files
+            .final_allocations
+            .iter()
+            .rfind(|it| (it.0, it.1) == (firm, of))
+            .map(|it| it.2);
+        filed.or_else(|| self.carried_steps(firm, of)?.due.map(|it| it.0.into()))
     }
 
-    fn withheld(&self, firm: AccountId, of: InstrumentCode) -> i128 {
-        self.files.withheld.iter().filter(|it| (it.0, it.1) == (firm, of)).map(|it| it.2).sum()
+    pub(super) fn withheld(&self, firm: AccountId, of: InstrumentCode) -> i128 {
+        let here: i128 =
+            self.files.withheld.iter().filter(|it| (it.0, it.1) == (firm, of)).map(|it| it.2).sum();
+        let carried = self.carried_steps(firm, of).map_or(0, |it| i128::from(it.withheld.0));
+        here + carried + self.inherited(firm, of)[1]
     }
 
     pub(in crate::model) fn still_to_recall(&self, firm: AccountId, of: InstrumentCode) -> i128 {
@@ -53,7 +62,15 @@ impl Model {
     }
 
     /// Returns the tonnes of a vintage that a firm has received and does not have to give back.
-    fn received(&self, firm: AccountId, of: InstrumentCode) -> i128 {
+    pub(super) fn received(&self, firm: AccountId, of: InstrumentCode) -> i128 {
+        let pending = match self.plants(Planted::PendingRecallCountsAsGiven) {
+            true => 0,
+            false => self.still_to_recall(firm, of),
+        };
+        (self.net_of_recalls(firm, of) - pending + self.uncounted_recalls(firm, of)).max(0)
+    }
+
+    pub(super) fn net_of_recalls(&self, firm: AccountId, of: InstrumentCode) -> i128 {
         let allocations = self.compliance.allocations.iter();
         let (recalls, additions): (Vec<_>, Vec<_>) = allocations
             .filter(|it| (it.account, it.instrument) == (firm, of))
@@ -62,13 +79,10 @@ impl Model {
             (it.account, it.instrument, it.state) == (firm, of, SurrenderState::Approved)
                 && matches!(it.giver, Some(Giver::Province { .. }))
         });
-        let pending = match self.plants(Planted::PendingRecallCountsAsGiven) {
-            true => 0,
-            false => self.still_to_recall(firm, of),
-        };
+        let carried = self.carried_steps(firm, of).map_or(0, |it| i128::from(it.given.0));
         let more =
             sum(additions.iter().map(|it| &it.quantity)) + sum(entrusted.map(|it| &it.quantity));
-        (more - sum(recalls.iter().map(|it| &it.quantity)) - pending).max(0)
+        more + carried + self.inherited(firm, of)[0] - sum(recalls.iter().map(|it| &it.quantity))
     }
 
     /// A firm's allocation of a vintage so far.
@@ -107,12 +121,17 @@ impl Model {
         let of = vintage_of(header.year);
         self.owed(firm, header.year)?;
         self.check_instrument(of, "")?;
-        let mut booked = match total - self.given(firm, of) {
-            more @ 0.. => self.add_to_allocation(header, firm, AllocationKind::TrueUp, more)?,
-            less => self.take_back(header, firm, -less)?,
-        };
-        booked.changes |= self.final_allocation(firm, of) != Some(total);
+        let is_new = self.final_allocation(firm, of) != Some(total);
         self.files.final_allocations.push((firm, of, total));
+        let outcome = match total - self.given(firm, of) {
+            more @ 0.. => self.add_to_allocation(header, firm, AllocationKind::TrueUp, more),
+            less => self.take_back(header, firm, -less),
+        };
+        if !outcome.as_ref().is_ok_and(|it| it.changes || is_new) {
+            self.files.final_allocations.pop();
+        }
+        let mut booked = outcome?;
+        booked.changes |= is_new;
         Ok(booked)
     }
 

@@ -1,13 +1,13 @@
 //! Compliance files as a list, from their upload to their last applied part.
-//!
-//! The model knows no installations, keys or factors, because they move no asset.
 
 mod allocations;
+mod entitlements;
+mod precedence;
 mod rows;
 
 use registry_ledger::{
-    AccountId, ComplianceStep, ComplianceYear, FileCommand, FileHeader, FileState, FirmRow,
-    InstrumentCode, Ledger, ProvinceCode, Reason,
+    AccountId, CarriedSteps, ComplianceStep, ComplianceYear, FileCommand, FileHeader, FileState,
+    FirmRow, InstrumentCode, Ledger, ProvinceCode, Reason,
 };
 
 use super::compare::{Difference, same};
@@ -23,11 +23,17 @@ pub(super) struct FileBook {
     pub(super) files: Vec<File>,
     /// The ids of the approved files, in the order of their approval.
     approved: Vec<u64>,
+    corrections: Vec<precedence::Correction>,
     /// Every deduction that was ordered, with its document.
     deductions: Vec<(AccountId, i128, String)>,
     /// Every quantity that was withheld. It is negative if it went back on record.
     withheld: Vec<(AccountId, InstrumentCode, i128)>,
     final_allocations: Vec<(AccountId, InstrumentCode, i128)>,
+    carried: Vec<CarriedSteps>,
+    /// Every value of the recalled tonnes that do not count against a firm's allocation.
+    uncounted: Vec<(AccountId, InstrumentCode, i128)>,
+    /// The given and the withheld tonnes of every inheritance. They are negative for the sender.
+    inherited: Vec<(AccountId, InstrumentCode, i128, i128)>,
     /// Every notice and certificate, with the number of the emissions that it was issued for.
     documents: Vec<(ComplianceStep, u64)>,
 }
@@ -115,7 +121,8 @@ impl Model {
             return refuse(Reason::OutOfRange, "row_count");
         }
         if let Some(earlier) = self.files.files.iter().rfind(|it| it.header == *header) {
-            let has_refusal = earlier.outcomes.iter().flatten().any(Result::is_err);
+            let mut reasons = earlier.outcomes.iter().flatten().filter_map(|it| it.as_ref().err());
+            let has_refusal = reasons.any(|it| it != Reason::FileState.code());
             if !has_refusal || self.file_state(earlier) != FileState::Applied {
                 return Ok(());
             }
@@ -171,7 +178,7 @@ impl Model {
                 && self.plants(Planted::RefusedRowStopsPart);
             outcomes.push(match is_stopped {
                 true => Ok(Booked::default()),
-                false => self.book_row(&file.header, row),
+                false => self.book_row_of(&file, row),
             });
         }
         self.files.files[index].outcomes.push(outcomes);
@@ -201,11 +208,12 @@ pub(super) fn compare_files(model: &Model, ledger: &Ledger) -> Result<(), Differ
             same(|| format!("part {part} of file {}", file.id), expected, &found)?;
         }
     }
+    entitlements::compare(model, ledger)?;
     // A review must show what a row would do. One row is enough, because a copy of the model is slow.
     if let Some(file) = model.files.files.iter().rfind(|it| it.outcomes.is_empty())
         && let Some(row) = file.parts.iter().flatten().next()
     {
-        let expected = model.clone().book_row(&file.header, row);
+        let expected = model.clone().book_row_of(file, row);
         let found = outcomes_in(ledger, file, 1);
         same(|| format!("review of file {}", file.id), &Some(&expected), &found.first())?;
     }

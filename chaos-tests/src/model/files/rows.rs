@@ -67,7 +67,9 @@ impl Model {
         row: &FirmRow,
         known: Option<AccountId>,
     ) -> Result<bool, Refused> {
+        let installations = self.installations_after(known, row);
         if known.is_none() {
+            installations.clone()?;
             self.open_account(&row.uscc, &row.name, AccountKind::Emitter)?;
         }
         let account = known.unwrap_or(self.last_account());
@@ -77,13 +79,15 @@ impl Model {
             return refuse(Reason::AccountExists, "");
         }
         let FileHeader { province, document, .. } = header.clone();
-        match self.province_of(account) {
-            Some(own) if own == province => Ok(false),
-            Some(_) => refuse(Reason::OtherProvince, ""),
-            None => self
-                .comply(&ComplianceCommand::AssignProvince { account, province, document })
-                .map(|_| true),
+        let own = self.province_of(account);
+        if own.is_some_and(|own| own != province) {
+            return refuse(Reason::OtherProvince, "");
         }
+        let installations = installations?;
+        if own.is_none() {
+            self.comply(&ComplianceCommand::AssignProvince { account, province, document })?;
+        }
+        Ok(self.register_installations(account, row, installations) || own.is_none())
     }
 
     fn verify(
@@ -97,10 +101,11 @@ impl Model {
         if u32::from(year.year()) > this_year {
             return refuse(Reason::FutureDay, "");
         }
+        let figures = self.figures_of_row(account, row)?;
         let (verified, report_sha256) = (row.quantity, row.report_sha256.unwrap_or_default());
         let command = match self.counting(account, year) {
             Some(it) if (it.verified, it.report_sha256) == (verified, report_sha256) => {
-                return Ok(false);
+                return Ok(self.set_verified_figures(account, year, figures));
             }
             Some(it) => {
                 let corrects = it.number;
@@ -111,7 +116,9 @@ impl Model {
                 ComplianceCommand::RecordEmissions { by, account, year, verified, report_sha256 }
             }
         };
-        self.comply(&command).map(|_| true)
+        self.comply(&command)?;
+        self.set_verified_figures(account, year, figures);
+        Ok(true)
     }
 
     fn deduct(&mut self, firm: AccountId, tonnes: i128, document: &str) -> Result<bool, Refused> {

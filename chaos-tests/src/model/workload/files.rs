@@ -67,7 +67,7 @@ impl Workload {
         first.filter(|_| self.rng.chance(92)).or_else(|| self.some_province())
     }
 
-    fn file_call(&mut self, model: &Model) -> Option<Asked> {
+    pub(super) fn file_call(&mut self, model: &Model) -> Option<Asked> {
         let unfinished = model.files.files.iter();
         let unfinished: Vec<_> =
             unfinished.filter(|it| model.file_state(it) != FileState::Applied).collect();

@@ -102,6 +102,8 @@ pub fn hostile_command(rng: &mut Rng, model: &Model) -> Command {
         38..42 => Command::Holder(hostile_holder(rng, model, date)),
         42..56 => super::hostile_market::hostile(rng, model, date),
         56..62 => Command::Controls(super::hostile_controls::hostile(rng, model, date)),
+        68 => Command::PreTrade(super::hostile_orders::hostile(rng, model, date)),
+        69 => super::hostile_files::hostile(rng, model),
         _ => Command::Compliance(hostile_compliance(rng, model, date)),
     }
 }

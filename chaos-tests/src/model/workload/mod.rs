@@ -20,6 +20,8 @@ mod day_steps;
 mod deciders;
 mod defaults;
 mod delays;
+mod emissions;
+mod entitlements;
 mod entrusted;
 mod extra_controls;
 mod faults;
@@ -29,7 +31,9 @@ mod help;
 mod holders;
 mod hostile;
 mod hostile_controls;
+mod hostile_files;
 mod hostile_market;
+mod hostile_orders;
 mod inclusive;
 mod limits;
 mod locks;
@@ -91,10 +95,13 @@ pub struct Workload {
     /// The version of the rules by which the market begins.
     first_rules: u32,
     reverses_allowances: bool,
+    has_installations: bool,
     /// The share of banks' and provinces' commands that named staff send.
     staff_percent: u64,
     /// The percentage of commands that concern the claim of a pledge in default, if there is one.
     claim_percent: Option<u64>,
+    /// The percentage of commands that record an allocation of the previous system.
+    carried_percent: Option<u64>,
     /// The percentage of the commands that are about searches for encumbrances.
     search_percent: u64,
     /// What each content proposed so far stands for.
@@ -140,8 +147,10 @@ impl Workload {
             forgetting_until: 0,
             first_rules,
             reverses_allowances: false,
+            has_installations: false,
             staff_percent: 0,
             claim_percent: None,
+            carried_percent: None,
             search_percent: 0,
             proposed: BTreeMap::new(),
             queued: Vec::new(),
@@ -196,7 +205,8 @@ impl Workload {
             _ => false,
         };
         let request = (!by_leader).then(|| self.new_request(&command));
-        let entry = self.stamped(actor, request, command);
+        let mut entry = self.stamped(actor, request, command);
+        emissions::sign_declaration(model, &mut entry);
         if entry.request.is_some() {
             self.sent.push(entry.clone());
         }
@@ -228,12 +238,17 @@ impl Workload {
         if let Some(asked) = self.end_delay(model) {
             return asked;
         }
-        if let Some(asked) = self.claim_correction_call(model) {
+        if let Some(asked) =
+            self.claim_correction_call(model).or_else(|| self.carried_entitlement_call(model))
+        {
             return asked;
         }
         if self.reverses_allowances
             && let Some(asked) = self.allowance_reversal_call(model)
         {
+            return asked;
+        }
+        if let Some(asked) = self.emissions_call(model) {
             return asked;
         }
         if let Some(asked) = self.search_call(model) {

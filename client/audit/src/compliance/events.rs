@@ -130,4 +130,13 @@ topic_events! {
     }
     /// Allowances were moved to `registered` for a pending recall when a settlement day opened.
     237 RecallSecured (Recall, since 16, Derived, Alone) { account: u64, }
+    /// The steps of a firm's allocation from before its import were recorded, or replaced.
+    242 EntitlementCarried (General, since 16, None, ByTopic) {
+        account: u64, instrument: Instrument, given: i64, withheld: i64, due: Option<i64>,
+        document: String,
+    }
+    /// Tonnes of a firm's open entitlement passed to its heir.
+    244 EntitlementInherited (General, since 16, None, Alone) {
+        from: u64, to: u64, instrument: Instrument, given: i64, withheld: i64,
+    }
 }

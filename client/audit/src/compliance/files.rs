@@ -3,6 +3,7 @@
 
 mod effects;
 mod part;
+mod precedence;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,11 +34,16 @@ pub(crate) struct Files {
     approved: Vec<(u64, File)>,
     /// The credit codes of imported accounts, as inferred from the rows that were applied to them.
     imported_codes: BTreeMap<u64, String>,
+    /// The rows that were booked while an older file was unfinished, by credit code and file.
+    overtaking_rows: BTreeMap<(String, u64), (FileHeader, FirmRow)>,
+    /// The events at which verified figures were last corrected, by account and year: the decision
+    /// and the booking.
+    corrections: BTreeMap<(u64, u64), (u64, u64)>,
     /// The part whose effects are being read.
     part: Option<OpenPart>,
 }
 
-kept!(Files: unapproved, approved, imported_codes; without part);
+kept!(Files: unapproved, approved, imported_codes; added overtaking_rows, corrections; without part);
 
 #[derive(Clone, Debug)]
 struct File {

@@ -6,6 +6,8 @@
 
 use std::ops::Range;
 
+use registry_proto::registry::AllocationKind;
+
 use super::{Compliance, InForce};
 use crate::auditor::Auditor;
 use crate::cluster::DELAYS_ARE_EXCUSED;
@@ -15,12 +17,14 @@ use crate::settlement::day::State;
 
 /// First rules version in which no firm is late while an earlier trading day is still to be opened.
 const UNOPENED_DAYS_EXCUSE: u32 = 16;
+/// First rules version in which an allocation after the due day has a grace period.
+const LATE_ALLOCATIONS_EXCUSE: u32 = 16;
 
-/// A firm's net purchase on one settlement day. The allowances arrived only after the firm was due
-/// to surrender.
-pub(super) struct LatePurchase {
+/// A firm's net purchase on one settlement day, or its allocation. The allowances arrived only after
+/// the firm was due to surrender.
+pub(super) struct LateAllowances {
     pub(super) tonnes: i128,
-    /// The days on which the purchased tonnes count as if the firm had applied to surrender them.
+    /// The days on which the tonnes count as if the firm had applied to surrender them.
     /// The range ends with the grace period that follows the delivery.
     pub(super) excused_days: Range<i64>,
 }
@@ -49,12 +53,38 @@ impl Auditor {
 }
 
 impl Compliance {
+    /// Returns a firm's net allocation of a year's vintage after `due_day` as at most one entry, or
+    /// `None` if an older release saved the audit state without the allocations.
+    pub(super) fn late_allocations(
+        &self,
+        (account, year): (u64, u64),
+        due_day: i64,
+        in_force: InForce<'_>,
+    ) -> Option<Vec<LateAllowances>> {
+        if in_force.rules_version < LATE_ALLOCATIONS_EXCUSE || self.allocations == 0 {
+            return Some(Vec::new());
+        }
+        in_force.lists.allocation(1)?;
+        let (vintage, mut tonnes, mut last_day) = (format!("CEA-{year}"), 0, due_day);
+        for row in in_force.lists.allocations().filter(|row| row.account_id == account) {
+            let day = beijing_days(row.decided_at_ms);
+            if day > due_day && row.instrument == vintage && row.kind() != AllocationKind::Recall {
+                tonnes += i128::from(row.quantity_tco2e);
+                if row.quantity_tco2e > 0 {
+                    last_day = day;
+                }
+            }
+        }
+        let excused_days = due_day..in_force.parameters.end_of_grace(last_day);
+        Some(Vec::from_iter((tonnes > 0).then_some(LateAllowances { tonnes, excused_days })))
+    }
+
     pub(super) fn late_purchases(
         &self,
         account: u64,
         due_days: &[i64],
         in_force: InForce<'_>,
-    ) -> Vec<LatePurchase> {
+    ) -> Vec<LateAllowances> {
         let mut purchases = Vec::new();
         for (&date, &delivered_on) in &self.late_deliveries {
             if !due_days.iter().any(|due| (date.days()..delivered_on).contains(due)) {
@@ -63,7 +93,7 @@ impl Compliance {
             let tonnes = -in_force.books.net_sold(account, u64::MAX, date, date);
             if tonnes > 0 {
                 let excused_days = date.days()..in_force.parameters.end_of_grace(delivered_on);
-                purchases.push(LatePurchase { tonnes, excused_days });
+                purchases.push(LateAllowances { tonnes, excused_days });
             }
         }
         purchases

@@ -1,7 +1,8 @@
 //! Decides whether a firm surrendered on time, allowing for delays outside its control.
 //!
 //! From version 12 of the rules, an increase in emissions and a declined application each give the
-//! firm a grace period. From version 13, so does a late delivery.
+//! firm a grace period. From version 13, so does a late delivery, and from version 16 a late
+//! allocation.
 
 use registry_proto::registry::{Surrender, SurrenderState};
 
@@ -63,8 +64,10 @@ impl Compliance {
 
         let days = demands.iter().map(|(due, _)| *due).chain(declines().map(grace_ends));
         let mut days: Vec<_> = days.collect();
-        let purchases = self.late_purchases(account, &days, in_force);
-        days.extend(purchases.iter().map(|purchase| purchase.excused_days.end));
+        let mut late = self.late_purchases(account, &days, in_force);
+        let first_due = demands.iter().map(|(due, _)| *due).min().unwrap_or(deadline);
+        late.extend(self.late_allocations((account, year), first_due, in_force)?);
+        days.extend(late.iter().map(|it| it.excused_days.end));
         days.retain(|day| {
             *day < today && !in_force.awaits_delivery(*day) && !in_force.awaits_opening(*day)
         });
@@ -82,8 +85,8 @@ impl Compliance {
                 let at_end = tonnes_applied(&spans, last_ms, last_ms + 1);
                 applied = applied.min(before_declines.fold(at_end, i128::max));
             }
-            let excused = purchases.iter().filter(|it| it.excused_days.contains(&day));
-            applied += excused.map(|purchase| purchase.tonnes).sum::<i128>();
+            let excused = late.iter().filter(|it| it.excused_days.contains(&day));
+            applied += excused.map(|it| it.tonnes).sum::<i128>();
             demands.iter().any(|(due, tonnes)| *due <= day && *tonnes > applied)
         }))
     }

@@ -7,7 +7,8 @@ use super::{Compliance, next};
 use crate::auditor::Auditor;
 use crate::controls::allowance_bookings::{Record, Restoration};
 use crate::finding::{CheckResult, same};
-use crate::journal::code::ComplianceStep;
+use crate::journal::code::{ComplianceStep, Instrument};
+use crate::journal::event::{Event, EventKind};
 
 impl Auditor {
     /// Books the `negative` entry for the allocation or recall `reversed`.
@@ -28,14 +29,7 @@ impl Auditor {
         let pending = self.compliance.pending_recall(holding).saturating_add(collected);
         same("quantity that is still to be recalled, in tonnes", pending, pending_recall)?;
         self.compliance.store_pending_recall(holding, pending);
-        self.compliance.entitlements.receive(holding, change);
-
-        let recounted =
-            self.allocations_in_force(restored).fold(0_i128, |sum, row| match row.kind() {
-                AllocationKind::PreAllocation => sum + i128::from(row.quantity_tco2e),
-                AllocationKind::Recall => (sum - i128::from(row.quantity_tco2e)).max(0),
-                _ => sum,
-            });
+        let recounted = self.recount_pre_allocated(holding);
         // Books saved by an older release lack the earliest rows, so the recount can be too low.
         // The sum cannot fall by more than the firm has given back.
         let sum = self.compliance.pre_allocated.entry(holding).or_default();
@@ -44,12 +38,29 @@ impl Auditor {
         // Without the earliest rows, an unknown allocation may keep an undertaking due.
         if self.lists.allocation(1).is_some() {
             let newest = self
-                .allocations_in_force(restored)
+                .allocations_in_force(holding)
                 .filter(|row| row.kind() != AllocationKind::Recall)
                 .fold(0, |newest, row| row.allocation_id.max(newest));
             self.review_undertakings(holding, newest);
         }
         Ok(())
+    }
+
+    /// Counts carried steps towards the limit on pre-allocations, in place of earlier carried steps.
+    pub(crate) fn note_carried_steps(&mut self, event: &Event) {
+        if let EventKind::EntitlementCarried { account, instrument, .. } = event.what {
+            let recounted = self.recount_pre_allocated((account, instrument));
+            self.compliance.pre_allocated.insert((account, instrument), recounted);
+        }
+    }
+
+    fn recount_pre_allocated(&self, holding: (u64, Instrument)) -> i128 {
+        let carried = i128::from(self.compliance.entitlements.carried_pre_allocation(holding));
+        self.allocations_in_force(holding).fold(carried, |sum, row| match row.kind() {
+            AllocationKind::PreAllocation => sum + i128::from(row.quantity_tco2e),
+            AllocationKind::Recall => (sum - i128::from(row.quantity_tco2e)).max(0),
+            _ => sum,
+        })
     }
 
     fn check_allocation_reversible(&self, restored: Restoration, number: u64) -> CheckResult {
@@ -97,16 +108,19 @@ impl Auditor {
         let is_owed = self.compliance.pending_recall((account, restored.instrument)) > 0;
         same(format!("whether account {account} has a pending recall"), false, is_owed)?;
         let is_blocked = self
-            .allocations_in_force(restored)
+            .allocations_in_force((account, restored.instrument))
             .any(|row| row.kind() == AllocationKind::Recall && follows(row));
         same(what, false, is_blocked)
     }
 
     /// Returns the firm's allocations and recalls of the instrument that are not reversed.
-    fn allocations_in_force(&self, of: Restoration) -> impl Iterator<Item = &Allocation> {
-        let instrument = of.instrument.to_string();
+    fn allocations_in_force(
+        &self,
+        (account, instrument): (u64, Instrument),
+    ) -> impl Iterator<Item = &Allocation> {
+        let instrument = instrument.to_string();
         self.lists.allocations().filter(move |row| {
-            row.account_id == of.account
+            row.account_id == account
                 && row.instrument == instrument
                 && !self.controls.allowances.void_allocations.contains(&row.allocation_id)
         })
@@ -151,7 +165,6 @@ impl Compliance {
             self.surrenders[place].stage = Stage::Pending;
         } else {
             self.surrenders[place].tonnes = 0;
-            self.entitlements.receive((firm, instrument), -tonnes);
         }
         Ok(())
     }

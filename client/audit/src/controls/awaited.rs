@@ -96,6 +96,8 @@ pub(crate) enum Awaited {
     AfterReversal { what: Box<EventKind>, optional_through: u64 },
     /// The bank's date of a reversed booking that the saved audit state knows no date for.
     MaybeDate,
+    /// The passing of an entitlement to a firm's heir.
+    Inheritance { what: Box<EventKind>, is_required: bool },
     /// The reopening of a withdrawal. Its number is `None` if the saved audit state lacks it.
     Reopening { withdrawal: Option<u64>, account: u64, bank: u64, fen: i64 },
     /// The event that restores a record after the reversal of a booking of allowances.
@@ -156,7 +158,9 @@ impl Awaited {
     fn is_completed_by(&self, event: &Event) -> bool {
         use EventKind as E;
         match (self, &event.what) {
-            (Self::AfterReversal { what, .. }, found) => **what == *found,
+            (Self::AfterReversal { what, .. } | Self::Inheritance { what, .. }, found) => {
+                **what == *found
+            }
             (Self::Restoration(restoration), what) => restoration.is_made_by(what),
             (Self::SecuredRecall { account: of, postings }, E::RecallSecured { account }) => {
                 of == account && *postings == event.postings
@@ -208,6 +212,7 @@ impl Awaited {
                 | Self::MaybeApproval
                 | Self::Expiry { .. }
                 | Self::MaybeDate
+                | Self::Inheritance { is_required: false, .. }
                 | Self::MaybeQueue { .. }
                 | Self::OrderId { is_required: false, .. }
                 | Self::Reference { is_required: false }
@@ -229,7 +234,10 @@ impl RequiredEvents {
     /// Puts the events that `event` requires at the front of the queue.
     pub(crate) fn add(&mut self, event: &Event, awaited: Vec<Awaited>) {
         (self.log_index, self.actor) = (event.log_index, event.actor.clone());
-        awaited.into_iter().rev().for_each(|one| self.queue.push_front(one));
+        // The approval of a reorganisation follows the inheritance that its transfer has caused.
+        let inherited =
+            self.queue.iter().take_while(|it| matches!(it, Awaited::Inheritance { .. })).count();
+        awaited.into_iter().rev().for_each(|one| self.queue.insert(inherited, one));
     }
 
     /// Checks that `event` matches the next required event, if there is one, and returns that

@@ -81,6 +81,7 @@ impl Proposals {
             | Awaited::Freeze
             | Awaited::AfterReversal { .. }
             | Awaited::MaybeDate
+            | Awaited::Inheritance { .. }
             | Awaited::Reopening { .. }
             | Awaited::Restoration(_)
             | Awaited::SecuredRecall { .. }

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 
 use super::Plants;
 use crate::auditor::Auditor;
+use crate::cluster::FIGURES_FOLLOW_THEIR_SOURCE;
 use crate::controls::actors::{by_officer_or, institution, principal};
 use crate::finding::{CheckResult, Violation, between, same};
 use crate::journal::code::{InstallationClass as Class, beijing_days};
@@ -20,6 +21,27 @@ fn certified_class(class: Class) -> Class {
 }
 
 impl Auditor {
+    /// Returns the years in which the figures of a firm's installations contradict its total.
+    pub(super) fn superseded_years(&self, account: u64) -> Vec<u64> {
+        if self.cluster.rules_version() < FIGURES_FOLLOW_THEIR_SOURCE {
+            return Vec::new();
+        }
+        let years = self.compliance.plants.verified.range((account, 0)..=(account, u64::MAX));
+        let superseded = years.filter_map(|(&(_, year), figures)| {
+            let tonnes = i128::from(self.compliance.emissions_in_force(account, year)?);
+            // Both figures are in millionths of a tonne.
+            let (mut rest, mut tolerance) = (tonnes * 1_000_000, tonnes * 10);
+            for it in figures {
+                tolerance += 1_000_000;
+                if certified_class(it.class) != Class::Ironmaking {
+                    rest -= i128::from(it.activity.emissions.millionths);
+                }
+            }
+            (rest.abs() > tolerance).then_some(year)
+        });
+        superseded.collect()
+    }
+
     /// Checks that the actor is an officer, the firm, or a bank that has the firm's intensity consent
     /// today.
     pub(super) fn check_intensity_reader(&self, event: &Event, account: u64) -> CheckResult {
@@ -36,12 +58,12 @@ impl Auditor {
 }
 
 impl Plants {
-    pub(super) fn check_certificate(&self, what: &EventKind) -> CheckResult {
+    pub(super) fn check_certificate(&self, what: &EventKind, superseded: &[u64]) -> CheckResult {
         match what {
             EventKind::IntensityCertified { account, period, classes, .. } => {
-                self.check_classes(*account, period, classes)
+                self.check_classes(*account, period, classes, superseded)
             }
-            EventKind::MeasureCertified { .. } => self.check_measure(what),
+            EventKind::MeasureCertified { .. } => self.check_measure(what, superseded),
             _ => Ok(()),
         }
     }
@@ -51,6 +73,7 @@ impl Plants {
         account: u64,
         period: &IntensityPeriod,
         stated: &[ClassIntensity],
+        superseded: &[u64],
     ) -> CheckResult {
         let IntensityPeriod { year, first_month, last_month, base_year } = *period;
         between("month stated in the proof certificate", (1, 12), last_month)?;
@@ -63,7 +86,8 @@ impl Plants {
             let stated = stated.iter().find(|line| line.class == class);
             // Both periods use the certified year's benchmarks to convert heat.
             let intensity = |of_year, months, stated: Option<Intensity>| {
-                let (activities, counts) = self.activities((account, of_year), class, months);
+                let (activities, counts) =
+                    self.activities((account, of_year), class, months, superseded);
                 let value = self.ratio(&activities, year, stated.map(|it| it.value))?;
                 Some(Intensity { value, ..counts })
             };
@@ -93,8 +117,9 @@ impl Plants {
         firm_year @ (account, year): (u64, u64),
         class: Class,
         months: RangeInclusive<u32>,
+        superseded: &[u64],
     ) -> (Vec<(Class, &Activity)>, Intensity) {
-        let verified = self.verified(account, year).iter();
+        let verified = self.verified(account, year).iter().filter(|_| !superseded.contains(&year));
         let verified =
             verified.filter(|it| months == (1..=12) && certified_class(it.class) == class);
         let mut activities: Vec<_> = verified.map(|it| (it.class, &it.activity)).collect();
@@ -118,7 +143,7 @@ impl Plants {
         (activities, counts)
     }
 
-    fn check_measure(&self, what: &EventKind) -> CheckResult {
+    fn check_measure(&self, what: &EventKind, superseded: &[u64]) -> CheckResult {
         let EventKind::MeasureCertified {
             account,
             measure_id,
@@ -140,7 +165,8 @@ impl Plants {
             measure.start.year() <= year,
         )?;
         for (of_year, stated) in [(measure.base_year, base_intensity), (year, intensity)] {
-            let mut verified = self.verified(account, of_year).iter();
+            let mut verified =
+                self.verified(account, of_year).iter().filter(|_| !superseded.contains(&of_year));
             let own = verified.find(|it| it.installation == measure.installation);
             // A measure is about one installation, so a sintering plant has its own output here.
             let own = own.map(|it| [(certified_class(it.class), &it.activity)]);

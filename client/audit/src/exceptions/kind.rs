@@ -98,4 +98,7 @@ kinds! {
     ConfirmedDeposit "confirmed_deposit" Routine "confirmed deposit";
     RoutineStep "routine_step" Routine "routine step by one officer";
     ParticipantAlone "participant_alone" Routine "participant acted alone";
+    OverAllocation "over_allocation" Value "more given than is due";
+    OutdatedAllocation "outdated_allocation" Value "emissions corrected after the final allocation";
+    RefusedRow "refused_row" Value "row of a compliance file not applied";
 }

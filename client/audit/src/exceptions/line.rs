@@ -140,6 +140,7 @@ fn named_account(what: &EventKind) -> Option<u64> {
         | E::FreezeExpirySet { account, .. }
         | E::FreezeExpired { account, .. }
         | E::PendingRecallSet { account, .. }
+        | E::EntitlementCarried { account, .. }
         | E::ObjectionRaised { account, .. }
         | E::ObjectionResolved { account, .. }
         | E::TradingFeesCharged { account, .. }
@@ -202,6 +203,7 @@ fn document(what: &EventKind) -> &str {
         | E::TradeReversed { document, .. }
         | E::LockedProceedsTaken { document, .. }
         | E::PendingRecallSet { document, .. }
+        | E::EntitlementCarried { document, .. }
         | E::SignaturesDemanded { document, .. } => document,
         E::TradeAmended { reason, .. }
         | E::Declined { reason, .. }

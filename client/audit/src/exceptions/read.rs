@@ -2,24 +2,21 @@
 
 use std::sync::Arc;
 
-use futures::{StreamExt as _, TryStreamExt as _, stream};
+use futures::TryStreamExt as _;
 use registry_core::error::ClientError;
-use registry_proto::registry::{Consistency, GetJournalRequest, ListEventsRequest, Stamp};
+use registry_proto::registry::{Consistency, GetJournalRequest, Stamp};
 
 use super::report::Report;
 use super::reporter::Reporter;
 use super::setbacks::Setbacks;
 use super::state::ReportState;
-use crate::finding::{AuditError, Violation, same_hash};
+use crate::finding::{AuditError, same_hash};
 use crate::journal::code::Date;
-use crate::journal::event::Event;
 use crate::journal::trade::{TradeLine, TradeRange};
 use crate::live::pages::Source;
 use crate::live::registry::Registry;
+use crate::live::replay::{decode_event, event_pages, replay};
 
-/// Maximum number of events that a node returns in one response.
-const PAGE_SIZE: u32 = 1_000;
-const PAGES_IN_FLIGHT: usize = 8;
 /// Maximum number of trades held in memory at one time.
 const TRADE_WINDOW: u64 = 8_000;
 
@@ -45,8 +42,13 @@ pub async fn read_report(
 ) -> Result<(Report, ReportState, Stamp), AuditError> {
     let source = Source { reads: Arc::new(reads.clone()), consistency: consistency.into() };
     let journal = reads.get_journal(GetJournalRequest { consistency: source.consistency }).await?;
-    let state = Reporter::new(date, state).state;
+    let mut state = Reporter::new(date, state).state;
     let (start, last) = (state.checkpoint(), journal.event_count);
+    if !state.history.entitlements.cover(start.event_count) {
+        let history = &mut state.history;
+        (history.entitlements, history.files) = Default::default();
+        Box::pin(replay(&source, start, |event| history.record_compliance(event))).await?;
+    }
     let mut setbacks = Setbacks::default();
     let reporter = loop {
         let mut reporter = Reporter::new(date, state.clone());
@@ -77,16 +79,12 @@ async fn read_through(
     on_progress: &mut impl FnMut(u64, u64),
 ) -> Result<bool, AuditError> {
     let skipped = reporter.state.event_count();
-    let mut pages = stream::iter((skipped..last).step_by(PAGE_SIZE as usize))
-        .map(|after| read_events(source, after, last.min(after + u64::from(PAGE_SIZE))))
-        .buffered(PAGES_IN_FLIGHT);
+    let mut pages = event_pages(source, skipped, last);
     let mut window = TradeWindow::default();
     while let Some(page) = pages.try_next().await? {
         for bytes in page {
             let number = reporter.state.event_count() + 1;
-            let event = Event::from_bytes(&bytes).map_err(|error| {
-                Violation::new("encoding of the event", "a valid event", error).at(number, "")
-            })?;
+            let event = decode_event(&bytes, number)?;
             if setbacks.learn(&event) {
                 return Ok(false);
             }
@@ -104,37 +102,6 @@ async fn read_through(
         on_progress(reporter.state.event_count() - skipped, last - skipped);
     }
     Ok(true)
-}
-
-/// Reads the canonical bytes of the events after `after`, up to and including `last`.
-async fn read_events(
-    source: &Source,
-    mut after: u64,
-    last: u64,
-) -> Result<Vec<Vec<u8>>, ClientError> {
-    let mut events = Vec::new();
-    while after < last {
-        let request = ListEventsRequest {
-            after_event: after,
-            page_size: u32::try_from(last - after).unwrap_or(PAGE_SIZE),
-            consistency: source.consistency,
-            ..Default::default()
-        };
-        let next = after + 1;
-        // Nodes of older releases may omit events in the middle of a page. They return the omitted
-        // events when the next request starts at the gap.
-        for event in source.reads.list_events(request).await?.events {
-            if event.event != after + 1 || after == last {
-                break;
-            }
-            after += 1;
-            events.push(event.canonical.into());
-        }
-        if after < next {
-            return Err(ClientError::Protocol(format!("the node did not return event {next}")));
-        }
-    }
-    Ok(events)
 }
 
 /// A cache of consecutive trades of one day. Trades are read ahead, so that immediately settled

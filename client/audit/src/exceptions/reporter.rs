@@ -61,6 +61,7 @@ impl Command {
             | E::PaymentReferenced { .. }
             | E::PaymentDated { .. }
             | E::Reorganised { .. }
+            | E::EntitlementInherited { .. }
             | E::CoverSecured { .. }
             | E::RecallSecured { .. }
             | E::SecurityReleased { .. }
@@ -72,9 +73,9 @@ impl Command {
             | E::ProceedsForwarded { .. }
             | E::ProceedsUnlocked { .. } => true,
             E::FreezeExpirySet { document, .. } => document.is_empty(),
-            E::CarryOverLimitFixed { .. } | E::CarryOverProcessed { .. } => {
-                previous == event.what.name()
-            }
+            E::CarryOverLimitFixed { .. }
+            | E::CarryOverProcessed { .. }
+            | E::EntitlementCarried { .. } => previous == event.what.name(),
             // A court freeze or a release of collateral is preceded by events that end the offers
             // it makes impossible. They all belong to one command.
             E::Frozen { .. }
@@ -177,7 +178,9 @@ impl Reporter {
         self.begin_day();
         let history: &History = &self.state.history;
         self.report.controls = history.calendar.controls(self.day);
-        rules::reserve_debts(history).for_each(|line| self.report.add(line));
+        rules::reserve_debts(history)
+            .chain(rules::over_allocations(history))
+            .for_each(|line| self.report.add(line));
     }
 
     fn review(&mut self, event: &Event) {

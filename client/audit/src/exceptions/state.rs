@@ -86,6 +86,13 @@ impl ReportState {
         self.last_day.is_none_or(|last| last < date.days())
     }
 
+    /// Returns the state as an older release would have saved it.
+    #[cfg(test)]
+    pub(crate) fn without_entitlements(mut self) -> Self {
+        self.history.entitlements = Default::default();
+        self
+    }
+
     pub(super) fn checkpoint(&self) -> Checkpoint {
         Checkpoint { event_count: self.event_count(), root_sha256: self.tree.root() }
     }

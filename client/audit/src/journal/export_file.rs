@@ -96,9 +96,20 @@ pub struct FileReport {
 /// - [`AuditError::OtherRoot`] if only the checkpoint does not match.
 /// - [`AuditError::Damaged`] if the file was truncated or modified.
 pub fn audit_file(
-    mut file: impl Read + Seek,
+    file: impl Read + Seek,
     checkpoint: Option<Checkpoint>,
 ) -> Result<FileReport, AuditError> {
+    audit_file_with_books(file, checkpoint).map(|(report, _)| report)
+}
+
+/// Audits an exported journal like [`audit_file`], and also returns the auditor with its books.
+///
+/// # Errors
+/// The errors of [`audit_file`].
+pub fn audit_file_with_books(
+    mut file: impl Read + Seek,
+    checkpoint: Option<Checkpoint>,
+) -> Result<(FileReport, Auditor), AuditError> {
     file.seek(SeekFrom::Start(0))?;
     let (originals, sha256) = whole(&mut file)?;
     file.seek(SeekFrom::Start(0))?;
@@ -120,7 +131,8 @@ pub fn audit_file(
                 let compared = compare(&auditor, &statement);
                 compared.map_err(|wrong| wrong.at(auditor.event_count(), "the last"))?;
                 auditor.check_checkpoint()?;
-                return Ok(FileReport { counts: auditor.counts().clone(), statement, sha256 });
+                let counts = auditor.counts().clone();
+                return Ok((FileReport { counts, statement, sha256 }, auditor));
             }
             _ => return Err(AuditError::Damaged(format!("unexpected record with tag {tag}"))),
         }

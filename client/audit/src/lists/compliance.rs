@@ -10,6 +10,9 @@ use crate::compliance::{Compliance, set_aside};
 use crate::journal::code::Instrument;
 use crate::journal::event::{Event, EventKind};
 
+/// First rules version in which a correction of emissions belongs to the firm's current province.
+const CORRECTIONS_MOVE: u32 = 16;
+
 impl Lists {
     pub(crate) fn emissions(&self, number: u64) -> Option<&Emissions> {
         self.emissions.get(number)
@@ -23,7 +26,12 @@ impl Lists {
         self.surrenders.0.values()
     }
 
-    pub(super) fn note_emissions(&mut self, event: &Event, compliance: &Compliance) {
+    pub(super) fn note_emissions(
+        &mut self,
+        event: &Event,
+        compliance: &Compliance,
+        rules_version: u32,
+    ) {
         match event.what {
             EventKind::EmissionsRecorded { emissions, account, year, tonnes, report_sha256 } => {
                 self.emissions.add(Emissions {
@@ -37,7 +45,6 @@ impl Lists {
                     ..Default::default()
                 });
             }
-            // The corrected record keeps the verifying province, even if the firm has moved since.
             EventKind::EmissionsCorrected {
                 emissions,
                 corrects,
@@ -46,7 +53,11 @@ impl Lists {
                 ref document,
                 ..
             } => {
-                let Some(before) = self.emissions.get(corrects).cloned() else { return };
+                let Some(mut before) = self.emissions.get(corrects).cloned() else { return };
+                if rules_version >= CORRECTIONS_MOVE {
+                    before.province =
+                        compliance.province_of(before.account_id).map_or(0, u32::from);
+                }
                 self.emissions.add(Emissions {
                     emissions_id: emissions,
                     verified_tco2e: tonnes,

@@ -43,7 +43,10 @@ impl Auditor {
     ) -> CheckResult {
         let is_private = self.parameters.has_private_pledges(beijing_days(event.ledger_time_ms));
         let other = bank_of(&event.actor).filter(|bank| is_private && *bank != parties.pledgee);
-        other.map_or(Ok(()), |bank| self.check_search_consent(event, parties.pledgor, bank))
+        holds(
+            "whether the bank that gets the certificate of a private pledge is its pledgee",
+            other.is_none(),
+        )
     }
 
     fn check_search_consent(&self, event: &Event, account: u64, bank: u64) -> CheckResult {

@@ -50,3 +50,12 @@ async fn a_missing_event_or_trade_is_an_error_and_not_a_shorter_report() {
         assert!(error.to_string().contains(missing), "{error}");
     }
 }
+
+#[tokio::test]
+async fn the_state_of_an_older_release_is_completed() {
+    let node = held_after(&life());
+    let (_, whole, _) = read(&node, DAY + 1, ReportState::default()).await.expect("read");
+    let older = whole.clone().without_entitlements();
+    let (_, completed, _) = read(&node, DAY + 1, older).await.expect("read");
+    assert_eq!(completed.to_bytes(), whole.to_bytes());
+}

@@ -5,6 +5,7 @@ mod bank_orders;
 mod bookings;
 mod claim_corrections;
 mod controls;
+mod entitlements;
 mod freeze_queue;
 mod orders;
 mod searches;

@@ -145,3 +145,21 @@ fn books_that_have_gained_fields_twice_read_those_of_both_programs_before() {
     assert_eq!(read(&whole(1, 2, 3)).ok(), Some(whole(1, 2, 3)));
     read::<second::Books>(&whole(1, 2, 3)).expect_err("of a later program");
 }
+
+#[tokio::test]
+async fn the_entitlements_that_an_older_release_did_not_save_are_rebuilt() {
+    let resumed = async |before| {
+        let reads = serving(&held_after(&life()));
+        let audited = Box::pin(audit_node_from(&reads, LINEARIZABLE, before, |_, _| {})).await;
+        audited.map(|(_, after)| written(&after))
+    };
+    let older = |steps: &[Step]| {
+        let mut state = state(steps);
+        state.auditor.compliance.entitlements = Default::default();
+        state
+    };
+    let whole = resumed(state(&life())).await.expect("right");
+    assert!(resumed(older(&life())).await.expect("right") == whole, "the books differ");
+    let other = changed("AccountOpened", 0, |step| step.event.actor.push('x'));
+    assert!(matches!(resumed(older(&other)).await, Err(AuditError::OtherRoot { .. })));
+}

@@ -200,5 +200,13 @@ fn an_xls_workbook_is_read_with_its_dates_numbers_and_totals() {
     assert_eq!(balances(&statement), "2024-03-05 1000.00 2024-03-06 1060.10");
     assert_eq!(planned(&[statement]), ["K7 80.10 DEPOSIT 4", "900012 -20.00 DEBIT"]);
     assert_refused(&book[..600], "f", "not a readable xls workbook");
-    assert_refused(include_bytes!("../testdata/far-apart.xls"), "f", "at most 2000000 cells");
+    // The empty rows between two distant cells cost nothing.
+    assert_refused(include_bytes!("../testdata/far-apart.xls"), "f", "no header row");
+}
+
+#[test]
+fn a_web_page_is_read_as_a_table() {
+    let page = "<table><tr><td>交易日期<td>交易流水号<td>借方发生额<td>贷方发生额\
+                <tr><td>2024-03-05<td>K7<td>20<td></table>";
+    assert_eq!(planned(&[read(page)]), ["K7 -20.00 DEBIT"]);
 }

@@ -134,3 +134,19 @@ fn the_number_of_rows_is_bounded() {
     assert_eq!(read(table(ENTRY_LIMIT)).entries.len(), ENTRY_LIMIT);
     assert_refused(table(ENTRY_LIMIT + 1), "line 20002 of f", "at most 20000 entries");
 }
+
+#[test]
+fn a_web_page_is_read_as_a_table() {
+    let page = "<html><table><tr><td>date</td><td>bank_reference</td><td>credit</td></tr>\
+        <tr><td>2021-12-16</td><td>A</td><td>1.50</td></tr></table></html>";
+    assert_eq!(read(page).entries[0].fen, 150);
+}
+
+#[test]
+fn every_bad_line_is_reported() {
+    let table = "date,bank_reference,credit\n2021-12-16,A1,x\n2021-12-16,A2,1\n2021-02-30,A3,1\n";
+    let error = try_read(table).expect_err("two bad lines");
+    let further = error.downcast_ref::<registry_support::errors::FurtherErrors>().expect("errors");
+    let places: Vec<_> = further.errors.iter().map(ToString::to_string).collect();
+    assert_eq!(places, ["line 4, column date of f"]);
+}

@@ -7,7 +7,7 @@ import { market, officer } from '../cluster.js';
 import { INSTRUMENT, MARKUP } from '../market.js';
 import { verifyOffline } from '../offline.js';
 import { FIRM_NAME, PROVINCE } from './market.js';
-import { confirm, ends, field, file, fill, fromInbox, inWuhan, menu, openForm, person, review, saved, submit } from './person.js';
+import { confirm, confirmButton, ends, field, file, fill, fromInbox, inWuhan, menu, openForm, person, review, saved, submit } from './person.js';
 
 const representative = (t, letter) => person(t, `firm-${market.FIRM}-${letter}`);
 
@@ -148,7 +148,17 @@ export function journeys() {
     assert.doesNotMatch(await exchange.locator('.refusal').innerText(), /upload-|requests/);
 
     const good = trades(row(1, 10), row(2, 25));
-    await step(exchange, '上传成交数据', good);
+    await fill(exchange, { 当日成交文件: file('草稿.csv', `成交记录（草稿）\r\n${good.当日成交文件.buffer}`) });
+    await exchange.locator('form button.main').click();
+    await sees(exchange, '.refusal', /成交记录（草稿）/);
+    const confirmation = field(exchange, '已核对上述位置');
+    assert.equal(await confirmation.isChecked(), false);
+    await confirmation.check();
+    await checked(exchange, 'day-doubt');
+    await exchange.locator('form button.main').click();
+    await confirmButton(exchange).waitFor();
+    await checked(exchange, 'day-上传成交数据');
+    await confirm(exchange);
     await submit(exchange, '确认成交数据发送完毕', good);
     await step(registry, '执行清算');
     await step(exchange, '确认清算结果或提出异议', good);

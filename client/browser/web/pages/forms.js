@@ -58,11 +58,17 @@ function useForm(command, again, given) {
   return { form, values, enter, refresh: () => setVersion((last) => last + 1) };
 }
 
+/** The field with which a person confirms the doubts about a file. */
+const confirmationField = () => ({
+  name: 'confirmation', kind: 'switch', known: null, choices: null, label: t('I have checked these places. Read the cells as they stand.'),
+});
+
 /** @param {{ command: string, again?: string, given: Entered }} props */
 function Form({ command, again, given }) {
   const { form, values, enter, refresh } = useForm(command, again, given);
   const [refusal, setRefusal] = useState(/** @type {Row} */ ({}));
   const [isBusy, setBusy] = useState(false);
+  const [confirmation, setConfirmation] = useState('');
   const section = useRef(/** @type {HTMLElement | null} */ (null));
   // Move the keyboard's focus to the first problem, or else to the form's heading.
   useEffect(() => {
@@ -78,7 +84,7 @@ function Form({ command, again, given }) {
     setBusy(true);
     const opened = location.hash;
     const { files, problems: fields } = await encoded(/** @type {HTMLFormElement} */ (event.currentTarget));
-    const reply = fields ? { fields } : await post('review', { command, entered: values, files });
+    const reply = fields ? { fields } : await post('review', { command, entered: values, files, confirmation });
     setBusy(false);
     if (location.hash !== opened) return;
     if (!reply.id) return setRefusal(reply);
@@ -97,6 +103,8 @@ function Form({ command, again, given }) {
       ${(error || problem) && html`<div class="refusal" role="alert" tabindex="-1">
         <${Fault} fault=${error} />${problem && html`<${Result} page=${problem} />`}
       </div>`}
+      ${refusal.confirmation && html`<${Field} field=${confirmationField()} value=${confirmation === refusal.confirmation ? 'on' : ''}
+        onEntered=${(/** @type {string} */ value) => setConfirmation(value && refusal.confirmation)} onSettled=${refresh} />`}
       <p class="actions">
         <button class="main" aria-disabled=${isBusy}>${isBusy ? t('Checking…') : action}</button>
         ${form.template && html`<${Download} route="template" asked=${{ import: form.template }} name=${`${form.template}.xlsx`}>${t('Download a template')}<//>`}

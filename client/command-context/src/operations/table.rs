@@ -147,6 +147,7 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("registry.v1.ControlService/ListProposals", &["registry", "exchange", "bank", "firm", "operator", "auditor", "province"]),
     ("registry.v1.ComplianceService/GetProvince", &["registry", "auditor", "province"]),
     ("registry.v1.ComplianceService/GetObligation", &["registry", "firm", "auditor", "province"]),
+    ("registry.v1.ComplianceService/GetEntitlement", &["registry", "firm", "auditor", "province"]),
     ("registry.v1.ComplianceService/GetComplianceDocument", &["registry", "firm", "auditor", "province"]),
     ("registry.v1.ComplianceService/ListObligations", &["registry", "auditor", "province"]),
     ("registry.v1.ComplianceService/ListEmissions", &["registry", "firm", "auditor", "province"]),
@@ -270,6 +271,7 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("FileApproval", &["registry", "province"]),
     ("Factor", &["registry"]),
     ("TimeSetback", &["registry"]),
+    ("CarriedEntitlements", &["registry"]),
     ("BankOrder", &["registry", "bank"]),
     ("BankSecondPerson", &["registry", "bank"]),
 ];
@@ -297,6 +299,7 @@ pub(super) const OWN_READS: &[(&str, &[&str])] = &[
     ("registry.v1.ControlService/ListProposals", &["exchange", "bank", "firm", "province"]),
     ("registry.v1.ComplianceService/GetProvince", &["province"]),
     ("registry.v1.ComplianceService/GetObligation", &["firm", "province"]),
+    ("registry.v1.ComplianceService/GetEntitlement", &["firm", "province"]),
     ("registry.v1.ComplianceService/GetComplianceDocument", &["firm", "province"]),
     ("registry.v1.ComplianceService/ListObligations", &["province"]),
     ("registry.v1.ComplianceService/ListEmissions", &["firm", "province"]),

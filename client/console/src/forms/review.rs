@@ -18,6 +18,7 @@ use registry_presentation::output::Page;
 use registry_presentation::say;
 use registry_support::clock::now_ms;
 use registry_support::errors::Usage;
+use registry_support::table_file::needs_confirmation;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -37,6 +38,9 @@ pub(super) struct Submitted {
     pub(super) entered: Entered,
     #[serde(default)]
     files: BTreeMap<String, Vec<SubmittedFile>>,
+    /// The `confirmation` of an earlier refusal, if the person has confirmed its doubts.
+    #[serde(default)]
+    confirmation: String,
 }
 
 #[derive(Deserialize)]
@@ -45,9 +49,20 @@ struct SubmittedFile {
     base64: String,
 }
 
+impl Submitted {
+    /// Identifies the values and the files, so that a confirmation does not hold for a changed form.
+    fn fingerprint(&self) -> String {
+        let files = self.files.values().flatten().map(|file| sha256(file.base64.as_bytes()));
+        sha256(
+            json!([self.command, self.entered, files.collect::<Vec<_>>()]).to_string().as_bytes(),
+        )
+    }
+}
+
 /// A submitted form on its way to becoming a draft.
 struct Review<'a> {
     site: &'a Site,
+    global: &'a Global,
     operation: &'static Operation,
     folder: PathBuf,
     request: Request,
@@ -77,9 +92,18 @@ pub(super) async fn of(
         created_at_ms,
         ..Default::default()
     };
-    let mut review = Review { site, operation, folder: forms.store.folder_of(&id)?, request };
+    let folder = forms.store.folder_of(&id)?;
+    let is_confirmed = !form.confirmation.is_empty() && form.confirmation == form.fingerprint();
+    let confirm_file = is_confirmed.then(|| folder.clone()).into_iter().collect();
+    let global = Global { confirm_file, ..site.global.clone() };
+    let mut review = Review { site, global: &global, operation, folder, request };
     let refusal = review.prepare(&form, &recent).await.unwrap_or_else(|error| {
-        Some(json!({ "error": wording::fault(&error, operation, Task::Read, &site.holder.role) }))
+        let fault = wording::fault(&error, operation, Task::Read, &site.holder.role);
+        let mut refusal = json!({ "error": fault });
+        if needs_confirmation(&error) {
+            refusal["confirmation"] = form.fingerprint().into();
+        }
+        Some(refusal)
     });
     let Review { folder, mut request, .. } = review;
     if let Some(refusal) = refusal {
@@ -97,7 +121,7 @@ impl Review<'_> {
     /// Completes the request. Returns the response for the page if the form cannot be accepted.
     async fn prepare(&mut self, form: &Submitted, recent: &[Request]) -> Result<Option<Value>> {
         let (site, operation) = (self.site, self.operation);
-        let lookups = Lookups::new(&site.global);
+        let lookups = Lookups::new(self.global);
         let mut filler =
             Filler { lookups, arguments: BTreeMap::new(), holder: &site.holder, suggests: false };
         let mut all = filler.fill(operation, &form.entered).await?;
@@ -133,6 +157,7 @@ impl Review<'_> {
         }
         self.describe(&all, &pages, recent);
         self.request.review["needs_second_person"] = needs_second_person.into();
+        self.request.review["confirms_files"] = (!self.global.confirm_file.is_empty()).into();
         Ok(None)
     }
 
@@ -157,7 +182,9 @@ impl Review<'_> {
                 let files = form.files.get(filled.field.input.flag).map_or(&[][..], Vec::as_slice);
                 let most = if filled.field.kind == Kind::Files { usize::MAX } else { 1 };
                 let first = self.request.uploads.len();
-                files.iter().take(most).try_for_each(|file| self.store_upload(file))?;
+                // A verification report is assigned to its firm by the file's name.
+                let keeps_name = filled.field.input.flag == "reports";
+                files.iter().take(most).try_for_each(|file| self.store_upload(file, keeps_name))?;
                 let uploads = &self.request.uploads[first..];
                 names.extend(uploads.iter().map(|upload| upload.stored.clone()));
                 filled.label =
@@ -169,14 +196,16 @@ impl Review<'_> {
         Ok(())
     }
 
-    fn store_upload(&mut self, file: &SubmittedFile) -> Result<()> {
+    fn store_upload(&mut self, file: &SubmittedFile, keeps_name: bool) -> Result<()> {
         let bytes = data_encoding::BASE64.decode(file.base64.as_bytes())?;
-        // Only the extension is kept, because it selects the reader. The rest of a name from a
-        // browser could name another folder, or a device on Windows.
-        let extension = file.name.rsplit_once('.').map_or("", |(_, extension)| extension);
+        // Only letters and digits are kept, after a prefix. A name from a browser could otherwise
+        // name another folder, or a device on Windows.
+        let (stem, extension) = file.name.rsplit_once('.').unwrap_or((&file.name, ""));
+        let stem = if keeps_name { stem } else { "file" };
+        let stem: String = stem.chars().filter(|it| it.is_alphanumeric()).take(70).collect();
         let extension: String =
             extension.chars().filter(char::is_ascii_alphanumeric).take(16).collect();
-        let stored = format!("upload-{}-file.{extension}", self.request.uploads.len() + 1);
+        let stored = format!("upload-{}-{stem}.{extension}", self.request.uploads.len() + 1);
         let stored = stored.trim_end_matches('.').to_owned();
         let path = self.folder.join(&stored);
         let written = File::create(&path)
@@ -240,7 +269,7 @@ impl Review<'_> {
             return Ok(None);
         }
         let request_id = Some(self.request.id.clone());
-        let global = Global { origin: Origin::FormPreview, request_id, ..self.site.global.clone() };
+        let global = Global { origin: Origin::FormPreview, request_id, ..self.global.clone() };
         let command = parser::parse(line)?;
         match WriteTracker::until_first_write(Box::pin(command.run(&global))).await {
             Some(Err(error)) => error.downcast::<Previewed>().map(|previewed| Some(previewed.0)),

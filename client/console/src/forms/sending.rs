@@ -195,7 +195,9 @@ async fn run(store: &Store, site: &Site, request: &Request, task: Task) -> Resul
     };
     let connector = site.global.connector()?.with_timeout(Duration::from_secs(site.global.timeout));
     let request_id = task.is_single_write().then(|| request.id.clone());
-    let global = Global { request_id, ..site.global.holding(connector) };
+    let is_confirmed = request.review["confirms_files"].as_bool() == Some(true);
+    let confirm_file = is_confirmed.then_some(folder).into_iter().collect();
+    let global = Global { request_id, confirm_file, ..site.global.holding(connector) };
     parser::parse(&line)?.run(&global).await
 }
 

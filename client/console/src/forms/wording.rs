@@ -129,6 +129,13 @@ pub(super) fn fault(error: &anyhow::Error, operation: &Operation, task: Task, ro
             fault[key] = without_commands(&with_readable_times(&say(sentence)), operation).into();
         }
     }
+    for (index, other) in exit::further(error).iter().enumerate() {
+        fault["further_errors"][index] = self::fault(other, operation, task, role);
+    }
+    if registry_support::table_file::needs_confirmation(error) {
+        fault["hint"] =
+            say("check each listed place, and then correct the file or confirm it below").into();
+    }
     fault
 }
 

@@ -55,9 +55,10 @@ pub enum BankCommand {
     Layout(WriteLayout),
     /// Propose to switch your bank's second person on or off (bank).
     ///
-    /// While it is on, a release, a default, a correction of a claim and the acceptance of a
-    /// substitution become proposals. Another staff member approves each proposal, including this
-    /// one, with `control approve`. Both persons need personal TLS certificates.
+    /// While it is on, a release, a default, a correction of a claim, the acceptance of a
+    /// substitution, the removal of an insurer and the ending of an undertaking become proposals.
+    /// Another staff member approves each proposal, including this one, with `control approve`.
+    /// Both persons need personal TLS certificates.
     SecondPerson(SetSecondPerson),
 }
 

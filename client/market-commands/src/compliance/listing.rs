@@ -116,13 +116,17 @@ impl Province {
 }
 
 impl Obligation {
-    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
-        let request = GetObligationRequest {
+    pub(super) async fn request(&self, global: &Global) -> Result<GetObligationRequest> {
+        Ok(GetObligationRequest {
             account_id: own::account(self.account.as_ref(), global).await?,
             year: self.year,
             province: own::province_filter(self.province, global)?,
             consistency: global.consistency(),
-        };
+        })
+    }
+
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = self.request(global).await?;
         let reply = global.reads()?.get_obligation(request).await?;
         let line = view::obligation(&reply.obligation.unwrap_or_default());
         Ok(Page::default().one(line).stamp(stamp(reply.stamp)))

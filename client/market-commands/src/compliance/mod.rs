@@ -4,6 +4,7 @@
 pub(crate) mod bridge;
 pub(crate) mod carry_over;
 pub mod document;
+pub(crate) mod entitlement;
 pub(crate) mod files;
 pub(crate) mod helper;
 pub(crate) mod listing;
@@ -60,6 +61,13 @@ pub enum ComplianceCommand {
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
     Recall(Recall),
+    /// Propose to record an allocation that the previous system made (registry).
+    ///
+    /// The figures replace those that were recorded before, and no allowances move.
+    ///
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
+    CarryEntitlement(entitlement::CarryEntitlement),
     /// Record a firm's verified emissions for a year (registry, province).
     ///
     /// The emissions determine the firm's obligation for that year.
@@ -140,6 +148,8 @@ pub enum ComplianceCommand {
     Province(Province),
     /// Show a firm's obligation for a year (registry, auditor, province, firm).
     Obligation(Obligation),
+    /// Show a firm's due and given allowances (registry, auditor, province, firm).
+    Entitlement(Obligation),
     /// Save a firm's signed compliance notice (registry, auditor, province, firm).
     ///
     /// The notice (履约通知书) states the firm's obligation. It is a printable text file in Chinese and
@@ -403,6 +413,8 @@ impl ComplianceCommand {
             Self::Recall(order) => control::propose(global, order.command(global).await?).await,
             Self::RecordEmissions(record) => record.run(global).await,
             Self::CorrectEmissions(order) => control::propose(global, order.command()?).await,
+            Self::CarryEntitlement(steps) => steps.propose(global).await,
+            Self::Entitlement(query) => entitlement::show(query, global).await,
             Self::PendingRecall(claim) => claim.propose(global).await,
             Self::ReturnExcess(excess) => excess.propose(global).await,
             Self::Apply(apply) => apply.run(global).await,
@@ -435,6 +447,7 @@ impl ComplianceCommand {
             self,
             Self::Province(_)
                 | Self::Obligation(_)
+                | Self::Entitlement(_)
                 | Self::Notice(_)
                 | Self::Certificate(_)
                 | Self::Verify(_)

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use clap::Args;
 use registry_client::journal::{
-    AuditCounts, AuditState, Checkpoint, StateError, audit_file, audit_node_from, kind_name,
+    AuditCounts, AuditState, Checkpoint, OverAllocation, StateError, audit_file_with_books,
+    audit_node_from, kind_name,
 };
 use registry_client::proto::GetStatusReply;
 use registry_client::{hex, unhex};
@@ -71,7 +72,7 @@ impl Audit {
     }
 
     fn run_on_file(&self, path: &Path) -> Result<Page> {
-        let report = audit_file(table_file::open(path)?, self.checkpoint)?;
+        let (report, books) = audit_file_with_books(table_file::open(path)?, self.checkpoint)?;
         let statement = report.statement;
         let record = counts(&report.counts)
             .with("root_sha256", hex(&statement.root_sha256))
@@ -79,7 +80,7 @@ impl Audit {
             .with("file_sha256", hex(&report.sha256))
             .with("log_index", statement.log_index)
             .with("ledger_time_ms", statement.ledger_time_ms);
-        Ok(page(&report.counts, record))
+        Ok(with_over_allocations(page(&report.counts, record), &books.over_allocations()))
     }
 
     /// Audits the running registry or, with `--stale-ok`, the local state of one node or copy.
@@ -121,7 +122,8 @@ impl Audit {
             None => (record, None),
             Some(copy) => with_copy_fields(record, &copy, report.stamp.log_index),
         };
-        let page = page(&report.counts, record).stamp(stamp(Some(report.stamp)));
+        let page = with_over_allocations(page(&report.counts, record), &state.over_allocations())
+            .stamp(stamp(Some(report.stamp)));
         Ok(match note {
             None => page,
             Some(note) => page.with_headline(format!("{RIGHT}; {note}")),
@@ -207,6 +209,26 @@ fn page(counts: &AuditCounts, record: Record) -> Page {
         Record::default().with_field_name("kind", &kind_name(kind)).with("events", *events)
     });
     Page::default().with_headline(RIGHT.to_owned()).one(record).many("kinds", kinds.collect())
+}
+
+/// Lists the firms that were given more than is due. The books are consistent nevertheless, so the
+/// exit code stays 0.
+fn with_over_allocations(page: Page, firms: &[OverAllocation]) -> Page {
+    if firms.is_empty() {
+        return page;
+    }
+    let records = firms.iter().map(|firm| {
+        Record::default()
+            .with("account_id", firm.account)
+            .with("instrument", firm.instrument.to_string())
+            .with("final_allocation_tco2e", firm.due_tonnes.to_string())
+            .with("over_allocated_tco2e", firm.excess_tonnes.to_string())
+            .with("unexplained_tco2e", firm.unexplained_tonnes.to_string())
+    });
+    page.many("over_allocations", records.collect()).with_warning(say!(
+        "The listed firms were given more than their final allocation. Explain each unexplained \
+         opening balance, and recall the remaining excess."
+    ))
 }
 
 fn counts(counts: &AuditCounts) -> Record {

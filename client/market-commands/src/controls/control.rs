@@ -29,7 +29,7 @@ use sha2::{Digest as _, Sha256};
 use super::approval_view::approved;
 use super::effect::{present_name, with_effects};
 use super::{correction, proposal_view, proposal_words};
-use crate::compliance::carry_over;
+use crate::compliance::{carry_over, entitlement};
 use crate::holder::order_view;
 use crate::pledge;
 
@@ -188,6 +188,9 @@ async fn shown(global: &Global, found: &Proposal) -> Result<Page> {
     };
     let page = page.one(proposal_view::content(found)?);
     let page = match &command {
+        Some(Command::CarriedEntitlements(of)) => {
+            page.list("earlier_steps", &of.lines, entitlement::carried_view)
+        }
         Some(Command::CarryOverLimits(of)) => {
             page.list("firms", &of.firms, carry_over::view::figures)
         }

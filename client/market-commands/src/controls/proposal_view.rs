@@ -139,6 +139,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
         Command::AccountRestriction(order) => {
             columns(&order, &["account_id", "scope", "reason", "document", "by_exchange"])
         }
+        Command::CarriedEntitlements(order) => columns(&order, &["document"]),
         Command::CarryOverLimits(order) => {
             columns(&order, &["to_instrument", "cut_off_date", "document"])
                 .with("firm_count", order.firms.len())

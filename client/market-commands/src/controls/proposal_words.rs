@@ -90,6 +90,9 @@ pub(crate) fn does(command: &Command) -> String {
         Command::Reversal(of) => correction_view::reversal(of),
         Command::ExcessReturn(of) => correction_view::excess_return(of),
         Command::TradeReversal(of) => correction_view::trade_reversal(of),
+        Command::CarriedEntitlements(of) => {
+            sentence!("record earlier allocations ({})", of.document)
+        }
         Command::PendingRecall(of) => correction_view::pending_recall(of),
         Command::SecurityTaking(of) => correction_view::security_taking(of),
         Command::TopupShortening(of) => correction_view::topup_shortening(of),

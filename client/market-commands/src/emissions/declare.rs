@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Error, Result};
 use clap::Args;
 use registry_client::emissions::{
-    ComputedMonth, Factors, in_force, is_same_activity, read_months, replaced_declaration,
+    ComputedMonth, Factors, in_force, is_same_activity, read_months_with, replaced_declaration,
 };
 use registry_client::proto::{
     Declaration, DeclareEmissionsRequest, ListDeclarationsRequest, ListFactorsRequest,
@@ -14,7 +14,7 @@ use registry_client::proto::{
 use registry_client::{ClientError, ReadClient, hex};
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::{Global, Origin};
-use registry_command_context::notes::REPORTER;
+use registry_command_context::notes::{REPORTER, options, tell};
 use registry_command_context::{confirmation, exit, own, preview};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
@@ -112,6 +112,10 @@ impl Declare {
         if preview::is_wanted(global) {
             return preview::end_with(page);
         }
+        for MonthFigures { installation: name, month, activity, .. } in &plan.months {
+            let tonnes = activity.as_ref().map(|it| grouped(&it.emissions)).unwrap_or_default();
+            tell(&say!("declaring {tonnes} t for month {month} of {name}"));
+        }
         plan.send(global).await
     }
 
@@ -141,8 +145,8 @@ impl Declare {
         let installations: Vec<_> =
             firms.emitters.into_iter().flat_map(|firm| firm.installations).collect();
         let factors = Factors::new(year, &factors.factors)?;
-        let file =
-            table_file::rows(&self.file, read_months(&*bytes, &installations, &factors), REPORTER)?;
+        let table = read_months_with(&*bytes, &installations, &factors, options(&self.file));
+        let file = table_file::rows(&self.file, table, REPORTER)?;
 
         let in_force = in_force(&declarations);
         let (mut unchanged, mut months, mut lines, mut corrections) =

@@ -1,12 +1,11 @@
 //! `intensity-consent`: a firm allows a bank to get certificates of its emission intensity.
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use clap::Subcommand;
 use registry_client::proto::SetIntensityConsentRequest;
 use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_presentation::output::Page;
-use registry_support::errors::Usage;
 
 use crate::green_finance::client;
 use crate::holder::bank_consent::{Give, List, Parties, consent_page, list_page};
@@ -34,17 +33,9 @@ pub enum IntensityConsentCommand {
 impl IntensityConsentCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
-            // In the request, an empty date would withdraw the consent.
-            Self::Give(give) if give.until.is_empty() => {
-                bail!(Usage(
-                    "--until must be a date, YYYY-MM-DD; to withdraw the consent now, use \
-                     `intensity-consent end`"
-                        .to_owned()
-                ))
-            }
             Self::Give(give) => {
                 let headline = "the bank can now get certificates of the firm's emission intensity";
-                let page = set(&give.parties, global, &give.until).await?;
+                let page = set(&give.parties, global, give.last_day("intensity-consent")?).await?;
                 Ok(page.with_headline(headline.to_owned()).with_notice(INTENSITY_NOTICE))
             }
             Self::End(parties) => {

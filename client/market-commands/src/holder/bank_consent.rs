@@ -11,6 +11,7 @@ use registry_command_context::global::Global;
 use registry_command_context::own;
 use registry_command_context::paging::{Paging, paged};
 use registry_presentation::output::Page;
+use registry_presentation::say;
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 use registry_support::errors::Usage;
@@ -50,7 +51,19 @@ pub struct Give {
     pub(crate) parties: Parties,
     /// Last day of the consent (Beijing time), YYYY-MM-DD, at most 1096 days ahead.
     #[arg(long, value_name = "DATE")]
-    pub(crate) until: Day,
+    until: Day,
+}
+
+impl Give {
+    /// Returns the consent's last day. Rejects an empty date, which would end the consent.
+    pub(crate) fn last_day(&self, group: &str) -> Result<&str> {
+        if self.until.is_empty() {
+            bail!(Usage(say!(
+                "--until must be a date, YYYY-MM-DD; to end the consent now, use `{group} end`"
+            )));
+        }
+        Ok(&self.until)
+    }
 }
 
 #[derive(Debug, Args)]
@@ -78,14 +91,7 @@ pub struct Show {
 impl ConsentCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
-            // In the request, an empty date would end the consent.
-            Self::Give(give) if give.until.is_empty() => {
-                bail!(Usage(
-                    "--until must be a date, YYYY-MM-DD; to end a consent now, use `consent end`"
-                        .to_owned()
-                ))
-            }
-            Self::Give(give) => give.parties.set(global, &give.until).await,
+            Self::Give(give) => give.parties.set(global, give.last_day("consent")?).await,
             Self::End(parties) => {
                 let told = "the consent has ended: the bank can no longer see the firm's emissions";
                 Ok(parties.set(global, "").await?.with_headline(told.to_owned()))

@@ -48,10 +48,18 @@ impl Action {
     /// Returns the command line. A required flag whose value is unknown gets a placeholder.
     pub(super) fn line(&self) -> String {
         let mut words = vec![COMMANDS.get_name().to_owned(), self.command.clone()];
-        words.extend(self.values.iter().map(|(flag, value)| format!("--{flag} {}", word(value))));
-        words.extend(self.switches.iter().map(|flag| format!("--{flag}")));
         let definition =
             self.command.split(' ').try_fold(&*COMMANDS, |group, name| group.find_subcommand(name));
+        words.extend(self.values.iter().map(|(flag, value)| {
+            let mut positionals = definition.into_iter().flat_map(clap::Command::get_positionals);
+            let prefix = if positionals.any(|it| it.get_id().as_str() == *flag) {
+                String::new()
+            } else {
+                format!("--{flag} ")
+            };
+            format!("{prefix}{}", word(value))
+        }));
+        words.extend(self.switches.iter().map(|flag| format!("--{flag}")));
         let arguments = definition.into_iter().flat_map(clap::Command::get_arguments);
         let required = arguments.filter(|it| it.is_required_set()).filter_map(clap::Arg::get_long);
         let unknown = required.filter(|flag| self.values.iter().all(|(known, _)| known != flag));

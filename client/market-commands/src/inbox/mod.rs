@@ -7,6 +7,7 @@ mod action;
 mod balance;
 mod carry_over;
 mod certificate;
+mod compliance_files;
 mod day;
 mod held_trades;
 mod insured;
@@ -81,6 +82,7 @@ enum Source {
     Overview,
     Surrenders,
     Obligations,
+    ComplianceFiles,
     Withdrawals,
     Balance,
     CarryOver,
@@ -112,7 +114,9 @@ impl Source {
                 Self::Withdrawals,
                 Self::Balance,
             ],
-            Role::Province(_) => &[Self::Proposals, Self::Surrenders, Self::Obligations],
+            Role::Province(_) => {
+                &[Self::Proposals, Self::Surrenders, Self::Obligations, Self::ComplianceFiles]
+            }
             Role::Registry => {
                 &[Self::Proposals, Self::Day, Self::Objections, Self::Pledges, Self::CarryOver]
             }
@@ -135,6 +139,7 @@ impl Source {
             Self::Overview => Box::pin(overview::read(reader)),
             Self::Surrenders => Box::pin(surrenders::read(reader)),
             Self::Obligations => Box::pin(obligations::read(reader)),
+            Self::ComplianceFiles => Box::pin(compliance_files::read(reader)),
             Self::Balance => Box::pin(balance::read(reader)),
             Self::Withdrawals => Box::pin(withdrawals::read(reader)),
             Self::CarryOver => Box::pin(carry_over::read(reader)),
@@ -158,6 +163,7 @@ impl Source {
             }
             Self::Surrenders => ("surrenders", "the list of surrenders"),
             Self::Obligations => ("obligations", "the firms' obligations"),
+            Self::ComplianceFiles => ("compliance_files", "the applied compliance files"),
             Self::Balance => ("balance", "the reported balance"),
             Self::Withdrawals => ("withdrawals", "the open withdrawals"),
             Self::CarryOver => ("carry_over", "the carry-over applications"),

@@ -14,7 +14,7 @@ use super::item::{Findings, Item, List};
 use super::reader::{Entries, PAGE_SIZE, Reader, end_of, least_fresh};
 
 /// The first year for which emissions can be recorded.
-const FIRST_YEAR: u32 = 2019;
+pub(super) const FIRST_YEAR: u32 = 2019;
 const KIND: &str = "surrender_deadline";
 
 /// Returns the part of the shortfall for which the firm has not applied yet. Only the date of the

@@ -2,15 +2,18 @@
 
 use anyhow::Result;
 use registry_client::amount::{format_fen, parse_fen};
+use registry_client::proto::event::What;
+use registry_client::proto::event_filter::About;
 use registry_client::proto::{
-    ListPledgesRequest, Pledge, PledgeStatus, PledgeTerms, PledgeValue, PledgeWithValue,
+    EventFilter, ListEventsRequest, ListPledgesRequest, Pledge, PledgeStatus, PledgeTerms,
+    PledgeValue, PledgeWithValue,
 };
 use registry_presentation::sentence;
 use registry_presentation::words::{grouped, moment};
 
 use super::action::Action;
 use super::item::{Findings, Item, List, Step};
-use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
+use super::reader::{Entries, PAGE_SIZE, Reader, Role, empty_if_unknown, end_of};
 use crate::controls::effect::is_low_claim;
 use crate::pledge::products_view::outstanding_yuan;
 
@@ -27,12 +30,37 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         let page = reader.reads.list_pledges(request).await?;
         Ok((page.pledges, page.next_after_pledge_id, page.stamp))
     });
-    Ok(pledges.await?.findings(|PledgeWithValue { pledge, value }| {
+    let Entries { entries: listed, stamp, is_cut } = pledges.await?;
+    let (role, now_ms) = (reader.role, reader.now_ms);
+    let mut entries = Vec::new();
+    for PledgeWithValue { pledge, value } in listed {
         let pledge = pledge.unwrap_or_default();
         let (terms, value) = (pledge.terms.clone().unwrap_or_default(), value.unwrap_or_default());
-        let open = OpenPledge { pledge, terms, value, role: reader.role, now_ms: reader.now_ms };
-        open.items().into_iter().map(|item| item.about_pledge(true))
-    }))
+        let has_low_claim = role != Role::Registry
+            && pledge.status() == PledgeStatus::Defaulted
+            && is_low_claim(&pledge.claim_yuan, &terms.principal_yuan)
+            && !is_taken_over(reader, pledge.pledge_id).await?;
+        entries.push(OpenPledge { pledge, terms, value, has_low_claim, role, now_ms });
+    }
+    let pledges = Entries { entries, stamp, is_cut };
+    Ok(pledges.findings(|open| open.items().into_iter().map(|item| item.about_pledge(true))))
+}
+
+/// Returns whether an insurer has taken the claim over, which makes the claim final. Only the
+/// pledge's history tells this to its parties.
+async fn is_taken_over(reader: &Reader, pledge_id: u64) -> Result<bool> {
+    let events = Entries::read(|after_event| async move {
+        let request = ListEventsRequest {
+            after_event,
+            page_size: PAGE_SIZE,
+            filter: Some(EventFilter { about: Some(About::PledgeId(pledge_id)) }),
+            consistency: reader.consistency,
+            after_log_index: 0,
+        };
+        let page = empty_if_unknown(reader.reads.list_events(request).await)?;
+        Ok((page.events, page.next_after_event, page.stamp))
+    });
+    Ok(events.await?.entries.iter().any(|it| matches!(it.what, Some(What::ClaimTakenOver(_)))))
 }
 
 /// A pledge that holds collateral, as the pledgor, the pledgee or an officer sees it.
@@ -40,6 +68,8 @@ struct OpenPledge {
     pledge: Pledge,
     terms: PledgeTerms,
     value: PledgeValue,
+    /// Whether the claim is probably mistyped, is not confirmed by officers, and can be corrected.
+    has_low_claim: bool,
     role: Role,
     now_ms: i64,
 }
@@ -62,7 +92,7 @@ impl OpenPledge {
         };
         if self.role != Role::Registry {
             items.extend(self.substitution().into_iter().flatten());
-            items.extend(self.has_low_claim().then(|| self.low_claim()));
+            items.extend(self.has_low_claim.then(|| self.low_claim()));
         }
         items
     }
@@ -214,15 +244,9 @@ impl OpenPledge {
             }
             Role::Bank(_) => item,
             // The extra controls reject the full payment of such a claim.
-            _ if self.has_low_claim() => item,
+            _ if self.has_low_claim => item,
             _ => item.with_actions([self.action("pay").flag("amount", unpaid)]),
         }
-    }
-
-    /// Returns whether the claim is probably mistyped, and officers have not confirmed it.
-    fn has_low_claim(&self) -> bool {
-        self.pledge.status() == PledgeStatus::Defaulted
-            && is_low_claim(&self.pledge.claim_yuan, &self.terms.principal_yuan)
     }
 
     fn low_claim(&self) -> Item {

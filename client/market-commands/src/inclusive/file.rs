@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::io::Read;
 
 use registry_client::{OwnerId, hex, unhex};
-use registry_tables::{Column, Fault, Holds, Row, Table};
+use registry_tables::{Column, Fault, Holds, Options, Row, Table};
 use sha2::{Digest as _, Sha256};
 
 pub(crate) const COLUMNS: &[Column] = &[
@@ -14,16 +14,16 @@ pub(crate) const COLUMNS: &[Column] = &[
 
 /// One row of the file: a person and their reduction in grams, which may be 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct ReductionRow {
+pub(crate) struct ReductionRow {
     /// The line number in the file, starting at 1.
     pub(super) line: u64,
-    pub(super) owner: OwnerId,
-    pub(super) grams: i64,
+    pub(crate) owner: OwnerId,
+    pub(crate) grams: i64,
 }
 
 /// Reads all rows below the header, in order.
-pub(super) fn read(input: impl Read) -> Result<Table<ReductionRow>, Fault> {
-    registry_tables::read(input, COLUMNS, saved)
+pub(crate) fn read(input: impl Read, options: Options) -> Result<Table<ReductionRow>, Fault> {
+    registry_tables::read_with(input, COLUMNS, options, saved)
 }
 
 fn saved(row: &Row<'_>) -> Result<ReductionRow, Fault> {
@@ -32,12 +32,15 @@ fn saved(row: &Row<'_>) -> Result<ReductionRow, Fault> {
             "owner_id",
             "write the platform's id for this person, which has 32 hexadecimal digits",
         )
-    })?;
+    });
     let grams = row.text("quantity_grams").parse().ok().filter(|grams| *grams >= 0);
     let grams = grams.ok_or_else(|| {
         row.refuse("quantity_grams", "write a whole number of grams, 0 or more, such as 1250")
-    })?;
-    Ok(ReductionRow { line: row.line(), owner, grams })
+    });
+    match owner {
+        Ok(owner) => Ok(ReductionRow { line: row.line(), owner, grams: grams? }),
+        Err(fault) => Err(fault.and(grams.err())),
+    }
 }
 
 /// Derives the default `--run` name from the file's rows. Files with the same rows get the same
@@ -72,7 +75,7 @@ mod tests {
     #[test]
     fn rows_are_read_and_faults_name_their_line() {
         let good = format!("owner_id,quantity_grams\n{ID},5\n{ID},0\n");
-        let lines = read(good.as_bytes()).expect("readable").rows;
+        let lines = read(good.as_bytes(), Options::default()).expect("readable").rows;
         assert_eq!((lines.len(), lines[0].grams, lines[1].owner[15]), (2, 5, 255));
         assert_eq!((lines[0].line, lines[1].line), (2, 3));
         assert_eq!(name(&lines), name(&lines.clone()));
@@ -89,10 +92,10 @@ mod tests {
             (format!("{ID},"), "line 3, column quantity_grams: the cell is empty"),
             (format!("{},1", &ID[1..]), "line 3, column owner_id: this value is not valid here"),
             (ID.replace('0', "g") + ",1", "line 3, column owner_id: this value is not valid here"),
-            ("合计,5".to_owned(), "line 3: this row is a total of other rows: \"合计\""),
+            ("合计,6".to_owned(), "line 3, column quantity_grams: "),
         ] {
             let file = format!("owner_id,quantity_grams\n{ID},5\n{row}\n");
-            let told = read(file.as_bytes()).expect_err(&row).in_full();
+            let told = read(file.as_bytes(), Options::default()).expect_err(&row).in_full();
             assert!(told.starts_with(expected), "{told}");
         }
     }
@@ -102,11 +105,12 @@ mod tests {
     #[test]
     fn a_file_has_one_name_in_every_form() {
         let rows = format!("{ID},1250\n{ID},0\n");
-        let first = read(format!("owner_id,quantity_grams\n{rows}").as_bytes()).expect("readable");
+        let first = read(format!("owner_id,quantity_grams\n{rows}").as_bytes(), Options::default())
+            .expect("readable");
         assert_eq!(name(&first.rows), "65a372548cf1630b");
         let other = format!("每日减排\n\n用户标识;减排量（克）\n\n{rows}").replace(',', ";");
         for file in [other.replace('\n', "\r\n"), other.to_uppercase()] {
-            let again = read(file.as_bytes()).expect("readable");
+            let again = read(file.as_bytes(), Options::default()).expect("readable");
             assert_eq!(name(&again.rows), name(&first.rows));
             assert_eq!(again.rows.last().map(|saved| saved.line), Some(6));
         }

@@ -1,7 +1,7 @@
 //! The `inclusive` commands (碳普惠). Platforms credit individuals with emission reductions in grams,
 //! and individuals exchange those credits for bank vouchers.
 
-mod file;
+pub(crate) mod file;
 mod load;
 mod opening;
 mod stopped;

@@ -266,7 +266,10 @@ mod tests {
         let rows: Vec<String> = (0..8_195).map(|at| format!("{id},{}", at % 5_000)).collect();
         let file = format!("本日减排,\n\nowner_id,quantity_grams\n{}\n", rows.join("\n"));
         for file in [file.clone(), file.replace('\n', "\r\n"), file.replace('\n', "\r")] {
-            let saved = super::super::file::read(file.as_bytes()).expect("persons").rows;
+            let saved =
+                super::super::file::read(file.as_bytes(), registry_tables::Options::default())
+                    .expect("persons")
+                    .rows;
             let credits: Vec<ReductionRow> =
                 saved.into_iter().filter(|saved| saved.grams > 0).collect();
             let (place, _) = told(&credits, 8_192, rejected("lines[0].owner_id"));

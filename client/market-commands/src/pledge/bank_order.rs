@@ -83,16 +83,28 @@ fn executed(reply: &PledgeReply, order: &Order) -> Page {
 pub(super) async fn show_or_propose(
     global: &Global,
     reply: Result<PledgeReply, ClientError>,
+    order: Order,
+) -> Result<Page> {
+    let page = reply.map(|reply| executed(&reply, &order));
+    page_or_propose(global, page, order).await
+}
+
+/// Returns the page of a direct request, or proposes `order` if the ledger asked for a second person.
+pub(super) async fn page_or_propose(
+    global: &Global,
+    page: Result<Page, ClientError>,
     mut order: Order,
 ) -> Result<Page> {
-    let needs_two = reply.as_ref().is_err_and(|it| it.is_rejected_with("SECOND_PERSON_NEEDED"));
+    let needs_two = page.as_ref().is_err_and(|it| it.is_rejected_with("SECOND_PERSON_NEEDED"));
     if !needs_two || !is_staff_member(global)? {
-        return Ok(executed(&reply?, &order));
+        return Ok(page?);
     }
     match &mut order {
         Order::WholeRelease(it) | Order::SubstitutionAcceptance(it) => it.request_id.clear(),
         Order::PartialRelease(it) => it.request_id.clear(),
         Order::DefaultDeclaration(it) | Order::ClaimCorrection(it) => it.request_id.clear(),
+        Order::UndertakingEnd(it) => it.request_id.clear(),
+        Order::InsurerRemoval(_) => {}
     }
     let order = BankOrder { bank_id: own::bank(None, global)?, order: Some(order) };
     propose_after_rejection(global, Command::BankOrder(order)).await
@@ -120,6 +132,13 @@ pub(crate) fn describe(order: &BankOrder) -> String {
         Some(Order::SubstitutionAcceptance(it)) => {
             sentence!("accept the substitute collateral for pledge {}", it.pledge_id)
         }
+        Some(Order::UndertakingEnd(it)) => {
+            let (undertaking, account) = (it.undertaking_id, it.account_id);
+            sentence!("end undertaking {undertaking} of account {account}")
+        }
+        Some(Order::InsurerRemoval(it)) => {
+            sentence!("remove the insurer of pledge {}", it.pledge_id)
+        }
     }
 }
 
@@ -128,12 +147,8 @@ pub(crate) fn describe_requirement(setting: &BankSecondPerson) -> String {
     let bank = setting.bank_id;
     match setting.is_required {
         true => sentence!(
-            "require two staff members of bank {bank} for releases, defaults, corrections of \
-             claims and substitutions"
+            "require two staff members of bank {bank} to give up security or state a claim"
         ),
-        false => sentence!(
-            "let one person of bank {bank} decide releases, defaults, corrections of \
-             claims and substitutions"
-        ),
+        false => sentence!("let one person of bank {bank} give up security or state a claim"),
     }
 }

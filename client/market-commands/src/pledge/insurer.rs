@@ -2,10 +2,11 @@
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
+use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
-    ListInsuredPledgesRequest, RecordedReply, SetInsurerRequest, TakeOverClaimRequest,
-    WaiveClaimRequest,
+    InsurerRemoval, ListInsuredPledgesRequest, RecordedReply, SetInsurerRequest,
+    TakeOverClaimRequest, WaiveClaimRequest,
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::global::Global;
@@ -15,6 +16,7 @@ use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::errors::Usage;
 
+use super::bank_order::page_or_propose;
 use super::products_view::{self, INSURANCE_NOTICE};
 use crate::cash::bank::in_yuan;
 use crate::controls::effect;
@@ -151,9 +153,10 @@ impl Remove {
     async fn run(&self, global: &Global) -> Result<Page> {
         let (request_id, pledge_id) = (global.write_id(), self.pledge);
         let request = SetInsurerRequest { request_id, pledge_id, ..Default::default() };
-        let reply = client(global)?.set_insurer(request).await?;
+        let reply = client(global)?.set_insurer(request).await;
         let headline = "the insurer is removed: it can no longer read this pledge";
-        Ok(recorded(headline, pledge_id, Record::default(), reply))
+        let page = reply.map(|reply| recorded(headline, pledge_id, Record::default(), reply));
+        page_or_propose(global, page, BankOrder::InsurerRemoval(InsurerRemoval { pledge_id })).await
     }
 }
 

@@ -118,7 +118,7 @@ pub enum PledgeCommand {
     /// own pledges. `UNKNOWN_PLEDGE` always means that the pledge does not exist, never that the
     /// node's data is out of date.
     Verify(reads::Verify),
-    /// Show what a firm has pledged, frozen and free (bank, firm, registry).
+    /// Show a firm's pledged, frozen and free allowances (bank, firm, registry).
     ///
     /// A bank needs the firm's consent from `search-consent give`, and the firm sees who searched.
     /// The report covers the pledges to all banks, but names no lender. With --out, it is also saved

@@ -391,7 +391,7 @@ impl Sell {
             request_id: global.write_id(),
             pledge_id: self.pledge,
             date: self.date.to_string(),
-            trade: Some(files::single_trade(&self.trade)?),
+            trade: Some(files::single_trade(&self.trade, &self.date)?),
         };
         dry_run::end_with_trade(global, &self.trade, &self.date)?;
         let reply = global.exchange()?.sell_pledged(request).await?;

@@ -141,9 +141,14 @@ impl Verify {
             (None, false) => Page::default().note("no: this pledge is not active".to_owned()),
         };
         let is_withheld = found.terms.as_ref().is_none_or(|it| it.principal_yuan.is_empty());
-        let page = page
-            .one(view::pledge(&found, reply.value.as_ref()).and(parties))
-            .one(view::terms(&found.terms.unwrap_or_default()));
+        let record = view::pledge(&found, reply.value.as_ref()).and(parties);
+        let page = match found.pledgee_bank {
+            0 => page
+                .one(record.hiding(&["pledgee_bank"]))
+                .note("the lender is shown only with the pledge's verification code".to_owned()),
+            _ => page.one(record),
+        };
+        let page = page.one(view::terms(&found.terms.unwrap_or_default()));
         let page = match &found.substitution {
             Some(offer) => page.one(view::substitution(offer)),
             None => page,

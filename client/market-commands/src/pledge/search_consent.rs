@@ -1,6 +1,6 @@
 //! `search-consent`: a firm allows a bank to search its encumbrances, and sees who has searched.
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use clap::Subcommand;
 use registry_client::proto::{ListConsentsRequest, ListSearchConsentsRequest, SearchConsent};
 use registry_command_context::global::Global;
@@ -8,7 +8,6 @@ use registry_command_context::own;
 use registry_command_context::paging::paged;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::message::columns;
-use registry_support::errors::Usage;
 
 use super::search::client;
 use crate::holder::bank_consent::{Give, List, Parties, consent_page};
@@ -32,17 +31,9 @@ pub enum SearchConsentCommand {
 impl SearchConsentCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
-            // In the request, an empty date would withdraw the consent.
-            Self::Give(give) if give.until.is_empty() => {
-                bail!(Usage(
-                    "--until must be a date, YYYY-MM-DD; to withdraw the consent now, use \
-                     `search-consent end`"
-                        .to_owned()
-                ))
-            }
             Self::Give(give) => {
                 let headline = "the bank can now search the firm's encumbrances";
-                Ok(set(&give.parties, global, &give.until)
+                Ok(set(&give.parties, global, give.last_day("search-consent")?)
                     .await?
                     .with_headline(headline.to_owned()))
             }

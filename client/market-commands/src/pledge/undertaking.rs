@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use registry_client::proto::bank_order::Order as BankOrder;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     EndUndertakingRequest, ListUndertakingsRequest, MakeUndertakingRequest, Undertaking,
@@ -17,6 +18,7 @@ use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_support::date::Day;
 
+use super::bank_order::page_or_propose;
 use super::products_view::{self, UNDERTAKEN, UNDERTAKING_NOTICE};
 use crate::green_finance::{client, with_two_decimals};
 use crate::holder::order::{self, SecondPerson};
@@ -160,13 +162,16 @@ impl End {
         let undertaking_id = self.undertaking;
         let request =
             EndUndertakingRequest { request_id: global.write_id(), account_id, undertaking_id };
-        let reply = client(global)?.end_undertaking(request).await?;
-        let record = Record::default()
-            .with("undertaking_id", undertaking_id)
-            .with("account_id", account_id)
-            .with("event", reply.event);
+        let reply = client(global)?.end_undertaking(request.clone()).await;
         let headline = "the undertaking has ended: it will not become an offer of a pledge";
-        Ok(Page::default().with_headline(headline.to_owned()).one(record).stamp(stamp(reply.stamp)))
+        let page = reply.map(|reply| {
+            let record = Record::default()
+                .with("undertaking_id", undertaking_id)
+                .with("account_id", account_id)
+                .with("event", reply.event);
+            Page::default().with_headline(headline.to_owned()).one(record).stamp(stamp(reply.stamp))
+        });
+        page_or_propose(global, page, BankOrder::UndertakingEnd(request)).await
     }
 }
 

@@ -132,7 +132,7 @@ fn statement(facts: &Record) -> String {
     )
 }
 
-/// States who has pledged what to whom, and since when. Only a pledge in force has this statement.
+/// States the parties, the collateral and the effective date of a pledge that is in force.
 fn pledge_statement(facts: &Record) -> String {
     if facts.get("recognised").and_then(|cell| cell.value.as_bool()) != Some(true) {
         return String::new();
@@ -152,7 +152,7 @@ fn pledge_statement(facts: &Record) -> String {
     )
 }
 
-/// Names the issuing body. If the signed event names none, the signed name of the log identifies it.
+/// Names the issuing body. If the signed event names no issuer, the log's signed name is used.
 fn issuer(facts: &Record) -> String {
     let (name, origin) = (facts.words("issuing_body"), facts.words("origin"));
     if name.is_empty() { say!("The registry that keeps the public log {origin}") } else { name }

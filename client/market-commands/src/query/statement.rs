@@ -89,9 +89,16 @@ impl Statement {
     async fn save(&self, path: &Path, global: &Global) -> Result<Page> {
         let (request, reads) = (self.request(global).await?, global.reads()?);
         let GetPeriodStatementRequest { account_id, bank_id, consistency, .. } = request;
-        let found = reads.period_statement(request).await?;
+        let found = reads.period_statement(request.clone()).await?;
         let overview = GetOverviewRequest { account_id, bank_id, consistency };
-        let holder = reads.get_overview(overview).await?.account.unwrap_or_default();
+        let mut holder = reads.get_overview(overview).await?.account.unwrap_or_default();
+        // An empty period has one page, which names the holder at the end of the statement.
+        let end = || moment(None, None, Some(found.through_event), None);
+        let empty = GetPeriodStatementRequest { from: end(), to: end(), ..request };
+        let past = reads.get_period_statement(empty).await?;
+        if !past.former_name.is_empty() {
+            (holder.uscc, holder.name) = (past.former_uscc, past.former_name);
+        }
         let mut heading = Record::default()
             .with("account_id", account_id)
             .with("name", holder.name)

@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use clap::Args;
 use registry_client::sample::{
     DEFAULT_FIRM_COUNT, DEFAULT_INSTRUMENT, HeldPlan, Population, PublishedDay, fund_day,
-    read_published_days,
+    read_published_days_with,
 };
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{files, notes};
@@ -86,7 +86,7 @@ impl GenerateDay {
     /// trades for.
     fn row(&self) -> Result<PublishedDay> {
         let (file, date) = (self.figures.display(), self.date.as_deref());
-        let mut rows = files::table(&self.figures, read_published_days)?.rows;
+        let mut rows = files::table(&self.figures, read_published_days_with)?.rows;
         let names_others = rows.iter().any(|day| day.instrument != DEFAULT_INSTRUMENT);
         rows.retain(|day| date.is_none_or(|date| day.figures.date.to_string() == date));
         let Some(date) = rows.first().map(|day| day.figures.date) else {

@@ -65,7 +65,7 @@ pub struct SettleDay {
 
 impl SettleDay {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
-        let file = files::wire_trade_table(&self.trades)?;
+        let file = files::wire_trade_table(&self.trades, &self.date)?;
         if self.dry_run {
             return dry_run::trades(&file, &self.date);
         }

@@ -154,7 +154,10 @@ impl Catalogue {
             let (label, zh) = (&pair[..at], self.whole.get(&pair[at + colon.len()..])?);
             Some(format!("{}: {zh}", self.sentence(label, depth).as_deref().unwrap_or(label)))
         };
-        let alone = self.whole.get(pair).cloned();
+        // A file's fault is followed by the quoted content of its cell.
+        let is_quoting = text[pair.len()..].starts_with(": \"");
+        let filled = || if is_quoting { self.by_template(pair, depth) } else { None };
+        let alone = self.whole.get(pair).cloned().or_else(filled);
         let zh = alone.or_else(|| pair[..first].match_indices(": ").find_map(labelled))?;
         Some((zh, second.map(|at| &text[at + end.len()..])))
     }

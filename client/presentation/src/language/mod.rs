@@ -234,6 +234,12 @@ mod tests {
     }
 
     #[test]
+    fn a_sentence_with_a_colon_is_translated_before_a_quoted_cell() {
+        let english = "the header is missing columns: 配额量: \"代码, 名称\"";
+        assert_eq!(Language::Zh.say(english), "表头缺少列：配额量: \"代码, 名称\"");
+    }
+
+    #[test]
     fn a_path_with_a_separator_stays_as_typed() {
         let cases = [
             ("cannot read a: b.csv", "无法读取 a: b.csv"),

@@ -13,13 +13,14 @@ use registry_client::hex;
 use sha2::{Digest as _, Sha256};
 
 /// Below `docs`; the Chinese page has the same path below `docs/zh`.
-const PAGES: [&str; 12] = [
+const PAGES: [&str; 13] = [
     "concepts.md",
     "controls.md",
     "getting-started/desktop.md",
     "getting-started/first-hour.md",
     "guides/bank.md",
     "guides/exchange.md",
+    "guides/files.md",
     "guides/firm.md",
     "guides/forms.md",
     "guides/officer.md",

@@ -57,6 +57,11 @@ impl Page {
         let file_notes = single.value("notes").and_then(Value::as_array).into_iter().flatten();
         let mut warnings: Vec<String> =
             file_notes.filter_map(Value::as_str).map(sentence).collect();
+        for note in self.input_notes.iter().map(|note| sentence(note)) {
+            if !warnings.contains(&note) {
+                warnings.push(note);
+            }
+        }
         let (mut notes, mut tables) = (Vec::new(), Vec::new());
         for section in &self.sections {
             match section {

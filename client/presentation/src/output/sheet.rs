@@ -15,7 +15,8 @@ pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The names of the extra lists that a result contains only when something is wrong. CSV output
 /// prints such a list only if `--list` names it.
-const SECONDARY_LISTS: [&str; 3] = ["effects", "missing_precautions", "node_alarms"];
+const SECONDARY_LISTS: [&str; 4] =
+    ["effects", "missing_precautions", "node_alarms", "over_allocations"];
 
 impl Page {
     /// Returns the list named `chosen`, or the only list. A result without lists gives its values

@@ -1,10 +1,10 @@
-//! What help says, and how wide it is.
+//! The wording and the width of the help texts.
 
 use clap::{Arg, Command};
 
 use super::*;
 
-/// What clap adds to every tree.
+/// The names that clap adds to every command tree.
 const OWN: [&str; 2] = ["help", "version"];
 
 /// Every command with its path, the root first.
@@ -69,7 +69,7 @@ fn every_flag_and_every_value_says_what_it_means() {
             if argument.get_help().is_none() {
                 silent.push(format!("{path} {argument}"));
             }
-            // A shell's name says what it is.
+            // A shell's name needs no description.
             let takes_values = argument.get_action().takes_values() && argument.get_id() != "shell";
             let values = argument.get_possible_values().into_iter().filter(|_| takes_values);
             let values = values.filter(|value| value.get_help().is_none());

@@ -126,7 +126,7 @@ pub(super) fn each_source(
     for name in names {
         let path = format!("{folder}/{name}");
         if root.join(&path).is_dir() {
-            if name != "tests" && name != "vendor" {
+            if !name.ends_with("tests") && name != "vendor" {
                 each_source(root, &path, ending, work);
             }
         } else if name.ends_with(ending)

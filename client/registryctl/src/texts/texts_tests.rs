@@ -1,4 +1,4 @@
-//! Whatever a person may read has a Chinese text.
+//! Every text that users see has a Chinese translation.
 //!
 //! `WRITE_TEXTS=1 make test ARGS=texts::` adds an empty entry to `zh/*.po`
 //! for each new text, and removes unused entries. Then translate the empty entries.
@@ -50,7 +50,7 @@ const SOURCES: [(&str, &[&str]); 3] = [
     ),
     ("node.po", &["node/ledger/src", "node/src"]),
 ];
-/// What these say reaches developers or a node's own log, and no caller.
+/// The sources whose texts reach only developers or a node's own log.
 const NOT_HEARD: &[&str] = &[
     "/planted",
     "/invariants",
@@ -76,10 +76,17 @@ const NOT_HEARD: &[&str] = &[
     // The forms have a catalogue of their own.
     "/console/src/forms/catalogue",
     "/console/src/forms/wording",
-    // Its texts are Chinese already.
+    // This source's texts are already Chinese.
     "/views/event_chinese",
-    // Both languages stand in it, and never change.
+    // This source has fixed texts in both languages.
     "/compliance/document/text",
+    // These texts are the names of Excel's formats and colours.
+    "/containers/style",
+    "/containers/xls.rs",
+    // These texts are words that are recognized in users' files.
+    "/review/wording",
+    "/tables/src/units",
+    "/emissions/exemption",
     // The page of a report is English, like its file.
     "/drill/src/html",
     "/drill/src/svg",
@@ -89,7 +96,7 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// Help of a command and all below it: whatever clap prints.
+/// Collects the help texts of a command and its subcommands.
 fn help_of(command: &clap::Command, path: &str, found: &mut Found) {
     let mut note = |text: Option<&clap::builder::StyledStr>| {
         if let Some(text) = text {
@@ -203,7 +210,7 @@ fn whatever_is_told_has_a_chinese_text() {
     assert_translated(&files);
 }
 
-/// The commands' templates are not matched, so one in `format!` would stay English.
+/// The commands' templates are not matched, so a template in `format!` would stay English.
 #[test]
 fn a_command_formats_its_sentences_with_the_translating_macros() {
     let mut found = Found::new();
@@ -214,7 +221,7 @@ fn a_command_formats_its_sentences_with_the_translating_macros() {
     assert_eq!(found, Found::new(), "use say! or sentence!");
 }
 
-/// A generated catalogue has exactly the texts of its sources, so the sources decide what is matched.
+/// A generated catalogue has exactly the texts of its sources, so the sources decide the matches.
 #[test]
 fn no_crate_that_can_translate_has_its_templates_matched() {
     let can_translate = |sources: &Path| {
@@ -330,7 +337,7 @@ fn both_languages_have_the_same_arguments() {
     }
 }
 
-/// What a node and its part in the cluster are called on the wire.
+/// The protocol's names for a node and its role in the cluster.
 const STATES: [&str; 13] = [
     "leader",
     "follower",
@@ -354,8 +361,7 @@ const ROLES: &str =
 /// The package that callers see.
 const PUBLIC: &str = "registry.v1";
 
-/// Keys that a table may have, and names of enumerated values: both stand in the protos, other
-/// keys in the code.
+/// The keys of tables and the names of enumerated values, from the protos and from the code.
 fn fields() -> Found {
     let mut found = Found::new();
     let protos = DescriptorPool::decode(registry_proto::DESCRIPTORS).expect("our own protos");
@@ -392,7 +398,7 @@ fn every_field_and_state_has_a_chinese_title() {
     assert_translated(&[("fields.po", fields(), FIELDS)]);
 }
 
-/// What people get is mostly put together from several sentences.
+/// Most messages are composed of several sentences.
 #[test]
 fn composed_texts_are_told_sentence_by_sentence() {
     let cases = [
@@ -456,7 +462,7 @@ fn every_cluster_change_has_a_chinese_name() {
     }
 }
 
-/// A text that stands in the catalogue is of no use unless it is found in what was made of it.
+/// A template in the catalogue is useful only if it matches the messages that are formatted from it.
 #[test]
 fn every_text_is_found_again_with_long_arguments() {
     const LONG: &str = "/home/clerk/2021/december/books-of-2021-12-16.csv";

@@ -120,12 +120,11 @@ fn sections(code: &str) -> Vec<Section> {
                 let currency = inner.strip_prefix('$').unwrap_or_default().chars();
                 currency.take_while(|c| *c != '-').for_each(|c| section.push_text(c));
             }
-            '0' | '#' | '?' => section.push_digit(),
+            '0' | '#' | '?' | '@' => section.push_digit(),
             ',' => section.commas += i32::from(section.has_digits),
             // A comma directly before the decimal point also divides, as in `0,.0`.
             '.' => section.exponent += 3 * std::mem::take(&mut section.commas),
             'e' if chars.as_str().starts_with(['+', '-']) => {}
-            '@' => {}
             c => section.push_text(c),
         }
     }
@@ -177,6 +176,7 @@ mod tests {
             "0\"万吨\"",
             "0\\万\\吨",
             "0万",
+            "@\"万吨\"",
             "General\"万吨\"",
             "0\" kt\"",
             "0\"kg\"",

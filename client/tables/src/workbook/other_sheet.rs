@@ -1,12 +1,14 @@
 //! Checks that a sheet which is not read, such as a cover or instructions, can be left out.
 
 use super::rows::Rows;
+use crate::annotation::Annotation;
 use crate::cells::Record;
 use crate::column::{Column, Holds};
 use crate::fault::{Fault, Problem};
 use crate::footer::has_label;
 use crate::header::{ABSENT, Search};
 use crate::likeness::{fits, is_value, is_word_of};
+use crate::review::{Review, Source};
 use crate::row::Head;
 use crate::units;
 
@@ -15,16 +17,35 @@ use crate::units;
 const DATA_VALUES: usize = 3;
 /// The length from which a value identifies somebody, like a credit code, and so counts twice.
 const IDENTIFIER_LENGTH: usize = 18;
+/// The number of lines in which the title of a cover sheet is expected.
+const TITLE_LINES: u64 = 10;
 
 /// Refuses a sheet that has a row which may belong to the table, or that declares another unit.
-pub(super) fn check(head: &Head, rows: &mut Rows<'_, '_>, is_hidden: bool) -> Result<(), Fault> {
+pub(super) fn check(
+    head: &Head,
+    review: &mut Review,
+    rows: &mut Rows<'_>,
+    is_hidden: bool,
+) -> Result<(), Fault> {
     let (search, mut record) =
         (Search::in_dialect(head.columns, head.dialect.clone()), Record::default());
     // The cells below an incomplete header that identify a row or have an amount.
     let mut telling: Vec<usize> = Vec::new();
+    let mut boxes = rows.annotations();
+    boxes.retain(
+        |mark| matches!(mark, Annotation::TextBox(text) if text.lines().any(units::is_declaration)),
+    );
+    review.examine_marks(head, &boxes)?;
     while rows.next(&mut record)? {
-        if let Some((problem, cell)) = declared_unit(head, &record) {
-            return Err(Fault::in_line(problem, record.line).finding(cell));
+        let text = record.joined();
+        let place = || head.locate(Some(record.line), None, &text);
+        // On a cover sheet, a statement such as 单位：万元 applies to the whole workbook.
+        let is_labelled = |(label, unit)| units::is_heading(label) && units::is_any(unit);
+        let filled = || record.cells().filter(|cell| !cell.trim().is_empty());
+        if filled().any(units::is_declaration) || filled().zip(filled().skip(1)).any(is_labelled) {
+            review.examine(head, Source::Title, &text, place())?;
+        } else if record.line <= TITLE_LINES && !is_hidden && text.ends_with('表') {
+            review.examine(head, Source::Caption, &text, place())?;
         }
         let named = record.cells().enumerate().filter_map(|(place, cell)| {
             let is_word = || head.columns.iter().any(|column| is_word_of(column, cell));
@@ -49,16 +70,6 @@ pub(super) fn check(head: &Head, rows: &mut Rows<'_, '_>, is_hidden: bool) -> Re
         }
     }
     Ok(())
-}
-
-/// Finds a statement such as 单位：万元. On a cover sheet, it applies to the whole workbook.
-fn declared_unit<'r>(head: &Head, record: &'r Record) -> Option<(Problem, &'r str)> {
-    let mut before = "";
-    record.cells().filter(|cell| !cell.trim().is_empty()).find_map(|cell| {
-        let is_declared = units::is_declaration(cell) || units::is_heading(before);
-        before = cell;
-        is_declared.then(|| units::refused(cell, head.columns)).flatten().zip(Some(cell))
-    })
 }
 
 fn is_telling(column: &Column) -> bool {

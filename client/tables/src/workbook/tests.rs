@@ -92,21 +92,26 @@ fn an_amount_is_refused_if_its_format_shows_another_amount() {
     let unused = book(TWO_ROWS, |sheet| write_formatted(sheet, (1, 5), 1.0, "0\"万吨\""));
     let note = Note::NoHeading { line: 2, found: "1".to_owned() };
     assert_read(&unused, &["A1 x 13", "A2 y 27"], &[note]);
-    assert_refused(&book("code,name,tonnes\nA1,x,13,万吨", |_| ()), "line 2: the file declares");
 }
 
 #[test]
-fn a_scaled_unit_is_refused_in_a_heading_a_sheet_name_or_a_remark() {
-    assert_refused(
-        &book("code,name,tonnes（万吨）\nA1,x,1", |_| ()),
-        "line 1: this heading states",
-    );
-    let named = book(TWO_ROWS, |sheet| _ = sheet.set_name("持仓（万吨）").expect("a name"));
-    assert_refused(&named, "the file declares a unit larger");
-    for remark in ["注：数量按万吨填写", "单位：,万吨", "Unit: kt"] {
-        let file = book(&format!("{TWO_ROWS}\n{remark}"), |_| ());
-        assert_refused(&file, "line 4: the file declares a unit larger");
+fn a_unit_in_the_sheets_name_or_beside_the_table_is_converted() {
+    let named = book(TWO_ROWS, |sheet| _ = sheet.set_name("持仓表（万吨）").expect("a name"));
+    let beside = book("code,name,tonnes\nA1,x,13,万吨\nA2,y,27,万吨", |_| ());
+    for file in [named, beside, book(&format!("{TWO_ROWS}\n单位：,万吨"), |_| ())] {
+        assert_eq!(table(&file).expect("a table").rows, ["A1 x 130000", "A2 y 270000"]);
     }
+}
+
+#[test]
+fn a_format_that_already_scales_is_not_converted_again() {
+    let lines = "code,name,tonnes（万吨）\nA1,x";
+    let file = |number, code| book(lines, |sheet| write_formatted(sheet, (1, 2), number, code));
+    assert_refused(
+        &file(130_000.0, "0\\.0,\"万吨\""),
+        "line 2, column tonnes（万吨）: the number format",
+    );
+    assert_eq!(table(&file(13.0, "0\"万吨\"")).expect("a table").rows, ["A1 x 130000"]);
 }
 
 /// Builds a workbook with two sheets, and optionally hides the second sheet.
@@ -208,7 +213,7 @@ fn a_header_may_span_two_rows() {
 }
 
 #[test]
-fn signatures_and_remarks_are_noted_and_totals_are_refused() {
+fn signatures_and_remarks_are_noted_and_totals_are_checked() {
     let note = |line, text: &str| Note::Footer { line, text: text.to_owned() };
     let lines = format!("{TWO_ROWS}\n制表人：,甲,负责人（签字）：\n注：一\n二");
     let notes = [note(4, "制表人： 甲 负责人（签字）："), note(5, "注：一"), note(6, "二")];
@@ -217,10 +222,10 @@ fn signatures_and_remarks_are_noted_and_totals_are_refused() {
     assert_read(text.as_bytes(), &["A1 x 13", "A2 y 27"], &[note(4, "Prepared by: Li")]);
     for total in [",湖北省合计,40", "合计（2家）,,40"] {
         let file = book(&format!("{TWO_ROWS}\n{total}"), |_| ());
-        assert_refused(&file, "line 4: this row is a total");
+        assert_read(&file, &["A1 x 13", "A2 y 27"], &[Note::Total { line: 4 }]);
     }
     let subtotal = book("code,name,tonnes\n,x,1\n,小计,1", |s| merge(s, (1, 0), (2, 0), "A1"));
-    assert_refused(&subtotal, "line 3: this row is a total");
+    assert_read(&subtotal, &["A1 x 1"], &[Note::Total { line: 3 }]);
 }
 
 #[test]
@@ -261,7 +266,6 @@ fn hidden_rows_and_columns_are_read_and_noted() {
         sheet.set_column_hidden(2).expect("a column").set_column_hidden(5).expect("a column");
     });
     let notes = [Note::HiddenRows { count: 1, line: 3 }, Note::HiddenColumns("tonnes".to_owned())];
-    assert_read(&file, &["A1 x 13", "A2 y 27"], &notes);
     let sized = book(TWO_ROWS, |sheet| {
         sheet
             .set_row_height(2, 30)
@@ -269,7 +273,9 @@ fn hidden_rows_and_columns_are_read_and_noted() {
             .set_column_width_pixels(2, 1)
             .expect("a column");
     });
-    assert_read(&edited(&sized, r#"ht="30""#, r#"ht="0""#), &["A1 x 13", "A2 y 27"], &notes);
+    for file in [file, edited(&sized, r#"ht="30""#, r#"ht="0""#)] {
+        assert_read(&file, &["A1 x 13", "A2 y 27"], &notes);
+    }
 }
 
 #[test]

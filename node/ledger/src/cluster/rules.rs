@@ -102,6 +102,9 @@ impl Ledger {
         if matches!(command, ClusterCommand::RecordRecovery(of) if of.with_possible_loss) {
             self.void_policies();
         }
+        if after.rules_version != self.rules_version() {
+            self.keep_delays(after.rules_version);
+        }
         let recovery_epoch = after.recovery_epoch;
         let marked = self.mark(record::Topology());
         *self.cluster.topology.open(&marked) = Some(Arc::new(after));
@@ -110,6 +113,7 @@ impl Ledger {
         } = command
         {
             self.adopt_interbank_positions();
+            self.adopt_entitlements();
         }
         let ChangeDescription { change, node_id, city, note } = told;
         let what = ClusterEvent::ClusterChanged { change, node_id, city, recovery_epoch, note };

@@ -34,12 +34,14 @@ impl Ledger {
         let takes = self.known_balances(account, "account_id")?.holding(instrument);
         text::check_line(document, "document")?;
         self.check_new_allocation(account, instrument, kind, document)?;
+        self.check_entitled(account, instrument, kind, quantity)?;
         if kind == AllocationKind::PreAllocation && self.rules_version() >= DATED_PARAMETERS {
             self.check_pre_allocation(account, instrument, quantity)?;
         }
         let less = Holding { registered: minus(gives.registered, quantity)?, ..gives };
         let more = Holding { registered: plus(takes.registered, quantity)?, ..takes };
 
+        self.exclude_excess_recalls(account, instrument);
         self.set_holding(own, instrument, less);
         self.set_holding(account, instrument, more);
         let postings = vec![
@@ -142,13 +144,15 @@ impl Ledger {
         let Some(vintage) = instrument.vintage_year() else { return Ok(()) };
         let mut earlier = self.obligations_of(account).into_iter().rev();
         let Some(last) = earlier.find(|line| line.year < vintage) else { return Ok(()) };
-        let before = self.allocations_in_force(account, instrument).fold(0_i128, |sum, entry| {
-            match entry.kind {
+        let carried = i128::from(self.entitlement(account, instrument).carried.given.0.max(0));
+        let before =
+            self.allocations_in_force(account, instrument).fold(carried, |sum, entry| match entry
+                .kind
+            {
                 AllocationKind::PreAllocation => sum.saturating_add(entry.quantity.0.into()),
                 AllocationKind::Recall => sum.saturating_sub(entry.quantity.0.into()).max(0),
                 AllocationKind::TrueUp => sum,
-            }
-        });
+            });
         let share = self.pre_allocation_share(vintage, self.sectors_of(account));
         let (all, limit) =
             (before.saturating_add(quantity.0.into()), share.of(last.verified.0.into()));
@@ -162,6 +166,9 @@ impl Ledger {
 
     pub(super) fn note_allocation(&mut self, allocation: Allocation) -> Allocation {
         self.put(record::Allocation(allocation.number), allocation.clone());
+        self.change_entitlement(allocation.account, allocation.instrument, |it| {
+            it.count_entry(&allocation);
+        });
         if allocation.kind != AllocationKind::Recall {
             self.wake_undertakings(allocation.account, allocation.instrument);
         }

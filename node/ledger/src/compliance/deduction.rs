@@ -38,13 +38,9 @@ impl Ledger {
     pub fn deduction_remaining(&self, account: AccountId) -> Quantity {
         let ordered =
             self.deductions_of(account).map(|(_, it)| it.quantity.0).fold(0, i64::saturating_add);
-        let withheld = self.all_instruments().keys().map(|code| self.withheld(account, *code).0);
+        let withheld =
+            self.all_instruments().keys().map(|code| self.booked_withheld(account, *code).0);
         Quantity(withheld.fold(ordered, i64::saturating_sub))
-    }
-
-    /// Returns what was withheld from a firm's allocation of one vintage.
-    pub(super) fn withheld(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
-        self.compliance.withheld.get(&(account, instrument)).copied().unwrap_or_default()
     }
 
     /// Validates an order. Returns `false` if exactly this order is recorded already.
@@ -90,8 +86,7 @@ impl Ledger {
         instrument: InstrumentCode,
         quantity: Quantity,
     ) {
-        let total = Quantity(self.withheld(account, instrument).0.saturating_add(quantity.0));
-        self.put(record::Withheld(account, instrument), total);
+        self.count_withheld(account, instrument, quantity);
         let remaining = self.deduction_remaining(account);
         self.record(
             ComplianceEvent::DeductionWithheld { account, instrument, quantity, remaining },

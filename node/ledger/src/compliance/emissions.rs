@@ -7,6 +7,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::CORRECTIONS_FOLLOW_THE_FIRM;
 use crate::types::{AccountId, Quantity};
 use crate::validation::text;
 
@@ -53,7 +54,9 @@ impl Ledger {
             let message = messages::unknown_emissions(corrects);
             return Err(Rejection::new(Reason::UnknownEmissions, FIELD, message));
         };
-        let (account, province, year) = (before.account, before.province, before.year);
+        let (account, year) = (before.account, before.year);
+        let follows = self.rules_version() >= CORRECTIONS_FOLLOW_THE_FIRM;
+        let province = self.province_of(account).filter(|_| follows).unwrap_or(before.province);
         let newest =
             self.compliance.books.years.get(&(year, account)).map_or(0, |line| line.emissions);
         if newest != corrects {
@@ -63,6 +66,7 @@ impl Ledger {
         self.require_open(account, FIELD)?;
         check_verified(verified)?;
         text::check_line(document, "document")?;
+        self.note_corrected_figures(account, year, self.next_event());
         Ok(self.note_emissions(Emissions {
             number: self.compliance.books.emissions.next(),
             account,
@@ -98,6 +102,15 @@ impl Ledger {
         };
         self.record(what, Vec::new());
         ComplianceReceipt::Emissions { emissions: entry }.into()
+    }
+
+    /// Returns a firm's verified emissions in force.
+    pub(crate) fn verified_total(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+    ) -> Option<Quantity> {
+        self.compliance.books.years.get(&(year, account)).map(|line| line.verified)
     }
 }
 

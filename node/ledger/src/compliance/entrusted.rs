@@ -6,15 +6,16 @@
 
 use super::surrender::require_allowance;
 use super::{
-    Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver,
-    ProvinceCode, QUANTITY, Surrender, SurrenderState, into_control_account, less_of, messages,
-    minus, more_of, plus, record,
+    Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, ComplianceYear, EntryFilter,
+    Giver, ProvinceCode, QUANTITY, Surrender, SurrenderState, into_control_account, less_of,
+    messages, minus, more_of, plus, record,
 };
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
+use crate::rules::ENTITLEMENTS_ARE_STORED;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -33,15 +34,7 @@ impl Ledger {
         let own = self.own_account(province)?;
         self.check_outflow(Outflow::new(own, Purpose::Allocation), "province")?;
         let gives = self.registered(own, instrument, withheld)?;
-        require_allowance(instrument)?;
-        self.check_vintage(year, instrument)?;
-        let owed = self.owed_line(account, year)?.not_applied_for();
-        if owed.0 <= 0 {
-            let message = messages::no_gap(account.0, year);
-            return Err(Rejection::new(Reason::OverSurrender, QUANTITY, message));
-        }
-        text::check_line(document, "document")?;
-        let quantity = withheld.min(owed);
+        let quantity = self.check_entrustment(account, year, instrument, withheld, document)?;
         let surplus = minus(withheld, quantity)?;
         if surplus.0 > 0 {
             self.require_no_deduction(province, account)?;
@@ -60,6 +53,8 @@ impl Ledger {
         self.set_holding(own, instrument, less);
         self.put(record::Surrender(surrender.number), surrender.clone());
         self.retire(instrument, quantity);
+        self.exclude_excess_recalls(account, instrument);
+        self.change_entitlement(account, instrument, |it| it.count_given(quantity));
         let mut postings = vec![
             less_of(own, instrument, Position::Registered, withheld),
             into_control_account(instrument, GoodsControl::Surrendered, quantity),
@@ -93,5 +88,52 @@ impl Ledger {
         self.record(what, postings);
         let line = self.compliance.books.years.get(&(year, account)).copied().unwrap_or_default();
         Ok(ComplianceReceipt::Entrusted { surrender, surplus, shortfall: line.shortfall() }.into())
+    }
+
+    /// Validates a province's instruction, and returns the part of `withheld` that is surrendered.
+    fn check_entrustment(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+        instrument: InstrumentCode,
+        withheld: Quantity,
+        document: &str,
+    ) -> Result<Quantity, Rejection> {
+        require_allowance(instrument)?;
+        self.check_vintage(year, instrument)?;
+        let owed = self.owed_line(account, year)?.not_applied_for();
+        if owed.0 <= 0 {
+            let message = messages::no_gap(account.0, year);
+            return Err(Rejection::new(Reason::OverSurrender, QUANTITY, message));
+        }
+        text::check_line(document, "document")?;
+        self.check_new_entrustment(account, instrument, document)?;
+        self.check_entitled(account, instrument, AllocationKind::TrueUp, withheld)?;
+        Ok(withheld.min(owed))
+    }
+
+    /// Under `strict`, rejects a document that has already supported an entrusted surrender.
+    fn check_new_entrustment(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        document: &str,
+    ) -> Result<(), Rejection> {
+        if !self.is_strict_since(ENTITLEMENTS_ARE_STORED) {
+            return Ok(());
+        }
+        let own = EntryFilter { account: Some(account), province: None };
+        let wanted = text::comparable(document);
+        for earlier in self.surrenders_after(own, 0, usize::MAX) {
+            if let Some(Giver::Province { document, .. }) = &earlier.giver
+                && earlier.instrument == instrument
+                && earlier.quantity.0 > 0
+                && text::comparable(document) == wanted
+            {
+                let message = messages::entrusted_document_used(earlier.number);
+                return Err(Rejection::new(Reason::DocumentUsed, "document", message));
+            }
+        }
+        Ok(())
     }
 }

@@ -272,6 +272,23 @@ topic_events! {
         reason: String,
         document: String,
     }
+    /// Two officers replaced the previous system's figures in a firm's entitlement.
+    EntitlementCarried = 242 {
+        account: AccountId,
+        instrument: InstrumentCode,
+        given: Quantity,
+        withheld: Quantity,
+        due: Option<Quantity>,
+        document: String,
+    }
+    /// A part of a firm's entitlement passed to its successor.
+    EntitlementInherited = 244 {
+        from: AccountId,
+        to: AccountId,
+        instrument: InstrumentCode,
+        given: Quantity,
+        withheld: Quantity,
+    }
     /// Allowances were withheld from an allocation. A negative quantity goes back on record.
     DeductionWithheld = 211 {
         account: AccountId,
@@ -343,7 +360,11 @@ impl ComplianceEvent {
             | Self::CarryOverProcessed { .. }
             | Self::CarryOverDeclined { .. }
             | Self::OffsetReceived { refusal: Some(OffsetRefusal::NotBound), .. } => Vec::new(),
+            Self::EntitlementInherited { from, to, .. } => {
+                vec![Subject::Account(from), Subject::Account(to)]
+            }
             Self::PendingRecallSet { account, .. }
+            | Self::EntitlementCarried { account, .. }
             | Self::DeductionOrdered { account, .. }
             | Self::DeductionWithheld { account, .. }
             | Self::AllocationFinalized { account, .. }

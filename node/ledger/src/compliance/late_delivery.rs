@@ -1,20 +1,22 @@
-//! Extends a firm's surrender deadline when its purchase is delivered late, because it cannot
-//! surrender allowances that it has not received.
+//! Extends a firm's surrender deadline when its purchase or allocation arrives late, because it
+//! cannot surrender allowances that it has not received.
 //!
 //! For example, a firm buys 100 t on 31 December, and that day's trades are delivered on 4 January.
 //! With 30 days of grace, those 100 t of its obligation are due on 3 February.
 
-use super::record;
+use super::delays::Delays;
+use super::{AllocationKind, ComplianceYear, EntryFilter, record};
+use crate::calendar::{beijing_date, beijing_day_end};
 use crate::ledger::Ledger;
-use crate::rules::{DELAYS_ARE_EXCUSED, UNOPENED_DAYS_ARE_AWAITED};
-use crate::types::{AccountId, Date, DayState};
+use crate::rules::{DELAYS_ARE_EXCUSED, LATE_ALLOCATIONS_ARE_EXCUSED};
+use crate::types::{AccountId, Date};
 
-/// A firm's net purchase of allowances on one trading day, whose trades were delivered only after a
-/// surrender deadline.
-pub(super) struct LatePurchase {
+/// Allowances that a firm received only after a surrender deadline.
+pub(super) struct LateArrival {
     pub(super) tonnes: i64,
-    pub(super) traded_on: Date,
-    /// The last day on which the firm can surrender the purchased allowances without being late.
+    /// The first day on which the allowances count as if the firm had applied to surrender them.
+    pub(super) excused_from: Date,
+    /// The last day on which the firm can surrender the allowances without being late.
     pub(super) due_on: Date,
 }
 
@@ -40,32 +42,55 @@ impl Ledger {
 
     /// Returns whether any trades made on or before `due` are still undelivered or held. Until
     /// those trades are resolved, the ledger cannot tell whether a firm missed that deadline.
-    pub(super) fn awaits_delivery(&self, due: Date, today: Date) -> bool {
-        self.all_days().last_key_value().is_some_and(|(date, day)| {
-            let is_delivered =
-                matches!(day.underlying_state(), DayState::Delivered | DayState::Final);
-            let undelivered = (!is_delivered || day.held > 0).then_some(*date);
-            // The ledger cannot know who has bought on a trading day that is not opened yet.
-            let awaits_opening = self.rules_version() >= UNOPENED_DAYS_ARE_AWAITED;
-            let unopened = awaits_opening.then(|| self.openable_day(*date, due)).flatten();
-            let mut awaited = undelivered.into_iter().chain(unopened);
-            self.excuses_delays()
-                && awaited.any(|date| date <= due && today <= self.end_of_grace(date))
-        })
+    pub(super) fn awaits_delivery(&self, delays: &Delays, due: Date, today: Date) -> bool {
+        self.excuses_delays()
+            && delays.awaited.iter().any(|date| *date <= due && today <= self.end_of_grace(*date))
     }
 
-    /// Returns the firm's purchases that were traded on or before one of the due dates in `dues`,
-    /// but delivered after that date.
-    pub(super) fn late_purchases(&self, account: AccountId, dues: &[Date]) -> Vec<LatePurchase> {
-        let spans_a_due_date = |(traded_on, delivered_on): &(&Date, &Date)| {
-            dues.iter().any(|due| (**traded_on..**delivered_on).contains(due))
+    /// Returns the trading days on or before one of the due dates in `dues` that were delivered
+    /// after that date, each with the date of its delivery.
+    pub(super) fn deliveries_across(&self, delays: &Delays, dues: &[Date]) -> Vec<(Date, Date)> {
+        let Some(last) = delays.last_delivery else { return Vec::new() };
+        let earlier = self.compliance.late_deliveries.range(..last.0).map(|(of, on)| (*of, *on));
+        let spans_a_due_date = |(traded_on, delivered_on): &(Date, Date)| {
+            dues.iter().any(|due| (*traded_on..*delivered_on).contains(due))
         };
-        let late = self.compliance.late_deliveries.iter().filter(spans_a_due_date);
-        let purchases = late.filter_map(|(&traded_on, &delivered_on)| {
-            let bought = self.net_sold(account, u16::MAX, traded_on, traded_on).saturating_neg();
-            let tonnes = i64::try_from(bought).ok().filter(|tonnes| *tonnes > 0)?;
-            Some(LatePurchase { tonnes, traded_on, due_on: self.end_of_grace(delivered_on) })
+        earlier.chain([last]).filter(spans_a_due_date).collect()
+    }
+
+    /// Returns the firm's net purchase in a late delivery, as it stood on `today`.
+    pub(super) fn late_purchase(
+        &self,
+        account: AccountId,
+        (traded_on, delivered_on): (Date, Date),
+        today: Date,
+    ) -> Option<LateArrival> {
+        let tonnes = self.net_purchase(account, traded_on, today);
+        let due_on = self.end_of_grace(delivered_on);
+        (tonnes > 0).then_some(LateArrival { tonnes, excused_from: traded_on, due_on })
+    }
+
+    /// Returns the allowances of the year's vintage that were allocated after `due` and through
+    /// `today`, less reversals. They are due one grace period after the last such allocation.
+    pub(super) fn late_allocation(
+        &self,
+        (account, year): (AccountId, ComplianceYear),
+        due: Date,
+        today: Date,
+    ) -> Option<LateArrival> {
+        if self.rules_version() < LATE_ALLOCATIONS_ARE_EXCUSED {
+            return None;
+        }
+        let own = EntryFilter { account: Some(account), province: None };
+        let mut late = self.allocations_after(own, 0, usize::MAX);
+        late.retain(|it| {
+            it.instrument == year.vintage()
+                && it.kind != AllocationKind::Recall
+                && (beijing_day_end(due)..beijing_day_end(today)).contains(&it.decided_at)
         });
-        purchases.collect()
+        let tonnes = late.iter().fold(0_i64, |sum, it| sum.saturating_add(it.quantity.0));
+        let last = late.iter().rfind(|it| it.quantity.0 > 0)?;
+        let due_on = self.end_of_grace(beijing_date(last.decided_at)?);
+        (tonnes > 0).then_some(LateArrival { tonnes, excused_from: due, due_on })
     }
 }

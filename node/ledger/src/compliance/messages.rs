@@ -84,6 +84,20 @@ crate::messages! {
          time; return the excess from a later surrender";
     final_allocation_exists(account: Integer, vintage: Instrument) =
         "account {account} has its final allocation of {vintage}";
+    entitlement_exceeded(account: Integer, due: Integer, vintage: Instrument, rest: Integer) =
+        "account {account} has a final allocation of {due} t of {vintage}, of which {rest} t are \
+         still to be given";
+    carried_lines_invalid(limit: Integer) =
+        "list 1 to {limit} entitlements, and name each pair of firm and vintage only once";
+    entitlement_needs_vintage(instrument: Instrument) =
+        "{instrument} is not a vintage, so it is not allocated to firms";
+    carried_out_of_range(tonnes: Integer, least: Integer, most: Integer) =
+        "the earlier quantity of {tonnes} t must be between {least} t and {most} t";
+    allocation_inherited(account: Integer) =
+        "the allocation of account {account} has passed to a successor; recall it from the \
+         successor instead";
+    entrusted_document_used(surrender: Integer) =
+        "this document was already used for the entrusted surrender {surrender}";
     already_allocated(account: Integer, given: Integer, vintage: Instrument) =
         "account {account} was already given {given} t of {vintage}; only the final allocation can \
          lower that";
@@ -243,4 +257,59 @@ crate::messages! {
     allocation_being_recalled(owed: Integer) =
         "{owed} t of this vintage are still to be recalled from the firm; set that pending recall \
          to 0 before the reversal, so that the firm does not return them twice";
+    row_superseded(file: Integer) =
+        "the row is skipped, because the newer file {file} has booked other figures for this firm";
+    row_precedes_correction() =
+        "the row is skipped, because the firm's emissions were corrected after this file was \
+         uploaded";
+    list_superseded(file: Integer) =
+        "the newer file {file} has changed this firm's installations; discard this file, and \
+         submit a current list";
+    allocation_precedes_correction() =
+        "the firm's emissions were corrected after this file was uploaded; discard the file, and \
+         prepare the allocation again";
+    row_still_refused() =
+        "the row was refused and is still not booked; remove the cause, and submit the row again";
+    allocation_outdated(quantity: Integer) =
+        "the final allocation of {quantity} t rests on emissions that have since been corrected; \
+         correct or confirm it with a new file";
+    row_confirms(file: Integer) =
+        "the row confirms the books, and settles the unresolved row of file {file}";
+    row_supersedes(file: Integer) =
+        "the row confirms the books, and supersedes the other figures in the older file {file}";
+    row_confirms_allocation() =
+        "the row confirms the final allocation, although the firm's emissions were corrected";
+    newer_file_waits(line: Integer, file: Integer) =
+        "the newer file {file} states other figures for the firm in line {line}; approve that \
+         file first, or have it discarded";
+    newer_file_differs(file: Integer) =
+        "the newer file {file} states other figures for this firm; decide on that file first";
+    installation_changes_sector(installation: Text) =
+        "the new class of {installation} belongs to another sector";
+    capacity_jumps(installation: Text, old: Text, new: Text) =
+        "the capacity of {installation} changes from {old} to {new}; check the unit";
+    capacity_unusual(installation: Text, capacity: Text) =
+        "the capacity of {installation} is {capacity}, which is unusual for its class; give MW \
+         for a generating unit, and otherwise tonnes a year";
+    installation_similar(installation: Text, similar: Text) =
+        "{installation} would be added beside {similar}; if they are the same installation, use \
+         the name {similar}";
+    installation_exempt(installation: Text, reason: Text, emissions: Integer, gain: Integer) =
+        "{installation} is exempt ({reason}) with emissions of {emissions} t, which changes the \
+         allocation by about {gain} t";
+    emissions_jump(old: Integer, new: Integer) =
+        "the firm's verified emissions jump from {old} t to {new} t; check the unit";
+    correction_follows_allocation(quantity: Integer) =
+        "the firm already has a final allocation of {quantity} t, which this row does not change; \
+         check the allocation afterwards";
+    figures_superseded(total: Integer) =
+        "the allocation cannot be checked, because the installations' figures do not add up to \
+         the verified {total} t; correct them with a file of verified emissions";
+    row_ignores_successor(quantity: Integer) =
+        "the firm has passed an advance of {quantity} t to a successor, which this row may \
+         allocate again; state only the share that remains with the firm";
+    row_ignores_import(account: Integer, quantity: Integer, instrument: Instrument) =
+        "account {account} had {quantity} t of {instrument} of unknown origin, which this row may \
+         allocate again; have officers record what the firm was already given with `compliance \
+         carry-entitlement`";
 }

@@ -1,7 +1,7 @@
 //! Yearly compliance: allocation, verified emissions, surrender, carry-over, voluntary
 //! cancellation, and transfers without a trade.
 //!
-//! Only the entries are stored. Sums over them are indexes that are rebuilt on loading. Trades
+//! The entries and the entitlements are stored. Other sums are rebuilt on loading. Trades
 //! never touch this state: a firm's net sales are computed from the days' trades when they are
 //! needed.
 
@@ -14,7 +14,9 @@ mod carry_over_limit;
 mod carry_over_types;
 mod command;
 mod deduction;
+mod delays;
 mod emissions;
+mod entitlement;
 mod entrusted;
 mod events;
 mod excess;
@@ -66,11 +68,12 @@ pub use carry_over_types::{
 };
 pub use command::ComplianceCommand;
 pub use deduction::Deduction;
+pub use entitlement::{CarriedSteps, Entitlement, EntitlementPart};
 pub(crate) use files::FilePart;
 pub use files::{
-    CheckedRow, ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileCommand, FileHeader,
-    FilePartView, FileState, FirmRow, OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT,
-    RowResult,
+    ChangeSubject, CheckedRow, ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileCommand,
+    FileHeader, FilePartView, FileState, FindingKind, FirmRow, OPEN_FILES_LIMIT,
+    PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT, RowChange, RowFinding, RowResult, RowReview,
 };
 pub use help::HELP_ASKED_LIMIT;
 pub(crate) use net_sales::NetSales;

@@ -58,6 +58,7 @@ impl Ledger {
         text::check_line(document, "document")?;
 
         self.store_pending_recall(account, instrument, quantity);
+        self.limit_uncounted_recalls(account, instrument);
         let document = document.to_owned();
         let what = ComplianceEvent::PendingRecallSet { account, instrument, quantity, document };
         let postings = self.withdrawn_from_trading(account, instrument, quantity);

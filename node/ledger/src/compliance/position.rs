@@ -1,6 +1,6 @@
 //! What a firm has received, holds and has surrendered for a compliance year.
 
-use super::{AllocationKind, ComplianceYear, EntryFilter, SurrenderState};
+use super::ComplianceYear;
 use crate::ledger::Ledger;
 use crate::parameters::Percent;
 use crate::receipt::Holding;
@@ -11,7 +11,7 @@ use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
 pub struct YearPosition {
     /// The verified emissions, once they are recorded.
     pub obligation: Option<Quantity>,
-    /// The whole allocation, once a compliance file has set it.
+    /// The whole allocation, once it is final.
     pub final_allocation: Option<Quantity>,
     /// Allowances of the year's vintage that the firm has received, minus recalls.
     pub received: Quantity,
@@ -54,23 +54,6 @@ impl YearPosition {
 }
 
 impl Ledger {
-    /// Returns the allowances of a vintage that a firm has received, minus completed recalls. It
-    /// includes what its province withheld and then surrendered for it.
-    pub(super) fn received(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
-        let own = EntryFilter { account: Some(account), province: None };
-        let allocations = self.allocations_after(own, 0, usize::MAX).into_iter();
-        let allocated =
-            allocations.filter(|it| it.instrument == instrument).map(|it| match it.kind {
-                AllocationKind::PreAllocation | AllocationKind::TrueUp => it.quantity.0,
-                AllocationKind::Recall => it.quantity.0.saturating_neg(),
-            });
-        let entrusted = self.surrenders_after(own, 0, usize::MAX).into_iter().filter(|it| {
-            (it.account, it.instrument, it.state) == (account, instrument, SurrenderState::Approved)
-                && it.is_entrusted()
-        });
-        Quantity(allocated.chain(entrusted.map(|it| it.quantity.0)).fold(0, i64::saturating_add))
-    }
-
     pub(crate) fn year_position(&self, account: AccountId, year: ComplianceYear) -> YearPosition {
         let (terms, vintage) = (self.surrender_terms(year), year.vintage());
         let line = self.compliance.books.years.get(&(year, account)).copied();
@@ -93,11 +76,12 @@ impl Ledger {
         let accepted = self.all_instruments().iter().filter(|(code, _)| is_accepted(code));
         let closes =
             accepted.filter_map(|(code, it)| Some((*code, it.last_close, it.last_close_date?)));
+        let entitlement = self.entitlement(account, vintage);
         YearPosition {
             obligation: line.map(|it| it.verified),
-            final_allocation: self.compliance.final_allocations.get(&(account, vintage)).copied(),
-            received: self.received(account, vintage),
-            withheld: self.withheld(account, vintage),
+            final_allocation: entitlement.due(),
+            received: entitlement.received(),
+            withheld: entitlement.withheld(),
             deduction_remaining: self.deduction_remaining(account),
             usable: Quantity(usable),
             encumbered: Quantity(encumbered),

@@ -5,6 +5,7 @@ use crate::holder::account::Account;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::REPORTS_ARE_DATED;
 use crate::types::{AccountId, AccountKind};
 use crate::validation::text;
 
@@ -36,6 +37,11 @@ impl Ledger {
             }
         }
 
+        if let Some(former) = self.province_of(account).filter(|former| *former != province)
+            && self.rules_version() >= REPORTS_ARE_DATED
+        {
+            self.put(record::FormerProvince(account, former.code().into()), self.next_event());
+        }
         let marked = self.mark(record::Province(account));
         self.compliance.books.open(&marked).put_province(account, province, kind);
         let document = document.to_owned();

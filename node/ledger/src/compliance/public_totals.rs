@@ -86,8 +86,9 @@ impl PublicFigures {
         let mut by_province: BTreeMap<ProvinceCode, (Vec<&Figure>, Vec<&Figure>)> = BTreeMap::new();
         let mut provinces = BTreeMap::new();
         for entry in self.figures.emissions.iter() {
-            provinces.insert(entry.account, entry.province);
-            by_province.entry(entry.province).or_default().0.push(entry);
+            // A firm that moves stays in its group, because leaving would reveal its figures.
+            let province = *provinces.entry(entry.account).or_insert(entry.province);
+            by_province.entry(province).or_default().0.push(entry);
         }
         let mut approvals = BTreeMap::new();
         for (number, figure) in self.figures.approvals.iter() {

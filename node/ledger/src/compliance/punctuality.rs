@@ -5,15 +5,24 @@
 //! - Its verified emissions are increased. Only the increase is due later.
 //! - Its application is declined. The application still counts during the grace period, so the firm
 //!   has time to apply again.
-//! - Its purchase is delivered after the due date. See [`super::late_delivery`].
+//! - Its purchase or its allocation arrives after the due date. See [`super::late_delivery`].
 //!
 //! For example, a firm surrenders 500,000 t in time, and its emissions are corrected to 500,001 t
 //! on 10 January. With 30 days of grace, it is still on time if it applies for 1 t by 9 February.
 
-use super::{EntryFilter, Obligation, Surrender, SurrenderState, record};
+use std::collections::BTreeSet;
+
+use super::{ComplianceYear, EntryFilter, Obligation, Surrender, SurrenderState, record};
 use crate::calendar::{beijing_date, beijing_day_end, days_after};
 use crate::ledger::Ledger;
-use crate::types::{Date, LedgerTime};
+use crate::parameters::SurrenderTerms;
+use crate::rules::REPORTS_ARE_DATED;
+use crate::settlement::day::Day;
+use crate::settlement::day_store::EvictedDay;
+use crate::types::{AccountId, Date, LedgerTime};
+
+/// Identifies an obligation.
+type FirmYear = (AccountId, ComplianceYear);
 
 /// The facts about a surrender application that decide whether the firm was on time.
 struct Application {
@@ -25,52 +34,98 @@ struct Application {
 }
 
 impl Ledger {
-    /// Returns whether the firm missed any due date before `today`, by not having applied to
-    /// surrender enough when that day ended.
-    pub(super) fn was_late(&self, line: &Obligation, deadline: Date, today: Date) -> bool {
-        self.was_late_with(line, None, deadline, today)
+    /// Returns the most tonnes by which the firm missed a due date before `today`, or 0 if it was
+    /// punctual. Commands after `today` do not affect the result.
+    pub(super) fn missed_tonnes(&self, of: FirmYear, today: Date) -> i64 {
+        self.missed_tonnes_with(of, None, today)
     }
 
     /// Returns whether reducing the quantity of one surrender would make the firm miss a deadline
     /// that it currently meets. `reduced` is that surrender with its new quantity.
     pub(super) fn would_become_late(&self, line: &Obligation, reduced: &Surrender) -> bool {
-        let (deadline, today) = (self.surrender_terms(line.year).deadline, self.today());
-        !self.was_late(line, deadline, today)
-            && self.was_late_with(line, Some(reduced), deadline, today)
+        let (of, today) = ((line.account, line.year), self.today());
+        self.missed_tonnes(of, today) == 0 && self.missed_tonnes_with(of, Some(reduced), today) > 0
     }
 
-    fn was_late_with(
+    /// Returns the terms of surrender for one firm. If the firm has a shortfall after the year's
+    /// deadline but is not late, the terms say so, and state its next due date.
+    #[must_use]
+    pub fn surrender_terms_of(&self, line: &Obligation, today: Date) -> SurrenderTerms {
+        let mut terms = self.surrender_terms_on(line.year, today);
+        if terms.is_late
+            && self.rules_version() >= REPORTS_ARE_DATED
+            && line.shortfall().0 > 0
+            && !self.has_missed(line, today)
+        {
+            let gaps = self.gaps((line.account, line.year), None, today);
+            terms.deadline = gaps.iter().map(|(date, _)| *date).min().unwrap_or(terms.deadline);
+            terms.is_late = false;
+        }
+        terms
+    }
+
+    /// Returns the evicted days that must be read to decide whether these obligations are late. A
+    /// query sums them first, so that it does not read the disk while the ledger is locked.
+    #[must_use]
+    pub fn unsummed_late_days(
         &self,
-        line: &Obligation,
-        reduced: Option<&Surrender>,
-        deadline: Date,
+        obligations: impl Iterator<Item = (AccountId, ComplianceYear)>,
         today: Date,
-    ) -> bool {
-        let (dues, applications) = (self.dues(line, deadline), self.applications(line, reduced));
-        let ends_of_grace = applications.iter().filter_map(|it| Some(it.declined?.1));
-        let dates: Vec<_> = dues.iter().map(|(due, _)| *due).chain(ends_of_grace).collect();
-        let purchases = self.late_purchases(line.account, &dates);
-        let first_due = dues.iter().map(|(due, _)| *due).min();
-        dates.iter().copied().chain(purchases.iter().map(|it| it.due_on)).any(|date| {
+    ) -> Vec<EvictedDay> {
+        let dates: BTreeSet<_> = obligations
+            .filter(|(_, year)| self.surrender_terms_on(*year, today).is_late)
+            .flat_map(|of| self.days_deciding_punctuality(of, today))
+            .filter(|date| self.all_days().get(date).is_some_and(Day::sums_need_disk_read))
+            .collect();
+        dates.into_iter().filter_map(|date| self.evicted_day(date)).collect()
+    }
+
+    /// Returns the trading days whose purchases can decide whether the firm is late on `today`.
+    fn days_deciding_punctuality(&self, of: FirmYear, today: Date) -> Vec<Date> {
+        let dates = due_dates(&self.dues(of, today), &self.applications(of, None, today));
+        let deliveries = self.deliveries_across(&self.delays_on(today), &dates);
+        deliveries.into_iter().map(|(traded_on, _)| traded_on).collect()
+    }
+
+    fn missed_tonnes_with(&self, of: FirmYear, reduced: Option<&Surrender>, today: Date) -> i64 {
+        let (mut gaps, delays) = (self.gaps(of, reduced, today), self.delays_on(today));
+        gaps.retain(|(date, _)| *date < today && !self.awaits_delivery(&delays, *date, today));
+        gaps.iter().map(|(_, tonnes)| *tonnes).max().unwrap_or(0)
+    }
+
+    /// Returns the past and future due dates that the applications through `today` do not meet,
+    /// each with the missing tonnes.
+    fn gaps(&self, of: FirmYear, reduced: Option<&Surrender>, today: Date) -> Vec<(Date, i64)> {
+        let (dues, applications) = (self.dues(of, today), self.applications(of, reduced, today));
+        let Some(first_due) = dues.iter().map(|(due, _)| *due).min() else { return Vec::new() };
+        let mut dates = due_dates(&dues, &applications);
+        let deliveries = self.deliveries_across(&self.delays_on(today), &dates);
+        let purchases = deliveries.into_iter().filter_map(|it| self.late_purchase(of.0, it, today));
+        let late: Vec<_> = purchases.chain(self.late_allocation(of, first_due, today)).collect();
+        dates.extend(late.iter().map(|it| it.due_on));
+        let gap = |date: Date| {
             let due = dues.iter().filter(|(due, _)| *due <= date).map(|(_, tonnes)| *tonnes).max();
             let mut applied = applied_by(&applications, date);
-            if Some(date) == first_due {
+            if date == first_due {
                 applied = applied.min(most_at_one_time(&applications, date));
             }
-            let excused = purchases.iter().filter(|it| (it.traded_on..it.due_on).contains(&date));
+            let excused = late.iter().filter(|it| (it.excused_from..it.due_on).contains(&date));
             let counted = excused.fold(applied, |sum, it| sum.saturating_add(it.tonnes));
-            date < today && counted < due.unwrap_or(0) && !self.awaits_delivery(date, today)
-        })
+            (date, due.unwrap_or(0).saturating_sub(counted))
+        };
+        dates.into_iter().map(gap).filter(|(_, missing)| *missing > 0).collect()
     }
 
     /// Returns how much the firm must have surrendered by which date, with one pair for each entry
     /// of its verified emissions in the year. Each quantity is capped by any later downward
     /// correction.
-    fn dues(&self, line: &Obligation, deadline: Date) -> Vec<(Date, i64)> {
-        let filter = EntryFilter { account: Some(line.account), province: None };
+    fn dues(&self, (account, year): FirmYear, today: Date) -> Vec<(Date, i64)> {
+        let (deadline, end) =
+            (self.surrender_terms_on(year, today).deadline, beijing_day_end(today));
+        let filter = EntryFilter { account: Some(account), province: None };
         let entries = self.emissions_after(filter, 0, usize::MAX).into_iter().rev();
         let mut lowest = i64::MAX;
-        let dues = entries.filter(|entry| entry.year == line.year).map(|entry| {
+        let dues = entries.filter(|it| it.year == year && it.recorded_at < end).map(|entry| {
             lowest = lowest.min(entry.verified.0);
             let recorded_on = self.date_of(entry.recorded_at);
             // Under `basic` controls, the first entry of a firm's emissions for a year gets no
@@ -83,12 +138,20 @@ impl Ledger {
         dues.collect()
     }
 
-    fn applications(&self, line: &Obligation, reduced: Option<&Surrender>) -> Vec<Application> {
-        let filter = EntryFilter { account: Some(line.account), province: None };
+    /// Returns the firm's applications as they stood at the end of `today`.
+    fn applications(
+        &self,
+        (account, year): FirmYear,
+        reduced: Option<&Surrender>,
+        today: Date,
+    ) -> Vec<Application> {
+        let end = beijing_day_end(today);
+        let filter = EntryFilter { account: Some(account), province: None };
         // Ignore a request that another holder surrender for the firm, if the firm withdrew it or
         // that holder declined it. No allowances were ever set aside for such a request.
         let counts = |it: &&Surrender| {
-            (it.account, it.year) == (line.account, line.year)
+            (it.account, it.year) == (account, year)
+                && it.applied_at < end
                 && it.state != SurrenderState::Asked
                 && (it.state != SurrenderState::Declined
                     || it.helper().is_none()
@@ -96,12 +159,16 @@ impl Ledger {
         };
         let own = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(counts);
         let application = |it: &Surrender| {
-            let declined_at = it.decided_at.filter(|_| it.state == SurrenderState::Declined);
+            let declined_at =
+                it.decided_at.filter(|at| it.state == SurrenderState::Declined && *at < end);
             // The province surrendered allowances that it had withheld. The firm had no control
             // over the timing, so the surrender always counts as on time.
             let is_withheld = it.is_entrusted() && self.excuses_delays();
             Application {
-                quantity: reduced.filter(|of| of.number == it.number).unwrap_or(it).quantity.0,
+                quantity: reduced
+                    .filter(|of| of.number == it.number)
+                    .map_or_else(|| self.quantity_before(it, end), |of| of.quantity)
+                    .0,
                 applied_at: if is_withheld { LedgerTime(0) } else { it.applied_at },
                 declined: declined_at.map(|at| (at, self.end_of_grace(self.date_of(at)))),
             }
@@ -129,6 +196,12 @@ impl Ledger {
             self.put(record::Surrender(surrender.number), surrender);
         }
     }
+}
+
+/// Returns the dates on which emissions fall due, or a declined application stops counting.
+fn due_dates(dues: &[(Date, i64)], applications: &[Application]) -> Vec<Date> {
+    let ends_of_grace = applications.iter().filter_map(|it| Some(it.declined?.1));
+    dues.iter().map(|(due, _)| *due).chain(ends_of_grace).collect()
 }
 
 /// Returns the tonnes that the firm had applied to surrender by the end of `date`. A declined

@@ -170,7 +170,7 @@ impl Ledger {
         account: AccountId,
         instrument: InstrumentCode,
     ) -> bool {
-        self.compliance.final_allocations.contains_key(&(account, instrument))
+        self.entitlement(account, instrument).due().is_some()
     }
 
     pub(crate) fn obligation_index(&self) -> &ObligationIndex {

@@ -9,7 +9,8 @@ use super::{
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
 use crate::rejection::Rejection;
-use crate::types::{AccountId, Date, Quantity};
+use crate::rules::REPORTS_ARE_DATED;
+use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// Identifies a firm in a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,8 +31,18 @@ pub struct YearAsOf {
     pub obligation: Option<Quantity>,
     pub surrendered: SurrenderQuantities,
     pub shortfall: Quantity,
-    /// The shortfall if the year's deadline had passed, and otherwise 0.
+    /// The part of the shortfall for which the firm was late.
     pub arrears: Quantity,
+}
+
+impl YearAsOf {
+    /// Counts a quantity as surrendered, because it was returned only after the report's date.
+    pub(crate) fn add_surrendered(&mut self, instrument: InstrumentCode, quantity: Quantity) {
+        let part = self.surrendered.part_mut(instrument);
+        part.0 = part.0.saturating_add(quantity.0);
+        self.shortfall = left_of(self.shortfall, quantity.0.into());
+        self.arrears = self.arrears.min(self.shortfall);
+    }
 }
 
 impl Ledger {
@@ -65,13 +76,35 @@ impl Ledger {
                 Box::new(assigned.filter(|account| !self.is_provincial(*account)))
             }
         };
-        let identity = |account| {
-            let (uscc, name) = self.code_and_name(account).ok()?;
-            let (province, sectors) =
-                (self.province_of(account)?, self.sectors_of(account).to_vec());
-            Some(FirmIdentity { account, uscc, name, province, sectors })
+        Ok(accounts.filter_map(|account| self.firm_identity(account)).take(limit).collect())
+    }
+
+    pub(crate) fn firm_identity(&self, account: AccountId) -> Option<FirmIdentity> {
+        let (uscc, name) = self.code_and_name(account).ok()?;
+        let (province, sectors) = (self.province_of(account)?, self.sectors_of(account).to_vec());
+        Some(FirmIdentity { account, uscc, name, province, sectors })
+    }
+
+    /// Iterates over the firms after the account `after` that belong or once belonged to a province.
+    ///
+    /// A move before version 16 of the rules has no record, but the province's entries reveal it.
+    pub(crate) fn firms_ever_of(
+        &self,
+        province: Option<ProvinceCode>,
+        after: AccountId,
+    ) -> impl Iterator<Item = AccountId> {
+        let has_left = move |account: AccountId, former: ProvinceCode| {
+            let both = EntryFilter { account: Some(account), province };
+            self.compliance.former_provinces.contains_key(&(account, u32::from(former.code())))
+                || !self.emissions_after(both, 0, 1).is_empty()
+                || !self.allocations_after(both, 0, 1).is_empty()
+                || !self.surrenders_after(both, 0, 1).is_empty()
         };
-        Ok(accounts.filter_map(identity).take(limit).collect())
+        let assigned = self.compliance.books.provinces.range((Excluded(after), Unbounded));
+        assigned.filter_map(move |(&account, &current)| {
+            let belongs = province.is_none_or(|it| it == current || has_left(account, it));
+            (belongs && !self.is_provincial(account)).then_some(account)
+        })
     }
 
     /// Dates allocations, recalls, their reversals and verified emissions from the future to now,
@@ -121,6 +154,10 @@ impl Ledger {
             left_of(figures.obligation.unwrap_or_default(), figures.surrendered.total());
         if self.surrender_terms_on(year, date).is_late {
             figures.arrears = figures.shortfall;
+            if self.delays_on(date).rules_version >= REPORTS_ARE_DATED {
+                figures.arrears.0 =
+                    figures.arrears.0.min(self.missed_tonnes((account, year), date));
+            }
         }
         figures
     }

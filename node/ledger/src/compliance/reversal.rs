@@ -42,6 +42,7 @@ impl Ledger {
         booking: AllowanceBooking,
         records: AllowanceRecords,
     ) -> Result<UndoneBooking, Rejection> {
+        self.require_not_inherited(booking)?;
         let (entry, debit) = self.returnable_allocation(booking, records.number)?;
         let credit =
             more_of(records.source, booking.instrument, Position::Registered, booking.quantity);
@@ -105,6 +106,7 @@ impl Ledger {
         records: AllowanceRecords,
     ) -> Result<UndoneBooking, Rejection> {
         let AllowanceBooking { account, instrument, quantity: withheld, .. } = booking;
+        self.require_not_inherited(booking)?;
         let approved = self.reversible_surrender(instrument, records)?;
         let (quantity, surplus) = (approved.quantity, minus(withheld, approved.quantity)?);
         if !approved.is_entrusted()
@@ -215,10 +217,10 @@ impl Ledger {
         let Allocation { number: reverses, account, instrument, .. } = entry;
         let (number, quantity) =
             (self.compliance.books.allocations.next(), negative(entry.quantity));
-        self.put(
-            record::Allocation(number),
-            Allocation { number, quantity, decided_at: self.now(), ..entry },
-        );
+        let opposite = Allocation { number, quantity, decided_at: self.now(), ..entry };
+        self.change_entitlement(account, instrument, |it| it.count_entry(&opposite));
+        self.limit_uncounted_recalls(account, instrument);
+        self.put(record::Allocation(number), opposite);
         self.put(record::ReversedAllocation(reverses), number);
         self.suspend_undertakings(account, instrument);
         let pending_recall = self.pending_recall(account, instrument);

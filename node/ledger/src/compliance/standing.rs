@@ -62,7 +62,7 @@ impl Ledger {
         let has_grace =
             has_grace && !crate::planted::is_disabled(crate::planted::Fix::GraceAfterCorrection);
         if has_grace {
-            return self.was_late(line, terms.deadline, today);
+            return self.missed_tonnes((line.account, line.year), today) > 0;
         }
         let filter = EntryFilter { account: Some(line.account), province: None };
         let in_time = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(|it| {

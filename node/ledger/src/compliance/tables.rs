@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use super::delays::Delays;
+use super::entitlement::{Entitlement, ImportedHolding};
 use super::reduction::SurrenderReduction;
 use super::{
     CarryOverLimit, Compliance, ComplianceFile, Deduction, EntryFilter, FilePart, ProvinceCode,
@@ -41,9 +43,13 @@ tables! {
     /// The province and id of a file that is being applied, keyed by the event that approved it.
     ApplyingFile(event: u64) in applying_files: BTreeMap<u64, (ProvinceCode, u64)>;
     Deduction(account: AccountId, event: u64) in deductions: BTreeMap<(AccountId, u64), Deduction>;
-    /// What was withheld from a firm's allocation of a vintage for deductions.
+    Entitlement(account: AccountId, instrument: InstrumentCode)
+        in entitlements: BTreeMap<(AccountId, InstrumentCode), Entitlement>;
+    ImportedHoldings(block: u32) in imported_holdings: BTreeMap<u32, Vec<ImportedHolding>>;
+    /// The withheld part of an entitlement, under version 15 of the rules only.
     Withheld(account: AccountId, instrument: InstrumentCode)
         in withheld: BTreeMap<(AccountId, InstrumentCode), Quantity>;
+    /// The due quantity of an entitlement, under version 15 of the rules only.
     FinalAllocation(account: AccountId, instrument: InstrumentCode)
         in final_allocations: BTreeMap<(AccountId, InstrumentCode), Quantity>;
     /// The entry of verified emissions for which a notice or a certificate was last issued.
@@ -56,6 +62,15 @@ tables! {
     /// A reversed or returned quantity, by its surrender and the event of the correction.
     SurrenderReduction(surrender: u64, event: u64)
         in surrender_reductions: BTreeMap<(u64, u64), SurrenderReduction>;
+    /// The delays in settlement at the start of a date on which they may have changed.
+    FormerDelays(date: Date) in former_delays: BTreeMap<Date, Delays>;
+    /// The event with which an account last left a province.
+    FormerProvince(account: AccountId, province: u32)
+        in former_provinces: BTreeMap<(AccountId, u32), u64>;
+    /// The events at which the last correction of a firm's verified figures was decided and booked.
+    /// A correction in a file was decided when the file began.
+    LastCorrection(account: AccountId, year: u32)
+        in last_corrections: BTreeMap<(AccountId, u32), (u64, u64)>;
 }
 
 impl Claimant for ComplianceTables {

@@ -69,6 +69,7 @@ impl Ledger {
             ComplianceEvent::Transferred { cause, document: document.to_owned(), document_sha256 };
         self.record(what, lines.collect());
         self.publish_reorganisation(cause, [from, to], succession, document);
+        self.pass_transferred_entitlements(cause, [from, to], &moved);
         Ok(ComplianceReceipt::Transferred { from, to, moved }.into())
     }
 

@@ -1,4 +1,4 @@
-//! A bank's second person, who approves the operations by which the bank can lose collateral.
+//! A bank's second person, who approves the operations by which the bank gives up security.
 
 use super::{ControlsCommand, ControlsEvent, messages, record};
 use crate::command::Command;
@@ -6,7 +6,7 @@ use crate::entry::Entry;
 use crate::holder::bank_of;
 use crate::holder::staff::is_staff_member;
 use crate::ledger::Ledger;
-use crate::pledge::PledgeCommand;
+use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::NAMED_STAFF;
@@ -21,6 +21,9 @@ fn can_be_ordered(command: &Command) -> bool {
                 | PledgeCommand::Default { .. }
                 | PledgeCommand::CorrectClaim { .. }
                 | PledgeCommand::AcceptSubstitution { .. }
+        ) | Command::PledgeProduct(
+            PledgeProductCommand::RemoveInsurer { .. }
+                | PledgeProductCommand::EndUndertaking { .. }
         )
     )
 }
@@ -60,12 +63,17 @@ impl Ledger {
             && self.bank_requires_second_person(bank)
         {
             let message = messages::two_staff_members_needed(bank.0);
-            return Err(Rejection::new(Reason::SecondPersonNeeded, "pledge_id", message));
+            let ends_undertaking = matches!(
+                command,
+                Command::PledgeProduct(PledgeProductCommand::EndUndertaking { .. })
+            );
+            let field = if ends_undertaking { "undertaking_id" } else { "pledge_id" };
+            return Err(Rejection::new(Reason::SecondPersonNeeded, field, message));
         }
         Ok(())
     }
 
-    /// Executes an approved order. The command's handler checks that the bank is the pledgee.
+    /// Executes an approved order. The command's handler checks that the bank is the lender.
     pub(super) fn execute_bank_order(
         &mut self,
         entry: &Entry,

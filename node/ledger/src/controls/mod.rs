@@ -20,7 +20,7 @@ mod trade_reversal;
 pub use self::events::ControlsEvent;
 pub(crate) use self::tables::{ControlsTables, record};
 use crate::command::Command;
-use crate::compliance::Sector;
+use crate::compliance::{CarriedSteps, Sector};
 use crate::correction::Correction;
 use crate::entry::Entry;
 use crate::facts::Facts;
@@ -86,6 +86,8 @@ pub enum ControlsCommand {
     /// Sets, on a court's ruling, the maximum amount that a pledge secures. It applies only to a
     /// pledge that was filed without such a maximum.
     SetPledgeCeiling { pledge: PledgeId, ceiling: Fen, document: String },
+    /// Replaces the previous system's figures in firms' entitlements.
+    CarryEntitlements { lines: Vec<CarriedSteps>, document: String },
     /// Replaces the sectors of a firm.
     SetSectors { account: AccountId, sectors: Vec<Sector>, document: String },
     /// Replaces the list of identities that belong to one person.
@@ -113,6 +115,7 @@ impl ControlsCommand {
             }
             Self::Order(_)
             | Self::SetPendingRecall { .. }
+            | Self::CarryEntitlements { .. }
             | Self::ReturnExcess { .. }
             | Self::ShortenTopups { .. }
             | Self::SetPledgeCeiling { .. }
@@ -137,6 +140,7 @@ impl ControlsCommand {
                 Correction::SEIZES_SECURITY
             }
             Self::ShortenTopups { .. }
+            | Self::CarryEntitlements { .. }
             | Self::SetPledgeCeiling { .. }
             | Self::SetSectors { .. }
             | Self::RegisterPerson { .. }
@@ -160,6 +164,9 @@ impl Ledger {
             }
             ControlsCommand::ReverseTrade { date, number, document } => {
                 self.reverse_trade(*date, *number, document)
+            }
+            ControlsCommand::CarryEntitlements { lines, document } => {
+                self.carry_entitlements(lines, document)
             }
             ControlsCommand::SetPendingRecall { account, instrument, quantity, document } => {
                 self.set_pending_recall(*account, *instrument, *quantity, document)

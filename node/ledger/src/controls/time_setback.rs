@@ -49,6 +49,7 @@ impl Ledger {
         self.redate_allocations_and_emissions();
         self.redate_surrenders();
         self.redate_surrender_reductions();
+        self.redate_delays();
         let what = ControlsEvent::TimeSetBack { from, document: document.to_owned() };
         Ok(self.record_decision(what, Vec::new()))
     }

@@ -87,6 +87,7 @@ impl Ledger {
         self.note_repo_payment(RepoPayment { payer, payee, amount });
         let event = self.next_event();
         let reversed = ReversedTrade { event, buyer, seller, instrument, quantity, amount };
+        self.keep_purchases(date, &trade);
         self.put(record::ReversedTrade(date, number.0), reversed);
         let what =
             ControlsEvent::TradeReversed { date, trade: number, document: document.to_owned() };

@@ -98,7 +98,7 @@ impl Ledger {
         let last_year =
             year.previous().map(|it| self.declared_year(account, it)).unwrap_or_default();
         let verified_before =
-            year.previous().map_or(&[][..], |it| self.verified_figures(account, it));
+            year.previous().map(|it| self.figures_for_forecast(account, it)).unwrap_or_default();
         let with_months = |installation: &Installation| {
             let name = &*installation.name;
             let [now, mut before] = [&this_year, &last_year].map(|declared| {
@@ -116,11 +116,34 @@ impl Ledger {
             }
             (installation.clone(), now, before)
         };
+        let verified = self.figures_for_forecast(account, year);
+        let mut position = self.year_position(account, year);
+        if !verified.is_empty() && self.has_outdated_allocation(account, year) {
+            position.final_allocation = None;
+        }
         ForecastInput {
             installations: self.installations_of(account).iter().map(with_months).collect(),
-            verified: self.verified_figures(account, year).to_vec(),
-            position: self.year_position(account, year),
+            verified,
+            position,
         }
+    }
+
+    /// Returns the verified figures. Superseded emissions are scaled to the firm's total in force.
+    fn figures_for_forecast(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+    ) -> Vec<InstallationActivity> {
+        let mut figures = self.recorded_figures(account, year).to_vec();
+        if self.verified_figures(account, year).is_empty()
+            && let Some(total) = self.verified_total(account, year)
+            && let Some(share) = Figure::from(total).divided_by(total_emissions(&figures).into())
+        {
+            for it in &mut figures {
+                it.activity = scaled(&it.activity, Figure::ONE, share);
+            }
+        }
+        figures
     }
 }
 

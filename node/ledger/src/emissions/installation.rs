@@ -1,11 +1,13 @@
 //! A firm's generating units, lines and processes, and what they emit and produce.
 
+use super::exemption::is_reason;
 use super::{EmissionsEvent, Figure, messages, record};
 use crate::compliance::{ComplianceYear, Sector};
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::types::AccountId;
+use crate::rules::FIGURES_FOLLOW_THEIR_SOURCE;
+use crate::types::{AccountId, Quantity};
 use crate::validation::text::{self, comparable};
 
 /// Maximum number of installations of one firm, including retired installations.
@@ -110,11 +112,21 @@ stored_struct!(Installation: name, class, capacity, is_retired);
 stored_struct!(Activity: emissions, output, heat, hours, exemption);
 stored_struct!(InstallationActivity: installation, class, capacity, activity);
 
+/// Returns whether installations account for a firm's `total`. Reports round their figures, so the
+/// sum may differ by one tonne for each installation and ten tonnes in a million.
+fn adds_up_to(figures: &[InstallationActivity], total: Quantity) -> bool {
+    let counted = figures.iter().filter(|it| !it.class.is_process());
+    let sum: Figure = counted.map(|it| it.activity.emissions).sum();
+    let total = Figure::from(total);
+    sum.max(total) - sum.min(total) <= Figure::count(figures.len()) + total * Figure::new(1, 5)
+}
+
 impl Activity {
     /// Adds the activity of another period. The sum is exempt only if both periods are, or if this
     /// activity is empty.
     pub(super) fn add(&mut self, other: &Self) {
-        if *self == Self::default() || other.exemption.is_empty() {
+        let ends_exemption = !self.exemption.is_empty() && !is_reason(&other.exemption);
+        if *self == Self::default() || ends_exemption {
             self.exemption.clone_from(&other.exemption);
         }
         self.emissions = self.emissions + other.emissions;
@@ -168,9 +180,22 @@ impl Ledger {
         self.emissions.installations.get(&account).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the verified figures of a firm's installations for a year, if any are recorded.
+    /// Returns the verified figures of a firm's installations for a year. There are none while the
+    /// recorded figures contradict the firm's total, for example after a correction of that total.
     #[must_use]
     pub fn verified_figures(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+    ) -> &[InstallationActivity] {
+        let recorded = self.recorded_figures(account, year);
+        let is_superseded = self.rules_version() >= FIGURES_FOLLOW_THEIR_SOURCE
+            && self.verified_total(account, year).is_some_and(|total| !adds_up_to(recorded, total));
+        if is_superseded { &[] } else { recorded }
+    }
+
+    /// Returns the figures of a firm's installations as they were recorded, even if superseded.
+    pub(crate) fn recorded_figures(
         &self,
         account: AccountId,
         year: ComplianceYear,
@@ -214,7 +239,7 @@ impl Ledger {
         year: ComplianceYear,
         verified: Vec<InstallationActivity>,
     ) {
-        if verified != self.verified_figures(account, year) {
+        if verified != self.recorded_figures(account, year) {
             self.put(record::VerifiedFigures(account, year.into()), verified.clone());
             self.record(
                 EmissionsEvent::InstallationsVerified { account, year, verified },

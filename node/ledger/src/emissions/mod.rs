@@ -7,6 +7,7 @@ mod declaration;
 mod default_factors;
 mod estimate;
 mod events;
+mod exemption;
 mod factors;
 mod figure;
 mod flags;

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::exemption::is_reason;
 use super::{Activity, Figure, InstallationActivity, InstallationClass, peak_factor};
 use crate::compliance::{ComplianceYear, Sector};
 use crate::ledger::Ledger;
+use crate::rules::EXEMPTIONS_NEED_A_REASON;
 use crate::types::Quantity;
 
 const SECTORS: [Sector; 4] = [Sector::Power, Sector::Steel, Sector::Cement, Sector::Aluminium];
@@ -29,6 +31,8 @@ pub(super) enum Outlook {
 pub struct AllocationPlan {
     /// Each factor's value for the nearest year that has one, and whether that is the plan's year.
     factors: BTreeMap<&'static str, (Figure, bool)>,
+    /// False under the rules in which any text grants an exemption.
+    needs_reason: bool,
 }
 
 impl InstallationClass {
@@ -66,7 +70,8 @@ impl Ledger {
         let names: BTreeSet<_> =
             of_classes.into_iter().flatten().chain([POWER_FLOOR, SLOPE, BOUND]).collect();
         let found = |name| Some((name, self.nearest_factor(name, year)?));
-        AllocationPlan { factors: names.into_iter().filter_map(found).collect() }
+        let needs_reason = self.rules_version() >= EXEMPTIONS_NEED_A_REASON;
+        AllocationPlan { factors: names.into_iter().filter_map(found).collect(), needs_reason }
     }
 }
 
@@ -110,8 +115,35 @@ impl AllocationPlan {
         }
     }
 
+    pub(crate) fn is_exempt(&self, activity: &Activity) -> bool {
+        if self.needs_reason {
+            is_reason(&activity.exemption)
+        } else {
+            !activity.exemption.is_empty()
+        }
+    }
+
+    /// Estimates how many tonnes a firm gains if one of `all` its installations has the figures
+    /// `after` instead of `before`. A generating unit is computed alone, which bounds the work.
+    pub(crate) fn gain(
+        &self,
+        all: &[InstallationActivity],
+        before: &InstallationActivity,
+        after: &InstallationActivity,
+    ) -> Quantity {
+        let [before, after] = [before, after].map(|own| match own.class.sector() {
+            Sector::Power => self.power(&[own], Outlook::Expected),
+            sector @ (Sector::Steel | Sector::Cement | Sector::Aluminium) => {
+                let others = all.iter().filter(|it| it.installation != own.installation);
+                let group = others.filter(|it| it.class.sector() == sector).chain([own]);
+                self.industry(&group.collect::<Vec<_>>(), Outlook::Expected)
+            }
+        });
+        (after - before).tonnes()
+    }
+
     pub(super) fn missing_factors(&self, installations: &[InstallationActivity]) -> Vec<String> {
-        let needed = installations.iter().filter(|it| it.activity.exemption.is_empty());
+        let needed = installations.iter().filter(|it| !self.is_exempt(&it.activity));
         let needed = needed.flat_map(|it| match it.class.sector() {
             Sector::Power => vec![it.class.benchmark(), it.class.second_factor(), POWER_FLOOR],
             _ if self.known(SLOPE) == Some(Figure::ZERO) => Vec::new(),
@@ -169,8 +201,8 @@ impl AllocationPlan {
     }
 
     fn generating_unit(&self, unit: &InstallationActivity, outlook: Outlook) -> Figure {
-        let Activity { emissions, output, heat, hours, ref exemption } = unit.activity;
-        if !exemption.is_empty() {
+        let Activity { emissions, output, heat, hours, .. } = unit.activity;
+        if self.is_exempt(&unit.activity) {
             return emissions.rounded(0);
         }
         let benchmark = |name| {
@@ -196,7 +228,7 @@ impl AllocationPlan {
     /// its emissions, and does not count towards E or the intensity.
     fn industry(&self, all: &[&InstallationActivity], outlook: Outlook) -> Figure {
         let (ruled, exempt): (Vec<&InstallationActivity>, Vec<_>) =
-            all.iter().copied().partition(|it| it.activity.exemption.is_empty());
+            all.iter().copied().partition(|it| !self.is_exempt(&it.activity));
         let (emissions, exempt) =
             (emissions_of(ruled.iter().copied()), emissions_of(exempt.into_iter()));
         let Some(class) = ruled.first().map(|it| it.class) else { return exempt };

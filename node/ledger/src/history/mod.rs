@@ -12,11 +12,13 @@ mod balances;
 mod carry_over;
 mod days;
 mod entries;
+mod holder;
 mod legs;
 pub(crate) mod messages;
 mod moment;
 mod statement;
 mod trade;
+mod year_report;
 
 use crate::encoding::codec::CorruptRecord;
 use crate::journal::{Event, Subject};
@@ -29,9 +31,11 @@ use crate::types::{AccountId, Date};
 pub use balances::{AccountBalances, balances_at};
 pub use carry_over::{carry_over_standing, held_for_carry_over};
 pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
+pub use holder::former_code_and_name;
 pub use moment::{Edge, End, Moment, through};
 pub use statement::{OwnTrades, index_day};
 pub use trade::{TradeStep, own_trade_steps, trade_events, trade_steps};
+pub use year_report::{YearReportPage, YearReportQuery, YearReportRow, year_report};
 
 /// Gives historical queries access to a ledger and its events. New log entries may be applied
 /// between two calls.

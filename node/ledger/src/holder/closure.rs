@@ -42,6 +42,9 @@ impl Ledger {
         let closure = Closure { successor, document: document.clone(), closed_at: self.now() };
         self.change_holder(account, |holder| holder.closure = Some(closure));
         self.record(HolderEvent::AccountClosed { account, successor, document }, Vec::new());
+        if let Some(successor) = successor {
+            self.pass_all_entitlements([account, successor]);
+        }
         Ok(Receipt::Account(account))
     }
 

@@ -52,6 +52,7 @@ impl Ledger {
             hasher.update(account.to_record());
             self.add_account(id, account, balances);
         }
+        self.note_imported_holdings(first, false);
         for (code, issued) in checked.issued {
             postings.push(from_issuance(code, issued));
             self.change_instrument(code, |instrument| {

@@ -244,6 +244,7 @@ impl Ledger {
                 messages::too_many_dates(dates.len(), HOLIDAYS_LIMIT),
             ));
         }
+        self.keep_delays(self.rules_version());
         self.put(record::Holidays(), dates.iter().copied().collect());
         let dates = self.parameters.holidays.iter().copied().collect();
         self.record(ParametersEvent::HolidaysSet { dates }, Vec::new());

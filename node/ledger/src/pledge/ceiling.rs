@@ -50,14 +50,21 @@ impl Ledger {
         if crate::planted::is_disabled(crate::planted::Fix::ClaimHasCeiling) {
             return Ok(());
         }
-        let twice = || self.is_strict().then_some(Fen(pledge.terms.principal.0.saturating_mul(2)));
-        match self.pledge_ceiling(pledge.id).or_else(twice) {
-            Some(ceiling) if claim > ceiling => {
-                let message = messages::claim_exceeds_ceiling(pledge.id.0, ceiling, claim);
-                Err(Rejection::new(Reason::ClaimExceeded, "claim_yuan", message))
-            }
-            _ => Ok(()),
+        if self.is_strict() || self.pledge_ceiling(pledge.id).is_some() {
+            self.check_claim_ceiling(pledge, claim)?;
         }
+        Ok(())
+    }
+
+    /// Rejects a claim above the maximum secured amount, which defaults to twice the principal.
+    pub(super) fn check_claim_ceiling(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
+        let twice = Fen(pledge.terms.principal.0.saturating_mul(2));
+        let ceiling = self.pledge_ceiling(pledge.id).unwrap_or(twice);
+        if claim > ceiling {
+            let message = messages::claim_exceeds_ceiling(pledge.id.0, ceiling, claim);
+            return Err(Rejection::new(Reason::ClaimExceeded, "claim_yuan", message));
+        }
+        Ok(())
     }
 
     pub(crate) fn set_pledge_ceiling(

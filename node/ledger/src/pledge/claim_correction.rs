@@ -48,11 +48,8 @@ impl Ledger {
             return refuse(Reason::OutOfRange, messages::claim_unchanged(claim));
         }
         // Even under basic controls, a bank must not outrun the pledgor's payments for ever.
-        let twice = Fen(pledge.terms.principal.0.saturating_mul(2));
-        let ceiling = self.pledge_ceiling(pledge.id).unwrap_or(twice);
-        if claim > ceiling.max(pledge.claim) {
-            let message = messages::claim_exceeds_ceiling(pledge.id.0, ceiling, claim);
-            return refuse(Reason::ClaimExceeded, message);
+        if claim > pledge.claim {
+            self.check_claim_ceiling(pledge, claim)?;
         }
         Ok(())
     }

@@ -157,6 +157,27 @@ impl Ledger {
         Err(Rejection::new(Reason::NoConsent, "verification_code", messages::wrong_code(id.0)))
     }
 
+    /// Returns whether `private-pledges` hides a pledge's lender from a bank that has no
+    /// verification code. A search consent does not disclose the lender.
+    #[must_use]
+    pub fn hides_pledgee(&self, bank: BankId, id: PledgeId, today: Date) -> bool {
+        self.has_private_pledges(today)
+            && self.pledge_parties(id).is_some_and(|it| it.pledgee != bank)
+    }
+
+    /// Rejects a bank's request for a certificate that would name a hidden lender.
+    pub(crate) fn check_certificate_reader(
+        &self,
+        bank: BankId,
+        id: PledgeId,
+    ) -> Result<(), Rejection> {
+        if self.hides_pledgee(bank, id, self.today()) {
+            let message = messages::certificate_private(id.0);
+            return Err(Rejection::new(Reason::NoConsent, FIELD, message));
+        }
+        Ok(())
+    }
+
     /// Checks that a bank may read a pledge without a verification code.
     ///
     /// # Errors
@@ -168,11 +189,8 @@ impl Ledger {
         id: PledgeId,
         today: Date,
     ) -> Result<(), Rejection> {
-        let is_hidden = self.pledge_parties(id).is_some_and(|it| {
-            it.pledgee != bank
-                && self.has_private_pledges(today)
-                && !self.may_search(bank, it.pledgor, today)
-        });
+        let is_hidden = self.hides_pledgee(bank, id, today)
+            && self.pledge_parties(id).is_some_and(|it| !self.may_search(bank, it.pledgor, today));
         if is_hidden {
             return Err(Rejection::new(Reason::NoConsent, FIELD, messages::pledge_private(id.0)));
         }

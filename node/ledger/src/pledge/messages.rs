@@ -134,6 +134,8 @@ crate::messages! {
     pledge_private(pledge: Integer) =
         "pledge {pledge} is to another bank; ask the firm for its search consent or for the \
          pledge's verification code";
+    certificate_private(pledge: Integer) =
+        "pledge {pledge} is to another bank, which a certificate would name";
     wrong_code(pledge: Integer) =
         "this is not the current verification code of pledge {pledge}; check the number and the \
          code, or ask for a new code";

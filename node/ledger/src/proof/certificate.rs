@@ -204,7 +204,7 @@ impl Ledger {
 
     /// Returns a pledge that the actor may read. Another firm's pledge is reported as unknown.
     fn pledge_to_certify(&self, actor: &str, id: PledgeId) -> Result<Cow<'_, Pledge>, Rejection> {
-        bank_of(actor).map_or(Ok(()), |bank| self.check_pledge_reader(bank, id, self.today()))?;
+        bank_of(actor).map_or(Ok(()), |bank| self.check_certificate_reader(bank, id))?;
         let may_see = |pledgor| firm_of(actor).is_none() || is_of_firm(actor, pledgor);
         self.pledge(id).filter(|pledge| may_see(pledge.pledgor)).ok_or_else(|| {
             Rejection::new(Reason::UnknownPledge, "pledge_id", messages::unknown_pledge(id.0))

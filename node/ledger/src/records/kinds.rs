@@ -133,7 +133,12 @@ kinds! {
     109 cash::ReopenedWithdrawal;
     110 pledge::SearchConsent;
     111 pledge::VerificationCode;
+    112 compliance::Entitlement;
     113 controls::BankSecondPerson;
+    114 compliance::ImportedHoldings;
+    115 compliance::LastCorrection;
+    117 compliance::FormerDelays;
+    118 compliance::FormerProvince;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

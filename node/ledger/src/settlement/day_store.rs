@@ -196,7 +196,10 @@ impl EvictedDay {
     }
 
     /// Computes every account's net sales, which the ledger then keeps.
-    pub(crate) fn sum_sales(&self) -> Result<(), CorruptRecord> {
+    ///
+    /// # Errors
+    /// Fails like [`Self::fetch`].
+    pub fn sum_sales(&self) -> Result<(), CorruptRecord> {
         let _held = self.fetch()?;
         if let DayTrades::Away(away) = &self.day.trades {
             self.day.evicted_sales(away);

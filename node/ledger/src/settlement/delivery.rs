@@ -165,6 +165,7 @@ impl Ledger {
             return;
         }
         let last = day.last_sequence();
+        self.keep_delays(self.rules_version());
         self.change(record::Day(date), |day| {
             day.cursor = day.cursor.max(end);
             if day.cursor == last {
@@ -285,6 +286,7 @@ impl Ledger {
 
     /// Sets a trade's status and updates the day's counters.
     pub(crate) fn set_status(&mut self, date: Date, place: u32, status: TradeStatus) {
+        self.keep_delays_of_held_trade(date, place);
         let at = usize::try_from(place).unwrap_or(usize::MAX);
         let trades = self.trades_mut(date, None, at..at.saturating_add(1));
         let Some(before) = trades.and_then(|trades| trades.replace_status(at, status)) else {

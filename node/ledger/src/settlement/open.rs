@@ -20,6 +20,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         self.check_opening(date, topup_window_ms)?;
 
+        self.keep_delays(self.rules_version());
         self.put(record::Day(date), DayHead::new(topup_window_ms));
         let closes = self.all_instruments().iter().map(|(code, known)| (*code, known.last_close));
         for (code, close) in closes.collect::<Vec<_>>() {

@@ -4,22 +4,33 @@ use registry_ledger::{Command, ControlsCommand, Rejection};
 use registry_proto::registry::bank_order::Order;
 use registry_proto::registry::{BankOrder, BankSecondPerson};
 
+use super::products;
 use crate::decode::{fields, pledge};
 
 pub(crate) fn order(message: &BankOrder) -> Result<Command, Rejection> {
     let bank = fields::bank(message.bank_id, "bank_id")?;
     let Some(order) = &message.order else { return fields::missing("order") };
     let (name, request_id, command) = match order {
-        Order::WholeRelease(it) => ("whole_release", &it.request_id, pledge::release_whole(it)),
-        Order::PartialRelease(it) => ("partial_release", &it.request_id, pledge::release_part(it)),
+        Order::WholeRelease(it) => {
+            ("whole_release", it.request_id.as_str(), pledge::release_whole(it))
+        }
+        Order::PartialRelease(it) => {
+            ("partial_release", it.request_id.as_str(), pledge::release_part(it))
+        }
         Order::DefaultDeclaration(it) => {
-            ("default_declaration", &it.request_id, pledge::declare_default(it))
+            ("default_declaration", it.request_id.as_str(), pledge::declare_default(it))
         }
         Order::ClaimCorrection(it) => {
-            ("claim_correction", &it.request_id, pledge::correct_claim(it))
+            ("claim_correction", it.request_id.as_str(), pledge::correct_claim(it))
         }
         Order::SubstitutionAcceptance(it) => {
-            ("substitution_acceptance", &it.request_id, pledge::accept_substitution(it))
+            ("substitution_acceptance", it.request_id.as_str(), pledge::accept_substitution(it))
+        }
+        Order::UndertakingEnd(it) => {
+            ("undertaking_end", it.request_id.as_str(), products::end_undertaking(it))
+        }
+        Order::InsurerRemoval(it) => {
+            ("insurer_removal", "", products::remove_insurer(it.pledge_id))
         }
     };
     let command = fields::ordered(name, request_id, command)?;

@@ -36,15 +36,18 @@ pub(crate) fn end_undertaking(message: &proto::EndUndertakingRequest) -> Decoded
 }
 
 pub(crate) fn set_insurer(message: &proto::SetInsurerRequest) -> Decoded {
-    let pledge = pledge(message.pledge_id)?;
     if message.insurer_account_id == 0 && message.insurance_policy.is_empty() {
-        return Ok(Command::PledgeProduct(PledgeProductCommand::RemoveInsurer { pledge }));
+        return remove_insurer(message.pledge_id);
     }
     Ok(Command::PledgeProduct(PledgeProductCommand::NameInsurer {
-        pledge,
+        pledge: pledge(message.pledge_id)?,
         insurer: fields::account(message.insurer_account_id, "insurer_account_id")?,
         policy: fields::line(&message.insurance_policy, "insurance_policy")?,
     }))
+}
+
+pub(super) fn remove_insurer(pledge_id: u64) -> Decoded {
+    Ok(Command::PledgeProduct(PledgeProductCommand::RemoveInsurer { pledge: pledge(pledge_id)? }))
 }
 
 pub(crate) fn take_over_claim(message: &proto::TakeOverClaimRequest) -> Decoded {

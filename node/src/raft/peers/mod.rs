@@ -2,6 +2,7 @@
 
 pub(crate) mod append_stream;
 pub(crate) mod commit_news;
+pub(crate) mod flow_control;
 mod heartbeat;
 pub(crate) mod incarnation;
 pub(crate) mod network;

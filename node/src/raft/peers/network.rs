@@ -31,6 +31,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Response, Status};
 
+use super::flow_control::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES};
 use crate::config::Config;
 use crate::consensus_types::wire;
 use crate::consensus_types::{TypeConfig, Vote};
@@ -55,8 +56,6 @@ use crate::raft::snapshots::stuck::StuckSnapshots;
 use crate::security::{Certificates, Port};
 use crate::storage::SnapshotFolder;
 
-/// HTTP/2 flow control window. Several MiB of entries may be in flight to the other city.
-pub(in crate::raft) const WINDOW_BYTES: u32 = 16 << 20;
 /// Size limit of a peer message. A replication message has at most 2 MiB of entries, or a single
 /// larger entry.
 pub(in crate::raft) const PEER_MESSAGE_BYTES: usize = 64 << 20;
@@ -400,8 +399,8 @@ impl Peers {
             .http2_keep_alive_interval(KEEP_ALIVE_INTERVAL)
             .keep_alive_timeout(keep_alive_timeout)
             .keep_alive_while_idle(true)
-            .initial_stream_window_size(WINDOW_BYTES)
-            .initial_connection_window_size(WINDOW_BYTES);
+            .initial_stream_window_size(STREAM_WINDOW_BYTES)
+            .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
         Ok(endpoint.connect_with_connector_lazy(connector))
     }
 }

@@ -16,6 +16,10 @@ events! {
     };
     RecallSecured { account_id: account };
     SectorsSet { account_id: account, sectors: sectors, document: document };
+    EntitlementInherited {
+        from_account_id: from, to_account_id: to, instrument: instrument, given_tco2e: given,
+        withheld_tco2e: withheld
+    };
     PendingRecallSet {
         account_id: account, instrument: instrument, quantity_tco2e: quantity, document: document
     };
@@ -95,4 +99,16 @@ events! {
         account_id: account, year: year, obligation_tco2e: obligation, in_time_tco2e: in_time,
         document: document
     };
+    + {
+        Self::EntitlementCarried { account, instrument, given, withheld, due, document } =>
+            What::EntitlementCarried(proto::EntitlementCarried {
+                account_id: account.on_wire(),
+                instrument: instrument.on_wire(),
+                given_tco2e: given.0,
+                withheld_tco2e: withheld.0,
+                final_allocation_tco2e: due.unwrap_or_default().0,
+                document: document.clone(),
+                is_final: due.is_some(),
+            });
+    }
 }

@@ -64,14 +64,14 @@ impl ComplianceFileService for Files {
         let asked = *request.get_ref();
         Caller::of_province(request.extensions(), asked.province)?;
         let look = |ledger: &Ledger| {
-            ledger.file_part(
-                fields::province(asked.province, "province")?,
-                asked.file_id,
-                asked.part,
-            )
+            let province = fields::province(asked.province, "province")?;
+            let part = ledger.file_part(province, asked.file_id, asked.part)?;
+            let reviews =
+                ledger.review_part(ledger.compliance_file(province, asked.file_id)?, &part);
+            Ok((part.is_applied, part.rows.into_iter().zip(reviews).collect::<Vec<_>>()))
         };
-        let (stamp, part) = self.0.read(asked.consistency, look).await?;
-        let (applied, rows) = (part.is_applied, part.rows.on_wire());
+        let (stamp, (applied, rows)) = self.0.read(asked.consistency, look).await?;
+        let rows = rows.on_wire();
         Ok(Response::new(proto::GetFilePartReply { stamp: Some(stamp), applied, rows }))
     }
 

@@ -2,8 +2,10 @@
 
 pub(super) mod carry_over;
 pub(super) mod document;
+mod entitlement;
 mod events;
 pub(super) mod files;
+mod late_days;
 pub(super) mod offset;
 mod report;
 
@@ -102,6 +104,7 @@ impl ComplianceService for Compliance {
         let (account, province) = (asked.account_id, asked.province);
         let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
         let message = request.into_inner();
+        self.0.load_late_days_of(account).await?;
         let (stamp, obligation) = self
             .0
             .read(message.consistency, |ledger| {
@@ -116,6 +119,19 @@ impl ComplianceService for Compliance {
         Ok(Response::new(proto::GetObligationReply { stamp: Some(stamp), obligation }))
     }
 
+    async fn get_entitlement(
+        &self,
+        request: Request<proto::GetObligationRequest>,
+    ) -> Reply<proto::GetEntitlementReply> {
+        let asked = request.get_ref();
+        let (account, province) = (asked.account_id, asked.province);
+        let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
+        let message = request.into_inner();
+        let (stamp, reply) =
+            self.0.read(message.consistency, |ledger| entitlement::reply(ledger, &message)).await?;
+        Ok(Response::new(proto::GetEntitlementReply { stamp: Some(stamp), ..reply }))
+    }
+
     async fn get_compliance_document(
         &self,
         request: Request<proto::GetComplianceDocumentRequest>,
@@ -123,6 +139,7 @@ impl ComplianceService for Compliance {
         let asked = request.get_ref();
         let (account, province) = (asked.account_id, asked.province);
         let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
+        self.0.load_late_days_of(account).await?;
         document::issue(&self.0, asked).await.map(Response::new)
     }
 
@@ -135,6 +152,15 @@ impl ComplianceService for Compliance {
         let limit = page_size(message.page_size)?;
         // A cursor above the largest possible account number gives an empty page.
         let after = AccountId(u32::try_from(message.after_account_id).unwrap_or(u32::MAX));
+        self.0
+            .load_late_days_of_page(
+                message.year,
+                message.province,
+                message.only_short,
+                after,
+                limit,
+            )
+            .await?;
         let (stamp, (obligations, more)) = self
             .0
             .read(message.consistency, |ledger| {

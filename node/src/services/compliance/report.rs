@@ -1,12 +1,12 @@
 //! The report of each firm's holdings, allocation, surrender and arrears at the end of a date.
 
-use registry_ledger::history::{self, AccountBalances, Edge, End, Moment};
-use registry_ledger::{FirmIdentity, Ledger, Reason, Rejection, YearAsOf};
+use registry_ledger::history::{self, YearReportQuery, YearReportRow};
+use registry_ledger::{AccountId, Ledger, Reason, Rejection};
 use registry_proto::registry as proto;
 use tonic::Status;
 
 use crate::decode::fields;
-use crate::services::emissions::{FIRMS_PER_PAGE, firms};
+use crate::services::emissions::FIRMS_PER_PAGE;
 use crate::services::encode::wire_field::OnWire as _;
 use crate::services::messages;
 use crate::services::parameters::today;
@@ -29,33 +29,22 @@ pub(super) async fn page(
             let message = messages::day_not_begun(date);
             return Err(Rejection::new(Reason::PositionAhead, AS_OF, message));
         }
-        let (firms, next) = firms(ledger, [0, asked.after_account_id], asked.province, limit)?;
-        let years: Vec<_> =
-            firms.iter().map(|it| ledger.year_as_of(it.account, year, date)).collect();
-        // The last event is the end of every date that is not before ledger time's date.
-        let last_event = ledger.journal().leaves();
-        let moment =
-            if date < ledger.today() { Moment::Date(date) } else { Moment::Event(last_event) };
-        Ok((firms, years, next, moment, (last_event, ledger.ledger_time())))
+        let named = (asked.province != 0).then(|| fields::province(asked.province, "province"));
+        let after = AccountId(u32::try_from(asked.after_account_id).unwrap_or(u32::MAX));
+        Ok(YearReportQuery { year, date, province: named.transpose()?, after, limit })
     };
-    let (stamp, (firms, years, next_after_account_id, moment, (event, now))) =
-        gateway.look(basis, look).await?;
-    let end = End { event, log_index: stamp.log_index, now };
-    let read = move |source: &LiveHistory| {
-        let event = history::through(source, end, moment, Edge::Closing, AS_OF)?;
-        let row_of = |(firm, year): (&FirmIdentity, YearAsOf)| {
-            Ok(row(firm, &year, &history::balances_at(source, firm.account, event)?))
-        };
-        firms.iter().zip(years).map(row_of).collect()
-    };
-    let rows = LiveHistory::of(gateway, basis).read(read).await?;
-    Ok(proto::GetComplianceReportReply { stamp: Some(stamp), rows, next_after_account_id })
+    let (stamp, query) = gateway.look(basis, look).await?;
+    let read = move |source: &LiveHistory| history::year_report(source, query);
+    let page = LiveHistory::of(gateway, basis).read(read).await?;
+    Ok(proto::GetComplianceReportReply {
+        stamp: Some(stamp),
+        rows: page.rows.iter().map(row).collect(),
+        next_after_account_id: page.next_after.on_wire(),
+    })
 }
 
 fn row(
-    firm: &FirmIdentity,
-    year: &YearAsOf,
-    balances: &AccountBalances,
+    YearReportRow { firm, year, carried, inherited, balances }: &YearReportRow,
 ) -> proto::ComplianceReportRow {
     let (mut held_tco2e, mut encumbered_tco2e) = (0_i64, 0_i64);
     for (_, it) in balances.holdings.iter().filter(|(code, _)| code.vintage().is_some()) {
@@ -77,5 +66,7 @@ fn row(
         surrendered_reductions_tco2e: year.surrendered.reductions.0,
         shortfall_tco2e: year.shortfall.0,
         arrears_tco2e: year.arrears.0,
+        given_earlier_tco2e: carried.0,
+        inherited_tco2e: inherited.0,
     }
 }

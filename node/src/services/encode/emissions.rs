@@ -6,7 +6,8 @@ use bytes::Bytes;
 use registry_ledger::{
     Activity, CheckedRow, ClassIntensity, ComplianceFile, Declaration, EmissionsFlag, Estimate,
     Factor, Figure, FileHeader, FirmIdentity, FirmRow, Installation, InstallationActivity,
-    Intensity, IntensityPeriod, Measure, RowResult, UndertakingTerms,
+    Intensity, IntensityPeriod, Measure, RowChange, RowFinding, RowResult, RowReview,
+    UndertakingTerms,
 };
 use registry_proto::registry as proto;
 
@@ -52,10 +53,28 @@ on_wire! {
         base_year: it.base_year.map(|it| it.on_wire()),
         benchmark: it.benchmark.map(intensity).unwrap_or_default(),
     };
-    CheckedRow => proto::FileRow: |it| proto::FileRow {
-        row: it.row.on_wire(),
-        firm_name: it.firm_name.clone(),
-        result: it.result.on_wire(),
+    (CheckedRow, RowReview) => proto::FileRow: |it| proto::FileRow {
+        row: it.0.row.on_wire(),
+        firm_name: it.0.firm_name.clone(),
+        result: it.0.result.on_wire(),
+        row_review: Some(proto::RowReview {
+            value_changes: it.1.changes.on_wire(),
+            findings: it.1.findings.on_wire(),
+            books_differ: it.1.books_differ,
+        }),
+    };
+    RowChange => proto::RowChange: |it| proto::RowChange {
+        changed_item: it.subject as i32,
+        installation: it.installation.clone(),
+        old_value: it.old.clone(),
+        new_value: it.new.clone(),
+        at_stake_tco2e: it.at_stake.unwrap_or_default().0,
+        is_stake_known: it.at_stake.is_some(),
+    };
+    RowFinding => proto::RowFinding: |it| proto::RowFinding {
+        kind: it.kind as i32,
+        finding: it.message.to_string(),
+        finding_parts: status::message_parts(&it.message),
     };
 }
 

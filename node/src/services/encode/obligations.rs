@@ -118,7 +118,7 @@ pub(in crate::services) fn tonnes(lines: &[(InstrumentCode, Quantity)]) -> Vec<p
 }
 
 pub(in crate::services) fn obligation(ledger: &Ledger, line: &Obligation) -> proto::Obligation {
-    let terms = ledger.surrender_terms_on(line.year, today(ledger));
+    let terms = ledger.surrender_terms_of(line, today(ledger));
     let reductions_limit = terms.ccer_share.of(line.verified.0.into());
     proto::Obligation {
         account_id: line.account.0.into(),

@@ -36,6 +36,7 @@ impl ConsentService for Consents {
     ) -> Result<Response<proto::GetConsentedObligationsReply>, Status> {
         let asked = *request.get_ref();
         let _caller = Caller::of_bank(request.extensions(), asked.bank_id)?;
+        self.0.load_late_days_of(asked.account_id).await?;
         // A stale read could rely on a consent that has been withdrawn.
         let read = self.0.read(Consistency::Linearizable.into(), |ledger| {
             let account = fields::account(asked.account_id, "account_id")?;

@@ -226,7 +226,11 @@ async fn verify(
             None => check_reader(ledger, caller, id)?,
         }
         let parties = ledger.pledge_parties(id).ok_or_else(unknown)?;
-        let pledgee = ledger.bank_name(parties.pledgee).unwrap_or_default().to_owned();
+        let is_hidden = code.is_none()
+            && calling_bank(caller)
+                .is_some_and(|bank| ledger.hides_pledgee(bank, id, today(ledger)));
+        let name = ledger.bank_name(parties.pledgee).unwrap_or_default();
+        let pledgee = (!is_hidden).then(|| name.to_owned());
         Ok((parties, ledger.pledge_page(&[id]), ledger.account(parties.pledgor), pledgee))
     };
     let (stamp, (parties, page, pledgor, pledgee_name)) =
@@ -238,6 +242,9 @@ async fn verify(
         pledgor.map(|account| (account.uscc, account.name)).unwrap_or_default();
     let PledgeView { pledge, .. } = &view;
     let (mut shown, mut value) = (pledges::pledge(pledge), pledges::value(&view));
+    if pledgee_name.is_none() {
+        shown.pledgee_bank = 0;
+    }
     if !caller.may_see_contract_of(pledge.pledgee.0.into()) {
         // Only the pledgor and the pledgee may see the loan terms, besides registry officers and
         // auditors.
@@ -259,18 +266,19 @@ async fn verify(
         value: Some(value),
         pledgor_uscc,
         pledgor_name,
-        pledgee_name,
+        pledgee_name: pledgee_name.unwrap_or_default(),
         notice: pledges::NOTICE,
     })
 }
 
 /// Rejects a bank that may not read the pledge without a verification code.
 fn check_reader(ledger: &Ledger, caller: &Caller, id: PledgeId) -> Result<(), Rejection> {
-    if caller.principal.role != Role::Bank {
-        return Ok(());
-    }
+    calling_bank(caller).map_or(Ok(()), |bank| ledger.check_pledge_reader(bank, id, today(ledger)))
+}
+
+fn calling_bank(caller: &Caller) -> Option<BankId> {
     let bank = caller.principal.id().and_then(|id| u16::try_from(id).ok());
-    ledger.check_pledge_reader(BankId(bank.unwrap_or_default()), id, today(ledger))
+    (caller.principal.role == Role::Bank).then_some(BankId(bank.unwrap_or_default()))
 }
 
 fn list(

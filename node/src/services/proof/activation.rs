@@ -14,9 +14,10 @@ use crate::services::rpc::reading::Basis;
 /// pledge and a caller without the right to read it when it applies the command.
 pub(super) async fn find_time_ms(gateway: &Gateway, pledge_id: u64) -> Result<i64, Status> {
     let id = PledgeId(pledge_id);
-    let look = |ledger: &Ledger| Ok(ledger.pledge(id).is_some_and(|it| it.activated_log_index > 0));
-    let (_, was_activated) = gateway.read(Consistency::Linearizable.into(), look).await?;
-    if !was_activated {
+    let look = |ledger: &Ledger| Ok(ledger.pledge_page(&[id]));
+    let (_, page) = gateway.read(Consistency::Linearizable.into(), look).await?;
+    let view = gateway.read_pledges(page).await?.pop();
+    if view.is_none_or(|it| it.pledge.activated_log_index == 0) {
         return Ok(0);
     }
     LiveHistory::of(gateway, Basis::Quorum).look_up(move |it| read_time_ms(it, id)).await

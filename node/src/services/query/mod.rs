@@ -233,6 +233,9 @@ impl Queries {
             }
             Ok((reply, sees_proposals.then(|| Candidates::scan(ledger, asked.account))))
         };
+        if bank == 0 {
+            self.0.load_late_days_of(account_id).await?;
+        }
         let (stamp, (mut reply, candidates)) = self.0.look(basis, look).await?;
         if let Some(candidates) = candidates {
             reply.proposals_cut = candidates.is_cut;

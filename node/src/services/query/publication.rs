@@ -84,6 +84,7 @@ impl PublicationService for Publications {
         let limit = page_size(asked.page_size)?;
         // A cursor above the largest possible account number gives an empty page.
         let after = AccountId(u32::try_from(asked.after_account_id).unwrap_or(u32::MAX));
+        self.0.load_late_days_of_page(asked.year, asked.province, false, after, limit).await?;
         let read = self.0.read(asked.consistency, |ledger| {
             let year = fields::year(asked.year, "year")?;
             let named = (asked.province != 0).then(|| fields::province(asked.province, "province"));

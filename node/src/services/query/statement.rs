@@ -33,6 +33,9 @@ pub(super) fn page(
     let last = found.entries.last().filter(|_| found.more).map(|entry| entry.place);
     let next_cursor = last.map(|place| Cursor { place, ..at }.to_text()).unwrap_or_default();
     let entries = found.entries.iter().filter_map(|one| encode_history::entry(one, asked.bank));
+    let former =
+        last.is_none().then(|| history::former_code_and_name(source, end, account, through));
+    let (former_uscc, former_name) = former.transpose()?.flatten().unwrap_or_default();
     Ok(GetPeriodStatementReply {
         stamp: None,
         account_id: account.0.into(),
@@ -42,6 +45,8 @@ pub(super) fn page(
         entries: entries.collect(),
         closing: if last.is_none() { balances(through)? } else { None },
         next_cursor,
+        former_uscc,
+        former_name,
     })
 }
 

@@ -14,21 +14,14 @@ use registry_client::{
     PledgeSearchClient, proto,
 };
 
+use crate::message::message;
+
 const NOBODY: u64 = 4_000_000;
 const UNKNOWN_INSTRUMENT: &str = "CEA-2099";
 const DATE: &str = "2020-01-02";
 
 /// The version that brings it, its name in the table of operations, and its answer.
 type Answered = (u32, &'static str, Result<(), ClientError>);
-
-/// A message with these fields; the others have their defaults.
-macro_rules! message {
-    ($name:ident { $($field:ident: $value:expr),* }) => {{
-        #[allow(clippy::needless_update, reason = "some have no other field")]
-        let message = proto::$name { $($field: $value.into(),)* ..Default::default() };
-        message
-    }};
-}
 
 /// Gives those who ask their certificates.
 pub(super) fn prepare(cluster: &Cluster) -> anyhow::Result<()> {
@@ -206,6 +199,7 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         15 FileApproval { file_id: NOBODY, header: empty_file(), rows_sha256: vec![7_u8; 32] };
         15 Factor { name: "benchmark/gas", first_year: 2025_u32, last_year: 2024_u32, value: "1", source: why };
         16 TimeSetback { now_ms: 1, document: why };
+        16 CarriedEntitlements { lines: [message!(CarriedSteps { account_id: NOBODY, instrument: INSTRUMENT })], document: why };
         16 BankOrder { bank_id: 999_u32, order: proto::bank_order::Order::WholeRelease(message!(PledgeRequest { pledge_id: NOBODY, version: 1_u32 })) };
         16 BankSecondPerson { bank_id: 999_u32, document: why };
     }

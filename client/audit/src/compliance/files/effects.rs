@@ -154,7 +154,7 @@ impl Auditor {
             keys: rows.iter().filter_map(own_key).collect(),
             emissions,
             verified: compliance.plants.verified(account, year).to_vec(),
-            entitlement: self.entitlement(account, vintage),
+            entitlement: compliance.entitlements.of((account, vintage)),
             recallable: self.books.tonnes(account, vintage, PositionPart::Registered)
                 + self.recallable_from_trading(account, vintage),
             pre_allocation_allowed: limit.map(|limit| limit - pre_allocated),
@@ -194,19 +194,9 @@ impl Firm {
 
     /// Returns false for an effect that depends on data which an older release did not save.
     fn can_recompute(&self, effect: &Effect) -> bool {
-        let Effect::Event(what) = effect else {
-            return matches!(effect, Effect::Decision { .. })
-                || self.entitlement.received.is_some();
-        };
-        match **what {
-            EventKind::PendingRecallSet { .. } | EventKind::DeductionWithheld { .. } => {
-                self.entitlement.received.is_some()
-            }
-            EventKind::EmissionsCorrected { .. } => {
-                self.emissions.is_none_or(|record| record.report_sha256.is_some())
-            }
-            _ => true,
-        }
+        let Effect::Event(what) = effect else { return true };
+        !matches!(**what, EventKind::EmissionsCorrected { .. })
+            || self.emissions.is_none_or(|record| record.report_sha256.is_some())
     }
 
     fn demanded(&self, header: &FileHeader, row: &FirmRow) -> CheckResult<Vec<Effect>> {
@@ -278,14 +268,12 @@ impl Firm {
     fn pre_allocation(&self, header: &FileHeader, row: &FirmRow) -> CheckResult<Vec<Effect>> {
         let what = format!("whether account {} has its final allocation", self.account);
         same(what, false, self.entitlement.finalized.is_some())?;
-        if self.entitlement.received.is_some() {
-            // The limit applies to the allocation before deductions.
-            let given = self.entitlement.given();
-            let more = self.pre_allocation_allowed.map_or(i128::from(i64::MAX), |allowed| {
-                (allowed - i128::from(self.entitlement.withheld)).max(0)
-            });
-            between(quantity_in(row), (given.into(), i128::from(given) + more), row.tonnes.into())?;
-        }
+        // The limit applies to the allocation before deductions.
+        let given = self.entitlement.given();
+        let more = self.pre_allocation_allowed.map_or(i128::from(i64::MAX), |allowed| {
+            (allowed - i128::from(self.entitlement.withheld)).max(0)
+        });
+        between(quantity_in(row), (given.into(), i128::from(given) + more), row.tonnes.into())?;
         Ok(self.adjustment(header, row.tonnes, AllocationKind::PreAllocation))
     }
 

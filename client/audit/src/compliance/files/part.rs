@@ -73,6 +73,7 @@ impl Auditor {
         }
         let subject = self.subject_of(event);
         let Some(mut part) = self.compliance.files.part.take() else {
+            self.note_single_correction(event);
             let is_effect =
                 needs_row(&event.what) || (subject.is_some() && by_role(event, "node").is_ok());
             return match is_effect {
@@ -178,7 +179,12 @@ impl Auditor {
                         && group.firm.check_effects(&header, row, &group.effects).is_ok()
                 }
             };
-            match (groups.pop_front_if(is_own), account) {
+            let own = groups.pop_front_if(is_own);
+            let (holder, effects) = own
+                .as_ref()
+                .map_or((account, &[][..]), |it| (Some(it.firm.account), &it.effects[..]));
+            self.take_booked_row(event, (numbers.0, &header), row, holder, effects)?;
+            match (own, account) {
                 (Some(group), _) => {
                     group.firm.check_effects(&header, row, &group.effects)?;
                     if self.code_of(group.firm.account).is_none() && group.surrender == 0 {
@@ -202,6 +208,7 @@ impl Auditor {
             let what = format!("row that causes the events of account {}", firm.account);
             return Err(Violation::new(what, format!("{effects:?}"), "none"));
         }
+        self.compliance.files.prune_overtaking_rows();
         if !is_ambiguous {
             self.compliance.files.imported_codes.extend(inferred);
         }

@@ -12,6 +12,7 @@ mod settlement;
 pub(super) use banks::{Banks, Confirmation, deposits};
 pub use calendar::Controls;
 
+use crate::compliance::entitlements::Entitlements;
 use crate::controls::ReversedTrade;
 use crate::finding::CheckResult;
 use crate::journal::code::{TradeStatus, beijing_days};
@@ -31,9 +32,14 @@ pub(super) struct History {
     pub(super) reserve: reserve::Reserve,
     pub(super) settlement: settlement::Settlement,
     pub(super) files: files::Files,
+    pub(super) entitlements: Entitlements,
 }
 
-kept!(History: accounts, banks, calendar, contracts, obligations, reserve, settlement; added files);
+kept!(
+    History: accounts, banks, calendar, contracts, obligations, reserve, settlement;
+    added files;
+    then entitlements
+);
 
 impl History {
     pub(super) fn record(&mut self, event: &Event) -> CheckResult {
@@ -41,7 +47,7 @@ impl History {
         self.accounts.record(event);
         self.banks.record(event);
         self.contracts.record(event);
-        self.files.record(event);
+        self.record_compliance(event);
         self.obligations.record(event);
         self.reserve.record(event);
         self.settlement.record(event);
@@ -82,6 +88,12 @@ impl History {
             _ => {}
         }
         Ok(())
+    }
+
+    /// Records the facts about files and entitlements, which the state of an older release lacks.
+    pub(super) fn record_compliance(&mut self, event: &Event) {
+        self.files.record(event);
+        self.entitlements.record(event);
     }
 
     /// Records the first attempt to deliver a trade. `position` is the trade's sequence number

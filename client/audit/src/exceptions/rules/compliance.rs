@@ -1,8 +1,8 @@
-//! Exceptions about emissions, surrenders, carry-over and the closure of accounts.
+//! Exceptions about emissions, allocations, surrenders, carry-over and the closure of accounts.
 
 use crate::exceptions::history::History;
 use crate::exceptions::{Exception, Kind};
-use crate::journal::code::{Date, beijing_days};
+use crate::journal::code::{Date, Instrument, beijing_days};
 use crate::journal::event::Event;
 use crate::journal::terms::CarryOverLimit;
 
@@ -25,6 +25,11 @@ pub(super) fn correction(
     if change > 0 && history.calendar.parameters.is_in_arrears(year, today) {
         let text = format!("the emissions of {year} were raised after the deadline for surrender");
         lines.push(line(Kind::LateCorrection, text, change));
+    }
+    let due = history.entitlements.of((account, Instrument::of_vintage(year))).finalized;
+    if change != 0 && due.is_some() {
+        let text = format!("the final allocation of {year} was made before this correction");
+        lines.push(line(Kind::OutdatedAllocation, text, change));
     }
     if submitted > tonnes {
         let text =
@@ -103,4 +108,41 @@ pub(super) fn deadline_purchases(event: &Event, history: &History, date: Date) -
         }
     }
     lines
+}
+
+/// Lists the firms that were given more than is due, as of the end of the day.
+pub(crate) fn over_allocations(history: &History) -> impl Iterator<Item = Exception> {
+    history.entitlements.over_allocations().map(|firm| {
+        let due = firm.due_tonnes;
+        let text = match firm.unexplained_tonnes {
+            0 => format!("the firm was given more than its final allocation of {due} t"),
+            unexplained => format!(
+                "the firm was given more than its final allocation of {due} t, if its \
+                 unexplained opening balance of {unexplained} t was an allocation"
+            ),
+        };
+        Exception::summary(Kind::OverAllocation, (firm.event, firm.ledger_time_ms), text)
+            .account(firm.account)
+            .goods(firm.instrument, firm.excess_tonnes)
+    })
+}
+
+/// Lists the rows of an approved file that had no effect because the ledger refused them.
+pub(super) fn refused_rows(
+    event: &Event,
+    history: &History,
+    (file, part): (u64, u32),
+    refused: &[u32],
+) -> Vec<Exception> {
+    let files = &history.files;
+    let lines = refused.iter().filter_map(|index| {
+        let (line, code, tonnes) = files.rows.get(&(file, part))?.get(*index as usize)?;
+        let text = format!("line {line} of file {file} was not applied to the firm {code}");
+        let document = files.documents.get(&file).cloned().unwrap_or_default();
+        Some(Exception {
+            document,
+            ..Exception::new(Kind::RefusedRow, event, text).tonnes(*tonnes)
+        })
+    });
+    lines.collect()
 }

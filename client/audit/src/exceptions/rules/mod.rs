@@ -6,6 +6,7 @@ mod contracts;
 mod money;
 mod trading;
 
+pub(super) use compliance::over_allocations;
 pub(super) use money::{overdue_deposits, reserve_debts};
 pub(super) use trading::check_trade;
 
@@ -149,6 +150,13 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
             vec![line(Kind::EmissionsByOfficer, &text).tonnes(*tonnes)]
         }
         E::AccountClosed { account, .. } => compliance::closure(event, history, *account),
+        E::FilePartApplied { file, part, refused } => {
+            compliance::refused_rows(event, history, (*file, *part), refused)
+        }
+        E::EntitlementCarried { instrument, given, .. } => {
+            let text = "officers stated what the firm was allocated before its import";
+            vec![line(Kind::Override, text).goods(*instrument, *given)]
+        }
         E::CarryOverLimitFixed { limit } => compliance::carry_over_limit(event, history, limit),
 
         // Parameters.

@@ -1,7 +1,11 @@
 //! Issuances, provinces, emissions and closures.
 
 use super::journal::*;
-use crate::{EventKind as E, HolderKind, ParameterName, TradeWay};
+use crate::exceptions::Kind;
+use crate::{
+    AllocationKind, ComplianceStep, EventKind as E, FileHeader, FirmRow, HolderKind, ParameterName,
+    TradeWay, TransferCause,
+};
 
 const PROVINCE: &str = "province/42";
 
@@ -175,4 +179,89 @@ fn a_secured_recall_belongs_to_the_opening_of_its_day() {
     journal.add(CHECKER, opening).add(CHECKER, E::RecallSecured { account: 2 }).in_same_entry();
     assert_eq!(journal.report(WEDNESDAY).lines.len(), 1);
     assert_eq!(journal.approve().report(WEDNESDAY).lines.len(), 0);
+}
+
+/// Pays account 2 its whole final allocation of 100 t.
+fn allocate(journal: &mut Journal) -> &mut Journal {
+    let (allocated, document) = (AllocationKind::TrueUp, String::new);
+    let paid = E::Allocated { allocation: 1, province: 42, allocated, document: document() };
+    let due =
+        E::AllocationFinalized { account: 2, instrument: cea(), tonnes: 100, document: document() };
+    journal.by_two(paid, vec![goods(1, -100), goods(2, 100)]).by_two(due, vec![])
+}
+
+fn imported(first: u64) -> Journal {
+    let (mut journal, (accounts_sha256, document)) = (Journal::new(), Default::default());
+    journal.by_two(
+        E::AccountsLoaded { first, count: 1, accounts_sha256, document },
+        vec![goods(first, 50)],
+    );
+    journal
+}
+
+#[test]
+fn an_imported_advance_that_was_paid_again_is_listed_daily_until_it_is_explained() {
+    let mut journal = imported(2);
+    assert_eq!(allocate(&mut journal).listed(), ["over_allocation 50 t"]);
+    assert_eq!(journal.on(WEDNESDAY + 1).only(Kind::OverAllocation).account, Some(2));
+    let carried = |account, given| {
+        let (instrument, document) = (cea(), String::new());
+        E::EntitlementCarried { account, instrument, given, withheld: 0, due: None, document }
+    };
+    assert_eq!(
+        journal.by_two(carried(2, 30), vec![]).listed(),
+        ["over_allocation 30 t", "override 30 t"]
+    );
+    journal.on(WEDNESDAY + 2).add(CHECKER, carried(2, 0));
+    journal.add(CHECKER, carried(3, 7)).in_same_entry().approve();
+    assert_eq!(journal.listed(), ["override 0 t", "override 7 t"]);
+    assert!(journal.report(WEDNESDAY + 2).lines.iter().all(|line| line.checker.is_some()));
+}
+
+#[test]
+fn an_unexplained_opening_balance_follows_a_merger_but_no_court_order() {
+    for (cause, expected) in
+        [(TransferCause::Merger, &["over_allocation 20 t"][..]), (TransferCause::Court, &[])]
+    {
+        let (mut journal, (document, document_sha256)) = (imported(3), Default::default());
+        journal.by_two(
+            E::Transferred { cause, document, document_sha256 },
+            vec![goods(3, -20), goods(2, 20)],
+        );
+        assert_eq!(allocate(&mut journal).listed(), expected);
+    }
+}
+
+#[test]
+fn a_correction_after_the_final_allocation_is_listed() {
+    let listed = correct(allocate(&mut verified(PROVINCE)), 80).listed();
+    assert_eq!(listed, ["reversal -20 t", "outdated_allocation -20 t"]);
+}
+
+#[test]
+fn a_refused_row_is_listed_with_its_firm_even_if_it_was_uploaded_on_an_earlier_day() {
+    let (mut journal, step, document) =
+        (Journal::new(), ComplianceStep::PreAllocation, "plan".into());
+    let header =
+        FileHeader { province: 42, step, year: 2025, document, file_sha256: [0; 32], row_count: 2 };
+    let file = journal.add(PROVINCE, E::FileBegun { header }).event_count();
+    let row = |line, code: &str, tonnes| FirmRow {
+        line,
+        uscc: code.into(),
+        tonnes,
+        ..FirmRow::default()
+    };
+    journal.add(
+        PROVINCE,
+        E::FilePartUploaded { file, part: 1, rows: vec![row(9, "A", 10), row(4, "B", 20)] },
+    );
+    journal.on(WEDNESDAY + 1).by_two(E::FileApproved { file }, vec![]);
+    journal.add("node/11", E::FilePartStarted { file, part: 1 });
+    journal.add("node/11", E::FilePartApplied { file, part: 1, refused: vec![1] });
+    let line = journal.only(Kind::RefusedRow);
+    assert_eq!(line.description, "line 4 of file 5 was not applied to the firm B");
+    assert_eq!(
+        (line.tonnes, &*line.document, line.checker.as_deref()),
+        (Some(20), "plan", Some(CHECKER))
+    );
 }

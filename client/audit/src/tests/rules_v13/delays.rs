@@ -60,6 +60,17 @@ fn help_that_the_province_declines_counts_like_a_declined_application() {
 }
 
 #[test]
+fn an_allocation_after_the_due_day_is_due_after_the_grace() {
+    let allocated = |tonnes| {
+        let allocation = officers(crate::tests::rules_v15::pre_allocated(1, tonnes));
+        [surrendered(1, 900), allocation.later(9 * DAY_MS)]
+    };
+    assert_eq!([3, 4].map(|days| is_late(16, &allocated(100), days)), [false, true]);
+    assert!(is_late(16, &allocated(99), 0));
+    assert!(is_late(15, &allocated(100), 0));
+}
+
+#[test]
 fn an_entrusted_surrender_counts_as_punctual() {
     let entrusted = officers(entrusted(2, [600, 600], 0).1).later(9 * DAY_MS);
     let met = [surrendered(1, 400), entrusted];

@@ -137,13 +137,18 @@ fn a_deduction_is_ordered_once_per_document() {
 }
 
 #[test]
-fn books_of_an_older_release_cause_no_false_finding() {
-    let single = [officers(pre_allocated(1, 100))];
-    let effects = vec![true_up(2, 200), finalized(300)];
-    let steps = story(15, &file(Step::FinalAllocation, row(300), effects).after(&single));
-    let mut auditor = judged(&story(15, &single)).expect("sound");
-    auditor.compliance.entitlements = Default::default();
-    for step in &steps[auditor.event_count() as usize..] {
-        auditor.take(&step.event.to_bytes(), &step.event, &[]).expect("sound");
-    }
+fn an_allocation_above_the_final_allocation_is_listed_until_it_is_claimed_back() {
+    let excesses = |entries: &[Entry]| {
+        Vec::from_iter(
+            sound(entries).over_allocations().iter().map(|it| (it.account, it.excess_tonnes)),
+        )
+    };
+    let paid =
+        file(Step::FinalAllocation, row(300), vec![true_up(1, 300), finalized(300)]).after(&[]);
+    assert_eq!(excesses(&paid), []);
+    let twice = all![paid, officers(pre_allocated(2, 50)), officers(entrusted(1, [300, 300], 0).1)];
+    assert_eq!(excesses(&twice), [(SELLER, 350)]);
+    let claimed = all![twice, officers(pending(200)), officers(recalled(3, 120))];
+    assert_eq!(excesses(&claimed), [(SELLER, 150)]);
+    assert_eq!(excesses(&all![claimed, officers(pending(230))]), []);
 }

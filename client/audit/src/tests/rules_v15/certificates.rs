@@ -102,6 +102,20 @@ fn verified_figures_replace_the_declarations_of_a_whole_year_only() {
 }
 
 #[test]
+fn version_16_certifies_only_figures_that_add_up_to_the_total() {
+    // The total is 1,000 t, from which one installation may differ by 1.01 t.
+    let certificate = |emissions, value| {
+        let before = verified(2021, activity(emissions, "1000", "0")).after(&figures());
+        let stated = ClassIntensity { period: whole_year(value), ..line() };
+        let change = crate::ClusterChange::RulesActivated;
+        let activation = officers(plain(cluster_changed(change, 0, "", "version 16: decision 7")));
+        all![before, activation, certified([1, 12], vec![stated])]
+    };
+    sound(&certificate("999", "0.999"));
+    forged(&certificate("998", "0.998"), INTENSITIES);
+}
+
+#[test]
 fn a_bank_needs_the_intensity_consent() {
     const CONSENT: &str = "bank 102 has the intensity consent";
     let until = Some(date(20_211_216));

@@ -134,3 +134,46 @@ fn the_code_of_an_imported_account_is_inferred_from_its_row() {
     let files = sound(&ambiguous.after(&before)).compliance.files;
     assert!(files.check_imported_code(LOADED, SELLER_CODE).is_ok());
 }
+
+const SUPERSEDED: &str = "no newer decision supersedes";
+
+/// Returns the entries of a file, with the entries of `overtake` before its approval.
+fn overtaken(version: u32, older: &File, overtake: impl Fn(&[Entry]) -> Vec<Entry>) -> Vec<Entry> {
+    let change = crate::ClusterChange::RulesActivated;
+    let activation = officers(plain(cluster_changed(change, 0, "", "version 16: decision 7")));
+    let mut upload = older.after((version == 16).then_some(activation).as_slice());
+    let rest = upload.split_off(upload.len() - 2);
+    [overtake(&upload), rest].concat()
+}
+
+#[test]
+fn version_16_books_no_row_that_a_newer_file_has_superseded() {
+    let newer = |before: &[Entry]| file(Step::PreAllocation, row(0), vec![]).after(before);
+    sound(&overtaken(15, &pre_allocation(), newer));
+    forged(&overtaken(16, &pre_allocation(), newer), SUPERSEDED);
+    sound(&overtaken(16, &File { effects: vec![], refused: vec![0], ..pre_allocation() }, newer));
+}
+
+#[test]
+fn version_16_books_no_row_that_precedes_a_correction() {
+    let corrected = |corrects: u64, tonnes| {
+        plain(E::EmissionsCorrected {
+            emissions: corrects + 1,
+            corrects,
+            account: SELLER,
+            tonnes,
+            report_sha256: [5; 32],
+            document: DOCUMENT.into(),
+        })
+    };
+    let correction =
+        |before: &[Entry]| [before.to_vec(), vec![officers(corrected(1, 500))]].concat();
+    let verified = FirmRow { report_sha256: Some([5; 32]), ..row(900) };
+    for older in [
+        file(Step::VerifiedEmissions, verified, vec![corrected(2, 900)]),
+        file(Step::FinalAllocation, row(0), vec![finalized(0)]),
+    ] {
+        sound(&overtaken(15, &older, correction));
+        forged(&overtaken(16, &older, correction), SUPERSEDED);
+    }
+}

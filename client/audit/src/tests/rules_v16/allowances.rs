@@ -16,7 +16,7 @@ const FOLLOW_UP: &str = "required follow-up event";
 const MISMATCH: &str = "matches the reversal";
 
 /// Reverses the last event of a story that has postings.
-fn reversal(booked: &[Entry], follow_ups: &[EventKind]) -> Entry {
+pub(super) fn reversal(booked: &[Entry], follow_ups: &[EventKind]) -> Entry {
     let last = story(16, booked).into_iter().rfind(|step| !step.event.postings.is_empty());
     let mut booking = last.expect("a booking").event;
     for posting in &mut booking.postings {
@@ -33,7 +33,7 @@ fn undone(booked: &[Entry], follow_ups: &[EventKind]) -> Vec<Entry> {
     all![booked.to_vec(), reversal(booked, follow_ups)]
 }
 
-fn negative(allocation: u64, reversed: u64, pending_recall: i64) -> EventKind {
+pub(super) fn negative(allocation: u64, reversed: u64, pending_recall: i64) -> EventKind {
     EventKind::AllocationReversed { allocation, reversed, account: SELLER, pending_recall }
 }
 
@@ -45,7 +45,7 @@ fn relocked(lock: u64, house: u64, left: i64) -> EventKind {
     EventKind::LockRestored { parties: LockParties { lock, holder: SELLER, house }, left }
 }
 
-fn allocated(allocation: u64, tonnes: i64) -> Entry {
+pub(super) fn allocated(allocation: u64, tonnes: i64) -> Entry {
     officers(files::pre_allocated(allocation, tonnes))
 }
 
@@ -67,7 +67,12 @@ fn activation() -> Entry {
 }
 
 /// Appends a compliance file. Its builder numbers the events of a story under version 15.
-fn filed(before: &[Entry], step: ComplianceStep, tonnes: i64, effects: Vec<Change>) -> Vec<Entry> {
+pub(super) fn filed(
+    before: &[Entry],
+    step: ComplianceStep,
+    tonnes: i64,
+    effects: Vec<Change>,
+) -> Vec<Entry> {
     let file = files::file(step, files::row(tonnes), effects);
     file.after(&all![activation(), before.to_vec()]).split_off(1)
 }

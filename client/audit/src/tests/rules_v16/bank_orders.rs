@@ -3,6 +3,7 @@
 use super::*;
 use crate::tests::account_lifecycle::stories::pledged;
 use crate::tests::pledges;
+use crate::tests::rules_v15::undertakings::made;
 
 const LI: &str = "bank/102-li";
 const WU: &str = "bank/102-wu";
@@ -33,5 +34,22 @@ fn a_required_second_person_is_a_named_colleague() {
         for maker in ["bank/102", "bank/103-li", OFFICER] {
             forged(&all![before, entry.clone().by_two(maker, WU)], "named staff member");
         }
+    }
+}
+
+#[test]
+fn one_banker_neither_removes_an_insurer_nor_ends_an_undertaking() {
+    let (parties, insurer) = (pledges::parties(), 2);
+    let named = EventKind::InsurerNamed { parties, insurer, policy: "P-1".into() };
+    let insured = all![pledged(), alone(A, (named, Vec::new()))];
+    let undertaking = last_event(&story(16, &[made()])).number;
+    for (before, what) in [
+        (insured, EventKind::InsurerRemoved { parties, insurer }),
+        (all![made()], EventKind::UndertakingEnded { undertaking, account: SELLER, bank: 102 }),
+    ] {
+        let before = all![before, switch(true).by_two(LI, WU)];
+        let entry = alone(LI, (what, Vec::new()));
+        forged(&all![before, entry], "BankApproval");
+        sound(&all![before, entry.by_two(LI, WU)]);
     }
 }

@@ -99,7 +99,7 @@ fn a_verification_code_for_a_third_party_is_found() {
 }
 
 #[test]
-fn a_certificate_of_a_private_pledge_without_a_consent_is_found() {
+fn a_certificate_of_a_private_pledge_for_another_bank_is_found() {
     let certificate = plain(EventKind::PledgeCertified {
         parties: parties(),
         version: 3,
@@ -116,8 +116,8 @@ fn a_certificate_of_a_private_pledge_without_a_consent_is_found() {
     .by(OTHER_BANK);
     let private = row(1, ParameterName::PrivatePledges, "", "on");
     sound(&all![pledged(), certificate]);
-    forged(&all![pledged(), private, certificate], NO_CONSENT);
-    sound(&all![pledged(), private, consent(Some(DAY)), certificate]);
+    forged(&all![pledged(), private, certificate], "is its pledgee");
+    forged(&all![pledged(), private, consent(Some(DAY)), certificate], "is its pledgee");
     sound(&all![pledged(), private, certificate.by(BANK)]);
     forged_under(15, &[private], "version 16");
 }

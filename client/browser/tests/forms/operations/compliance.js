@@ -32,6 +32,8 @@ export async function surrenders(t) {
     return booked('proposed')(outcome);
   });
   await alone(PROVINCE, 'control withdraw', { proposal }, booked('proposal_withdrawn', { proposal_id: proposal }));
+  await approved(OFFICER, 'compliance carry-entitlement', { account, instrument, given: 50, ...DOCUMENT }, booked('entitlement_carried', { given_tco2e: 50 }));
+  await alone(PROVINCE, 'compliance entitlement', { account, year }, ({ request }) => assert.match(JSON.stringify(request.result), /\b350\b/));
   for (const quantity of [100, 0]) {
     await approved(OFFICER, 'compliance pending-recall', { account, instrument, quantity, ...DOCUMENT }, booked('pending_recall_set', { quantity_tco2e: quantity }));
   }

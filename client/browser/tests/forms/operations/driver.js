@@ -68,6 +68,17 @@ function fieldProblems(who, command, fields, entered) {
   return problems;
 }
 
+/** Expects the review to stop at the `doubt` of the form's file. Returns the confirmation, which must hold for no other file. */
+async function confirmDoubts(site, form, problems) {
+  const [file] = form.files.file;
+  const { error, confirmation } = await json(site, 'review', form);
+  assert.ok(error?.message.includes(file.doubt), `the review did not stop at ${file.doubt}`);
+  problems.push(...notChinese('the doubt', [error.message, error.hint]));
+  const files = { file: upload(file.name, `${Buffer.from(file.base64, 'base64')}\n`) };
+  assert.ok((await json(site, 'review', { ...form, files, confirmation })).error?.needs_confirmation, 'a changed file counted as confirmed');
+  return confirmation;
+}
+
 /** Runs one form to its end. Problems that do not stop it are added to `problems`. */
 async function complete({ who, site, countEvents }, command, values, problems) {
   const entries = Object.entries(values);
@@ -78,7 +89,8 @@ async function complete({ who, site, countEvents }, command, values, problems) {
   assert.ok(form.fields, `the form did not open: ${JSON.stringify(form)}`);
   problems.push(...fieldProblems(who, command, form.fields, entered));
 
-  const reviewed = await json(site, 'review', { command, entered, files });
+  const confirmation = Object.values(files).flat().some((file) => file.doubt) ? await confirmDoubts(site, { command, entered, files }, problems) : '';
+  const reviewed = await json(site, 'review', { command, entered, files, confirmation });
   assert.ok(reviewed.id && !reviewed.is_earlier, `the review failed: ${JSON.stringify(reviewed)}`);
   const read = () => json(site, `request?id=${reviewed.id}`);
   let request = await read();

@@ -52,7 +52,8 @@ export function Verdict({ pledge, now }) {
     <//>
     <div aria-live="off">
       <${Terms} of=${data} />
-      <${Actions} actions=${code ? [] : actions(data, now)} />
+      ${data.pledgee_name === '' && html`<${Ask} label=${t('Verification code')} action=${t('Verify')} value=${code} onTyped=${setCode} />`}
+      <${Actions} actions=${code || data.pledgee_name === '' ? [] : actions(data, now)} />
       ${story.data?.steps && html`<ol class="story">${story.data.steps.map((/** @type {Row} */ step) => html`<li><${Told} told=${step.told} /></li>`)}</ol>`}
     </div>`;
 }
@@ -71,7 +72,7 @@ function Terms({ of }) {
     ]} />
     <div class="words"><${Facts} facts=${[
       [t('Pledgor'), of.pledgor_name, of.pledgor_uscc],
-      [t('Pledgee'), of.pledgee_name, String(of.pledgee_bank)],
+      of.pledgee_name !== '' && [t('Pledgee'), of.pledgee_name, String(of.pledgee_bank)],
       [t('Filing reference'), of.filing_reference],
       isShown && [t('Contract'), of.contract],
       isShown && [t('Principal, CNY'), grouped(of.principal_yuan), t('due {date}', { date: of.maturity_date })],

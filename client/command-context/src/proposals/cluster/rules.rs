@@ -130,7 +130,10 @@ const CHANGES: [&[&str]; 15] = [
     &[
         "Two officers can set ledger time back after a wrong clock has advanced it. The event that \
        records this has an earlier time than the event before it.",
+        "No allocation can exceed a final allocation, and an advance passes to a successor.",
         "A rejection has the id and the arguments of its message in its metadata.",
+        "An older compliance file cannot undo a newer decision. The figures of installations count \
+         only while they add up to the firm's verified emissions. An exemption needs a reason.",
         "A disputed day accepts omitted trades. A payment can state the date on which its bank \
          booked it, and is then followed by the new event payment_dated.",
         "A closed account cannot object to a statement. A provincial account can neither pledge nor \

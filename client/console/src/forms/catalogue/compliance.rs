@@ -97,6 +97,18 @@ pub(super) const OPERATIONS: &[Operation] = &[
             EVIDENCE,
         ])
         .effect("The allowances pass from {from} to {to} once a registry officer approves."),
+    form("compliance entitlement", "GetEntitlement", "Show the due and given allowances")
+        .inputs(&[OWN_PROVINCE.only_for(&[PROVINCE]), PARTY, YEAR]),
+    form("compliance carry-entitlement", "CarriedEntitlements", "Record an allocation of the previous system")
+        .inputs(&[
+            ACCOUNT,
+            INSTRUMENT,
+            QUANTITY.named("given", "Already given").allowing_zero(),
+            QUANTITY.named("withheld", "Already withheld").allowing_zero(),
+            QUANTITY.named("final-allocation", "Final allocation, if decided").allowing_zero(),
+            DOCUMENT,
+        ])
+        .effect("Once a second officer approves, {given} of {instrument} count as given to {account} by the previous system. No allowances move."),
     form("compliance pending-recall", "PendingRecall", "Record allowances that are still to be recalled")
         .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY.allowing_zero().hint("Enter 0 to cancel the pending recall."), DOCUMENT])
         .effect("The pending recall of {instrument} from {account} is set to {quantity} once a second officer approves. While a recall is pending, the firm cannot move allowances to its trading position, pledge them, lock them or give them away."),

@@ -73,7 +73,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .under_strict(SecondOfficer).effect("Accounts can then hold money at {name}, under the code {bank}."),
     form("bank second-person", "BankSecondPerson", "Set the bank's second person").except(&[super::OFFICER])
         .inputs(&[input("set", "Requirement"), DOCUMENT])
-        .effect("Once another staff member approves, this setting applies to your bank's releases, defaults, corrections of claims and substitutions."),
+        .effect("Once another staff member approves, this setting applies to your bank's releases, defaults, corrections of claims, substitutions, removals of insurers and endings of undertakings."),
     form("cash reserve fund", "FundReserve", "Pay into the reserve")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, BANK_DATE, DOCUMENT])
         .under_strict(BankOnly).effect("{amount} are credited to the settlement risk reserve at {bank}."),

@@ -20,7 +20,9 @@ pub(super) const OPEN_DAY: Input = day_that_is(&["OPEN"]);
 pub(super) const FINAL_DAY: Input = day_that_is(&["FINAL"]);
 pub(super) const SINGLE_TRADE: Input = input("trade", "File with exactly one trade");
 const DELIVERED_DAY: Input = day_that_is(&["DELIVERED"]);
-const TRADES: Input = input("trades", "File of the day's trades").hint("CSV or xlsx.").required();
+const TRADES: Input = input("trades", "File of the day's trades")
+    .hint("An Excel or WPS workbook, or CSV.")
+    .required();
 const HELD_TRADES: Input = input("trades", "Trade numbers")
     .hint("Separate several with commas.")
     .from(Source::AllOf(lookup(HELD, "held_trades", "trade_number")));

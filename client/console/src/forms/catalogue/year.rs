@@ -24,6 +24,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
             STEP,
             YEAR,
             input("file", "The step's file"),
+            input("reports", "Verification reports")
+                .hint("Only for verified emissions. Each file's name must contain the firm's credit code or full name. The reports stay on this computer, so keep them."),
             input("from-registry", "Use the registry's own figures instead of a file")
                 .hint("Only for the final allocation, notices, surrender decisions and certificates. It approves every pending surrender application."),
             DOCUMENT,

@@ -6,7 +6,7 @@ use std::io::Read;
 
 use registry_client::proto::{CarryOverFigures, Sector};
 use registry_support::date::Day;
-use registry_tables::{Column, Fault, Holds, Row, Table};
+use registry_tables::{Column, Fault, Holds, Options, Row, Table};
 
 const SECTORS: &[(&str, &[&str])] = &[
     ("power", &["发电", "电力", "发电行业"]),
@@ -25,9 +25,9 @@ pub(crate) const COLUMNS: &[Column] = &[
 
 /// Reads one firm from each row. A row gives the firm's holding only if it has a value in
 /// `taken_over_tco2e`. Otherwise the caller fills in the holding from the registry.
-pub(super) fn read(input: impl Read) -> Result<Table<CarryOverFigures>, Fault> {
+pub(crate) fn read(input: impl Read, options: Options) -> Result<Table<CarryOverFigures>, Fault> {
     let mut seen = BTreeSet::new();
-    registry_tables::read(input, COLUMNS, |row| {
+    registry_tables::read_with(input, COLUMNS, options, |row| {
         let firm = figures(row)?;
         match seen.insert(firm.account_id) {
             true => Ok(firm),
@@ -39,42 +39,51 @@ pub(super) fn read(input: impl Read) -> Result<Table<CarryOverFigures>, Fault> {
 fn figures(row: &Row<'_>) -> Result<CarryOverFigures, Fault> {
     let account_id = row.text("account_id").parse().ok().filter(|number| *number > 0);
     let account_id = account_id
-        .ok_or_else(|| row.refuse("account_id", "write the number of the firm's account"))?;
+        .ok_or_else(|| row.refuse("account_id", "write the number of the firm's account"));
     let sector = match row.text("sector") {
-        "power" => Sector::Power,
-        "steel" => Sector::Steel,
-        "cement" => Sector::Cement,
-        "aluminium" => Sector::Aluminium,
-        _ => return Err(row.refuse("sector", "write power, steel, cement or aluminium")),
+        "power" => Ok(Sector::Power),
+        "steel" => Ok(Sector::Steel),
+        "cement" => Ok(Sector::Cement),
+        "aluminium" => Ok(Sector::Aluminium),
+        _ => Err(row.refuse_word("sector")),
     };
-    let net_sold_tco2e = row.text("net_sold_tco2e").parse().map_err(|_| {
+    let net_sold_tco2e = row.text("net_sold_tco2e").parse::<i64>().map_err(|_| {
         row.refuse(
             "net_sold_tco2e",
             "write whole tonnes, with a minus sign if the firm bought more than it sold",
         )
-    })?;
-    let held = row.text("taken_over_tco2e");
+    });
+    let held = row.stated("taken_over_tco2e");
     let held_tco2e = if held.is_empty() { Some(0) } else { held.parse().ok() };
     let held_tco2e = held_tco2e.filter(|tonnes| *tonnes >= 0).ok_or_else(|| {
         row.refuse(
             "taken_over_tco2e",
             "write the firm's holding in whole tonnes, or leave the cell empty",
         )
-    })?;
-    let until: Day = row.text("apply_until_date").parse().map_err(|_| {
+    });
+    let until = row.stated("apply_until_date").parse::<Day>().map_err(|_| {
         row.refuse(
             "apply_until_date",
             "write the firm's own application deadline, or leave the cell empty",
         )
-    })?;
-    Ok(CarryOverFigures {
-        account_id,
-        sector: sector.into(),
-        held_tco2e,
-        net_sold_tco2e,
-        taken_over: !held.is_empty(),
-        apply_until_date: until.into(),
-    })
+    });
+    match (account_id, sector, net_sold_tco2e, held_tco2e, until) {
+        (Ok(account_id), Ok(sector), Ok(net_sold_tco2e), Ok(held_tco2e), Ok(until)) => {
+            Ok(CarryOverFigures {
+                account_id,
+                sector: sector.into(),
+                held_tco2e,
+                net_sold_tco2e,
+                taken_over: !held.is_empty(),
+                apply_until_date: until.into(),
+            })
+        }
+        (account, sector, sold, held, until) => {
+            let faults = [account.err(), sector.err(), sold.err(), held.err(), until.err()];
+            let mut faults = faults.into_iter().flatten();
+            Err(faults.next().expect("a bad cell").and(faults))
+        }
+    }
 }
 
 #[cfg(test)]
@@ -85,7 +94,7 @@ mod tests {
     fn a_holding_of_nought_is_taken_over_and_an_empty_cell_is_not() {
         let file = "账户,行业,净卖出量（吨）,承接持有量,申请截止日\n\
                     17,发电,\"-1,200\",,\n18,电解铝,5,0,2026/9/1\n";
-        let rows = read(file.as_bytes()).expect("a table").rows;
+        let rows = read(file.as_bytes(), Options::default()).expect("a table").rows;
         let own = CarryOverFigures {
             account_id: 17,
             sector: Sector::Power.into(),
@@ -107,7 +116,11 @@ mod tests {
     fn a_row_that_cannot_be_meant_is_refused_with_its_line() {
         for row in ["17,steel,0,", "0,power,0,", "18,glass,0,", "18,power,1.5,", "18,power,0,-1"] {
             let file = format!("account,sector,net_sold,taken_over\n17,power,0,\n{row}\n");
-            assert_eq!(read(file.as_bytes()).expect_err(row).place.line, Some(3), "{row}");
+            assert_eq!(
+                read(file.as_bytes(), Options::default()).expect_err(row).place.line,
+                Some(3),
+                "{row}"
+            );
         }
     }
 }

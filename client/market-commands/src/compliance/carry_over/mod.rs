@@ -1,7 +1,7 @@
 //! The `carry-over` commands. Registry officers set each firm's limit, firms apply within their
 //! limits, and officers process the applications.
 
-mod file;
+pub(crate) mod file;
 mod limits;
 pub(crate) mod view;
 

@@ -6,9 +6,10 @@ use registry_command_context::global::{Global, Origin};
 use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
-use super::review::{self, Kind, Review};
+use super::changes;
+use super::review::{self, Kind, Review, ReviewedRow};
 
-/// The number of findings that are described one by one.
+/// The number of findings, and of changes, that are described one by one.
 const FINDINGS_SHOWN: usize = 20;
 
 /// Describes the approval, as a phrase that completes the sentence "it would …".
@@ -33,7 +34,7 @@ pub(crate) fn does(approval: &FileApproval) -> String {
     )
 }
 
-/// Returns sentences about the file: its totals, followed by its first findings.
+/// Returns sentences about the file: its totals, followed by its findings and changes.
 pub(crate) async fn effects(
     reads: &ReadClient,
     approval: &FileApproval,
@@ -44,18 +45,31 @@ pub(crate) async fn effects(
         Err(why) => return Ok(vec![why]),
     };
     let mut sentences = totals(&review);
-    let findings = review.findings();
-    sentences.extend(findings.iter().take(FINDINGS_SHOWN).map(|finding| {
-        let (row, sentence) = (&finding.row.row, &finding.sentence);
-        let (line, uscc, name) = (row.line, &row.uscc, &finding.row.name);
-        sentence!("in line {line}, for {name} ({uscc}), {sentence}")
-    }));
+    sentences.extend(details(&review));
     let (province, file) = (review.header.province, approval.file_id);
     sentences.push(match global.origin {
         Origin::CommandLine => sentence!("to see every row, run `year show --province {province} --file {file} --out review.xlsx`"),
         _ => "the form for showing a compliance file saves the results of all rows".to_owned(),
     });
     Ok(sentences)
+}
+
+/// Describes every exemption, the first other findings, and the largest changes.
+fn details(review: &Review) -> Vec<String> {
+    let located = |row: &ReviewedRow, sentence: &str| {
+        let (line, uscc, name) = (row.row.line, &row.row.uscc, &row.name);
+        sentence!("in line {line}, for {name} ({uscc}), {sentence}")
+    };
+    let (findings, changed) = (review.findings(), changes::of(review));
+    let (exemptions, others): (Vec<_>, Vec<_>) =
+        findings.iter().partition(|it| it.kind == Kind::Exemption);
+    let listed = others.iter().take(FINDINGS_SHOWN).chain(&exemptions);
+    let mut sentences: Vec<_> = listed.map(|it| located(it.row, &it.sentence)).collect();
+    sentences.extend(changed.iter().take(FINDINGS_SHOWN).map(|it| located(it.row, &it.sentence())));
+    if let more @ 1.. = findings.len() + changed.len() - sentences.len() {
+        sentences.push(sentence!("{more} more findings and changes are not shown here"));
+    }
+    sentences
 }
 
 /// Returns the file's totals as one text.
@@ -98,6 +112,9 @@ fn totals(review: &Review) -> Vec<String> {
     sentences.push(sentence!(
         "the review finds {refused} refused, {differing} differing and {correcting} correcting rows"
     ));
+    if let exempt @ 1.. = review.count_of(Kind::Exemption) {
+        sentences.push(sentence!("there are exemptions in {exempt} of the rows"));
+    }
     if let unchecked @ 1.. = review.unchecked() {
         let unchecked = grouped(unchecked);
         sentences.push(sentence!("the registry cannot recompute {unchecked} of the rows"));

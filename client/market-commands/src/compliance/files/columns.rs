@@ -56,7 +56,7 @@ const VERIFIED_EMISSIONS: &[Column] = &[
         &["verified", "企业核定排放量", "核定排放量", "经核查排放量"],
         Holds::Tonnes,
     ),
-    Column::optional(REPORT, &["report_hash", "核查报告哈希值", "核查报告SHA256"], Holds::Code),
+    extra(REPORT, &["report_hash", "核查报告哈希值", "核查报告SHA256"], Holds::Code),
     extra(INSTALLATION, INSTALLATION_NAMES, Holds::Name),
     extra("emissions", &["设施排放量", "机组排放量"], Holds::Figure(&["吨", "t", "tco2", "tco2e"])),
     extra(
@@ -101,7 +101,7 @@ const OBLIGATIONS: &[Column] = &[
     FIRM,
     Column::needed(
         "obligation_tco2e",
-        &["obligation", "应清缴配额量", "应清缴量", "应履约量"],
+        &["obligation", "应清缴配额量", "应清缴量", "应履约量", "应清缴"],
         Holds::Tonnes,
     ),
 ];

@@ -10,8 +10,8 @@ const PART_INSTALLATIONS_LIMIT: usize = 1_000;
 
 /// The rows of a file, in ascending order of credit code and surrender application.
 #[derive(Debug)]
-pub(super) struct Content {
-    pub(super) rows: Vec<FirmRow>,
+pub(crate) struct Content {
+    pub(crate) rows: Vec<FirmRow>,
     /// For each row, the firm's name as the file states it. It may be empty.
     pub(super) names: Vec<String>,
 }

@@ -1,15 +1,17 @@
 //! `year`: each step of a compliance year as one file with one approval, and the yearly report.
 
 mod approved;
+mod changes;
 pub(crate) mod checker;
 pub(crate) mod classes;
 mod columns;
 mod content;
 mod documents;
+mod lines;
 mod prefill;
 mod prepare;
 mod proposal;
-mod read;
+pub(crate) mod read;
 mod report;
 mod results;
 mod review;
@@ -17,6 +19,7 @@ pub(crate) mod step;
 mod stored;
 pub(crate) mod submit;
 mod upload;
+pub(crate) mod verification_reports;
 mod workbook;
 
 use anyhow::Result;
@@ -29,8 +32,8 @@ use registry_presentation::output::Page;
 pub enum YearCommand {
     /// Write a step's workbook, filled with what the registry already knows.
     ///
-    /// The workbook lists the province's firms. For the final allocation, the notices, the surrender
-    /// decisions and the certificates, it also has the quantities.
+    /// The workbook lists the province's firms with their quantities. Emissions that are not
+    /// verified yet are the sums of the firms' own declarations.
     Prepare(prepare::Prepare),
     /// Upload one step's file, check it, and propose it (province, registry).
     ///

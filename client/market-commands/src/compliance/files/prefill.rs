@@ -3,9 +3,10 @@
 use std::collections::HashMap;
 
 use anyhow::{Result, bail};
+use registry_client::emissions::yearly_figures;
 use registry_client::proto::{
-    Consistency, Emitter, FirmRow, ForecastBasis, ListComplianceRequest, ListFirmsRequest,
-    Surrender, SurrenderState,
+    Consistency, Emitter, FirmRow, ForecastBasis, ListComplianceRequest, ListDeclarationsRequest,
+    ListFirmsRequest, Surrender, SurrenderState,
 };
 use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
@@ -44,8 +45,16 @@ pub(super) async fn entries(
         Some(Entry { uscc, name, emitter, quantity_tco2e, surrender: None })
     };
     let mut entries: Vec<Entry> = match step {
-        Step::Emitters | Step::PreAllocation | Step::VerifiedEmissions => {
-            firms.keys().filter_map(|account| entry(*account, None)).collect()
+        Step::Emitters => firms.keys().filter_map(|account| entry(*account, None)).collect(),
+        Step::PreAllocation => {
+            let planned = |it: &Emitter| {
+                it.is_pre_allocation_planned.then_some(it.planned_pre_allocation_tco2e)
+            };
+            firms.iter().filter_map(|(account, it)| entry(*account, planned(it))).collect()
+        }
+        Step::VerifiedEmissions => {
+            let entries = firms.keys().filter_map(|account| entry(*account, None)).collect();
+            with_emissions(reads, province, year, entries).await?
         }
         Step::Deductions => Vec::new(),
         Step::FinalAllocation => {
@@ -80,6 +89,43 @@ pub(super) async fn entries(
         }
     };
     entries.sort_by(|a, b| a.uscc.cmp(&b.uscc));
+    Ok(entries)
+}
+
+/// Fills in each firm's verified emissions, or else the sums of its monthly declarations.
+async fn with_emissions(
+    reads: &ReadClient,
+    province: u32,
+    year: u32,
+    mut entries: Vec<Entry>,
+) -> Result<Vec<Entry>> {
+    let obligations = reads.all_obligations(year, province, false, FRESH).await?;
+    let verified: HashMap<_, _> =
+        obligations.iter().map(|it| (it.account_id, it.obligation_tco2e)).collect();
+    let mut has_declared = false;
+    for Entry { emitter, quantity_tco2e, .. } in &mut entries {
+        let account_id = emitter.firm.as_ref().map_or(0, |it| it.account_id);
+        *quantity_tco2e = verified.get(&account_id).copied();
+        if quantity_tco2e.is_none() && !emitter.installations.is_empty() {
+            let request = ListDeclarationsRequest {
+                account_id,
+                province,
+                year,
+                page_size: 1_000,
+                ..Default::default()
+            };
+            let (declarations, _) = reads.all_declarations(request).await?;
+            (emitter.verified, *quantity_tco2e) =
+                yearly_figures(&emitter.installations, &declarations);
+            has_declared |= emitter.verified.iter().any(|it| it.activity.is_some());
+        }
+    }
+    if has_declared {
+        registry_command_context::notes::warn(
+            "for firms that are not verified yet, the workbook has their own declared figures; \
+             compare them with the verification reports",
+        );
+    }
     Ok(entries)
 }
 

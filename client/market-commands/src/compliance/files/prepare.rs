@@ -4,19 +4,19 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use registry_client::proto::Installation;
+use registry_client::proto::{FirmRow, VerifiedFigures};
 use registry_command_context::global::Global;
 use registry_command_context::{files, own};
 use registry_presentation::language::{self, Language};
 use registry_presentation::output::{Page, Record};
 use registry_support::output_file;
-use registry_tables::{Cell, Column, Holds, Sheet, write_template, write_workbook};
+use registry_tables::{Choices, Column, Holds, Sheet, write_template, write_workbook_with_choices};
 
-use super::classes;
-use super::columns::{INSTALLATION, NAME, SURRENDER, USCC};
+use super::columns::REPORT;
+use super::lines;
 use super::prefill::{self, Entry};
 use super::step::Step;
-use super::workbook::{number, text};
+use super::workbook::text;
 
 #[derive(Debug, Args)]
 pub struct Prepare {
@@ -50,51 +50,43 @@ impl Prepare {
 }
 
 pub(super) fn workbook(step: Step, entries: &[Entry], is_chinese: bool) -> Result<Vec<u8>> {
-    let columns: Vec<&Column> = step.columns().iter().collect();
+    // `year submit` computes the hashes from the reports.
+    let columns: Vec<&Column> = step.columns().iter().filter(|it| it.name != REPORT).collect();
     if entries.is_empty() {
         return Ok(write_template(&columns, is_chinese)?);
     }
     let mut rows = Vec::new();
     for entry in entries {
-        let installations = entry.emitter.installations.iter().filter(|it| match step {
-            Step::VerifiedEmissions => !it.retired,
-            _ => step == Step::Emitters,
-        });
-        let mut lines: Vec<Option<&Installation>> = installations.map(Some).collect();
-        lines.resize(lines.len().max(1), None);
-        for installation in lines {
-            let cells = columns.iter().map(|it| cell(it, entry, installation, is_chinese));
-            rows.push(cells.map(|cell| cell.unwrap_or_else(|| text(""))).collect());
+        let row = firm_row(step, entry);
+        for index in 0..lines::count(&row) {
+            let cells =
+                columns.iter().map(|column| match (&entry.surrender, entry.quantity_tco2e) {
+                    (Some(it), _) if column.name == "instrument" => text(it.instrument.clone()),
+                    (_, None) if matches!(column.holds, Holds::Tonnes) => text(""),
+                    _ => lines::cell(column, &row, index, is_chinese),
+                });
+            rows.push(cells.collect());
         }
     }
     let header: Vec<String> = columns.iter().map(|column| column.heading(is_chinese)).collect();
     let header = header.iter().map(String::as_str).collect();
-    Ok(write_workbook(&[Sheet { name: "Sheet1", header, rows }])?)
+    let choices: Vec<_> = columns.iter().filter_map(|it| Choices::of(it, is_chinese)).collect();
+    Ok(write_workbook_with_choices(&[Sheet { name: "Sheet1", header, rows }], &choices)?)
 }
 
-/// Returns a column's value, or `None` if the person must fill it in.
-fn cell(
-    column: &Column,
-    entry: &Entry,
-    installation: Option<&Installation>,
-    is_chinese: bool,
-) -> Option<Cell<'static>> {
-    let word = |english: &str| {
-        let Holds::Word(words) = column.holds else { return None };
-        let (word, also) = words.iter().find(|(word, _)| *word == english)?;
-        Some(text(*also.iter().find(|it| is_chinese && !it.is_ascii()).unwrap_or(word)))
-    };
-    match column.name {
-        USCC => Some(text(entry.uscc.clone())),
-        NAME => Some(text(entry.name.clone())),
-        INSTALLATION => Some(text(installation?.name.clone())),
-        "class" => word(&classes::name(installation?.class())),
-        "capacity" => Some(Cell::Number(installation?.capacity.clone().into())),
-        "retired" => word(if installation?.retired { "yes" } else { "no" }),
-        SURRENDER => Some(number(entry.surrender.as_ref()?.surrender_id)),
-        "instrument" => Some(text(entry.surrender.as_ref()?.instrument.clone())),
-        "decision" => word("approve"),
-        _ if matches!(column.holds, Holds::Tonnes) => entry.quantity_tco2e.map(number),
-        _ => None,
+fn firm_row(step: Step, entry: &Entry) -> FirmRow {
+    let installations = entry.emitter.installations.iter().filter(|_| step == Step::Emitters);
+    let verified = entry.emitter.verified.iter().filter(|_| step == Step::VerifiedEmissions);
+    let verified = verified
+        .cloned()
+        .map(|it| VerifiedFigures { installation: it.installation, activity: it.activity });
+    FirmRow {
+        uscc: entry.uscc.clone(),
+        name: entry.name.clone(),
+        installations: installations.cloned().collect(),
+        verified: verified.collect(),
+        quantity_tco2e: entry.quantity_tco2e.unwrap_or_default(),
+        surrender_id: entry.surrender.as_ref().map_or(0, |it| it.surrender_id),
+        ..Default::default()
     }
 }

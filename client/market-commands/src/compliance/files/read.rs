@@ -7,13 +7,14 @@ use registry_client::proto::{Activity, FirmRow, Installation, VerifiedFigures};
 use registry_client::sample::credit_code;
 use registry_client::unhex;
 use registry_presentation::say;
-use registry_tables::{Fault, Problem, Row, Table};
+use registry_tables::{Fault, Options, Problem, Row, Table};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::classes::class;
 use super::columns::{INSTALLATION, NAME, REASON, REPORT, SURRENDER, USCC, VERIFIED};
 use super::content::{Content, comparable};
 use super::step::Step;
+use super::verification_reports::{self, VerificationReport};
 
 /// The maximum length of a name or a reason, in bytes.
 const TEXT_LIMIT: usize = 200;
@@ -32,35 +33,74 @@ struct FirmLines {
     total: Option<i64>,
     /// The comparable name of each line's installation. It is empty for a line without one.
     installations: Vec<String>,
-    /// The fault to report if no line of the firm has its total and its report's hash.
-    incomplete: Option<Fault>,
+    /// The fault to report if no line of the firm has its total.
+    without_total: Option<Fault>,
+    /// The fault to report unless the firm has exactly one verification report.
+    without_report: Option<Fault>,
 }
 
 /// Reads a file. Returns its content, and the table with the notes about the file.
-pub(super) fn read(input: impl Read, step: Step) -> Result<(Content, Table<()>), Fault> {
+pub(crate) fn read(
+    input: impl Read,
+    step: Step,
+    options: Options,
+    reports: &[VerificationReport],
+) -> Result<(Content, Table<()>), Fault> {
     let (mut firms, mut lines) = (BTreeMap::<(String, u64), FirmLines>::new(), 0);
-    let table = registry_tables::read(input, step.columns(), |row| {
+    let table = registry_tables::read_with(input, step.columns(), options, |row| {
         lines += 1;
         if lines > LINES_LIMIT {
             return Err(row.refuse(USCC, "split the file: it may have at most 100,000 lines"));
         }
-        let uscc = credit_code(row, USCC)?.to_owned();
-        let surrender_id = if step == Step::SurrenderDecisions { surrender(row)? } else { 0 };
+        let with_others = |fault: Fault| fault.and(bad_cells(row, step));
+        let uscc = credit_code(row, USCC).map_err(with_others)?.to_owned();
+        let surrender_id = if step == Step::SurrenderDecisions {
+            surrender(row).map_err(with_others)?
+        } else {
+            0
+        };
         let firm = firms.entry((uscc.clone(), surrender_id)).or_default();
         if firm.installations.is_empty() {
             let line = u32::try_from(row.line()).unwrap_or(u32::MAX);
             firm.row = FirmRow { line, uscc, surrender_id, ..Default::default() };
         }
-        firm.add(row, step)
+        firm.add(row, step).map_err(with_others)
     })?;
     if firms.is_empty() {
         return Err(Fault::of_file(Problem::NoRows));
     }
-    let faults = firms.values_mut().filter_map(|firm| firm.incomplete.take());
-    if let Some(first) = faults.min_by_key(|fault| fault.place.line) {
-        return Err(first);
+    let names = firms.values().map(|firm| (firm.row.uscc.as_str(), firm.name.as_str()));
+    let mut reports = verification_reports::assign(reports, names);
+    let mut faults = Vec::new();
+    for firm in firms.values_mut() {
+        let (hashes, stored) = (reports.remove(&firm.row.uscc), &mut firm.row.report_sha256);
+        let agree =
+            hashes.iter().flatten().all(|it| set_once(stored, it.to_vec().into()).is_some());
+        faults.extend(firm.without_total.take());
+        faults.extend(firm.without_report.take().filter(|_| !agree || stored.is_empty()));
+    }
+    faults.sort_by_key(|fault| fault.place.line);
+    if !faults.is_empty() {
+        return Err(faults.remove(0).and(faults));
     }
     Ok((Content::new(firms.into_values().map(|firm| (firm.row, firm.name))), table))
+}
+
+/// Checks each cell of a refused line on its own.
+fn bad_cells(row: &Row<'_>, step: Step) -> Vec<Fault> {
+    let filled = step.columns().iter().map(|it| it.name).filter(|it| !row.text(it).is_empty());
+    let faults = filled.filter_map(|column| match column {
+        NAME | INSTALLATION => text(row, column).err(),
+        "class" => class(row.text(column)).is_none().then(|| row.refuse_word(column)),
+        "retired" => retired(row).err(),
+        "capacity" | "emissions" | "output" | "heat" | "hours" => figure(row, column).err(),
+        "decision" | REASON => reason(row, step).err(),
+        "exemption" => stated(row, column).err(),
+        SURRENDER => surrender(row).err(),
+        _ if column == step.quantity_column() => quantity(row, step).err(),
+        _ => None,
+    });
+    faults.collect()
 }
 
 impl FirmLines {
@@ -123,23 +163,14 @@ impl FirmLines {
         if name.is_empty() {
             return require_empty(row, &["class", "capacity", "retired"]);
         }
-        let class = class(row.text("class")).ok_or_else(|| {
-            row.refuse(
-                "class",
-                "write one of the classes that the workbook from `template emitters` offers",
-            )
-        })?;
+        let class = class(row.text("class")).ok_or_else(|| row.refuse_word("class"))?;
         let capacity = figure(row, "capacity")?;
         if capacity.is_empty() {
             let remedy =
                 "write the capacity in MW for a generating unit, and otherwise in tonnes a year";
             return Err(row.refuse("capacity", remedy));
         }
-        let retired = match row.text("retired") {
-            "yes" => true,
-            "no" | "" => false,
-            _ => return Err(row.refuse("retired", "write yes or no, or leave the cell empty")),
-        };
+        let retired = retired(row)?;
         self.row.installations.push(Installation { name, class: class.into(), capacity, retired });
         Ok(())
     }
@@ -153,15 +184,13 @@ impl FirmLines {
             }
             self.row.quantity_tco2e = total;
         }
-        let hash_remedy = "write the 64 digits of the verification report's SHA-256 hash";
+        let hash_remedy = "leave the cell empty, and give the report's file with --reports";
         let report = hash(row, REPORT).ok_or_else(|| row.refuse(REPORT, hash_remedy))?;
         let report = unhex(&report).unwrap_or_default().into();
         set_once(&mut self.row.report_sha256, report).ok_or_else(|| differs(row, REPORT, first))?;
-        self.incomplete = match (self.total, self.row.report_sha256.is_empty()) {
-            (None, _) => Some(row.refuse(VERIFIED, "write the firm's total in one of its lines")),
-            (_, true) => Some(row.refuse(REPORT, hash_remedy)),
-            _ => None,
-        };
+        let remedy = "write the firm's total in one of its lines";
+        self.without_total = self.total.is_none().then(|| row.refuse(VERIFIED, remedy));
+        self.without_report.get_or_insert_with(|| without_report(row));
         if installation.is_empty() {
             return require_empty(row, &FIGURE_COLUMNS);
         }
@@ -176,7 +205,7 @@ impl FirmLines {
             output: figure(row, "output")?,
             heat: figure(row, "heat")?,
             running_hours: figure(row, "hours")?,
-            exemption: exemption(row)?,
+            exemption: stated(row, "exemption")?,
         };
         self.row.verified.push(VerifiedFigures { installation, activity: Some(activity) });
         Ok(())
@@ -219,28 +248,39 @@ fn text(row: &Row<'_>, column: &str) -> Result<String, Fault> {
     }
 }
 
-/// Returns whether a text is what people write instead of leaving a cell empty.
-fn is_placeholder(text: &str) -> bool {
-    const WORDS: [&str; 12] =
-        ["无", "否", "不适用", "no", "none", "null", "nan", "na", "n/a", "false", "0", "\\n"];
-    WORDS.contains(&comparable(text).as_str()) || !text.contains(char::is_alphanumeric)
+/// Returns a text that grants something. A word for "none", such as 不涉及, is empty.
+fn stated(row: &Row<'_>, column: &str) -> Result<String, Fault> {
+    if row.stated(column).is_empty() { Ok(String::new()) } else { text(row, column) }
 }
 
-/// Any text makes the allocation equal the emissions, so a placeholder such as 无 is refused.
-fn exemption(row: &Row<'_>) -> Result<String, Fault> {
-    let exemption = text(row, "exemption")?;
-    if !exemption.is_empty() && is_placeholder(&exemption) {
-        let remedy =
-            "leave the cell empty unless the installation's allocation equals its emissions";
-        return Err(row.refuse("exemption", remedy));
+fn retired(row: &Row<'_>) -> Result<bool, Fault> {
+    match row.text("retired") {
+        "yes" => Ok(true),
+        "no" | "" => Ok(false),
+        _ => Err(row.refuse("retired", "write yes or no, or leave the cell empty")),
     }
-    Ok(exemption)
+}
+
+fn without_report(row: &Row<'_>) -> Fault {
+    let why = "the firm needs exactly one verification report".to_owned();
+    let remedy = "give the report with --reports, in a file whose name contains the firm's credit \
+        code or full name, and remove any other report's hash from the table";
+    let mut fault = row.fault(REPORT, Problem::Unusable { why, remedy: remedy.to_owned() });
+    fault.place.found = Some(row.text(USCC).to_owned());
+    fault
 }
 
 fn representative(row: &Row<'_>, key: &str) -> Result<String, Fault> {
     let name = row.text("representative");
+    // A word such as na may be a name or mean "none", so the key's owner would be unclear.
+    let typed = row.fault("representative", Problem::Value { remedy: String::new() }).place.found;
+    let is_word =
+        |it: &str| it == "0" || (it.len() > 1 && it.chars().all(|c| c.is_ascii_alphabetic()));
+    let is_unclear = !key.is_empty()
+        && row.stated("representative").is_empty()
+        && typed.is_some_and(|it| is_word(it.trim()));
     let is_plain = name.len() <= 64 && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-    if name.is_empty() || (is_plain && !key.is_empty() && !is_placeholder(name)) {
+    if !is_unclear && (name.is_empty() || (is_plain && !key.is_empty())) {
         return Ok(name.to_owned());
     }
     let remedy = "leave the cell empty, or write it beside a signing key as the end of the \

@@ -11,7 +11,7 @@ const HASH: &str = "AB12ab12ab12ab12ab12ab12ab12ab12ab12ab12ab12ab12ab12ab12ab12
 
 fn parsed(step: Step, file: &str) -> Result<Content, Fault> {
     let file = file.replace("@1", FIRST).replace("@2", SECOND).replace("@h", HASH);
-    read(file.as_bytes(), step).map(|(content, _)| content)
+    read(file.as_bytes(), step, Options::default(), &[]).map(|(content, _)| content)
 }
 
 #[test]
@@ -59,7 +59,9 @@ fn a_line_that_cannot_be_meant_is_refused_with_its_column() {
     let verified = "uscc,verified_tco2e,report_sha256,installation,emissions,output,exemption\n\
         @1,5,@h,u1,5,5,\n";
     let decisions = "uscc,surrender_id,quantity_tco2e,decision,reason\n@1,1,5,approve,\n";
+    let keys = "uscc,name,installation,class,capacity,signing_key,代表\n@1,a,,,,@h,li\n";
     let cases = [
+        (Step::Emitters, keys, "@2,b,,,,@h,na", "代表"),
         (Step::Emitters, emitters, "@1,a,U 1,gas,5,", "installation"),
         (Step::Emitters, emitters, "@1,b,u2,gas,5,", "name"),
         (Step::Emitters, emitters, "@2,b,u1,nuclear,5,", "class"),
@@ -71,7 +73,7 @@ fn a_line_that_cannot_be_meant_is_refused_with_its_column() {
         (Step::VerifiedEmissions, verified, "@2,1,,u1,1,1,", "report_sha256"),
         (Step::VerifiedEmissions, verified, "@2,1,@h,u1,1,,", "output"),
         (Step::VerifiedEmissions, verified, "@2,1,@h,u1,-1,1,", "emissions"),
-        (Step::VerifiedEmissions, verified, "@2,1,@h,u1,1,1,无", "exemption"),
+        (Step::SurrenderDecisions, decisions, "@1,2,5,decline,不涉及", "reason"),
         (Step::PreAllocation, "uscc,预分配量\n@1,5\n", "@1,6", "uscc"),
         (Step::PreAllocation, "uscc,预分配量\n@1,5\n", "@2,-6", "预分配量"),
         (Step::Deductions, "uscc,deduction,reason\n@1,-5,a\n", "@2,0,a", "deduction"),
@@ -87,12 +89,14 @@ fn a_line_that_cannot_be_meant_is_refused_with_its_column() {
 }
 
 #[test]
-fn a_file_of_another_step_or_in_another_unit_is_refused() {
+fn a_file_of_another_step_is_refused_and_another_unit_is_converted() {
     assert!(parsed(Step::FinalAllocation, "uscc,pre_allocation_tco2e\n@1,5\n").is_err());
-    for heading in ["发电量（万千瓦时）", "发电量（kWh）", "产量（万吨）"] {
+    for (heading, output) in
+        [("发电量（万千瓦时）", "50"), ("发电量（kWh）", "0.005"), ("产量（万吨）", "50000")]
+    {
         let file = format!("uscc,verified,report_hash,设施,设施排放量,{heading}\n@1,5,@h,a,5,5\n");
-        let fault = parsed(Step::VerifiedEmissions, &file).expect_err(heading);
-        assert!(matches!(fault.problem, Problem::HeadingUnit), "{fault}");
+        let rows = parsed(Step::VerifiedEmissions, &file).expect(heading).rows;
+        assert_eq!(rows[0].verified[0].activity.as_ref().expect("figures").output, output);
     }
 }
 
@@ -117,7 +121,7 @@ fn a_prepared_workbook_is_read_back_in_both_languages() {
     for step in Step::value_variants().iter().filter(|it| !needs_figures.contains(it)) {
         for is_chinese in [false, true] {
             let book = prepare::workbook(*step, &entries, is_chinese).expect("a workbook");
-            let (content, table) = read(&book[..], *step).expect("rows");
+            let (content, table) = read(&book[..], *step, Options::default(), &[]).expect("rows");
             assert_eq!(table.notes, []);
             match step {
                 Step::Emitters => assert_eq!(content.rows[0].installations, installations),
@@ -125,4 +129,38 @@ fn a_prepared_workbook_is_read_back_in_both_languages() {
             }
         }
     }
+}
+
+#[test]
+fn a_word_for_none_grants_no_exemption() {
+    let exemption = |cell: &str| {
+        let file = format!(
+            "uscc,verified,report_hash,设施,设施排放量,产量,豁免原因\n@1,5,@h,a,5,5,{cell}\n"
+        );
+        let rows = parsed(Step::VerifiedEmissions, &file).expect(cell).rows;
+        rows[0].verified[0].activity.clone().expect("figures").exemption
+    };
+    for none in
+        ["无", "不涉及", "否", "不适用", "/", "—", "0", "N/A", "false", "NaN", "null", "\\N"]
+    {
+        assert_eq!(exemption(none), "", "{none}");
+    }
+    assert_eq!(exemption("新投产机组"), "新投产机组");
+}
+
+#[test]
+fn a_report_belongs_to_the_firm_that_its_file_names() {
+    let file = format!("uscc,name,verified\n{FIRST},江电,5\n{SECOND},江电（二厂）,6\n");
+    let hashes = |names: &[&str]| {
+        let reports = (1..)
+            .zip(names)
+            .map(|(byte, name)| VerificationReport { path: name.into(), sha256: [byte; 32] });
+        let reports: Vec<_> = reports.collect();
+        let found = read(file.as_bytes(), Step::VerifiedEmissions, Options::default(), &reports);
+        let rows = found.map_err(|fault| fault.place.line)?.0.rows;
+        Ok::<Vec<u8>, Option<u64>>(rows.iter().map(|it| it.report_sha256[0]).collect())
+    };
+    assert_eq!(hashes(&["江电(二厂)报告.pdf", FIRST]), Ok(vec![2, 1]));
+    assert_eq!(hashes(&[FIRST]), Err(Some(3)));
+    assert_eq!(hashes(&[FIRST, SECOND, "江电.pdf"]), Err(Some(2)));
 }

@@ -27,7 +27,7 @@ const COUNTS: [Figure; 3] = [
     (titled("verified_count"), |it| it.is_verified.into()),
     (titled("short_count"), |it| (it.shortfall_tco2e > 0).into()),
 ];
-const TONNES: [Figure; 10] = [
+const TONNES: [Figure; 12] = [
     (titled("holdings_tco2e"), |it| it.held_tco2e),
     (titled("encumbered_tco2e"), |it| it.encumbered_tco2e),
     (titled("pre_allocated_tco2e"), |it| it.pre_allocated_tco2e),
@@ -38,6 +38,8 @@ const TONNES: [Figure; 10] = [
     (titled("surrendered_reductions_tco2e"), |it| it.surrendered_reductions_tco2e),
     (titled("shortfall_tco2e"), |it| it.shortfall_tco2e),
     (titled("arrears_tco2e"), |it| it.arrears_tco2e),
+    (titled("given_earlier_tco2e"), |it| it.given_earlier_tco2e),
+    (titled("inherited_tco2e"), |it| it.inherited_tco2e),
 ];
 /// The columns that a narrow terminal keeps.
 const MAIN_KEYS: [&str; 8] = [
@@ -200,13 +202,16 @@ fn tabs(heading: &Record, firms: &[Firm]) -> Vec<Tab> {
             say("by province"),
             &keys(&["province"], &figures),
             provinces.chain([total.clone()]).collect(),
-        ),
-        Tab::new(say("by sector"), &keys(&["sectors"], &figures), sectors.chain([total]).collect()),
+        )
+        .for_information(),
+        Tab::new(say("by sector"), &keys(&["sectors"], &figures), sectors.chain([total]).collect())
+            .for_information(),
         Tab::new(
             say("by province and sector"),
             &keys(&["province", "sectors"], &figures),
             both.collect(),
-        ),
+        )
+        .for_information(),
         Tab::new(say("by firm"), &firm_keys, each.collect()),
     ]
 }

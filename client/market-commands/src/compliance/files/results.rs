@@ -11,6 +11,7 @@ use registry_presentation::say;
 use registry_presentation::views::message::columns;
 use registry_tables::Cell;
 
+use super::changes::{self, Change};
 use super::review::{Finding, Kind, Review, ReviewedRow};
 use super::workbook::{self, Tab, number, text};
 
@@ -65,6 +66,8 @@ fn finding(finding: &Finding<'_>, source: &str) -> Record {
         Kind::Refusal => ("REFUSAL", worded("refusal")),
         Kind::Difference => ("DIFFERENCE", worded("difference")),
         Kind::Correction => ("CORRECTION", worded("correction")),
+        Kind::Exemption => ("EXEMPTION", worded("exemption")),
+        Kind::Notice => ("NOTICE", worded("hint")),
     };
     let ReviewedRow { row, name, result, .. } = finding.row;
     Record::default()
@@ -87,12 +90,22 @@ pub(super) fn page(
 ) -> Result<Page> {
     let mut page = Page::default().one(summary(review));
     if let Some(out) = out {
-        workbook::write(out, global, || tabs(review))?;
+        workbook::write(out, global, || {
+            tabs(review).into_iter().chain(changes::tab(review)).collect()
+        })?;
         page = page.one(Record::default().with("workbook", out.display().to_string()));
     }
     let findings = review.findings();
     let is_for_people = global.output == Format::Table || global.origin != Origin::CommandLine;
     let shown = if is_for_people { FINDINGS_SHOWN } else { usize::MAX };
+    let changed = changes::of(review);
+    // CSV holds one list, and that list is the findings.
+    if !changed.is_empty() && global.output != Format::Csv {
+        page = page.many("value_changes", changed.iter().take(shown).map(Change::record).collect());
+        if let more @ 1.. = changed.len().saturating_sub(shown) {
+            page = page.note(say!("the results workbook lists all changes, including {more} more"));
+        }
+    }
     if is_for_people && findings.is_empty() {
         return Ok(page);
     }
@@ -144,7 +157,9 @@ fn tabs(review: &Review) -> Vec<Tab> {
         cells
     };
     let rows = review.rows.iter().map(cells).collect();
-    vec![Tab::new(say("results"), &keys, rows), Tab::cover(say("summary"), &summary(review))]
+    let firms = review.rows.iter().map(|it| &it.row);
+    let results = Tab::new(say("results"), &keys, rows).with_submitted(step, &keys, firms);
+    vec![results, Tab::cover(say("summary"), &summary(review))]
 }
 
 fn number_or_blank(value: Option<impl Into<i128>>) -> Cell<'static> {

@@ -2,7 +2,7 @@
 
 use registry_client::proto::{
     ComplianceFile, ComplianceStep, Consistency, FileHeader, FileRow, FileState, FirmRow,
-    GetFileRequest, GetProvinceRequest, RowResult,
+    GetFileRequest, GetProvinceRequest, RowFindingKind, RowResult, RowReview,
 };
 use registry_client::{ClientError, ReadClient};
 use registry_presentation::language::messages;
@@ -19,6 +19,7 @@ pub(super) struct ReviewedRow {
     /// The name in the user's file, if it is not the account's name.
     pub(super) other_name: Option<String>,
     pub(super) result: RowResult,
+    pub(super) review: RowReview,
 }
 
 /// A compliance file with the results of all its uploaded rows.
@@ -36,6 +37,8 @@ pub(crate) struct Review {
 pub(super) enum Kind {
     Refusal,
     Difference,
+    Exemption,
+    Notice,
     Correction,
 }
 
@@ -148,11 +151,18 @@ impl From<FileRow> for ReviewedRow {
     fn from(stored: FileRow) -> Self {
         let row = stored.row.unwrap_or_default();
         let name = if row.name.is_empty() { stored.firm_name } else { row.name.clone() };
-        Self { row, name, other_name: None, result: stored.result.unwrap_or_default() }
+        let review = stored.row_review.unwrap_or_default();
+        Self { row, name, other_name: None, review, result: stored.result.unwrap_or_default() }
     }
 }
 
 impl ReviewedRow {
+    /// Returns whether approving the row changes the books, or settles or supersedes another row.
+    pub(super) fn has_effect(&self) -> bool {
+        self.result.changes
+            || self.review.findings.iter().any(|it| it.kind() == RowFindingKind::Confirmation)
+    }
+
     pub(super) fn is_refused(&self) -> bool {
         !self.result.refusal_reason.is_empty()
     }
@@ -191,6 +201,17 @@ impl ReviewedRow {
         let correction = "the row replaces figures that are already recorded";
         let correction = self.result.corrects.then(|| finding(Kind::Correction, correction.into()));
         let differences = differences.into_iter().map(|it| finding(Kind::Difference, it));
-        differences.chain(correction).collect()
+        let reviewed = self.review.findings.iter().map(|it| {
+            let kind = match it.kind() {
+                // A kind from a later release must not pass unnoticed.
+                RowFindingKind::Implausible | RowFindingKind::Unspecified => Kind::Difference,
+                RowFindingKind::Exemption => Kind::Exemption,
+                RowFindingKind::Notice
+                | RowFindingKind::Unresolved
+                | RowFindingKind::Confirmation => Kind::Notice,
+            };
+            finding(kind, messages::in_result(&it.finding_parts, &it.finding))
+        });
+        differences.chain(reviewed).chain(correction).collect()
     }
 }

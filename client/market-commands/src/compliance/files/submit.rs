@@ -7,6 +7,7 @@ use anyhow::{Result, bail};
 use clap::Args;
 use registry_client::proto::{
     ComplianceFile, ComplianceStep, Consistency, DiscardFileRequest, FileHeader, FileState,
+    RowFindingKind,
 };
 use registry_client::{RegistryClient, hex};
 use registry_command_context::global::Global;
@@ -16,13 +17,14 @@ use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::words::grouped;
 use registry_support::errors::{Alarm, Usage};
+use registry_tables::Options;
 
 use super::approved::wait_until_applied;
 use super::content::Content;
 use super::proposal::{OpenProposal, open_proposals, propose_once};
-use super::review::{self, Kind, Review};
+use super::review::{self, Kind, Review, ReviewedRow};
 use super::step::Step;
-use super::{prefill, read, results, upload};
+use super::{prefill, read, results, upload, verification_reports};
 
 const FRESH: Consistency = Consistency::Linearizable;
 
@@ -31,10 +33,14 @@ const FRESH: Consistency = Consistency::Linearizable;
 pub struct Submit {
     /// The step of the compliance year.
     step: Step,
-    /// The step's file, as an xlsx workbook or as text such as CSV. `year prepare` writes one to
+    /// The step's file, as a workbook or as text such as CSV. `year prepare` writes one to
     /// fill in.
     #[arg(required_unless_present = "from_registry")]
     file: Option<PathBuf>,
+    /// For verified emissions: a firm's verification report, or a folder of reports. Each file's
+    /// name must contain the firm's credit code or full name. Only its hash is sent.
+    #[arg(long, value_name = "PATH", conflicts_with = "from_registry")]
+    reports: Vec<PathBuf>,
     /// Submit the rows that `year prepare` would write, without a file. This works for the final
     /// allocation, the notices, the surrender decisions and the certificates. It approves every
     /// pending surrender application.
@@ -115,12 +121,22 @@ impl Submit {
         if self.out.as_deref().and_then(resolved).is_some_and(|out| Some(out) == resolved(path)) {
             bail!(Usage("--out must not be the file that you submit".to_owned()));
         }
+        if self.step != Step::VerifiedEmissions && !self.reports.is_empty() {
+            bail!(Usage("--reports applies only to verified emissions".to_owned()));
+        }
+        let reports = verification_reports::load(&self.reports)?;
         let mut content = Content::new([]);
-        let table = files::table(path, |input| {
-            let (read, table) = read::read(input, self.step)?;
+        let table = files::table(path, |input, options| {
+            let options = Options { year: self.year.try_into().ok(), ..options };
+            let (read, table) = read::read(input, self.step, options, &reports)?;
             content = read;
             Ok(table)
         })?;
+        if self.step != Step::Emitters && !self.dry_run {
+            let stated =
+                grouped(content.rows.iter().map(|it| i128::from(it.quantity_tco2e)).sum::<i128>());
+            notes::tell(&say!("the rows of the file add up to {stated} t"));
+        }
         Ok((content, table.file))
     }
 
@@ -162,7 +178,7 @@ impl Submit {
         let (file, province) = (&review.file, review.header.province);
         warn_about_other_files(client, review).await?;
         if review.is_approved() {
-            return Ok(approved(page, file));
+            return Ok(repeated(page, review));
         }
         if let Some(open) = open_proposals(client.reads()).await?.iter().find(|it| it.is_for(file))
         {
@@ -178,7 +194,7 @@ impl Submit {
             let headline = "nothing was proposed, and nothing was booked";
             return Ok(page.with_headline(headline.to_owned()).with_alarm(alarm));
         }
-        if review.count(|it| it.result.changes) == 0 {
+        if review.count(ReviewedRow::has_effect) == 0 {
             // Such a file is never approved, and would count towards the province's open files.
             let (request_id, file_id) = (String::new(), file.file_id);
             client.discard_file(DiscardFileRequest { request_id, province, file_id }).await?;
@@ -196,7 +212,10 @@ impl Submit {
     }
 
     fn unaccepted(&self, review: &Review) -> Option<Alarm> {
-        let needs_acceptance = review.findings().iter().any(|it| it.kind != Kind::Refusal);
+        let needs_acceptance = review
+            .findings()
+            .iter()
+            .any(|it| matches!(it.kind, Kind::Difference | Kind::Correction));
         (needs_acceptance && !self.accept_differences).then(|| Alarm {
             text: "some rows differ from the registry's figures, or replace recorded figures"
                 .into(),
@@ -230,6 +249,36 @@ fn waiting(page: Page, open: &OpenProposal, review: &Review) -> Page {
          the approval"
     ));
     obstacle(review).into_iter().fold(page, Page::with_alarm)
+}
+
+/// Reports on a file that was submitted again after its approval.
+fn repeated(page: Page, review: &Review) -> Page {
+    let (id, is_applied) = (review.file.file_id, review.file.state() == FileState::Applied);
+    let Some(first) = review.rows.iter().find(|it| is_applied && it.review.books_differ) else {
+        return contested(review).into_iter().fold(approved(page, &review.file), Page::with_alarm);
+    };
+    let (count, line) = (grouped(review.count(|it| it.review.books_differ)), first.row.line);
+    page.with_headline("nothing was proposed, and nothing was booked".to_owned()).with_alarm(Alarm {
+        text: say!(
+            "file {id} was approved earlier, but the books now differ from {count} of its rows, \
+             first in line {line}"
+        ),
+        exit_code: exit::REJECTED,
+        hint: "to restore the figures of this file, submit it under a new --document".to_owned(),
+    })
+}
+
+/// A repeated command is no new decision, so it cannot supersede a newer file that is waiting. Such a
+/// file is the only cause of a notice about an applied row.
+fn contested(review: &Review) -> Option<Alarm> {
+    let mut findings = review.rows.iter().flat_map(|it| &it.review.findings);
+    let is_contested = review.file.state() == FileState::Applied
+        && findings.any(|it| it.kind() == RowFindingKind::Notice);
+    is_contested.then(|| Alarm {
+        text: "a newer file with other figures can still be approved".to_owned(),
+        exit_code: exit::REJECTED,
+        hint: "if the newer file is wrong, remove it with `year discard`".to_owned(),
+    })
 }
 
 fn approved(page: Page, file: &ComplianceFile) -> Page {

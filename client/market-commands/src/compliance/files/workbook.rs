@@ -4,11 +4,16 @@ use std::borrow::Cow;
 use std::path::Path;
 
 use anyhow::Result;
+use clap::ValueEnum as _;
+use registry_client::proto::{ComplianceStep, FirmRow};
 use registry_command_context::global::Global;
-use registry_presentation::language::{self, say};
+use registry_presentation::language::{self, Language, say};
 use registry_presentation::output::{Record, title};
 use registry_support::output_file::{self, Audience};
-use registry_tables::{Cell, Sheet, write_workbook};
+use registry_tables::{Cell, Column, Holds, INFORMATION_ENDINGS, Sheet, write_workbook};
+
+use super::lines;
+use super::step::Step;
 
 /// A sheet whose name and headings are in the user's language.
 pub(super) struct Tab {
@@ -25,6 +30,51 @@ impl Tab {
         rows: Vec<Vec<Cell<'static>>>,
     ) -> Self {
         Self { name, header: keys.iter().map(|key| title(key)).collect(), rows }
+    }
+
+    /// Adds the columns and the installations' lines with which a sheet of results can be submitted
+    /// again. The sheet has the columns `keys`, and one line for each of the `firms`.
+    pub(super) fn with_submitted<'a>(
+        mut self,
+        step: ComplianceStep,
+        keys: &[&str],
+        firms: impl Iterator<Item = &'a FirmRow>,
+    ) -> Self {
+        let is_chinese = language::chosen() == Language::Zh;
+        let step = Step::value_variants().iter().find(|it| ComplianceStep::from(**it) == step);
+        let mut columns: Vec<Option<&Column>> = vec![None; keys.len()];
+        for column in step.into_iter().flat_map(|it| it.columns()) {
+            let is_quantity = matches!(column.holds, Holds::Tonnes);
+            let key = if is_quantity { "quantity_tco2e" } else { column.name };
+            if let Some(place) = keys.iter().position(|it| *it == key) {
+                (columns[place], self.header[place]) = (Some(column), column.heading(is_chinese));
+            } else {
+                columns.push(Some(column));
+                self.header.push(column.heading(is_chinese));
+            }
+        }
+        for (mut results, firm) in std::mem::take(&mut self.rows).into_iter().zip(firms) {
+            for index in 0..lines::count(firm) {
+                // Only the firm's first line has its results.
+                let mut line = std::mem::take(&mut results);
+                for column in columns.iter().skip(line.len()) {
+                    line.push(
+                        column.map_or_else(
+                            || text(""),
+                            |it| lines::cell(it, firm, index, is_chinese),
+                        ),
+                    );
+                }
+                self.rows.push(line);
+            }
+        }
+        self
+    }
+
+    /// Marks a sheet that only explains another sheet, so that an import skips it.
+    pub(super) fn for_information(self) -> Self {
+        let ending = INFORMATION_ENDINGS[usize::from(language::chosen() == Language::Zh)];
+        Self { name: [&*self.name, ending].concat().into(), ..self }
     }
 
     /// Creates a sheet with one line for each value of a record.

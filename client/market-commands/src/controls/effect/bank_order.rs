@@ -28,6 +28,14 @@ impl EffectLookup<'_> {
             Some(Order::DefaultDeclaration(it)) => self.stated_claim(it, ClaimStep::Default).await,
             Some(Order::ClaimCorrection(it)) => self.stated_claim(it, ClaimStep::Correction).await,
             Some(Order::SubstitutionAcceptance(it)) => self.substitution(it.pledge_id).await,
+            Some(Order::UndertakingEnd(_)) => {
+                Ok(vec!["the undertaking will not become an offer of a pledge".to_owned()])
+            }
+            Some(Order::InsurerRemoval(it)) => {
+                let mut effects = self.security(it.pledge_id).await?;
+                effects.push("the insurer can no longer take over the claim".to_owned());
+                Ok(effects)
+            }
         }
     }
 
@@ -41,6 +49,7 @@ impl EffectLookup<'_> {
             Order::DefaultDeclaration(it) | Order::ClaimCorrection(it) => {
                 (it.pledge_id, None, parse_fen(&it.claim_yuan).ok())
             }
+            Order::UndertakingEnd(_) | Order::InsurerRemoval(_) => return Ok(None),
         };
         let request = VerifyPledgeRequest { pledge_id, consistency: self.global.consistency() };
         let reply = self.reads.verify_pledge(request).await?;

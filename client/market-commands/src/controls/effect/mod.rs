@@ -6,6 +6,7 @@
 
 mod bank_order;
 mod day;
+mod entitlement;
 mod factor;
 mod freeze;
 mod goods;
@@ -74,6 +75,9 @@ impl EffectLookup<'_> {
             Command::BankOrder(order) => self.bank_order(order).await,
             Command::BankSecondPerson(_) => Ok(Vec::new()),
             Command::FirmOrder(order) => self.order(order).await,
+            Command::Allocation(order) => self.allocation(order).await,
+            Command::CarriedEntitlements(order) => self.carried_entitlements(order).await,
+            Command::EmissionsCorrection(order) => self.emissions_correction(order).await,
             Command::Recall(order) => self.recall(order).await,
             Command::NonTradeTransfer(order) => self.transfer(order).await,
             Command::EntrustedSurrender(order) => self.entrusted(order).await,
@@ -111,8 +115,6 @@ impl EffectLookup<'_> {
             }
             // The content of these commands is self-explanatory.
             Command::BookLoading(_)
-            | Command::Allocation(_)
-            | Command::EmissionsCorrection(_)
             | Command::CarryOver(_)
             | Command::PreviousClose(_)
             | Command::EarlierTotals(_)
@@ -147,6 +149,15 @@ impl EffectLookup<'_> {
     async fn concerns(&self, account_id: u64) -> Effects {
         let who = named(&self.account(account_id).await?);
         Ok(vec![sentence!("this concerns {who}")])
+    }
+
+    /// Names an account for use in a sentence. A province may not read its firms' accounts, so it
+    /// sees only the number.
+    async fn holder_label(&self, account_id: u64) -> Result<String, ClientError> {
+        Ok(match self.account(account_id).await {
+            Err(ClientError::Denied { .. }) => sentence!("account {account_id}"),
+            account => named(&account?),
+        })
     }
 
     async fn account(&self, account_id: u64) -> Result<Account, ClientError> {

@@ -1,7 +1,6 @@
 //! The effects of surrenders: the account that provides the allowances, and the obligation that
 //! they cover.
 
-use registry_client::ClientError;
 use registry_client::proto::{
     EntrustedSurrender, GetObligationRequest, GetOverviewRequest, GetProvinceRequest,
     ListComplianceRequest, Obligation, Surrender, SurrenderState,
@@ -21,11 +20,7 @@ impl EffectLookup<'_> {
         let owed = self.reads.get_obligation(request).await?.obligation.unwrap_or_default();
         let own = self.reads.get_province(GetProvinceRequest { province, consistency }).await?;
         let held = own.holdings.iter().find(|held| held.instrument == order.instrument);
-        let who = match self.account(account_id).await {
-            // A province may read its firms' obligations, but not their accounts.
-            Err(ClientError::Denied { .. }) => sentence!("account {account_id}"),
-            account => named(&account?),
-        };
+        let who = self.holder_label(account_id).await?;
         Ok(entrusted(order, &who, &owed, held.map_or(0, |held| held.registered_tco2e)))
     }
 }

@@ -1,13 +1,15 @@
 //! Reads a file of opening balances. Consecutive rows with the same credit code form one account.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::io::Read;
 
 use registry_client::amount::{format_fen, parse_fen};
-use registry_client::proto::{AccountKind, OpeningBooks, OpeningCash, OpeningHolding};
+use registry_client::proto::{
+    AccountKind, CarriedSteps, OpeningBooks, OpeningCash, OpeningHolding,
+};
 use registry_client::sample::credit_code;
 use registry_presentation::say;
-use registry_tables::{Column, Fault, Holds, Problem, Row, Table};
+use registry_tables::{Column, Fault, Holds, Options, Problem, Row, Table};
 
 pub(crate) const COLUMNS: &[Column] = &[
     Column::needed("uscc", &["统一社会信用代码", "社会信用代码", "信用代码"], Holds::Code),
@@ -18,20 +20,33 @@ pub(crate) const COLUMNS: &[Column] = &[
     Column::optional("trading_tco2e", &["交易可用"], Holds::Tonnes),
     Column::optional("bank_id", &["结算银行", "银行代码", "行别代码"], Holds::Id),
     Column::optional("amount_yuan", &["资金", "资金余额", "金额"], Holds::Yuan),
+    Column::optional(
+        "given_tco2e",
+        &["已发放配额量", "已发放配额", "pre_allocation_tco2e"],
+        Holds::Tonnes,
+    )
+    .or_absent(),
+    Column::optional("withheld_tco2e", &["已核减配额量", "已核减配额"], Holds::Tonnes).or_absent(),
+    Column::optional("final_allocation_tco2e", &["核定配额量", "核定配额"], Holds::Tonnes)
+        .or_absent(),
 ];
+/// The columns that carry the earlier steps of a vintage's allocation.
+const STEP_COLUMNS: [&str; 3] = ["given_tco2e", "withheld_tco2e", "final_allocation_tco2e"];
 const KINDS: &[(&str, &[&str])] = &[
     ("emitter", &["重点排放单位", "key emitter"]),
     ("institution", &["机构", "机构投资者"]),
     ("province", &["省", "省级主管部门"]),
     ("person", &["个人", "自然人"]),
 ];
+const INSTRUMENT_REPEATED: &str =
+    "use one row for each instrument of an account; this instrument is already listed above";
 /// Maximum length of an account name, in bytes.
 const LONGEST_NAME: usize = 200;
 
 /// An account and the line where it begins.
-pub(super) struct Account {
+pub(crate) struct Account {
     pub(super) line: u64,
-    pub(super) books: OpeningBooks,
+    pub(crate) books: OpeningBooks,
 }
 
 /// The total allowances and money of all accounts.
@@ -43,15 +58,26 @@ pub(super) struct Sums {
 
 /// The accounts of a file and their totals.
 #[derive(Default)]
-pub(super) struct Books {
-    pub(super) accounts: Vec<Account>,
+pub(crate) struct Books {
+    pub(crate) accounts: Vec<Account>,
     pub(super) sums: Sums,
+    /// The earlier steps by vintage, under the index of their account in `accounts`.
+    pub(crate) steps: BTreeMap<(usize, String), CarriedSteps>,
     lines_of_codes: HashMap<String, u64>,
 }
 
 /// Reads the file into `books`. Returns the table's metadata, such as its notes.
-pub(super) fn read(input: impl Read, books: &mut Books) -> Result<Table<()>, Fault> {
-    let table = registry_tables::read(input, COLUMNS, |row| books.take(row))?;
+pub(crate) fn read(
+    input: impl Read,
+    options: Options,
+    books: &mut Books,
+) -> Result<Table<()>, Fault> {
+    let table = registry_tables::read_with(input, COLUMNS, options, |row| {
+        books.take(row).map_err(|fault| {
+            let kind = kind(row).is_none().then(|| row.refuse_word("kind"));
+            fault.and([credit_code(row, "uscc").err(), kind, cash(row).err()].into_iter().flatten())
+        })
+    })?;
     match books.accounts.is_empty() {
         true => Err(Fault::of_file(Problem::NoRows)),
         false => Ok(table),
@@ -60,13 +86,24 @@ pub(super) fn read(input: impl Read, books: &mut Books) -> Result<Table<()>, Fau
 
 impl Books {
     fn take(&mut self, row: &Row<'_>) -> Result<(), Fault> {
+        let steps = earlier_steps(row)?;
+        self.take_balances(row)?;
+        let Some(steps) = steps else { return Ok(()) };
+        let key = (self.accounts.len().saturating_sub(1), steps.instrument.clone());
+        match self.steps.insert(key, steps) {
+            Some(_) => Err(row.refuse("instrument", INSTRUMENT_REPEATED)),
+            None => Ok(()),
+        }
+    }
+
+    fn take_balances(&mut self, row: &Row<'_>) -> Result<(), Fault> {
         let code = row.text("uscc");
         let (holding, cash) = (holding(row)?, cash(row)?);
         self.sums.add(row, holding.as_ref(), cash.as_ref())?;
         match self.accounts.last_mut() {
             Some(account) if account.books.uscc == code => add(row, account, holding, cash),
             _ => {
-                if let Some(earlier) = self.lines_of_codes.insert(code.to_owned(), row.line()) {
+                if let Some(earlier) = self.lines_of_codes.get(code) {
                     let remedy = say!(
                         "put all rows of an account together; this account begins in line \
                          {earlier}"
@@ -74,6 +111,7 @@ impl Books {
                     return Err(row.refuse("uscc", remedy));
                 }
                 self.accounts.push(account(row, holding, cash)?);
+                self.lines_of_codes.insert(code.to_owned(), row.line());
                 Ok(())
             }
         }
@@ -145,16 +183,14 @@ fn add(
         let remedy = say!("write the account's kind as in line {line}");
         return Err(row.refuse("kind", remedy));
     }
-    if holding.is_none() && cash.is_none() {
+    if holding.is_none() && cash.is_none() && filled_step(row).is_none() {
         let remedy = "write an instrument or a bank, or remove the row: the account is already listed \
              above";
         return Err(row.refuse("instrument", remedy));
     }
     if let Some(holding) = holding {
         if books.holdings.iter().any(|held| held.instrument == holding.instrument) {
-            let remedy = "use one row for each instrument of an account; this instrument is already \
-                 listed above";
-            return Err(row.refuse("instrument", remedy));
+            return Err(row.refuse("instrument", INSTRUMENT_REPEATED));
         }
         books.holdings.push(holding);
     }
@@ -183,7 +219,7 @@ fn holding(row: &Row<'_>) -> Result<Option<OpeningHolding>, Fault> {
     const TONNES: [&str; 2] = ["registered_tco2e", "trading_tco2e"];
     let instrument = row.text("instrument");
     if instrument.is_empty() {
-        return match TONNES.into_iter().find(|column| !row.text(column).is_empty()) {
+        return match TONNES.into_iter().find(|column| !row.stated(column).is_empty()) {
             Some(column) => {
                 Err(row.refuse(column, "fill in the instrument too, or leave this cell empty"))
             }
@@ -193,6 +229,10 @@ fn holding(row: &Row<'_>) -> Result<Option<OpeningHolding>, Fault> {
     let [registered_tco2e, trading_tco2e] = TONNES.map(|column| tonnes(row, column));
     let (registered_tco2e, trading_tco2e) = (registered_tco2e?, trading_tco2e?);
     if registered_tco2e == 0 && trading_tco2e == 0 {
+        // A firm may have sold its whole allocation.
+        if filled_step(row).is_some() {
+            return Ok(None);
+        }
         let remedy = "write at least 1 t of the instrument, or leave the instrument empty";
         return Err(row.refuse("registered_tco2e", remedy));
     }
@@ -200,9 +240,34 @@ fn holding(row: &Row<'_>) -> Result<Option<OpeningHolding>, Fault> {
     Ok(Some(OpeningHolding { instrument, registered_tco2e, trading_tco2e }))
 }
 
+fn filled_step(row: &Row<'_>) -> Option<&'static str> {
+    STEP_COLUMNS.into_iter().find(|column| !row.stated(column).is_empty())
+}
+
+/// Reads the allocation that the previous system made. The account has no number yet.
+fn earlier_steps(row: &Row<'_>) -> Result<Option<CarriedSteps>, Fault> {
+    let Some(column) = filled_step(row) else { return Ok(None) };
+    let instrument = registry_command_context::instrument_arg::on_wire(row.text("instrument"));
+    if kind(row) != Some(AccountKind::Emitter) || !instrument.starts_with("CEA-") {
+        return Err(row.refuse(column, "fill in this cell only for an emitter and a vintage"));
+    }
+    if row.stated("given_tco2e").is_empty() {
+        return Err(row.refuse(column, "also state the tonnes that were already given, even if 0"));
+    }
+    let [given, withheld, due] = STEP_COLUMNS.map(|column| tonnes(row, column));
+    Ok(Some(CarriedSteps {
+        account_id: 0,
+        instrument,
+        given_tco2e: given?,
+        withheld_tco2e: withheld?,
+        final_allocation_tco2e: due?,
+        is_final: !row.stated("final_allocation_tco2e").is_empty(),
+    }))
+}
+
 /// Parses a quantity in whole tonnes. An empty cell is 0.
 fn tonnes(row: &Row<'_>, column: &str) -> Result<i64, Fault> {
-    let text = row.text(column);
+    let text = row.stated(column);
     if text.is_empty() {
         return Ok(0);
     }
@@ -217,7 +282,7 @@ fn tonnes(row: &Row<'_>, column: &str) -> Result<i64, Fault> {
 }
 
 fn cash(row: &Row<'_>) -> Result<Option<OpeningCash>, Fault> {
-    let (bank, amount) = (row.text("bank_id"), row.text("amount_yuan"));
+    let (bank, amount) = (row.stated("bank_id"), row.stated("amount_yuan"));
     if bank.is_empty() {
         return match amount {
             "" => Ok(None),

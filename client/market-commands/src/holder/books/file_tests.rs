@@ -10,7 +10,7 @@ const B: &str = "9144030071526726XG";
 
 fn read_text(file: &str) -> Result<Books, Fault> {
     let mut books = Books::default();
-    read(file.as_bytes(), &mut books).map(|_| books)
+    read(file.as_bytes(), Options::default(), &mut books).map(|_| books)
 }
 
 fn books(rows: &str) -> Result<Books, Fault> {
@@ -170,4 +170,20 @@ fn other_files_are_not_taken() {
     assert!(told(HEADER).contains("no row below the header"));
     let cut_off = format!("{HEADER}{A},x,emitter");
     assert!(told(&cut_off).starts_with("line 2: the file ends within"), "{}", told(&cut_off));
+}
+
+#[test]
+fn incomplete_or_misplaced_earlier_steps_are_refused() {
+    for (rows, remedy) in [
+        (&["institution,CEA-2025,5,5,"][..], "only for an emitter and a vintage"),
+        (&["emitter,CCER,5,5,"], "only for an emitter and a vintage"),
+        (&["emitter,CEA-2025,5,,9"], "already given"),
+        (&["emitter,CEA-2025,0,5,", "emitter,CEA-2025,0,6,"], "already listed above"),
+    ] {
+        let header = "uscc,name,kind,instrument,registered_tco2e,given_tco2e,final_allocation_tco2e,\
+             trading_tco2e,bank_id,amount_yuan";
+        let rows: Vec<_> = rows.iter().map(|row| format!("{A},x,{row},,,\n")).collect();
+        let fault = read_text(&format!("{header}\n{}", rows.concat())).err().expect(remedy);
+        assert!(fault.in_full().contains(remedy), "{}", fault.in_full());
+    }
 }

@@ -1,16 +1,19 @@
 //! `account load`: imports accounts and their opening balances from another system.
 
-mod file;
+pub(crate) mod file;
 
 use std::ops::Range;
 use std::path::PathBuf;
 
-use anyhow::{Error, Result, bail};
+use anyhow::{Context as _, Error, Result, bail};
 use clap::Args;
 use prost::Message as _;
 use registry_client::amount::format_fen;
-use registry_client::proto::{BookLoading, OpeningBooks, OpeningHolding};
-use registry_client::{ClientError, RejectedError, is_valid_request_id};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{
+    BookLoading, CarriedEntitlements, CarriedSteps, OpeningBooks, OpeningHolding,
+};
+use registry_client::{ClientError, RejectedError, TwoOfficers, is_valid_request_id};
 use registry_command_context::global::Global;
 use registry_command_context::{files, progress};
 use registry_presentation::output::{Page, Record};
@@ -37,6 +40,9 @@ pub struct Load {
     /// Columns: uscc, name, kind, instrument, registered_tco2e, trading_tco2e, bank_id,
     /// amount_yuan. A company's rows must be consecutive, with one row for each instrument and each
     /// bank.
+    ///
+    /// The columns given_tco2e, withheld_tco2e and final_allocation_tco2e state the allocation that
+    /// the previous system has made of the row's vintage.
     #[arg(value_name = "CSV")]
     books: PathBuf,
     /// Reference of the decision to import these accounts, kept for auditors.
@@ -55,11 +61,12 @@ pub struct Load {
 impl Load {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let mut books = Books::default();
-        let read = files::table(&self.books, |input| file::read(input, &mut books))?;
+        let read =
+            files::table(&self.books, |input, options| file::read(input, options, &mut books))?;
         if self.checker.dry_run {
             return Ok(dry_run_page(&read.file, &read.notes, &books));
         }
-        let Books { accounts, sums, .. } = books;
+        let Books { accounts, sums, steps, .. } = books;
         let parts = parts(&accounts);
         if !is_valid_request_id(&self.request_id(parts.len())) {
             bail!(Usage(
@@ -79,6 +86,14 @@ impl Load {
                 .load_books(&self.request_id(number), loading)
                 .await
                 .map_err(|error| explain(error.into(), &read.file, &accounts, &part))?;
+            let own = steps.iter().filter(|((index, _), _)| part.contains(index));
+            let lines: Vec<_> = own
+                .map(|((index, _), line)| CarriedSteps {
+                    account_id: reply.first_account_id + (index - part.start) as u64,
+                    ..line.clone()
+                })
+                .collect();
+            self.carry(&officers, number, &lines).await?;
             bar.set_position(part.end as u64);
             let last = reply.first_account_id + u64::from(reply.account_count).saturating_sub(1);
             let record = Record::default()
@@ -96,6 +111,28 @@ impl Load {
         Ok(Page::default().one(record).many("opened", opened))
     }
 
+    /// Records the earlier allocations of the accounts that one request has opened.
+    async fn carry(
+        &self,
+        officers: &TwoOfficers,
+        part: usize,
+        lines: &[CarriedSteps],
+    ) -> Result<()> {
+        for (index, lines) in lines.chunks(ACCOUNTS_PER_PART).enumerate() {
+            let document = self.document.clone().unwrap_or_default();
+            let order = CarriedEntitlements { lines: lines.to_vec(), document };
+            let id = format!("load:{}:e{index}:{part}", self.run);
+            officers.carry_out(&id, Command::CarriedEntitlements(order)).await.with_context(
+                || {
+                    Place(say!(
+                        "accounts were opened, but recording their earlier allocations failed"
+                    ))
+                },
+            )?;
+        }
+        Ok(())
+    }
+
     fn request_id(&self, part: usize) -> String {
         format!("load:{}:books:{part}", self.run)
     }
@@ -111,6 +148,8 @@ fn dry_run_page(file: &str, notes: &[String], books: &Books) -> Page {
         .with("accounts", books.accounts.len())
         .with("issued_tco2e", books.sums.tonnes.to_string())
         .with("deposited_yuan", format_fen(books.sums.fen));
+    let given: i128 = books.steps.values().map(|it| i128::from(it.given_tco2e)).sum();
+    let totals = totals.with("given_tco2e", given.to_string());
     let first = books.accounts.iter().take(dry_run::FIRST_ROWS).map(|Account { line, books }| {
         let holdings = books.holdings.iter().map(|held| {
             let OpeningHolding { instrument, registered_tco2e, trading_tco2e } = held;

@@ -38,7 +38,8 @@ const OLDER_NODE: &str = "This node does not report margin prices, so the close 
 const COURT_STAY: &str =
     "A court has frozen some collateral. Its value is still counted in the cover.";
 const LOW_CLAIM: &str = "A declared claim is far below its loan's principal, so the cover may be \
-     overstated. If the claim is mistaken, correct it with `pledge correct-claim`.";
+     overstated. If the claim is mistaken, correct it with `pledge correct-claim`, unless an \
+     insurer has taken it over.";
 
 #[derive(Debug, Args)]
 pub struct Portfolio {

@@ -66,7 +66,7 @@ impl Confirm {
         let (clearing_sha256, books) = match (&self.trades, &self.sha256) {
             (_, Some(digits)) => (from_hex(digits)?, None),
             (Some(path), None) => {
-                let books = Books(files::wire_trade_table(path)?);
+                let books = Books(files::wire_trade_table(path, &self.date)?);
                 (books.clearing_sha256(&self.date)?, Some(books))
             }
             (None, None) => bail!(Usage("give --trades or --sha256".to_owned())),

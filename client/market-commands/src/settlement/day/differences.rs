@@ -27,7 +27,7 @@ pub struct Compare {
 
 impl Compare {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let (date, file) = (&self.date, files::wire_trade_table(&self.trades)?);
+        let (date, file) = (&self.date, files::wire_trade_table(&self.trades, &self.date)?);
         let (found, registry) = look::compare(global, date, &file.rows, Part::Whole).await?;
         let own = Sums::of(&file.rows);
         let summary = Record::default()

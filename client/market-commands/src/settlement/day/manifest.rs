@@ -47,7 +47,7 @@ pub struct Manifest {
 
 impl Manifest {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let mut trades = files::wire_trade_table(&self.trades)?;
+        let mut trades = files::wire_trade_table(&self.trades, &self.date)?;
         if self.any_order {
             trades = self.in_order_of_day(global, trades).await?;
         }

@@ -61,7 +61,7 @@ pub struct Submit {
 
 impl Submit {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let trades = files::wire_trade_table(&self.trades)?;
+        let trades = files::wire_trade_table(&self.trades, &self.date)?;
         if self.dry_run {
             return dry_run::trades(&trades, &self.date);
         }

@@ -114,7 +114,11 @@ impl List {
 
 impl Amend {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let replacement = self.replacement.as_deref().map(files::single_trade).transpose()?;
+        let replacement = self
+            .replacement
+            .as_deref()
+            .map(|file| files::single_trade(file, &self.date))
+            .transpose()?;
         if let Some(file) = &self.replacement {
             dry_run::end_with_trade(global, file, &self.date)?;
         }
@@ -138,12 +142,15 @@ impl Amend {
 impl Settle {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         if self.dry_run {
-            return crate::dry_run::trades(&files::wire_trade_table(&self.trade)?, &self.date);
+            return crate::dry_run::trades(
+                &files::wire_trade_table(&self.trade, &self.date)?,
+                &self.date,
+            );
         }
         let request = SettleTradeRequest {
             request_id: global.write_id(),
             date: self.date.to_string(),
-            trade: Some(files::single_trade(&self.trade)?),
+            trade: Some(files::single_trade(&self.trade, &self.date)?),
         };
         dry_run::end_with_trade(global, &self.trade, &self.date)?;
         let reply = global.exchange()?.settle_trade(request).await?;

@@ -3,13 +3,13 @@
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
 use crate::compliance::{
-    AllocationKind, ComplianceEvent, ComplianceYear, QUANTITY, messages, minus, plus, record,
+    AllocationKind, ComplianceEvent, ComplianceYear, QUANTITY, messages, minus, plus,
 };
 use crate::emissions::{AllocationPlan, sector_emissions};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::types::{AccountId, Quantity};
 
 impl Ledger {
     pub(super) fn check_pre_allocation_row(
@@ -20,10 +20,11 @@ impl Ledger {
     ) -> Result<RowResult, Rejection> {
         let vintage = header.year.vintage();
         let refuse = |message| Err(Rejection::new(Reason::AlreadyAllocated, QUANTITY, message));
-        if self.compliance.final_allocations.contains_key(&(account, vintage)) {
+        if self.has_final_allocation(account, vintage) {
             return refuse(messages::final_allocation_exists(account.0, vintage));
         }
-        let (_, given) = self.kept_and_given(account, vintage)?;
+        self.known_instrument(vintage, "year")?;
+        let given = self.allocated_so_far(account, vintage);
         if row.quantity < given {
             return refuse(messages::already_allocated(account.0, given.0, vintage));
         }
@@ -33,7 +34,7 @@ impl Ledger {
             self.check_pre_allocation(
                 account,
                 vintage,
-                plus(more, self.withheld(account, vintage))?,
+                plus(more, self.entitlement(account, vintage).withheld())?,
             )?;
         }
         let result = self.check_addition(header, account, AllocationKind::PreAllocation, more)?;
@@ -49,7 +50,9 @@ impl Ledger {
     ) -> Result<RowResult, Rejection> {
         let vintage = header.year.vintage();
         self.owed_line(account, header.year)?;
-        let (kept, given) = self.kept_and_given(account, vintage)?;
+        self.known_instrument(vintage, "year")?;
+        let given = self.allocated_so_far(account, vintage);
+        let kept = self.kept_allocation(account, vintage);
         let mut result = match row.quantity >= given {
             true => self.check_addition(
                 header,
@@ -59,8 +62,8 @@ impl Ledger {
             )?,
             false => self.check_reduction(header, account, minus(given, row.quantity)?, kept)?,
         };
-        let earlier = self.compliance.final_allocations.get(&(account, vintage));
-        result.changes |= earlier != Some(&row.quantity);
+        let earlier = self.entitlement(account, vintage).due();
+        result.changes |= earlier != Some(row.quantity);
         result.corrects = result.changes && earlier.is_some();
         let verified = self.verified_figures(account, header.year);
         if !verified.is_empty() {
@@ -70,20 +73,6 @@ impl Ledger {
             }
         }
         Ok(result)
-    }
-
-    /// Returns what a firm may keep of what it has received, and that quantity together with the
-    /// withheld deductions. The second figure is the allocation so far.
-    fn kept_and_given(
-        &self,
-        account: AccountId,
-        vintage: InstrumentCode,
-    ) -> Result<(Quantity, Quantity), Rejection> {
-        self.known_instrument(vintage, "year")?;
-        let kept = minus(self.received(account, vintage), self.pending_recall(account, vintage))?;
-        // Officers can recall allowances that a firm bought. That does not increase its allocation.
-        let kept = kept.max(Quantity(0));
-        Ok((kept, plus(kept, self.withheld(account, vintage))?))
     }
 
     /// Divides a further allocation into what is withheld for deductions and what the firm receives.
@@ -137,7 +126,12 @@ impl Ledger {
     }
 
     /// Returns each sector's share of the firm's latest verified emissions before `year`.
-    fn planned_pre_allocation(&self, account: AccountId, year: ComplianceYear) -> Option<Quantity> {
+    #[must_use]
+    pub fn planned_pre_allocation(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+    ) -> Option<Quantity> {
         let latest = self.obligations_of(account).into_iter().rfind(|it| it.year < year)?;
         let share = |sectors: &[_], tonnes: Quantity| {
             self.pre_allocation_share(year, sectors).of(tonnes.0.into())
@@ -161,13 +155,17 @@ impl Ledger {
         let (instrument, document) = (header.year.vintage(), &header.document);
         let is_final = header.step == ComplianceStep::FinalAllocation;
         let pending = plus(self.pending_recall(account, instrument), result.recall_pending)?;
+        if result.recalled.0 > 0 {
+            self.recall(account, instrument, result.recalled, document)?;
+        }
+        if is_final {
+            // The true-up below is checked against this figure.
+            self.set_final_allocation(account, instrument, row.quantity);
+        }
         if result.allocated.0 > 0 {
             let kind =
                 if is_final { AllocationKind::TrueUp } else { AllocationKind::PreAllocation };
             self.allocate(header.province, account, instrument, kind, result.allocated, document)?;
-        }
-        if result.recalled.0 > 0 {
-            self.recall(account, instrument, result.recalled, document)?;
         }
         // The recall above also counted towards an earlier pending recall, which is still owed.
         if pending != self.pending_recall(account, instrument) {
@@ -178,7 +176,6 @@ impl Ledger {
         }
         if is_final {
             let (quantity, document) = (row.quantity, document.clone());
-            self.put(record::FinalAllocation(account, instrument), quantity);
             self.record(
                 ComplianceEvent::AllocationFinalized { account, instrument, quantity, document },
                 Vec::new(),

@@ -4,7 +4,7 @@
 //! an `apply_` function, which books exactly that result. A review therefore shows what the approval
 //! will do.
 
-use super::{ComplianceStep, FileHeader, FileState, FirmRow, RowResult};
+use super::{ComplianceFile, ComplianceStep, FileHeader, FileState, FirmRow, RowResult};
 use crate::compliance::{ComplianceEvent, Deduction, messages, record};
 use crate::emissions::AllocationPlan;
 use crate::ledger::Ledger;
@@ -51,15 +51,16 @@ impl Ledger {
 
         self.record(ComplianceEvent::FilePartStarted { file: id, part }, Vec::new());
         let mut apply = |row| {
-            let result = self.apply_row(&file.header, row, &plan);
+            let result = self.apply_row(&file, row, &plan);
             result.unwrap_or_else(|rejection| RowResult::refused(self.in_stored_form(rejection)))
         };
         let results: Vec<RowResult> = rows.iter().map(&mut apply).collect();
         let refused = (0..).zip(&results).filter(|(_, it)| it.refusal.is_some());
         let refused: Vec<u32> = refused.map(|(index, _)| index).collect();
         file.applied_parts = part;
+        let failed = results.iter().filter(|it| it.has_failed()).count();
         file.refused_rows =
-            file.refused_rows.saturating_add(u32::try_from(refused.len()).unwrap_or(u32::MAX));
+            file.refused_rows.saturating_add(u32::try_from(failed).unwrap_or(u32::MAX));
         if part == file.uploaded_parts {
             file.state = FileState::Applied;
             self.remove(record::ApplyingFile(approval));
@@ -69,7 +70,7 @@ impl Ledger {
         self.record(ComplianceEvent::FilePartApplied { file: id, part, refused }, Vec::new());
     }
 
-    /// Returns the result that a row would have now.
+    /// Compares a row with the books, without regard to newer decisions.
     pub(super) fn check_row(
         &self,
         header: &FileHeader,
@@ -110,11 +111,11 @@ impl Ledger {
 
     fn apply_row(
         &mut self,
-        header: &FileHeader,
+        file: &ComplianceFile,
         row: &FirmRow,
         plan: &AllocationPlan,
     ) -> Result<RowResult, Rejection> {
-        let mut result = self.check_row(header, row, plan)?;
+        let (header, mut result) = (&file.header, self.check_row_of(file, row, plan)?);
         if !result.changes {
             return Ok(result);
         }
@@ -127,7 +128,12 @@ impl Ledger {
             ComplianceStep::PreAllocation | ComplianceStep::FinalAllocation => {
                 self.apply_allocation(header, row, account, &result)?;
             }
-            ComplianceStep::VerifiedEmissions => self.apply_verified_row(header, row, account)?,
+            ComplianceStep::VerifiedEmissions => {
+                self.apply_verified_row(header, row, account)?;
+                if result.corrects {
+                    self.note_corrected_figures(account, header.year, file.id);
+                }
+            }
             ComplianceStep::Deductions => self.order_deduction(account, deduction(header, row)),
             ComplianceStep::Notices | ComplianceStep::Certificates => {
                 self.issue_document(header, account)?

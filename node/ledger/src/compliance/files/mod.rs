@@ -8,12 +8,17 @@ mod allocation;
 mod apply;
 mod documents;
 mod emitters;
+mod plausibility;
+mod precedence;
 mod queries;
+mod review;
 mod types;
+mod unresolved;
 mod upload;
 mod verified;
 
 pub use queries::{CheckedRow, FilePartView};
+pub use review::{ChangeSubject, FindingKind, RowChange, RowFinding, RowReview};
 pub use types::{
     ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileCommand, FileHeader, FileState, FirmRow,
     OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT, RowResult,

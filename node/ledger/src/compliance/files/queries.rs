@@ -57,7 +57,7 @@ impl Ledger {
         id: u64,
         part: u32,
     ) -> Result<FilePartView, Rejection> {
-        let header = &self.compliance_file(province, id)?.header;
+        let file = self.compliance_file(province, id)?;
         let Some(stored) = self.compliance.file_parts.get(&(id, part)) else {
             return Err(Rejection::new(
                 Reason::UnknownFile,
@@ -65,9 +65,9 @@ impl Ledger {
                 messages::unknown_file_part(id, part),
             ));
         };
-        let plan = self.allocation_plan(header.year);
+        let plan = self.allocation_plan(file.header.year);
         let checked = |(index, row): (usize, &FirmRow)| {
-            let now = || self.check_row(header, row, &plan).unwrap_or_else(RowResult::refused);
+            let now = || self.check_row_of(file, row, &plan).unwrap_or_else(RowResult::refused);
             let own = self
                 .account_with_code(&row.uscc)
                 .filter(|it| self.province_of(*it) == Some(province));
@@ -91,8 +91,8 @@ impl Ledger {
     /// the approval therefore calls this for one part after another.
     ///
     /// # Errors
-    /// Rejects with `ROWS_REFUSED` if a row would be refused, and with `INSUFFICIENT_HOLDING` if the
-    /// province holds too little for the parts so far.
+    /// Rejects with `ROWS_REFUSED` if a row would be refused or contradicts a newer file that awaits
+    /// its approval, and with `INSUFFICIENT_HOLDING` if the province holds too little for the parts so far.
     pub fn check_part_for_approval(
         &self,
         province: ProvinceCode,
@@ -100,14 +100,23 @@ impl Ledger {
         part: u32,
         mut needed: Quantity,
     ) -> Result<Quantity, Rejection> {
+        let file = self.compliance_file(province, id)?;
         for CheckedRow { row, result, .. } in self.file_part(province, id, part)?.rows {
-            if let Some((reason, _)) = result.refusal {
+            if result.has_failed()
+                && let Some((reason, _)) = result.refusal
+            {
                 let message = messages::row_refused(row.line, id, reason);
+                return Err(Rejection::new(Reason::RowsRefused, "file_id", message));
+            }
+            if result.changes
+                && let Some(newer) = self.waiting_successor(file, &row)
+            {
+                let message = messages::newer_file_waits(row.line, newer);
                 return Err(Rejection::new(Reason::RowsRefused, "file_id", message));
             }
             needed.0 = needed.0.saturating_add(result.allocated.0);
         }
-        let vintage = self.compliance_file(province, id)?.header.year.vintage();
+        let vintage = file.header.year.vintage();
         if needed.0 > 0 && self.holding_of(self.own_account(province)?, vintage).registered < needed
         {
             let message = messages::file_exceeds_holding(id, vintage, province);

@@ -27,7 +27,7 @@ impl Ledger {
         let figures = self.figures_of_row(row, account)?;
         let recorded = self.emissions_in_force(header, account);
         let changes = !recorded.is_some_and(|it| is_same_total(it, row))
-            || figures != self.verified_figures(account, header.year);
+            || figures != self.recorded_figures(account, header.year);
         Ok(RowResult {
             recomputed: (!figures.is_empty()).then(|| total_emissions(&figures)),
             flags: Vec::from_iter(
@@ -68,7 +68,7 @@ impl Ledger {
     }
 
     /// Validates the row's figures, and returns them in order of installation.
-    fn figures_of_row(
+    pub(super) fn figures_of_row(
         &self,
         row: &FirmRow,
         account: AccountId,

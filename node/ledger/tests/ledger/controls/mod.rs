@@ -25,6 +25,7 @@ mod instructions;
 mod locked_proceeds;
 mod overlapping_grace;
 mod parameter_checks;
+mod past_reports;
 mod pending_recalls;
 mod persons;
 mod pledges;

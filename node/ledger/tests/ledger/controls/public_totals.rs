@@ -52,6 +52,12 @@ fn surrenders_are_published_once_three_different_firms_have_surrendered() {
 }
 
 #[test]
+fn a_firm_that_moves_and_is_corrected_stays_in_its_group() {
+    let it = firms().after([assign(AccountId(6), shanghai()), correct(1, 150)]);
+    assert_eq!(published(&it, "2021-12-17"), Some((650, Some(650))));
+}
+
+#[test]
 fn one_firms_correction_does_not_show() {
     let it = firms().on("2021-12-17").after([correct(1, 150), correct(2, 101)]);
     assert_eq!(published(&it, "2021-12-20"), Some((600, Some(600))));

@@ -19,7 +19,7 @@ const MINUTE_MS: i64 = 60_000;
 const JUMP_MS: i64 = 300 * 24 * HOUR_MS;
 const WRONG_TIME: (Reason, &str) = (Reason::OutOfRange, "now_ms");
 
-fn set_back(stated_ms: i64) -> Command {
+pub(super) fn set_back(stated_ms: i64) -> Command {
     let (stated, document) = (LedgerTime(stated_ms), document());
     Command::Controls(ControlsCommand::SetTimeBack { stated, document })
 }

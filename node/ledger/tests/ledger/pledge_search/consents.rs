@@ -1,4 +1,4 @@
-//! Which banks may search a firm, and what the firm learns about their searches.
+//! Search consents, and the firm's record of each bank's searches.
 
 use registry_ledger::{AccountId, Command, Quantity, Reason, SearchConsent};
 

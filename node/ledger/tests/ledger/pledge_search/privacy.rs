@@ -1,7 +1,8 @@
 //! Verification codes, and the parameter `private-pledges`.
 
 use registry_ledger::{
-    CertificateSubject, Command, ParameterName, PledgeId, ProofCommand, Reason, VerificationCode,
+    BankId, CertificateSubject, Command, ParameterName, PledgeId, ProofCommand, Reason,
+    VerificationCode,
 };
 
 use super::{PLEDGE, SEARCHER, consent_for_today, issue_code};
@@ -43,7 +44,7 @@ fn a_code_has_sixteen_hexadecimal_digits_in_any_case_and_width() {
 }
 
 #[test]
-fn another_bank_reads_a_private_pledge_only_while_it_has_a_search_consent() {
+fn a_search_consent_opens_a_private_pledge_but_not_its_certificate() {
     let (origin, text) = ("ets/a".to_owned(), "log ets/a\n".to_owned());
     let public = active().after([Command::Proof(ProofCommand::SetPolicy { origin, text })]);
     let private = public.clone().after([set(ParameterName::PrivatePledges, "on")]);
@@ -51,12 +52,17 @@ fn another_bank_reads_a_private_pledge_only_while_it_has_a_search_consent() {
     let expired = allowed.clone().later(DAY_MS);
     let certify = || Command::Proof(ProofCommand::Certify(CertificateSubject::Pledge(PLEDGE)));
     let hidden = Some(Reason::NoConsent);
-    for (mut world, expected) in
-        [(public, None), (private, hidden), (allowed, None), (expired, hidden)]
-    {
+    for (mut world, read, expected) in [
+        (public, None, None),
+        (private, hidden, hidden),
+        (allowed, None, hidden),
+        (expired, hidden, hidden),
+    ] {
         for actor in [PLEDGOR, PLEDGEE, OFFICER] {
             ok_as(&mut world, actor, certify());
         }
+        let checked = world.ledger.check_pledge_reader(BankId(103), PLEDGE, world.ledger.today());
+        assert_eq!(checked.err().map(|it| it.reason), read);
         for actor in [SEARCHER, "bank/103-li"] {
             assert_eq!(
                 world.apply_as(actor, certify()).outcome.err().map(|it| it.reason),

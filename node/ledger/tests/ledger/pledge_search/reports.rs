@@ -1,4 +1,4 @@
-//! The figures of a report. Each free quantity is compared with what the firm can really offer.
+//! The figures of a report. Each free quantity is compared with the firm's largest valid offer.
 
 use registry_ledger::journal::{EventKind, ProofEvent};
 use registry_ledger::{

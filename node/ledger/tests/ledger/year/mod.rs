@@ -4,11 +4,13 @@
 mod allocations;
 mod certificates;
 mod declarations;
+mod entitlement_paths;
 mod files;
 mod forecasts;
 mod golden;
 mod plan;
 mod reversals;
+mod sources;
 
 use registry_ledger::{
     AccountId, Activity, Command, ComplianceStep, Declaration, EmissionsCommand, Factor,

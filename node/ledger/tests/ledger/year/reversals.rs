@@ -13,7 +13,7 @@ use crate::controls::{document, reversal_of};
 use crate::fixture::*;
 
 /// Applies a file with one row, and returns the reversal of that row's booking.
-fn book_row(world: &mut World, step: ComplianceStep, row: FirmRow) -> Command {
+pub(super) fn book_row(world: &mut World, step: ComplianceStep, row: FirmRow) -> Command {
     let file = world.upload_file(&world.new_header(step, 2025, 1), &[row]);
     happened(world);
     world.ok(world.file_approval(file));

@@ -1,0 +1,235 @@
+//! The words with which a text withdraws a row, corrects a value or names a period.
+//!
+//! All functions take folded text.
+
+use crate::column::{Column, Holds};
+use crate::moments;
+use crate::table::Options;
+
+/// Words that say that a row or a file does not count.
+#[rustfmt::skip]
+pub(super) const WITHDRAWALS: &[&str] = &[
+    "作废", "无效", "撤销", "撤回", "撤单", "已撤", "取消", "删除", "剔除", "暂缓", "缓发", "停发",
+    "不予", "暂不", "不发放", "不分配", "不纳入", "不再", "不计入", "勿导入", "草稿", "征求意见",
+    "旧版", "void", "voided", "cancelled", "canceled", "deleted", "withdrawn", "draft",
+    "ignore", "exclude", "excluded", "superseded", "on hold", "do not import",
+];
+/// Words that say that a value or a firm is not as the row states it.
+#[rustfmt::skip]
+pub(super) const CORRECTIONS: &[&str] = &[
+    "有误", "错误", "应为", "实为", "实际为", "改为", "更正为", "修正为", "调整为", "待定", "待核",
+    "待确认", "暂定", "暂估", "重复", "减半", "另加", "应扣", "需扣", "乘以", "关停", "停用", "已注销",
+    "破产", "并入", "迁出", "已发放", "豁免", "should be", "wrong", "duplicate", "provisional",
+    "一半", "折半", "加倍", "翻倍", "多报", "少报", "多写", "少写", "多算", "少算", "小数点错",
+    "另行处理", "单独处理", "下一批", "本次不发",
+];
+/// Words with which a reviewer rejects a row. Below a table, they may only list the allowed values.
+pub(super) const REFUSALS: &[&str] = &["不同意", "未同意", "不通过", "未通过", "未批准"];
+/// Words after 是否 ("whether") in the heading of a column in which "no" withdraws the row.
+pub(super) const APPROVALS: &[&str] =
+    &["发放", "分配", "有效", "同意", "通过", "批准", "纳入", "导入", "成交"];
+/// Standard phrases of forms. They contain such words, but say nothing about this file's rows.
+#[rustfmt::skip]
+const STANDARD_PHRASES: &[&str] = &[
+    "如有错误", "若有错误", "如有误", "若有误", "如数据有误", "如信息有误", "如发现错误", "不再另行通知",
+    "涂改无效", "复印无效", "复印件无效", "盖章无效", "公章无效", "避免重复", "不能重复", "豁免原因",
+    "应为18位", "应为整数", "应为正", "应为非负", "应为数", "应为文本", "应为全称",
+];
+/// Words in the heading of a column that describes a measurement, and does not hold its result.
+const DESCRIPTIONS: &[&str] =
+    &["日期", "编号", "单号", "机构", "人员", "方法", "方式", "来源", "频次", "依据"];
+/// Words before a year that is only the basis of the rows, as in 按2024年度排放量预分配.
+const REFERENCES: &[&str] = &["按", "按照", "依据", "根据", "基于", "参照", "较", "自"];
+/// Words in the heading of a column whose values replace those of another column.
+pub(super) const REPLACEMENTS: &[&str] = &["调整后", "更正", "修正后", "corrected", "revised"];
+/// Words in the heading of a column of remarks.
+pub(super) const REMARKS: &[&str] =
+    &["备注", "说明", "附注", "意见", "remark", "remarks", "note", "notes", "comment", "comments"];
+/// Words in the heading of a column that only identifies somebody.
+pub(super) const IDENTITIES: &[&str] =
+    &["名称", "简称", "户名", "姓名", "联系", "地址", "电话", "邮箱", "name", "address", "contact"];
+/// Headings of a column that states each row's year.
+pub(super) const YEARS: &[&str] =
+    &["年度", "年份", "配额年度", "履约年度", "所属年度", "排放年度", "year", "vintage"];
+/// Groups of words that name the same subject in headings.
+#[rustfmt::skip]
+const SUBJECTS: &[&[&str]] = &[
+    &["供热", "供汽"], &["关停", "停用", "退役", "停运"], &["品种", "标的"], &["截止", "期限"],
+    &["已发", "累计发", "已预分", "已分配"], &["核减", "扣减"], &["承接", "承继"], &["驳回", "退回"],
+    &["碳含量", "含碳", "碳元素", "car"], &["发热量", "热值", "qnet"], &["水分", "含水"],
+];
+/// Words that mark a figure as a comparison or a part, and so not as the figure that is read.
+const COMPARISONS: &[&str] = &["上年", "去年", "同比", "累计", "其中", "previous"];
+/// Words that mark a date as that of the document, and so not as the period of its rows.
+#[rustfmt::skip]
+const DOCUMENT_DATES: &[&str] = &[
+    "制表", "填报", "填表", "打印", "导出", "生成", "编制", "报送", "印发", "发布", "下载", "查询时间",
+    "交收日", "编号", "printed", "exported", "prepared", "generated",
+];
+
+pub(super) fn without_standard_phrases(text: String) -> String {
+    STANDARD_PHRASES.iter().fold(text, |text, phrase| match text.contains(phrase) {
+        true => text.replace(phrase, " "),
+        false => text,
+    })
+}
+
+/// Returns whether a heading such as 检测日期 only describes a column of amounts.
+pub(super) fn describes(heading: &str, column: &Column) -> bool {
+    column.holds.is_amount() && DESCRIPTIONS.iter().any(|word| heading.ends_with(word))
+}
+
+/// Returns whether a text has one of the words, and does not negate it as in 未撤销.
+pub(super) fn has_any(text: &str, words: &[&str]) -> bool {
+    let present = words.iter().filter(|word| text.contains(**word));
+    present.flat_map(|word| text.match_indices(word)).any(|(start, word)| {
+        let (before, after) = (&text[..start], &text[start + word.len()..]);
+        let is_letter = |c: char| c.is_ascii_alphabetic();
+        let is_part =
+            word.is_ascii() && (before.ends_with(is_letter) || after.starts_with(is_letter));
+        let negations = ["未", "无", "不", "非", "勿", "不得", "不可", "not "];
+        !is_part && !negations.iter().any(|negation| before.ends_with(negation))
+    })
+}
+
+/// Returns whether a sentence has a number that could be an amount, as in 以98000为准. A date, an
+/// identifier and a count such as 18位 are not amounts.
+pub(super) fn states_amount(text: &str) -> bool {
+    const IDENTIFIERS: &[&str] =
+        &["批次", "合同", "订单", "传真", "号", "码", "电话", "机", "账户", "邮编", "附件", "日期"];
+    text.match_indices(|c: char| c.is_ascii_digit()).any(|(start, _)| {
+        let (before, rest) = text.split_at(start);
+        let before = before.trim_end();
+        if !before.ends_with(|c: char| c.is_alphabetic() && !c.is_ascii()) {
+            return false;
+        }
+        let after = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
+        let number = rest[..rest.len() - after.len()].parse::<f64>();
+        // A mobile phone number has 11 digits.
+        number.is_ok_and(|it| (10.0..1e10).contains(&it) && !(2010.0..2060.0).contains(&it))
+            && (after.is_empty() || after.trim_start().starts_with([',', ')', '为', '计']))
+            && !IDENTIFIERS.iter().any(|word| before.ends_with(word))
+    })
+}
+
+/// Returns whether a text has a large number in Chinese numerals, other than a capacity.
+pub(super) fn spells_amount(text: &str) -> bool {
+    text.match_indices(['千', '万', '亿']).any(|(start, _)| {
+        let before = text[..start].trim_end_matches('百');
+        before.ends_with(|c| "一二两三四五六七八九十".contains(c)) && !text.contains("千瓦")
+    })
+}
+
+/// Returns whether a text refers to particular rows, by number (第3行) or by colour (标黄).
+pub(super) fn names_row(text: &str) -> bool {
+    const COLOURS: &[&str] = &["标黄", "标红", "标灰", "黄色", "红色", "灰色", "highlighted"];
+    // A form also uses colours for the cells that must be filled in, or that are computed.
+    if has_any(text, COLOURS) && !["填", "公式", "自动"].iter().any(|word| text.contains(word))
+    {
+        return true;
+    }
+    text.split('第').skip(1).any(|rest| {
+        let after = rest.trim_start_matches(|c| "0123456789一二三四五六七八九十、-至 ".contains(c));
+        after.starts_with(['行', '家', '笔'])
+    })
+}
+
+/// Returns whether an unknown heading is about the same subject as a column.
+pub(super) fn shares_subject(heading: &str, column: &Column) -> bool {
+    let mut subjects = SUBJECTS.iter().filter(|words| has_any(heading, words));
+    subjects.any(|words| column.also.iter().any(|name| has_any(name, words)))
+        && !has_any(&heading.replace("累计发", ""), COMPARISONS)
+}
+
+/// Rewrites each year in Chinese numerals, such as 二〇二四, in digits.
+fn with_years_in_digits(text: String) -> String {
+    if !text.contains('二') {
+        return text;
+    }
+    let digit = |c: char| {
+        let mut numerals = "零○〇一二三四五六七八九".chars().zip("000123456789".chars());
+        numerals.find(|(numeral, _)| *numeral == c).map(|(_, digit)| digit)
+    };
+    let characters: Vec<char> = text.chars().collect();
+    let runs = characters.chunk_by(|a, b| digit(*a).is_some() == digit(*b).is_some());
+    runs.flat_map(|run| run.iter().map(move |c| digit(*c).filter(|_| run.len() == 4).unwrap_or(*c)))
+        .collect()
+}
+
+/// Returns whether a text names periods, but not the expected period. A remark may mention any
+/// year, as in 2019年投产, so only a title's years count without a word such as 年度.
+pub(super) fn names_other_period(text: &str, options: Options, is_title: bool) -> bool {
+    // The title of a cited document may have any year.
+    let text = with_years_in_digits(text.split(['《', '》']).step_by(2).collect());
+    let is_digit = |c: char| c.is_ascii_digit();
+    let (mut years, mut days) = (Vec::new(), Vec::new());
+    for (start, _) in text.match_indices("20") {
+        let (before, rest) = text.split_at(start);
+        let Some(year) = rest.get(..4).and_then(|year| year.parse::<i32>().ok()) else { continue };
+        let label = before.trim_end_matches([',', ' ']).rsplit(',').next().unwrap_or_default();
+        let is_dated = has_any(label, DOCUMENT_DATES) && !label.contains("年度");
+        // The label of a date does not cover a title that follows it.
+        if before.ends_with(is_digit) || (is_dated && !rest[4..].starts_with("年度")) {
+            continue;
+        }
+        if let Ok(Some((day, after))) = moments::day(rest) {
+            days.extend((is_title && !after.starts_with(is_digit)).then_some(day));
+            continue;
+        }
+        let after = rest[4..].split(',').next().unwrap_or_default().trim_end();
+        let is_named = ["年度", "年配额", "年数据"].iter().any(|word| after.starts_with(word));
+        let is_basis =
+            REFERENCES.iter().any(|word| before.ends_with(word)) && !after.contains('填');
+        let is_history = !is_title && ["纳入", "投产"].iter().any(|word| after.ends_with(word));
+        // An example is 配额为2024年度排放量的70%.
+        let is_formula = after.contains("为基") || (after.contains('的') && after.contains('%'));
+        if (is_basis || is_history || is_formula) && Some(year) != options.year {
+            continue;
+        }
+        let is_other = after.starts_with(is_digit)
+            || after.starts_with("mw")
+            || after.starts_with(['吨', '元', '家', '号', '版', '.'])
+            || ["年版", "年修订"].iter().any(|word| after.starts_with(word))
+            || (after.starts_with(')') && after.contains('号'))
+            || (after.ends_with('月') && after.len() <= "年十二月".len())
+            || (after.ends_with('日') && after.len() <= "年十二月二十一日".len());
+        if is_named || (is_title && !is_other) || Some(year) == options.year {
+            years.push(year);
+        }
+    }
+    is_outside(options.year, &years) || is_outside(options.day, &days)
+}
+
+fn is_outside<T: Ord>(expected: Option<T>, named: &[T]) -> bool {
+    let range = named.iter().min().zip(named.iter().max());
+    expected
+        .zip(range)
+        .is_some_and(|(expected, (first, last))| expected < *first || expected > *last)
+}
+
+/// Returns whether an unknown heading may be another name of a column of amounts or choices.
+pub(super) fn resembles(heading: &str, column: &Column) -> bool {
+    let is_amount = column.holds.is_amount();
+    if has_any(heading, COMPARISONS) || !(is_amount || matches!(column.holds, Holds::Word(_))) {
+        return false;
+    }
+    let is_similar = |name: &&str| {
+        if name.is_ascii() {
+            let mut words = name.split('_').filter(|word| word.len() > 2);
+            return words.next().is_some_and(|word| has_any(heading, &[word]));
+        }
+        // Most headings of a table of allowances have this word.
+        let name = name.replace("配额", "");
+        let length = name.chars().count();
+        let common = name.chars().filter(|c| heading.contains(*c)).count();
+        common >= if is_amount { length.clamp(2, 3) } else { 3 } && common * 5 >= length * 3
+    };
+    let is_measured = || {
+        let unit = heading.find('(').and_then(|start| crate::units::Unit::parse(&heading[start..]));
+        has_any(heading, &["实测", "检测", "化验", "measured"])
+            || unit
+                .is_some_and(|unit| unit.per.is_some() && unit.conversion(&column.holds).is_some())
+    };
+    std::iter::once(&column.name).chain(column.also).any(is_similar)
+        || (matches!(column.holds, Holds::Figure(_)) && is_measured())
+}

@@ -1,0 +1,57 @@
+//! Computes entitlements from the records of rules 1 to 15, and stores them when version 16 is
+//! activated.
+
+use std::collections::BTreeSet;
+
+use super::Entitlement;
+use crate::compliance::{EntryFilter, SurrenderState, record};
+use crate::ledger::Ledger;
+use crate::types::{AccountId, InstrumentCode};
+
+impl Ledger {
+    pub(super) fn entitlement_from_entries(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) -> Entitlement {
+        let finalized = self.compliance.final_allocations.get(&(account, instrument)).copied();
+        let mut entitlement = Entitlement { finalized, ..Entitlement::default() };
+        entitlement.booked.withheld = self.booked_withheld(account, instrument);
+        let own = EntryFilter { account: Some(account), province: None };
+        for entry in self.allocations_after(own, 0, usize::MAX) {
+            if entry.instrument == instrument {
+                entitlement.count_entry(entry);
+            }
+        }
+        let counted = (account, instrument, SurrenderState::Approved);
+        for entry in self.surrenders_after(own, 0, usize::MAX) {
+            if entry.is_entrusted() && (entry.account, entry.instrument, entry.state) == counted {
+                entitlement.count_given(entry.quantity);
+            }
+        }
+        entitlement
+    }
+
+    /// Stores every entitlement, and removes the records that it replaces.
+    pub(crate) fn adopt_entitlements(&mut self) {
+        let books = &self.compliance.books;
+        let mut keys: BTreeSet<_> =
+            books.allocations.iter().map(|it| (it.account, it.instrument)).collect();
+        let entrusted = books.surrenders.iter().filter(|it| it.is_entrusted());
+        keys.extend(entrusted.map(|it| (it.account, it.instrument)));
+        keys.extend(self.compliance.withheld.keys().copied());
+        keys.extend(self.compliance.final_allocations.keys().copied());
+        for (account, instrument) in keys {
+            let entitlement = self.entitlement_from_entries(account, instrument);
+            self.put(record::Entitlement(account, instrument), entitlement);
+            if self.compliance.withheld.contains_key(&(account, instrument)) {
+                self.remove(record::Withheld(account, instrument));
+            }
+            if entitlement.finalized.is_some() {
+                self.remove(record::FinalAllocation(account, instrument));
+            }
+        }
+        // Earlier rules did not record which holdings were imported, so any holding may be.
+        self.note_imported_holdings(AccountId(1), true);
+    }
+}
