@@ -154,6 +154,7 @@ fn programs_are_told_the_cell_that_is_at_fault() {
         "sheet": null,
         "line": 2,
         "column": "quantity_grams",
+        "heading": "quantity_grams",
         "found": "1e3",
         "remedy": remedy,
     });

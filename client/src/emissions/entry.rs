@@ -54,6 +54,11 @@ impl Entry {
         &self.cells[column].0
     }
 
+    /// Returns whether the cell itself has a per cent sign.
+    pub(super) fn is_per_cent(&self, column: &str) -> bool {
+        self.cells[column].1.found.as_ref().is_some_and(|cell| cell.contains(['%', '％']))
+    }
+
     pub(super) fn heading(&self, column: &str) -> &str {
         &self.cells[column].1.heading
     }

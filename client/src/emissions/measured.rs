@@ -163,7 +163,7 @@ impl Values<'_> {
 
     /// Accepts a share or a percentage, because their ranges do not overlap.
     fn oxidation(&self, name: &str) -> Result<Decimal, Fault> {
-        let share = number(self.row.text(OXIDATION));
+        let share = number(self.row.text(OXIDATION)).filter(|_| !self.row.is_per_cent(OXIDATION));
         if let Some(share) = share.filter(|it| (Decimal::new(5, 1)..=Decimal::ONE).contains(it)) {
             return Ok(share);
         }

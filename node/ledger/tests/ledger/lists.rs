@@ -292,15 +292,17 @@ fn unpublished(ledger: &Ledger, today: Date) -> Quantity {
 fn summary(ledger: &Ledger, year: ComplianceYear, today: Date) -> ComplianceSummary {
     let mut emissions = ledger.emissions_after(EntryFilter::default(), 0, usize::MAX);
     emissions.retain(|it| it.year == year);
-    let latest: BTreeMap<_, _> = emissions.iter().map(|it| (it.account, it.province)).collect();
+    // A firm stays in the group of its first entry.
+    let first: BTreeMap<_, _> =
+        emissions.iter().rev().map(|it| (it.account, it.province)).collect();
     let minimum = minimum_group(ledger, today);
     let group = |province: ProvinceCode| {
-        let own = emissions.iter().filter(|it| it.province == province);
+        let own = emissions.iter().filter(|it| first[&it.account] == province);
         let own = own.map(|it| (it.recorded_at, it.account, it.verified.0)).collect();
         let mut owed: BTreeMap<_, _> =
             published(ledger, own, today).into_iter().map(|it| (it.1, it.2)).collect();
         let verified = Quantity(owed.values().sum());
-        let paid = approvals(ledger, |it| it.year == year && latest[&it.account] == province);
+        let paid = approvals(ledger, |it| it.year == year && first[&it.account] == province);
         for (_, firm, tonnes) in published(ledger, paid, today) {
             owed.entry(firm).and_modify(|left| *left = (*left - tonnes).max(0));
         }
@@ -311,6 +313,6 @@ fn summary(ledger: &Ledger, year: ComplianceYear, today: Date) -> ComplianceSumm
     };
     let provinces: BTreeSet<_> = emissions.iter().map(|it| it.province).collect();
     let groups: Vec<_> = provinces.into_iter().filter_map(group).collect();
-    let left_out = (latest.len() as u64).saturating_sub(groups.iter().map(|it| it.firms).sum());
+    let left_out = (first.len() as u64).saturating_sub(groups.iter().map(|it| it.firms).sum());
     ComplianceSummary { minimum_group: minimum, groups, left_out }
 }

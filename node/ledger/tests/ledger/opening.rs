@@ -76,7 +76,13 @@ fn state_is_what_opening_issuing_moving_and_depositing_make() {
             let before = World::market().market_records();
             expected.retain(|record| record.0[0] != DOCUMENT_RECORD || before.contains(record));
         }
-        assert_eq!(taken_over.market_records(), expected);
+        // Since version 16, an import also notes that its holdings are of unknown origin.
+        const IMPORTED_HOLDINGS_RECORD: u8 = 114;
+        let (notes, records): (Vec<_>, Vec<_>) = taken_over
+            .market_records()
+            .into_iter()
+            .partition(|record| record.0[0] == IMPORTED_HOLDINGS_RECORD);
+        assert_eq!((notes.len(), records), (usize::from(rules >= 16), expected));
     }
 }
 

@@ -53,7 +53,13 @@ fn random_command(it: &Checked, random: &mut Random, kind: usize) -> Option<Comm
     let (any, tonnes) = (random.pick(&[firm, POOR]), random.pick(&[10, 50, 100]));
     Some(match kind {
         0 => rename(any, format!("Firm {}", random.below(1_000))),
-        1 => assign(any, random.pick(&[hubei(), shanghai()])),
+        1 => {
+            // Before version 16, only a firm's entries show that it once belonged to a province.
+            let there = EntryFilter { account: Some(any), province: ledger.province_of(any) };
+            let leaves_trace =
+                ledger.rules_version() >= 16 || !ledger.emissions_after(there, 0, 1).is_empty();
+            leaves_trace.then_some(assign(any, random.pick(&[hubei(), shanghai()])))?
+        }
         2 => set_sectors(any, &[random.pick(&[Sector::Power, Sector::Steel])]),
         3 => transfer(Merger, [SELLER, BUYER], ledger.province_of(SELLER), Some(BUYER)),
         4 => correct(ledger.obligation(firm, year(2020), None).ok()?.emissions, tonnes * 3),

@@ -89,6 +89,6 @@ fn the_reduction_of_a_surrender_is_golden() {
     let approved_at = signed(it.world.now.0);
     let mut it = it.later(HOUR_MS);
     let key = format!("6c {FIRST_HEX} {:016x}", it.recorded(reversal)[0].ordinal);
-    let value = format!("c801 {approved_at} {}", signed(it.world.now.0));
+    let value = format!("c801 {approved_at} {} c801", signed(it.world.now.0));
     assert_record(&mut it.world, &key, &value);
 }
