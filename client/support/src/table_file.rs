@@ -5,7 +5,7 @@ use std::io::BufReader;
 use std::path::Path;
 
 use anyhow::{Context as _, Error, Result};
-use registry_tables::{Fault, Lines, Note, Problem, Table};
+use registry_tables::{Concern, Fault, Lines, Note, Problem, Table};
 
 use crate::errors::{Advice, Place, with_further};
 use crate::reporter::Reporter;
@@ -63,6 +63,16 @@ pub fn misread(fault: Fault, path: &Path, reporter: Reporter) -> Error {
     let single = |mut fault: Fault| {
         let file = path.display().to_string();
         let (advice, doubts) = match &fault.problem {
+            Problem::Unconfirmed(doubts)
+                if doubts.iter().any(|it| it.concern == Concern::Column) =>
+            {
+                (
+                    format!(
+                        "if a listed column has the right values, give it the heading from the template. Otherwise correct the file, or add --confirm-file {file} to read the file without that column"
+                    ),
+                    doubts.clone(),
+                )
+            }
             Problem::Unconfirmed(doubts) => (
                 format!(
                     "check each listed place. Correct the file, or add --confirm-file {file} to read its cells as they stand"

@@ -16,7 +16,7 @@ use crate::row::Head;
 use crate::scales::Scales;
 use crate::table::Options;
 use crate::units::Unit;
-use crate::{footer, likeness};
+use crate::{footer, likeness, review, totals};
 
 /// Maximum number of rows searched for the header. Titles, dates and similar rows may precede it.
 pub(crate) const ROWS_ABOVE: usize = 100;
@@ -216,7 +216,17 @@ impl Search {
             return self.header(headings, matches, record.line).map(Some);
         }
         if found > 0 && self.nearest.as_ref().is_none_or(|(most, _)| found > *most) {
-            let problem = Problem::MissingColumns { missing, expected: self.required(|_| true) };
+            // The usual advice, to correct the heading, would import another year's figures.
+            let problem =
+                match headings.iter().any(|it| review::names_other_period(it, self.options)) {
+                    true => Problem::Unusable {
+                        why: "a heading names another year than the year of this import".to_owned(),
+                        remedy:
+                            "use the file for the right year, with the headings of the template"
+                                .to_owned(),
+                    },
+                    false => Problem::MissingColumns { missing, expected: self.required(|_| true) },
+                };
             let fault = self.fault(problem, record.line).finding(&headings.join(", "));
             self.nearest = Some((found, fault));
         }
@@ -275,6 +285,9 @@ impl Search {
         let known: Vec<_> =
             head.header.places.iter().map(|at| (*at != ABSENT).then_some(*at)).collect();
         let header = search.stacked(&head.header.headings, lower, &known)?;
+        if header.is_none() && !lower.cells().any(totals::is_label) {
+            check_undivided(head, lower)?;
+        }
         Ok(header.map(|header| Head { header, ..head.clone() }))
     }
 
@@ -324,6 +337,24 @@ impl Search {
         let fault = self.nearest.map(|(_, fault)| fault);
         fault.unwrap_or_else(|| Fault::of_file(Problem::NoHeader { expected }))
     }
+}
+
+/// Refuses a second header row that divides a column of amounts, as 上年 and 本年 do. The advice for
+/// an incomplete row, to delete it, would leave the first part under the column's heading.
+fn check_undivided(head: &Head, lower: &Record) -> Result<(), Fault> {
+    let headings = &head.header.headings;
+    let is_divided = |place: &usize| {
+        headings.get(place + 1).is_none_or(|next| next.is_empty() || *next == headings[*place])
+            && [*place, place + 1].iter().all(|at| !lower.cell(*at).is_empty())
+    };
+    let is_first_empty = ["", &headings[0]].contains(&lower.cell(0));
+    let mut places = head.amount_columns().map(|column| head.header.places[column]);
+    let Some(place) = places.find(is_divided).filter(|_| is_first_empty) else { return Ok(()) };
+    let problem = Problem::Unusable {
+        why: "this heading spans several columns, and none of them is a total".to_owned(),
+        remedy: "keep only the column that must be imported, under a header of one row".to_owned(),
+    };
+    Err(head.in_row(lower, problem).finding(&headings[place]))
 }
 
 fn headings(record: &Record) -> Vec<String> {

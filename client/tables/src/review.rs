@@ -18,6 +18,7 @@ use crate::fault::{Fault, Place, Problem, REPORT_LIMIT, shortened};
 use crate::note::Note;
 use crate::row::Head;
 use crate::scales::{Scales, names};
+use crate::table::Options;
 use crate::units;
 
 /// Maximum size of a text that is classified. A longer text is a doubt.
@@ -25,6 +26,11 @@ const TEXT_LIMIT: usize = 8192;
 /// Maximum size of all classified texts of a workbook, in which a few bytes can repeat a long text.
 /// Every further text is a doubt.
 const WORKBOOK_TEXT_LIMIT: usize = 32 << 20;
+
+/// Returns whether a heading names another period than the period of the import.
+pub(crate) fn names_other_period(heading: &str, options: Options) -> bool {
+    wording::names_other_period(&units::folded(heading), options, false)
+}
 
 /// The part of a file in which a text stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,6 +140,7 @@ impl Review {
             || (!is_title && source != Source::Cell && wording::states_amount(&text))
             || (matches!(source, Source::Footer | Source::TextBox) && wording::names_row(&text))
             || (source == Source::Remark && wording::spells_amount(&text))
+            || wording::states_measurement(&text)
             || (!is_margin && has_any(&text, wording::REFUSALS))
             || (!is_margin && ["例", "示例", "样例", "example"].contains(&&*text));
         Ok(unit.or(period).or((is_changed && !is_disclaimer).then_some(Concern::Remark)))
@@ -234,6 +241,25 @@ impl Review {
             }
         }
         Ok(())
+    }
+
+    /// Doubts the visible columns of amounts that are not read, if a hidden amount is read. The
+    /// person then sees other figures than the import does.
+    pub(crate) fn examine_hidden_columns(
+        &mut self,
+        head: &Head,
+        is_hidden: impl Fn(usize) -> bool,
+    ) {
+        let header = &head.header;
+        if !head.amount_columns().any(|column| is_hidden(header.places[column])) {
+            return;
+        }
+        for (place, heading) in header.headings.iter().enumerate() {
+            let is_amount = heading.contains(['量', '额', '吨', '元']) || heading.ends_with('数');
+            if is_amount && !is_hidden(place) && !header.places.contains(&place) {
+                self.doubt(Concern::Column, head.locate(Some(header.line), Some(place), heading));
+            }
+        }
     }
 
     /// Records a doubt. A doubt about a whole column is recorded for its first cell only.

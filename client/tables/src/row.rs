@@ -8,7 +8,7 @@ use crate::characters::typed;
 use crate::column::{Column, Holds};
 use crate::dialect::Dialect;
 use crate::fault::{Fault, Place, Problem, REPORT_LIMIT, shortened};
-use crate::footer::{has_label, has_values};
+use crate::footer::{has_label, has_values, is_number};
 use crate::header::{ABSENT, Header};
 use crate::moments::{self, DayCount};
 use crate::note::Note;
@@ -106,7 +106,8 @@ impl Row<'_> {
     pub fn stated(&self, column: &str) -> &str {
         let Some(place) = self.place(column) else { return "" };
         let (text, holds) = (self.cells.get(place), &self.head.columns[place].holds);
-        let is_denied = matches!(holds, Holds::Name) && words::is_denial(text);
+        let is_denied =
+            matches!(holds, Holds::Name) && (words::is_denial(text) || words::is_placeholder(text));
         if is_denied || words::is_none(text) { "" } else { text }
     }
 
@@ -197,7 +198,21 @@ impl Head {
             cells.ends.push(cells.text.len());
         }
         // The empty or non-numeric cells of a row of totals are not faults.
-        self.total(record, !faults.is_empty()).map_or_else(|| Fault::gather(faults), Err)
+        let whole =
+            self.total(record, !faults.is_empty()).or_else(|| self.caption(record, &faults));
+        whole.map_or_else(|| Fault::gather(faults), Err)
+    }
+
+    /// Returns one fault for a row that is a single merged text, instead of a fault for each cell.
+    fn caption(&self, record: &Record, faults: &[Fault]) -> Option<Fault> {
+        faults.iter().find(|fault| matches!(fault.problem, Problem::Merged))?;
+        let mut texts = record.cells().filter(|cell| !cell.is_empty());
+        let text = texts.next().filter(|_| !has_values(self, record))?;
+        let problem = Problem::Unusable {
+            why: "this row has a text instead of values".to_owned(),
+            remedy: "delete this row, and any rows below it that must not be imported".to_owned(),
+        };
+        texts.all(|cell| cell == text).then(|| self.in_row(record, problem).finding(text))
     }
 
     /// Appends a cell's normalized text. Returns the scale if the cell's amount was converted.
@@ -274,6 +289,10 @@ impl Head {
             return Err(Problem::NotComputed);
         }
         match holds {
+            // The rows may have been sorted since, so the cell above need not be the intended one.
+            Holds::Name if self.dialect.is_none() && words::is_ditto(cell) => Err(Problem::Value {
+                remedy: "write the value itself instead of referring to another cell".to_owned(),
+            }),
             Holds::Name => words::name(cell, to),
             Holds::Word(words) | Holds::Unit(words) => {
                 words::word(cell, words, to);
@@ -317,7 +336,7 @@ impl Head {
     /// Returns a fault if this row is a total of other rows.
     ///
     /// The first non-empty cell must be a word such as 合计. If that cell is in a name column, it
-    /// could be a real name, so the row must also be incomplete. In a row that is incomplete,
+    /// could be a real name, so the row must also be incomplete or count its firms, as 3家 does. In a row that is incomplete,
     /// or that merged cells complete, the word may be in any cell.
     fn total(&self, record: &Record, is_lacking: bool) -> Option<Fault> {
         let is_anywhere = is_lacking || record.has_repeated_cells();
@@ -347,7 +366,10 @@ impl Head {
         }
         let column = self.header.places.iter().position(|of_column| *of_column == place);
         let is_name = column.is_none_or(|column| matches!(self.columns[column].holds, Holds::Name));
-        (!is_name).then(|| self.in_row(record, Problem::Total).finding(first))
+        let is_count =
+            |cell: &str| cell.trim_start_matches('共').strip_suffix('家').is_some_and(is_number);
+        (!is_name || record.cells().any(is_count))
+            .then(|| self.in_row(record, Problem::Total).finding(first))
     }
 
     /// Checks whether a long identifier looks as if a spreadsheet rounded it, and updates

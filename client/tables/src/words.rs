@@ -108,6 +108,18 @@ pub(crate) fn is_denial(cell: &str) -> bool {
         || (rest.is_empty() && NEGATIONS.iter().any(|word| text.contains(word)))
 }
 
+/// Returns whether a cell says that it is not filled in yet. Unlike "no", that decides nothing.
+pub(crate) fn is_placeholder(cell: &str) -> bool {
+    ["待定", "空白", "未填", "未填写", "non"].contains(&&*letters(cell))
+}
+
+/// Returns whether a cell only refers to another cell, as 同上 ("as above") does.
+pub(crate) fn is_ditto(cell: &str) -> bool {
+    let cell = cell.trim_matches(|c| is_blank(c) || "()。".contains(half_width(c)));
+    ["同上", "同前", "同左", "见上", "〃", "″"].contains(&cell)
+        || cell.eq_ignore_ascii_case("ditto")
+}
+
 /// Appends a name exactly as the user entered it, except for surrounding blanks.
 pub(crate) fn name(cell: &str, to: &mut String) -> Result<(), Problem> {
     let text = cell.trim_matches(is_blank);

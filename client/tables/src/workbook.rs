@@ -62,6 +62,7 @@ pub(crate) fn read(
         let mut origin = read_rows(&head, |record| rows.next(record), take)?;
         let Origin { head, review, notes, .. } = &mut origin;
         notes.extend(rows.notes(&head.header));
+        review.examine_hidden_columns(head, |place| rows.is_hidden_column(place));
         review.examine_marks(head, &rows.annotations())?;
         let mut head = head.clone();
         for (other, is_hidden) in all.iter().filter(|(other, _)| *other != sheet) {

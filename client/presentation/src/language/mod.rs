@@ -244,8 +244,8 @@ mod tests {
         let cases = [
             ("cannot read a: b.csv", "无法读取 a: b.csv"),
             ("line 2 of a: b.csv", "a: b.csv 第 2 行"),
-            ("line 2, column credit of a: b; c.csv", "a: b; c.csv 第 2 行第 credit 列"),
-            ("line 2, column credit of a.csv: 1.5", "a.csv 第 2 行第 credit 列: 1.5"),
+            ("line 2, column credit of a: b; c.csv", "a: b; c.csv 第 2 行“credit”列"),
+            ("line 2, column credit of a.csv: 1.5", "a.csv 第 2 行“credit”列: 1.5"),
         ];
         for (english, chinese) in cases {
             assert_eq!(Language::Zh.say(english), chinese);

@@ -234,6 +234,91 @@ fn a_year_in_chinese_numerals_is_a_period() {
 }
 
 #[test]
+fn this_years_date_or_document_number_does_not_excuse_last_years_title() {
+    check_titles(
+        "doubt Period",
+        "2024年度配额表（2025年4月）|环发〔2025〕12号附件 2024年度配额表|2024年度配额表,2025年4月",
+    );
+    check_titles("doubt Period", "24年预分配|湖北省24年度配额");
+    check_titles("120", "2025年度配额表（2025年4月）|2024-2025年度配额|25年预分配|投产30年企业");
+}
+
+#[test]
+fn a_measured_value_outside_its_column_is_a_doubt() {
+    check_titles("doubt Remark", "收到基元素碳含量：,0.55|全水分 8%|低位发热量5500大卡");
+    check([
+        (format!("{PLAIN}注：本月燃煤收到基元素碳含量实测值为0.55 tC/t。\n"), "doubt Remark"),
+        ("代码,配额量,备注\nA1,5,实测碳含量0.55\n".to_owned(), "doubt Remark"),
+    ]);
+    let footers = ["含碳量每月检测1次", "未测含碳量的取缺省值0.03085", "发热量见GB/T 32151.1"];
+    check(footers.map(|text| (format!("{PLAIN}注：{text}\n"), "120")));
+}
+
+#[test]
+fn a_second_amount_beside_a_row_is_a_doubt() {
+    check([
+        ("单位：万吨\n代码,配额量,备注\nA1,3.56,以3.2为准\n", "doubt Remark"),
+        ("代码,配额量,备注\nA1,356000,350000\n", "doubt Remark"),
+        ("代码,配额量,\nA1,356000,350000\n", "doubt Remark"),
+        ("代码,配额量,核对后\nA1,356000,350000\n", "doubt Column"),
+        ("代码,配额量,备注\nA1,356000,356000\nA2,356000,12\n", "356000; 356000"),
+        (",代码,配额量\n4,A1,5\n", "5"),
+    ]);
+}
+
+/// Returns a workbook with these rows, after `edit` has changed its sheet.
+fn workbook(rows: &[&[&str]], edit: impl FnOnce(&mut Worksheet)) -> Vec<u8> {
+    let mut book = Workbook::new();
+    let sheet = book.add_worksheet();
+    for (line, row) in (0..).zip(rows) {
+        sheet.write_row(line, 0, row.iter().copied()).expect("a row");
+    }
+    edit(sheet);
+    book.save_to_buffer().expect("a workbook")
+}
+
+#[test]
+fn a_hidden_amount_is_not_read_in_place_of_a_visible_amount() {
+    let hide = |sheet: &mut Worksheet| {
+        sheet.set_column_hidden(1).expect("a column");
+    };
+    let file = |heading| workbook(&[&["代码", "配额量", heading], &["A1", "5", "4"]], hide);
+    assert_eq!(outcome(file("分配数")), "doubt Column");
+    assert_eq!(outcome(file("序号")), "5");
+}
+
+#[test]
+fn a_ditto_is_refused_and_a_placeholder_grants_nothing() {
+    let file = |reason| format!("代码,配额量,豁免原因\nA1,5,不涉及\nA2,6,{reason}\n");
+    for ditto in ["同上", "（同前）", "〃", "Ditto"] {
+        let message = table(file(ditto)).expect_err(ditto).in_full();
+        assert!(message.contains("write the value itself"), "{message}");
+    }
+    check([(file("待定"), "5; 6"), (file("未填写"), "5; 6"), (file("新建"), "5; 6 新建")]);
+}
+
+#[test]
+fn a_refusal_never_advises_a_change_that_imports_wrong_figures() {
+    let merge = |sheet: &mut Worksheet| {
+        sheet.merge_range(2, 0, 2, 1, "以下企业不纳入", &Format::new()).expect("a range");
+    };
+    let merged = workbook(&[&["代码", "配额量"], &["A1", "5"], &[], &["A2", "6"]], merge);
+    for (file, expected) in [
+        ("代码,配额量（2024年度）\nA1,5\n".into(), "a heading names another year"),
+        ("代码,配额量,\n,上年,本年\nA1,5,6\n".into(), "this heading spans several columns"),
+        (merged, "line 3: this row has a text instead of values: \"以下企业不纳入\""),
+    ] {
+        let message = table(file).expect_err(expected).in_full();
+        assert!(message.contains(expected), "{message}");
+    }
+}
+
+#[test]
+fn a_total_may_count_its_firms() {
+    check([("名称,代码,配额量\n甲,A1,5\n乙,A2,6\n合计,2家,11\n", "5; 6")]);
+}
+
+#[test]
 fn column_numbers_sections_and_notices_are_not_rows() {
     check([
         ("代码,配额量\n甲,1\nA1,5\n", "5"),

@@ -86,6 +86,9 @@ impl UnusedCells {
                     stated.push(cell);
                     continue;
                 }
+                Kind::Remarks | Kind::Unnamed if is_second_amount(head, record, place) => {
+                    Some(Concern::Remark)
+                }
                 _ => concern(head, record, kind, cell),
             };
             if let Some(concern) = concern {
@@ -126,6 +129,17 @@ impl UnusedCells {
 fn is_plain(cell: &str) -> bool {
     let is_prose = cell.contains(' ') && cell.contains(|c: char| c.is_ascii_alphabetic());
     cell.is_ascii() && cell.contains(|c: char| c.is_ascii_digit()) && !is_prose
+}
+
+/// Returns whether a bare number is probably the correction of an amount to its left, because the
+/// two differ by at most a factor of 2. Only a year's files count, since a trade's remark is often
+/// the number of an order.
+fn is_second_amount(head: &Head, record: &Record, place: usize) -> bool {
+    let number = |place: usize| record.cell(place).trim().replace(',', "").parse::<f64>().ok();
+    let Some(other) = head.options.year.and_then(|_| number(place)) else { return false };
+    let places = head.amount_columns().map(|column| head.header.places[column]);
+    let amounts: Vec<f64> = places.filter(|at| *at < place).filter_map(number).collect();
+    !amounts.contains(&other) && amounts.iter().any(|it| (it / 2.0..=it * 2.0).contains(&other))
 }
 
 /// Returns whether a cell without a heading is a unit, as opposed to a letter or to 1000吨.
@@ -198,8 +212,7 @@ fn kind(head: &Head, place: usize, heading: &str) -> Option<Kind> {
     let flags = [wording::WITHDRAWALS, &["豁免", "是否关停"]];
     let is_encumbered = text.starts_with("其中") && has_any(&text, &["冻结", "质押"]);
     let question = text.split_once("是否").map(|(_, rest)| split_unit(rest).0);
-    let is_actual =
-        ["实发数", "实发量", "实发配额", "实际发放"].iter().any(|it| text.starts_with(it));
+    let is_actual = wording::PAYMENTS.iter().any(|it| text.starts_with(it));
     Some(match key(heading).as_str() {
         "" => Kind::Unnamed,
         "单位" | "计量单位" if follows_unused => Kind::Remarks,

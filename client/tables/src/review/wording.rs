@@ -19,7 +19,7 @@ pub(super) const WITHDRAWALS: &[&str] = &[
 pub(super) const CORRECTIONS: &[&str] = &[
     "有误", "错误", "应为", "实为", "实际为", "改为", "更正为", "修正为", "调整为", "待定", "待核",
     "待确认", "暂定", "暂估", "重复", "减半", "另加", "应扣", "需扣", "乘以", "关停", "停用", "已注销",
-    "破产", "并入", "迁出", "已发放", "豁免", "should be", "wrong", "duplicate", "provisional",
+    "已销户", "破产", "并入", "迁出", "已发放", "豁免", "should be", "wrong", "duplicate", "provisional",
     "一半", "折半", "加倍", "翻倍", "多报", "少报", "多写", "少写", "多算", "少算", "小数点错",
     "另行处理", "单独处理", "下一批", "本次不发",
 ];
@@ -41,7 +41,11 @@ const DESCRIPTIONS: &[&str] =
 /// Words before a year that is only the basis of the rows, as in 按2024年度排放量预分配.
 const REFERENCES: &[&str] = &["按", "按照", "依据", "根据", "基于", "参照", "较", "自"];
 /// Words in the heading of a column whose values replace those of another column.
-pub(super) const REPLACEMENTS: &[&str] = &["调整后", "更正", "修正后", "corrected", "revised"];
+pub(super) const REPLACEMENTS: &[&str] =
+    &["调整后", "更正", "修正后", "核对后", "核减后", "corrected", "revised"];
+/// Beginnings of the heading of a column that states how much is really handed out.
+pub(super) const PAYMENTS: &[&str] =
+    &["实发数", "实发量", "实发配额", "实际发放", "下达量", "本次下达量"];
 /// Words in the heading of a column of remarks.
 pub(super) const REMARKS: &[&str] =
     &["备注", "说明", "附注", "意见", "remark", "remarks", "note", "notes", "comment", "comments"];
@@ -56,8 +60,12 @@ pub(super) const YEARS: &[&str] =
 const SUBJECTS: &[&[&str]] = &[
     &["供热", "供汽"], &["关停", "停用", "退役", "停运"], &["品种", "标的"], &["截止", "期限"],
     &["已发", "累计发", "已预分", "已分配"], &["核减", "扣减"], &["承接", "承继"], &["驳回", "退回"],
-    &["碳含量", "含碳", "碳元素", "car"], &["发热量", "热值", "qnet"], &["水分", "含水"],
 ];
+/// Groups of words that name the same measured property of a fuel.
+const MEASUREMENTS: &[&[&str]] =
+    &[&["碳含量", "含碳", "碳元素", "car"], &["发热量", "热值", "qnet"], &["水分", "含水"]];
+/// Maximum number of characters between the name of a measurement and its value.
+const VALUE_DISTANCE: usize = 12;
 /// Words that mark a figure as a comparison or a part, and so not as the figure that is read.
 const COMPARISONS: &[&str] = &["上年", "去年", "同比", "累计", "其中", "previous"];
 /// Words that mark a date as that of the document, and so not as the period of its rows.
@@ -105,10 +113,30 @@ pub(super) fn states_amount(text: &str) -> bool {
         }
         let after = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
         let number = rest[..rest.len() - after.len()].parse::<f64>();
-        // A mobile phone number has 11 digits.
-        number.is_ok_and(|it| (10.0..1e10).contains(&it) && !(2010.0..2060.0).contains(&it))
+        // A mobile phone number has 11 digits. A small number can be an amount in 万吨.
+        let least = if after.starts_with("为准") || before.ends_with('按') { 0.0 } else { 10.0 };
+        number.is_ok_and(|it| (least..1e10).contains(&it) && !(2010.0..2060.0).contains(&it))
             && (after.is_empty() || after.trim_start().starts_with([',', ')', '为', '计']))
             && !IDENTIFIERS.iter().any(|word| before.ends_with(word))
+    })
+}
+
+/// Returns whether a text gives a measured value, as in 实测碳含量0.55. A default value, the number
+/// of a standard and a count such as 1次 are not measured values.
+pub(super) fn states_measurement(text: &str) -> bool {
+    let words = MEASUREMENTS.iter().copied().flatten().filter(|word| has_any(text, &[word]));
+    let mut rests = words.filter_map(|word| Some(text.split_once(word)?.1));
+    rests.any(|rest| {
+        let Some(start) = rest.find(|c: char| c.is_ascii_digit()) else { return false };
+        let (gap, rest) = rest.split_at(start);
+        let after = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
+        let number = rest[..rest.len() - after.len()].trim_end_matches('.');
+        let is_value = number.contains('.')
+            || after.starts_with('%')
+            || number.parse::<u32>().is_ok_and(|it| it >= 3000);
+        is_value
+            && gap.chars().count() <= VALUE_DISTANCE
+            && !["gb", "缺省", "默认"].iter().any(|word| gap.contains(word))
     })
 }
 
@@ -136,7 +164,7 @@ pub(super) fn names_row(text: &str) -> bool {
 
 /// Returns whether an unknown heading is about the same subject as a column.
 pub(super) fn shares_subject(heading: &str, column: &Column) -> bool {
-    let mut subjects = SUBJECTS.iter().filter(|words| has_any(heading, words));
+    let mut subjects = SUBJECTS.iter().chain(MEASUREMENTS).filter(|words| has_any(heading, words));
     subjects.any(|words| column.also.iter().any(|name| has_any(name, words)))
         && !has_any(&heading.replace("累计发", ""), COMPARISONS)
 }
@@ -156,11 +184,25 @@ fn with_years_in_digits(text: String) -> String {
         .collect()
 }
 
+/// Rewrites a short year, as in 24年预分配 or in 湖北省24年度配额, with four digits.
+fn with_century(text: &str) -> String {
+    let mut whole = text.to_owned();
+    for (end, _) in text.rmatch_indices('年') {
+        let start = text[..end].trim_end_matches(|c: char| c.is_ascii_digit()).len();
+        let is_year = end - start == 2 && text[start..].starts_with(['2', '3']);
+        if is_year && (start == 0 || text[end..].starts_with("年度")) {
+            whole.insert_str(start, "20");
+        }
+    }
+    whole
+}
+
 /// Returns whether a text names periods, but not the expected period. A remark may mention any
 /// year, as in 2019年投产, so only a title's years count without a word such as 年度.
 pub(super) fn names_other_period(text: &str, options: Options, is_title: bool) -> bool {
     // The title of a cited document may have any year.
     let text = with_years_in_digits(text.split(['《', '》']).step_by(2).collect());
+    let text = if is_title { with_century(&text) } else { text };
     let is_digit = |c: char| c.is_ascii_digit();
     let (mut years, mut days) = (Vec::new(), Vec::new());
     for (start, _) in text.match_indices("20") {
@@ -193,7 +235,12 @@ pub(super) fn names_other_period(text: &str, options: Options, is_title: bool) -
             || (after.starts_with(')') && after.contains('号'))
             || (after.ends_with('月') && after.len() <= "年十二月".len())
             || (after.ends_with('日') && after.len() <= "年十二月二十一日".len());
-        if is_named || (is_title && !is_other) || Some(year) == options.year {
+        // Last year's table is issued this year, so its title may have this year in a date or in
+        // the document's number.
+        let is_month = after.split_once("月)").is_some_and(|(it, _)| it.len() <= "年十二".len());
+        let is_expected = Some(year) == options.year;
+        let is_incidental = is_title && (is_other || (is_expected && is_month));
+        if is_named || ((is_title || is_expected) && !is_incidental) {
             years.push(year);
         }
     }

@@ -78,15 +78,16 @@ impl<'g> Rows<'g> {
         (self.hidden, self.values) = (None, self.cells);
     }
 
+    pub(super) fn is_hidden_column(&self, place: usize) -> bool {
+        let mut ranges = self.grid.hidden_columns.iter();
+        u32::try_from(place).is_ok_and(|place| ranges.any(|range| range.contains(&place)))
+    }
+
     /// Returns notes about values that were read, but that a spreadsheet may not show.
     pub(super) fn notes(&self, header: &Header) -> Vec<Note> {
         let mut notes = Vec::new();
         notes.extend(self.hidden.map(|(count, line)| Note::HiddenRows { count, line }));
-        let is_hidden = |place: &&usize| {
-            let mut ranges = self.grid.hidden_columns.iter();
-            u32::try_from(**place).is_ok_and(|place| ranges.any(|range| range.contains(&place)))
-        };
-        let hidden = header.places.iter().filter(is_hidden);
+        let hidden = header.places.iter().filter(|place| self.is_hidden_column(**place));
         let hidden: Vec<&str> = hidden.map(|place| header.headings[*place].as_str()).collect();
         if !hidden.is_empty() {
             notes.push(Note::HiddenColumns(hidden.join(", ")));
