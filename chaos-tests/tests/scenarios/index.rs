@@ -56,6 +56,7 @@ topic! { cash:
 
 topic! { compliance:
     a_frozen_firm_complies_with_help
+    a_late_true_up_and_a_move_change_no_earlier_report
     a_pre_allocation_is_at_most_half_of_the_emissions
     a_province_proposes_only_its_own_allocations
     a_wrong_allocation_or_recall_changes_nothing
@@ -71,9 +72,12 @@ topic! { compliance_files:
     a_correction_reaches_every_derived_figure
     a_difference_needs_acceptance
     a_file_is_proposed_only_when_it_is_in_order
+    a_merger_lets_no_advance_be_paid_again
     a_report_shows_an_earlier_day
     a_true_up_cannot_bypass_a_deduction
     a_year_runs_under_strict_controls
+    an_imported_advance_is_not_paid_again
+    our_own_workbooks_are_read_back
 }
 
 topic! { corrections:
@@ -127,6 +131,7 @@ topic! { freezes:
 
 topic! { green_finance:
     a_bank_certifies_intensity_with_consent
+    a_claim_taken_over_needs_no_correction
     an_insurer_takes_over_a_claim
     an_undertaking_becomes_an_offer
 }

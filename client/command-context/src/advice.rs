@@ -342,9 +342,11 @@ pub(crate) fn for_reason(
              --stale-ok, and list the nodes of both cities in --endpoints"
         }
         "UNKNOWN_PLEDGE" => "list the pledges: `pledge list`",
+        "COVER_BELOW_CONTRACT" => {
+            "release fewer allowances or offer more collateral, and check the cover: `pledge verify`"
+        }
         "STALE_VERSION"
         | "PLEDGE_NOT_ACTIVE"
-        | "COVER_BELOW_CONTRACT"
         | "RELEASE_EXCEEDS_PLEDGED"
         | "SUBSTITUTION_OPEN"
         | "NO_SUBSTITUTION"

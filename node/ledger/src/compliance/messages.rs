@@ -308,6 +308,14 @@ crate::messages! {
     row_ignores_successor(quantity: Integer) =
         "the firm has passed an advance of {quantity} t to a successor, which this row may \
          allocate again; state only the share that remains with the firm";
+    row_ignores_merger(account: Integer, quantity: Integer) =
+        "the firm was merged into account {account}, which now counts as given {quantity} t of the \
+         firm's advance; remove the row if that account is allocated for the plant. If the merger \
+         was undone, have officers return the advance with `compliance carry-entitlement`";
+    row_ignores_predecessor(account: Integer, quantity: Integer) =
+        "account {account} was merged into the firm and has no emissions for this year, but still \
+         has an advance of {quantity} t, which this row may allocate again; have officers close \
+         that account with the firm as its successor, which passes the advance";
     row_ignores_import(account: Integer, quantity: Integer, instrument: Instrument) =
         "account {account} had {quantity} t of {instrument} of unknown origin, which this row may \
          allocate again; have officers record what the firm was already given with `compliance \

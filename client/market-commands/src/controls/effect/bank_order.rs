@@ -24,7 +24,7 @@ impl EffectLookup<'_> {
         match &of.order {
             None => Ok(Vec::new()),
             Some(Order::WholeRelease(it)) => self.court_release(it.pledge_id).await,
-            Some(Order::PartialRelease(it)) => self.security(it.pledge_id).await,
+            Some(Order::PartialRelease(it)) => self.release(it.pledge_id, it.quantity_tco2e).await,
             Some(Order::DefaultDeclaration(it)) => self.stated_claim(it, ClaimStep::Default).await,
             Some(Order::ClaimCorrection(it)) => self.stated_claim(it, ClaimStep::Correction).await,
             Some(Order::SubstitutionAcceptance(it)) => self.substitution(it.pledge_id).await,

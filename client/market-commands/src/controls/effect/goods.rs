@@ -15,6 +15,7 @@ use registry_command_context::proposals::display::Effects;
 use registry_presentation::sentence;
 use registry_support::text::narrow;
 
+use super::entitlement::or_notice;
 use super::{EffectLookup, named};
 
 impl EffectLookup<'_> {
@@ -88,7 +89,9 @@ impl EffectLookup<'_> {
     pub(super) async fn transfer(&self, order: &NonTradeTransfer) -> Effects {
         let from = self.account(order.from_account_id).await?;
         let to = self.account(order.to_account_id).await?;
-        Ok(transferred(order, &from, &to))
+        let mut effects = transferred(order, &from, &to);
+        effects.extend(or_notice(self.transferred_advances(order, [&from, &to]).await));
+        Ok(effects)
     }
 }
 

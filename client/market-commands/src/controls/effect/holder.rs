@@ -7,6 +7,7 @@ use registry_command_context::proposals::display::Effects;
 use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
+use super::entitlement::or_notice;
 use super::{EffectLookup, named};
 use crate::holder::view::restricted;
 
@@ -37,13 +38,16 @@ impl EffectLookup<'_> {
     }
 
     pub(super) async fn closure(&self, order: &AccountClosure) -> Effects {
-        let mut effects = closed(&self.account(order.account_id).await?);
+        let account = self.account(order.account_id).await?;
+        let mut effects = closed(&account);
         if order.successor_account_id != 0 {
-            let successor = named(&self.account(order.successor_account_id).await?);
+            let heir = self.account(order.successor_account_id).await?;
+            let successor = named(&heir);
             effects.push(sentence!(
                 "{successor} is recorded as the closed account's successor, but receives no \
                  assets from it"
             ));
+            effects.extend(or_notice(self.passed_advances([&account, &heir], |_| i64::MAX).await));
         }
         Ok(effects)
     }

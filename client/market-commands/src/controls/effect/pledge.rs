@@ -14,6 +14,7 @@ use super::EffectLookup;
 struct Pledged {
     /// A phrase that names the pledged quantity, the instrument and the pledgor's account.
     tonnes: String,
+    quantity: i64,
     bank: String,
     principal_yuan: String,
     claim_yuan: String,
@@ -36,7 +37,13 @@ impl Pledged {
             claim_yuan: grouped(&pledge.claim_yuan),
             low_claim_warning: low_claim_warning(&pledge.claim_yuan, &principal),
             plain_principal_yuan: principal,
+            quantity: pledge.quantity_tco2e,
         }
+    }
+
+    fn security(&self) -> String {
+        let Self { tonnes, bank, principal_yuan, .. } = self;
+        sentence!("{tonnes} are currently pledged to {bank} for a loan of {principal_yuan} yuan")
     }
 }
 
@@ -75,10 +82,17 @@ impl EffectLookup<'_> {
 
     /// Describes the current collateral of the pledge that a firm's order names.
     pub(super) async fn security(&self, pledge_id: u64) -> Effects {
-        let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![sentence!(
-            "{tonnes} are currently pledged to {bank} for a loan of {principal_yuan} yuan"
-        )])
+        Ok(vec![self.pledged(pledge_id).await?.security()])
+    }
+
+    /// Describes a partial release. After a default, the remaining collateral only has to cover the
+    /// claim, so a mistyped claim would let nearly all of it go.
+    pub(super) async fn release(&self, pledge_id: u64, released: i64) -> Effects {
+        let pledged = self.pledged(pledge_id).await?;
+        let rest = grouped(pledged.quantity.saturating_sub(released).max(0));
+        let mut effects = vec![pledged.security(), sentence!("{rest} t remain as collateral")];
+        effects.extend(pledged.low_claim_warning);
+        Ok(effects)
     }
 
     /// Describes the effect of a court freeze on a pledge.

@@ -66,6 +66,9 @@ impl EffectLookup<'_> {
             _ => (sentence!("this concerns {who}"), 0),
         };
         let mut effects = vec![effect];
+        if order.kind() == ReversalKind::Recall {
+            effects.extend(self.excess(&account, instrument, quantity).await?);
+        }
         if taken > 0 {
             let registered = holding(&account, instrument).registered_tco2e;
             effects.push(sentence!(

@@ -1,9 +1,12 @@
 //! Passes an advance to the firm that takes over the plant, whose final allocation would otherwise
 //! pay the advance again.
 
+use std::collections::BTreeMap;
+
 use super::{EntitlementPart, difference, sum};
 use crate::compliance::{ComplianceEvent, TransferCause, messages};
 use crate::controls::AllowanceBooking;
+use crate::holder::Reorganisation;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, InstrumentCode, Quantity};
@@ -77,6 +80,32 @@ impl Ledger {
                 ComplianceEvent::EntitlementInherited { from, to, instrument, given, withheld };
             self.record(what, Vec::new());
         }
+    }
+
+    /// Returns the firms that were merged into `account`, but still have an advance of a vintage
+    /// for which they have no emissions. Each firm comes with that advance.
+    ///
+    /// This happens if a firm had emissions at its merger, and they were later corrected to 0 t.
+    pub(in crate::compliance) fn stranded_advances(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) -> BTreeMap<AccountId, Quantity> {
+        self.mergers()
+            .filter(|it| it.to == account && self.is_inheritable(it.from, instrument))
+            .map(|it| (it.from, self.allocated_so_far(it.from, instrument)))
+            .filter(|(_, advance)| advance.0 > 0)
+            .collect()
+    }
+
+    /// Returns the account into which a firm was last merged.
+    pub(in crate::compliance) fn merged_into(&self, account: AccountId) -> Option<AccountId> {
+        self.mergers().filter(|it| it.from == account).last().map(|it| it.to)
+    }
+
+    /// Iterates over the mergers and successions.
+    fn mergers(&self) -> impl Iterator<Item = &Reorganisation> {
+        self.reorganisations_after(0).filter(|it| it.cause != TransferCause::Division)
     }
 
     /// A firm that has its own emissions or final allocation for a year keeps that year's entitlement.

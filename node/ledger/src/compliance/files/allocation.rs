@@ -62,9 +62,11 @@ impl Ledger {
             )?,
             false => self.check_reduction(header, account, minus(given, row.quantity)?, kept)?,
         };
-        let earlier = self.entitlement(account, vintage).due();
-        result.changes |= earlier != Some(row.quantity);
-        result.corrects = result.changes && earlier.is_some();
+        let earlier = self.entitlement(account, vintage);
+        result.changes |= earlier.due() != Some(row.quantity);
+        // A row that pays the previous system's final allocation replaces no figure.
+        let replaced = earlier.finalized.or(earlier.carried_due.filter(|due| *due != row.quantity));
+        result.corrects = result.changes && replaced.is_some();
         let verified = self.verified_figures(account, header.year);
         if !verified.is_empty() {
             match plan.allocation(verified) {

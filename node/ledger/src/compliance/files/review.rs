@@ -360,10 +360,8 @@ impl Ledger {
             review
                 .find(if stops { FindingKind::Implausible } else { FindingKind::Notice }, message);
         }
-        let inherited = entitlement.inherited;
-        let passed = inherited.given.0.saturating_add(inherited.withheld.0).saturating_neg();
-        if header.step == ComplianceStep::PreAllocation && passed > 0 {
-            review.find(FindingKind::Implausible, messages::row_ignores_successor(passed));
+        if row.quantity.0 > 0 {
+            self.review_reorganisations(header, account, review);
         }
         if header.step == ComplianceStep::FinalAllocation {
             let figures = self.verified_figures(account, year);
@@ -372,6 +370,31 @@ impl Ledger {
                 let total = self.verified_total(account, year).unwrap_or_default();
                 review.find(FindingKind::Implausible, messages::figures_superseded(total.0));
             }
+        }
+    }
+
+    /// Finds the advances that a row may pay again because a plant has changed hands.
+    fn review_reorganisations(
+        &self,
+        header: &FileHeader,
+        account: AccountId,
+        review: &mut RowReview,
+    ) {
+        let vintage = header.year.vintage();
+        let inherited = self.entitlement(account, vintage).inherited;
+        let passed = inherited.given.0.saturating_add(inherited.withheld.0).saturating_neg();
+        if passed > 0 && header.step == ComplianceStep::PreAllocation {
+            review.find(FindingKind::Implausible, messages::row_ignores_successor(passed));
+        } else if passed > 0
+            && let Some(successor) = self.merged_into(account)
+        {
+            // After a division, both firms are expected to get a final allocation.
+            review
+                .find(FindingKind::Implausible, messages::row_ignores_merger(successor.0, passed));
+        }
+        for (predecessor, advance) in self.stranded_advances(account, vintage) {
+            let message = messages::row_ignores_predecessor(predecessor.0, advance.0);
+            review.find(FindingKind::Implausible, message);
         }
     }
 }
