@@ -47,9 +47,17 @@ pub async fn collect(global: &Global, command: impl Future<Output = Result<Page>
 /// Returns how the running command reads a file. Confirming a folder or an archive confirms the
 /// files in it.
 pub fn options(path: &Path) -> Options {
-    let confirmed = CONFIRMED_FILES.try_with(|files| files.iter().any(|it| path.starts_with(it)));
+    let confirmed = CONFIRMED_FILES.try_with(|files| files.iter().any(|it| covers(it, path)));
     let is_chinese = language::chosen() == Language::Zh;
     Options { confirmed: confirmed.unwrap_or(false), is_chinese, ..Options::default() }
+}
+
+/// Returns whether `path` is the confirmed file or lies in it, however the two paths are spelled.
+fn covers(confirmed: &Path, path: &Path) -> bool {
+    // A file in an archive has no canonical path, but the archive has one.
+    let canonical = || path.ancestors().find_map(|it| it.canonicalize().ok());
+    path.starts_with(confirmed)
+        || confirmed.canonicalize().is_ok_and(|it| canonical().is_some_and(|of| of.starts_with(it)))
 }
 
 /// Prints a note on standard error if notes are enabled. Write errors are ignored.

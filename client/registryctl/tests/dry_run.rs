@@ -67,7 +67,9 @@ fn a_doubt_is_confirmed_only_by_naming_its_file() {
         assert_eq!(error["needs_confirmation"], json!(true), "{error}");
     }
     let result = year_file("pre-allocation", file, &["--confirm-file", "t.csv"]).expect("rows");
-    assert!(result["notes"].to_string().contains("2019"), "{result}");
+    let note = result["notes"].to_string();
+    assert!(note.contains("line 1 of t.csv: confirmed") && note.contains("2019"), "{result}");
+    year_file("pre-allocation", file, &["--confirm-file", "./t.csv"]).expect("the same file");
     year_file("pre-allocation", &file.replace("2019", "2025"), &[]).expect("the right year");
 }
 

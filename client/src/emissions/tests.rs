@@ -183,7 +183,7 @@ fn a_line_that_could_be_miscounted_is_refused_with_its_cause() {
 
 #[test]
 fn a_month_or_a_heading_that_could_mean_something_else_is_refused() {
-    for month in ["2024-03", "13", "0", "2025.1", "2025-03-15", "Mar-25", "2025"] {
+    for month in ["2024-03", "13", "0", "2025.1", "2025-03-15", "Mar-24", "25-Mar", "2025"] {
         let file = format!("installation,month,item,amount,unit\nBed,{month},output,0,MWh\n");
         assert_eq!(read_file(&file).expect_err(month).place.column, Some("month"), "{month}");
     }

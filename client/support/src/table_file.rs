@@ -5,7 +5,7 @@ use std::io::BufReader;
 use std::path::Path;
 
 use anyhow::{Context as _, Error, Result};
-use registry_tables::{Concern, Fault, Lines, Note, Problem, Table};
+use registry_tables::{Concern, Doubt, Fault, Lines, Note, Problem, Table};
 
 use crate::errors::{Advice, Place, with_further};
 use crate::reporter::Reporter;
@@ -39,7 +39,14 @@ pub fn rows<T>(path: &Path, table: Result<Table<T>, Fault>, reporter: Reporter) 
 
 /// Reports the notes about a file, and returns their texts.
 pub fn report_notes(notes: &[Note], path: &Path, reporter: Reporter) -> Vec<String> {
-    let notes = notes.iter().map(|note| format!("{}: {note}", path.display()));
+    let file = path.display().to_string();
+    let notes = notes.iter().map(|note| match note {
+        Note::Confirmed(doubt) => {
+            let Place(place) = place(&file, doubt.place.line, &doubt.place.heading);
+            format!("{}: {note}", (reporter.translate)(&place))
+        }
+        _ => format!("{file}: {note}"),
+    });
     notes.inspect(|note| (reporter.warn)(note)).collect()
 }
 
@@ -63,16 +70,12 @@ pub fn misread(fault: Fault, path: &Path, reporter: Reporter) -> Error {
     let single = |mut fault: Fault| {
         let file = path.display().to_string();
         let (advice, doubts) = match &fault.problem {
-            Problem::Unconfirmed(doubts)
-                if doubts.iter().any(|it| it.concern == Concern::Column) =>
-            {
-                (
-                    format!(
-                        "if a listed column has the right values, give it the heading from the template. Otherwise correct the file, or add --confirm-file {file} to read the file without that column"
-                    ),
-                    doubts.clone(),
-                )
-            }
+            Problem::Unconfirmed(doubts) if concerns_a_column(doubts) => (
+                format!(
+                    "if a listed column has the right values, give it the heading from the template. Otherwise correct the file, or add --confirm-file {file} to read the file without that column"
+                ),
+                doubts.clone(),
+            ),
             Problem::Unconfirmed(doubts) => (
                 format!(
                     "check each listed place. Correct the file, or add --confirm-file {file} to read its cells as they stand"
@@ -89,6 +92,20 @@ pub fn misread(fault: Fault, path: &Path, reporter: Reporter) -> Error {
     };
     let mut faults = fault.into_all();
     with_further(single(faults.remove(0)), faults.into_iter().map(single))
+}
+
+fn concerns_a_column(doubts: &[Doubt]) -> bool {
+    doubts.iter().any(|it| it.concern == Concern::Column)
+}
+
+/// Returns the advice for a person who can confirm the error's doubts in a form.
+pub fn advice_in_a_form(error: &Error) -> Option<&'static str> {
+    let Problem::Unconfirmed(doubts) = &error.downcast_ref::<Fault>()?.problem else { return None };
+    Some(if concerns_a_column(doubts) {
+        "if a listed column has the right values, give it the heading from the template. Otherwise correct the file, or confirm it below to read the file without that column"
+    } else {
+        "check each listed place, and then correct the file or confirm it below"
+    })
 }
 
 /// Returns whether a file was refused only because its user has not confirmed the reader's doubts.
@@ -111,4 +128,21 @@ pub fn open(path: &Path) -> Result<BufReader<File>> {
 
 pub fn opened(path: &Path) -> Result<File> {
     File::open(path).with_context(|| format!("cannot read {}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_form_advises_renaming_only_a_doubtful_column() {
+        let advises_renaming = |concern| {
+            let doubt = Doubt { concern, place: registry_tables::Place::default() };
+            let fault = Fault { problem: Problem::Unconfirmed(vec![doubt]), place: Box::default() };
+            advice_in_a_form(&fault.into()).expect("advice").contains("heading")
+        };
+        assert!(advises_renaming(Concern::Column));
+        assert!(!advises_renaming(Concern::Remark));
+        assert_eq!(advice_in_a_form(&Error::msg("another error")), None);
+    }
 }

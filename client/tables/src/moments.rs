@@ -45,6 +45,10 @@ pub(crate) fn date(cell: &str, count: Option<DayCount>, to: &mut String) -> Resu
 /// Normalizes a month to `2021-07`, or to `07` if it has no year. A date stands for its month only if
 /// it is the month's first or last day, because any other date suggests a row for a single day.
 pub(crate) fn month(cell: &str, count: Option<DayCount>, to: &mut String) -> Result<(), Problem> {
+    if let Some((year, month)) = abbreviated_month(cell) {
+        write_to(to, format_args!("20{year}-{month:02}"));
+        return Ok(());
+    }
     let mut text = String::new();
     date(cell, count, &mut text)?;
     let is_at_an_end = |day: Date| day.day() == 1 || day.day() == day.month().length(day.year());
@@ -63,6 +67,16 @@ pub(crate) fn month(cell: &str, count: Option<DayCount>, to: &mut String) -> Res
         _ => to.push_str(&text),
     }
     Ok(())
+}
+
+/// Reads the year's last two digits and the month of `Mar-25`, which is how Excel saves a cell in
+/// which somebody typed 2025-03.
+fn abbreviated_month(cell: &str) -> Option<(&str, usize)> {
+    const NAMES: [&str; 12] =
+        ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+    let (name, year) = cell.trim().split_once('-')?;
+    let index = NAMES.iter().position(|known| known.eq_ignore_ascii_case(name))?;
+    (year.len() == 2 && year.bytes().all(|it| it.is_ascii_digit())).then_some((year, index + 1))
 }
 
 pub(crate) fn moment_of_cell(
@@ -244,6 +258,13 @@ mod tests {
         ];
         for cell in cells {
             assert_eq!(spelled(date, cell, None).expect(cell), "2021-07-21", "{cell:?}");
+        }
+    }
+
+    #[test]
+    fn a_month_is_read_as_excel_saves_it() {
+        for (cell, read) in [("Mar-25", "2025-03"), ("DEC-24", "2024-12"), ("25-Mar", "25-Mar")] {
+            assert_eq!(spelled(month, cell, None).expect(cell), read);
         }
     }
 

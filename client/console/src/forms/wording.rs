@@ -132,9 +132,8 @@ pub(super) fn fault(error: &anyhow::Error, operation: &Operation, task: Task, ro
     for (index, other) in exit::further(error).iter().enumerate() {
         fault["further_errors"][index] = self::fault(other, operation, task, role);
     }
-    if registry_support::table_file::needs_confirmation(error) {
-        fault["hint"] =
-            say("check each listed place, and then correct the file or confirm it below").into();
+    if let Some(advice) = registry_support::table_file::advice_in_a_form(error) {
+        fault["hint"] = say(advice).into();
     }
     fault
 }
