@@ -33,6 +33,8 @@ impl OperatorClient {
     ) -> Result<DiagnoseReply, ClientError> {
         let request = self.connector().named(request);
         let mut client = ClusterServiceClient::new(self.connector().channel_to(endpoint)?);
-        self.answer("diagnose", client.diagnose(request)).await
+        let reply = self.answer("diagnose", client.diagnose(request)).await?;
+        registry_wording::import(&reply.origins);
+        Ok(reply)
     }
 }

@@ -6,6 +6,7 @@ mod stop;
 use std::collections::BTreeSet;
 
 use registry_proto::registry::{GetStatusReply, NodeRecord, Topology, VoterSet};
+use registry_wording::text;
 
 use crate::compared::comparable;
 use crate::health::{Ailment, Health, Observation};
@@ -154,15 +155,15 @@ impl ClusterView<'_> {
             None => check(
                 "city",
                 false,
-                format!("{city} is not a city of this cluster, which has {cities}"),
+                text!("{city} is not a city of this cluster, which has {cities}"),
             ),
             Some(of) if of.is_witness => check(
                 "city",
                 false,
-                format!("{city} is the witness site, which cannot host the leader"),
+                text!("{city} is the witness site, which cannot host the leader"),
             ),
             Some(_) => {
-                check("city", true, format!("{city} is one of the cluster's cities ({cities})"))
+                check("city", true, text!("{city} is one of the cluster's cities ({cities})"))
             }
         }
     }
@@ -178,7 +179,7 @@ impl ClusterView<'_> {
             Some(one) => check(
                 "membership",
                 false,
-                format!("{} is out of the quorum; bring that city back first", one.city_out),
+                text!("{} is out of the quorum; bring that city back first", one.city_out),
             ),
             None => check(
                 "membership",
@@ -191,8 +192,7 @@ impl ClusterView<'_> {
     fn leader(&self) -> Check {
         match self.health.leader() {
             Some(leader) => {
-                let found =
-                    format!("{} in {}, term {}", leader.node_name, leader.city, leader.term);
+                let found = text!("{} in {}, term {}", leader.node_name, leader.city, leader.term);
                 check("leader", true, found)
             }
             None => check("leader", false, "no node reports being the leader"),
@@ -226,10 +226,10 @@ impl ClusterView<'_> {
         for set in self.sets_after(planned) {
             let up = self.count_intact(&set);
             passed &= up * 2 > set.len();
-            found.push(format!("{up} of {} voters respond", set.len()));
+            found.push(text!("{up} of {} voters respond", set.len()));
             for id in set {
                 if let Some(ailment @ Ailment::Sick(_)) = self.health.ailment(id) {
-                    found.push(format!("{} is not healthy: {ailment}", self.name_of(id)));
+                    found.push(text!("{} is not healthy: {ailment}", self.name_of(id)));
                 }
             }
         }
@@ -261,7 +261,7 @@ impl ClusterView<'_> {
             format!("{} {behind}", node.node_name)
         });
         let found =
-            format!("log entries behind the leader: {}", each.collect::<Vec<String>>().join(", "));
+            text!("log entries behind the leader: {}", each.collect::<Vec<String>>().join(", "));
         let enough = match planned {
             Planned::Lead(_) => ready > 0,
             Planned::Leave(_) => ready * 2 > next.len(),
@@ -280,10 +280,10 @@ impl ClusterView<'_> {
             .filter(|digest| !digest.is_empty())
             .collect();
         let found = match digests.len() {
-            0 => format!("no node has a state digest for log index {at_log_index}"),
-            1 => format!("identical state at log index {at_log_index}"),
+            0 => text!("no node has a state digest for log index {at_log_index}"),
+            1 => text!("identical state at log index {at_log_index}"),
             different => {
-                format!("the nodes have {different} different states at log index {at_log_index}")
+                text!("the nodes have {different} different states at log index {at_log_index}")
             }
         };
         check("state digests", digests.len() == 1, found)
@@ -294,7 +294,7 @@ impl ClusterView<'_> {
         let (least, most) = (offsets().min().unwrap_or(0), offsets().max().unwrap_or(0));
         let apart = most.saturating_sub(least);
         let found =
-            format!("the clocks differ by {apart} ms, and the limit is {CLOCK_OFFSET_LIMIT_MS} ms");
+            text!("the clocks differ by {apart} ms, and the limit is {CLOCK_OFFSET_LIMIT_MS} ms");
         check("clocks", apart <= CLOCK_OFFSET_LIMIT_MS, found)
     }
 
@@ -306,8 +306,8 @@ impl ClusterView<'_> {
         let short: Vec<&str> = short.map(|(_, status)| status.node_name.as_str()).collect();
         let least = self.answers.iter().map(|(_, status)| status.disk_free_bytes >> 30).min();
         let found = match short.is_empty() {
-            true => format!("every node has at least {} GiB free", least.unwrap_or(0)),
-            false => format!("less than 5% of the disk is free on {}", short.join(", ")),
+            true => text!("every node has at least {} GiB free", least.unwrap_or(0)),
+            false => text!("less than 5% of the disk is free on {}", short.join(", ")),
         };
         check("disks", short.is_empty(), found)
     }
@@ -321,12 +321,11 @@ impl ClusterView<'_> {
             status.certificate_expires_at_ms.saturating_sub(status.clock_ms) / CERTIFICATE_LEFT_MS
         });
         let found = match ending.is_empty() {
-            true => format!(
-                "the earliest TLS certificate expiry is in {} days",
-                left.min().unwrap_or(0)
-            ),
+            true => {
+                text!("the earliest TLS certificate expiry is in {} days", left.min().unwrap_or(0))
+            }
             false => {
-                format!("the TLS certificate has less than a day left on {}", ending.join(", "))
+                text!("the TLS certificate has less than a day left on {}", ending.join(", "))
             }
         };
         check("certificates", ending.is_empty(), found)
@@ -338,7 +337,7 @@ impl ClusterView<'_> {
             .iter()
             .map(|(_, status)| (status.version.as_str(), status.rules_known))
             .collect();
-        let told = versions.iter().map(|(version, rules)| format!("{version} (rules {rules})"));
+        let told = versions.iter().map(|(version, rules)| text!("{version} (rules {rules})"));
         check("versions", versions.len() == 1, told.collect::<Vec<String>>().join(", "))
     }
 }

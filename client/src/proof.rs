@@ -18,6 +18,7 @@
 
 pub use registry_proof::*;
 use registry_proto::registry as proto;
+use registry_wording::text;
 
 use crate::error::ClientError;
 use crate::roles::reads::ReadClient;
@@ -98,7 +99,7 @@ pub fn draft_policy(origin: &str, nodes: &[proto::GetStatusReply]) -> Result<Str
     let key = |node: &proto::GetStatusReply, name: &str, kind, text: &str| {
         let node = &node.node_name;
         let public = text.parse().map_err(|_| {
-            ClientError::Setup(format!(
+            ClientError::Setup(text!(
                 "{node} has no keys for signing log checkpoints: see `registryctl runbook \
                  checkpoints`"
             ))

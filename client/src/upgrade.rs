@@ -4,6 +4,7 @@
 //! supports. A node that does not support the activated version stops.
 
 use registry_proto::registry::{GetStatusReply, NodeRecord, Topology, VoterSet};
+use registry_wording::text;
 
 use crate::health::Health;
 use crate::preflight::Check;
@@ -40,7 +41,7 @@ pub fn check_activation(
 
 fn next(in_force: u32, rules_version: u32) -> Check {
     let passed = in_force.checked_add(1) == Some(rules_version);
-    let found = format!(
+    let found = text!(
         "version {in_force} of the rules is in force, and version {rules_version} is requested"
     );
     Check { what: "next version", passed, found }
@@ -59,7 +60,7 @@ fn enough(topology: &Topology, present: &[&NodeRecord], without: &[String]) -> C
     let stopped = topology.in_force.iter().find(stops);
     let found = match stopped {
         None => "the remaining voters are a majority in each city".to_owned(),
-        Some(set) => format!("the voter set {:?} would lose its majority", set.node_ids),
+        Some(set) => text!("the voter set {:?} would lose its majority", set.node_ids),
     };
     Check { what: "rest", passed: stopped.is_none(), found }
 }
@@ -74,7 +75,7 @@ fn known(
 ) -> Check {
     let is_member = |name: &&String| present.iter().any(|node| node.node_name == **name);
     if let Some(name) = without.iter().find(|name| !is_member(name)) {
-        let found = format!("{name} cannot be left out because it is not a member of the cluster");
+        let found = text!("{name} cannot be left out because it is not a member of the cluster");
         return Check { what: "rules known", passed: false, found };
     }
     let mut passed = !present.is_empty();
@@ -83,11 +84,11 @@ fn known(
         let left_out = without.contains(&node.node_name);
         passed &= status.map_or(left_out, |status| status.rules_known >= rules_version);
         match status {
-            None if left_out => format!("{} left out", node.node_name),
-            None => format!("{} does not answer", node.node_name),
+            None if left_out => text!("{} left out", node.node_name),
+            None => text!("{} does not answer", node.node_name),
             Some(status) => {
                 let GetStatusReply { version, rules_known, .. } = status;
-                format!(
+                text!(
                     "{} runs {version} and supports rules up to version {rules_known}",
                     node.node_name
                 )

@@ -14,6 +14,7 @@
 
 #[cfg(feature = "planted")]
 use registry_ledger::planted;
+use registry_wording::text;
 
 mod config;
 mod consensus_types;
@@ -112,7 +113,7 @@ fn check_ports_are_free(config: &Config) -> anyhow::Result<()> {
     for (key, address) in ports {
         let Some(address) = address else { continue };
         env::ports::bind_without_listening(address).with_context(|| {
-            format!("cannot listen on {key} {address}; check that this machine has the address, and that the node is not already running")
+            text!("cannot listen on {key} {address}; check that this machine has the address, and that the node is not already running")
         })?;
     }
     Ok(())

@@ -74,6 +74,9 @@ struct Args {
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
+/// The memory for the templates of recent causes, which the node sends beside their sentences.
+const SENTENCE_MEMORY_BYTES: usize = 1 << 20;
+
 /// Exit code for a configuration or a certificate that cannot be used.
 const BAD_CONFIGURATION: u8 = 2;
 /// Exit code for data or rules that need a different release.
@@ -85,6 +88,7 @@ const OTHER_FOLDER: u8 = 5;
 
 fn main() -> ExitCode {
     let args = Args::parse();
+    registry_wording::remember(SENTENCE_MEMORY_BYTES);
     if let Some(tool) = args.tool {
         return tool.run();
     }
@@ -152,9 +156,11 @@ fn restore(config: &Config, order: &RestoreOrder) -> ExitCode {
     let (told, code) = match registry_node::restore(config, order) {
         Ok(report) => (serde_json::json!({ "restored": report }), ExitCode::SUCCESS),
         Err(refused) => {
+            let message = refused.to_string();
             let refused = serde_json::json!({
                 "reason": refused.reason(),
-                "message": refused.to_string(),
+                "origins": registry_wording::export(&message),
+                "message": message,
             });
             (serde_json::json!({ "refused": refused }), ExitCode::FAILURE)
         }

@@ -13,6 +13,8 @@ mod settlement;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_wording::text;
+
 use super::books::Books;
 use super::cash::dues::Dues;
 use super::cash::fees::Fees;
@@ -51,6 +53,7 @@ use super::settlement::defaults::JustHeld;
 use super::settlement::past_days::PastDays;
 use super::state::stored_books::kept;
 use crate::cluster::{EXTRA_CONTROLS, NAMED_ORDERS, PRIVATE_PLEDGES};
+use crate::finding::label;
 
 /// Upper bound on the accounts or trades in one event. It exceeds the limit of every request.
 pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
@@ -81,7 +84,7 @@ impl Wire for AuditCounts {
         for (name, events) in from.read::<Vec<(String, u64)>>()? {
             match EventKind::NAMES.iter().find(|known| **known == name) {
                 Some(known) => kinds.insert(*known, events),
-                None => return from.bad(format!("unknown event kind {name}")),
+                None => return from.bad(text!("unknown event kind {name}")),
             };
         }
         Ok(Self { events, kinds, postings, trades, delivered, days, final_days })
@@ -256,12 +259,12 @@ impl Auditor {
             ));
         }
         if event.log_index < self.log_index {
-            let expected = format!("{} or later", self.log_index);
+            let expected = text!("{} or later", self.log_index);
             return Err(Violation::new("log index", expected, event.log_index));
         }
         let is_setback = matches!(event.what, EventKind::TimeSetBack { .. });
         if event.ledger_time_ms < self.ledger_time_ms && !is_setback {
-            let expected = format!("{} or later", self.ledger_time_ms);
+            let expected = text!("{} or later", self.ledger_time_ms);
             return Err(Violation::new(
                 "ledger time of the event, in ms",
                 expected,
@@ -280,7 +283,7 @@ impl Auditor {
             {
                 Err(Violation::new(
                     "number of items in the event",
-                    format!("1 to {IMPOSSIBLE_COUNT}"),
+                    text!("1 to {IMPOSSIBLE_COUNT}"),
                     count,
                 ))
             }
@@ -485,7 +488,7 @@ impl Auditor {
             _ => what.since(),
         };
         let is_in_force = self.cluster.rules_version() >= since;
-        same(format!("whether version {since} of the rules is in force"), true, is_in_force)
+        same(label!("whether version {since} of the rules is in force"), true, is_in_force)
     }
 
     /// Checks that the events so far end at a log entry boundary, with no required event missing.
@@ -501,11 +504,11 @@ impl Auditor {
     /// Returns the settlement day in progress and the books. Fails if `date` is not that day's
     /// date.
     pub(crate) fn day_and_books(&mut self, date: Date) -> CheckResult<(&mut Day, &mut Books)> {
-        let what = format!("settlement day {date}");
+        let what = label!("settlement day {date}");
         let expected = self.day.as_ref().map(|day| day.date.to_string());
         let expected = expected.map_or(
             "no such event, because all settlement days are finalized".to_owned(),
-            |date| format!("{date}, the only settlement day that is not finalized"),
+            |date| text!("{date}, the only settlement day that is not finalized"),
         );
         match self.day.as_mut().filter(|day| day.date == date) {
             Some(day) => Ok((day, &mut self.books)),

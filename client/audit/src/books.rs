@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_wording::text;
+
 use super::finding::{CheckResult, Violation, same};
 use super::journal::code::{
     CashPart, CashPot, Date, GoodsPot, HolderKind, Instrument, PositionPart, Shortage, TradeStatus,
@@ -9,6 +11,7 @@ use super::journal::code::{
 use super::journal::posting::Posting;
 use super::journal::trade::TradeLine;
 use super::state::stored_books::kept;
+use crate::finding::label;
 
 /// All balances. A method that would leave a balance with the wrong sign returns an error that
 /// names the balance.
@@ -139,7 +142,7 @@ impl InstrumentBooks {
 
 fn add(what: impl Fn() -> String, to: &mut i64, more: i64) -> CheckResult {
     *to = to.checked_add(more).ok_or_else(|| {
-        Violation::new(what(), "a sum that fits in 64 bits", format!("{to} and {more}"))
+        Violation::new(what(), "a sum that fits in 64 bits", text!("{to} and {more}"))
     })?;
     Ok(())
 }
@@ -157,7 +160,7 @@ impl Books {
     pub(crate) fn account(&self, account: u64) -> CheckResult<&AccountBooks> {
         let place = account.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         place.and_then(|place| self.accounts.get(place)).ok_or_else(|| {
-            let known = format!("one of the {} accounts", self.accounts.len());
+            let known = text!("one of the {} accounts", self.accounts.len());
             Violation::new("account", known, account)
         })
     }
@@ -171,7 +174,7 @@ impl Books {
     /// Checks that an account is of the given kind. Passes if no event states the account's kind.
     pub(crate) fn must_be_of_kind(&self, account: u64, kind: HolderKind) -> CheckResult {
         self.account(account)?;
-        same(format!("kind of account {account}"), kind, self.kind(account).unwrap_or(kind))
+        same(label!("kind of account {account}"), kind, self.kind(account).unwrap_or(kind))
     }
 
     /// Returns all accounts with their numbers.
@@ -207,7 +210,7 @@ impl Books {
         match self.banks.insert(bank, books) {
             None => Ok(()),
             Some(_) => Err(Violation::new(
-                format!("bank {bank}"),
+                text!("bank {bank}"),
                 "a bank that is not admitted yet",
                 "admitted",
             )),
@@ -248,7 +251,7 @@ impl Books {
     pub(crate) fn rename(&mut self, account: u64, former: Called, now: Called) -> CheckResult {
         let books = self.account_mut(account)?;
         if let Some(holder) = &mut books.holder {
-            let what = format!("former credit code and name of account {account}");
+            let what = label!("former credit code and name of account {account}");
             same(what, format!("{:?}", holder.called), format!("{former:?}"))?;
             holder.called = now;
         } else {
@@ -275,7 +278,7 @@ impl Books {
     fn post(&mut self, posting: Posting) -> CheckResult {
         match posting {
             Posting::Goods { account, instrument, part, tonnes } => {
-                let what = || format!("{instrument} of account {account}");
+                let what = || text!("{instrument} of account {account}");
                 add(what, &mut self.instrument_mut(instrument)?.held_tonnes, tonnes)?;
                 if part == PositionPart::PendingIn {
                     self.pending_in.insert(account);
@@ -288,13 +291,13 @@ impl Books {
                 add(what, self.instrument_mut(instrument)?.pot_mut(pot), tonnes)
             }
             Posting::Cash { account, bank, part, fen } => {
-                let what = || format!("money of account {account} at bank {bank}");
+                let what = || text!("money of account {account} at bank {bank}");
                 add(what, &mut self.bank_mut(bank)?.money_fen, fen)?;
                 let cash = self.account_mut(account)?.cash.entry(bank).or_default();
                 add(what, &mut cash[part as usize], fen)
             }
             Posting::CashPot { bank, pot, fen } => {
-                let what = || format!("control account `{pot}` of bank {bank}");
+                let what = || text!("control account `{pot}` of bank {bank}");
                 add(what, &mut self.bank_mut(bank)?.pots_fen[pot as usize], fen)?;
                 match pot {
                     CashPot::Interbank => add(what, &mut self.interbank_fen, fen),
@@ -308,22 +311,18 @@ impl Books {
     fn check_place(&self, posting: Posting) -> CheckResult {
         match posting {
             Posting::Goods { account, instrument, part, .. } => check_not_negative(
-                || format!("{part} {instrument} of account {account}, in tonnes"),
+                || text!("{part} {instrument} of account {account}, in tonnes"),
                 self.tonnes(account, instrument, part),
             ),
             Posting::Cash { account, bank, part, .. } => check_not_negative(
-                || format!("{part} money of account {account} at bank {bank}, in fen"),
+                || text!("{part} money of account {account} at bank {bank}, in fen"),
                 self.fen(account, bank, part),
             ),
             Posting::GoodsPot { instrument, pot, .. } => {
                 let tonnes = self.instruments.get(&instrument).map_or(0, |books| books.pot(pot));
                 let is = if pot == GoodsPot::Issued { tonnes.saturating_neg() } else { tonnes };
                 check_not_negative(
-                    || {
-                        format!(
-                            "balance of the control account `{pot}` for {instrument}, in tonnes"
-                        )
-                    },
+                    || text!("balance of the control account `{pot}` for {instrument}, in tonnes"),
                     is,
                 )
             }
@@ -332,7 +331,7 @@ impl Books {
                 let fen = self.banks.get(&bank).map_or(0, |books| books.pot(pot));
                 let is = if pot == CashPot::Deposited { fen.saturating_neg() } else { fen };
                 check_not_negative(
-                    || format!("balance of the control account `{pot}` of bank {bank}, in fen"),
+                    || text!("balance of the control account `{pot}` of bank {bank}, in fen"),
                     is,
                 )
             }
@@ -343,7 +342,7 @@ impl Books {
         let Some(books) = self.instruments.get(&code) else { return Ok(()) };
         let gone: i128 = RETIRED.iter().map(|pot| i128::from(books.pot(*pot))).sum();
         same(
-            format!("{code} held by all accounts (issued minus retired), in tonnes"),
+            label!("{code} held by all accounts (issued minus retired), in tonnes"),
             -i128::from(books.issued_pot_tonnes) - gone,
             books.held_tonnes.into(),
         )
@@ -352,7 +351,7 @@ impl Books {
     fn check_bank(&self, bank: u64) -> CheckResult {
         let Some(books) = self.banks.get(&bank) else { return Ok(()) };
         let outside: i128 = books.pots_fen.iter().map(|fen| i128::from(*fen)).sum();
-        let what = format!(
+        let what = label!(
             "money of all accounts at bank {bank}, compared with its control accounts, in fen"
         );
         same(what, -outside, books.money_fen.into())
@@ -397,7 +396,7 @@ impl Books {
     }
 
     pub(crate) fn must_not_be_frozen(&self, account: u64) -> CheckResult {
-        same(format!("whether account {account} is frozen"), false, self.is_frozen(account))
+        same(label!("whether account {account} is frozen"), false, self.is_frozen(account))
     }
 
     /// Adds `more` (1 or -1) to the number of court orders that freeze an account.
@@ -443,9 +442,9 @@ impl Books {
 
     /// Delivers a trade: moves its allowances to the buyer and its money to the seller.
     pub(crate) fn deliver(&mut self, trade: &TradeLine) -> CheckResult {
-        let what = format!("trade {}", trade.number);
+        let what = label!("trade {}", trade.number);
         if trade.tonnes <= 0 || trade.price_fen <= 0 || trade.buyer == trade.seller {
-            let found = format!("{} t at {} fen", trade.tonnes, trade.price_fen);
+            let found = text!("{} t at {} fen", trade.tonnes, trade.price_fen);
             return Err(Violation::new(
                 what,
                 "a positive quantity and price, and two different accounts",
@@ -499,7 +498,7 @@ impl Books {
     ) -> CheckResult {
         let mut sold = self.account_mut(account)?.sold.iter_mut().rev();
         let none = || {
-            Violation::new(format!("trades of account {account} on {date}"), "at least one", "none")
+            Violation::new(text!("trades of account {account} on {date}"), "at least one", "none")
         };
         let (.., sum) =
             sold.find(|(on, of, _)| (*on, *of) == (date, instrument)).ok_or_else(none)?;
@@ -523,7 +522,7 @@ impl Books {
         for account in std::mem::take(&mut self.pending_in) {
             for (code, parts) in &mut self.account_mut(account)?.holdings {
                 let bought = std::mem::take(&mut parts[PositionPart::PendingIn as usize]);
-                let what = || format!("{code} of account {account}");
+                let what = || text!("{code} of account {account}");
                 add(what, &mut parts[PositionPart::Trading as usize], bought)?;
             }
         }

@@ -1,6 +1,8 @@
 //! Tracks the cluster's state from events: the city that is out of the quorum, the recovery epoch
 //! and the rules version in force.
 
+use registry_wording::text;
+
 use super::finding::{CheckResult, Violation, same};
 use super::journal::code::ClusterChange;
 use super::journal::event::{Event, EventKind, topic_events};
@@ -273,13 +275,12 @@ impl Cluster {
                 let told = note.split_once(':').map_or("none", |(version, _)| version);
                 same(
                     "version of the rules that is activated",
-                    format!("version {next}").as_str(),
+                    text!("version {next}").as_str(),
                     told,
                 )?;
                 if next > RULES_KNOWN {
-                    let known = format!(
-                        "at most {RULES_KNOWN} (use a newer release to audit this journal)"
-                    );
+                    let known =
+                        text!("at most {RULES_KNOWN} (use a newer release to audit this journal)");
                     return Err(Violation::new(
                         "rules version, compared with the newest that this audit supports",
                         known,

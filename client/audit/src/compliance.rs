@@ -26,6 +26,7 @@ mod surrender;
 use std::collections::{BTreeMap, BTreeSet};
 
 use registry_proto::registry::Obligation;
+use registry_wording::text;
 
 use self::carry_over::Applications;
 use self::entitlements::Entitlements;
@@ -46,6 +47,7 @@ use super::journal::code::{
 use super::journal::event::{Event, EventKind};
 use super::journal::posting::Posting;
 use super::state::stored_books::kept;
+use crate::finding::label;
 
 /// The compliance state derived from the events so far.
 #[derive(Clone, Debug, Default)]
@@ -138,7 +140,7 @@ impl Compliance {
             EventKind::ProvinceAssigned { account, province, .. } => {
                 books.account(*account)?;
                 if books.kind(*account) == Some(HolderKind::Person) {
-                    let what = format!("province of account {account}");
+                    let what = label!("province of account {account}");
                     return Err(Violation::new(what, "none", province));
                 }
                 self.provinces.insert(*account, *province);
@@ -153,9 +155,9 @@ impl Compliance {
                 match self.owed.insert((*year, *account), owed) {
                     None => Ok(()),
                     Some(before) => {
-                        let what = format!("emissions of account {account} in {year}");
+                        let what = label!("emissions of account {account} in {year}");
                         let found =
-                            format!("an existing emissions record, number {}", before.emissions);
+                            text!("an existing emissions record, number {}", before.emissions);
                         Err(Violation::new(what, "only one record", found))
                     }
                 }
@@ -165,7 +167,7 @@ impl Compliance {
                 not_negative(*tonnes)?;
                 let mut of_account = self.owed.iter_mut().filter(|((_, of), _)| of == account);
                 let counts = of_account.find(|(_, owed)| owed.emissions == *corrects);
-                let expected = format!("a current emissions record of account {account}");
+                let expected = text!("a current emissions record of account {account}");
                 let (_, owed) = counts.ok_or_else(|| {
                     Violation::new("emissions record that is corrected", expected, corrects)
                 })?;
@@ -215,11 +217,11 @@ impl Compliance {
         let mut owed = self.owed.range((year, after + 1)..=(year, u64::MAX));
         for line in found {
             let account = line.account_id;
-            let what = format!("obligation of {year}");
+            let what = label!("obligation of {year}");
             let Some(((_, expected), owed)) = owed.next() else {
                 return Err(Violation::new(what, "no more accounts", account));
             };
-            same(format!("account of the next {what}"), *expected, account)?;
+            same(label!("account of the next {what}"), *expected, account)?;
             let listed = format!(
                 "{} {} {} {:?} {:?}",
                 line.province,
@@ -231,12 +233,12 @@ impl Compliance {
             let Owed { emissions, tonnes, surrendered, pending, .. } = owed;
             let province = self.province_of(account)?;
             let expected = format!("{province} {emissions} {tonnes} {surrendered:?} {pending:?}");
-            same(format!("{what} of account {account}"), expected, listed)?;
+            same(label!("{what} of account {account}"), expected, listed)?;
         }
         match owed.next().filter(|_| is_last) {
             None => Ok(()),
             Some(((_, account), _)) => Err(Violation::new(
-                format!("obligations of {year}"),
+                text!("obligations of {year}"),
                 account,
                 "no such entry in the node's list",
             )),
@@ -244,7 +246,7 @@ impl Compliance {
     }
 
     pub(crate) fn province_of(&self, account: u64) -> CheckResult<u8> {
-        let what = format!("province of account {account}");
+        let what = label!("province of account {account}");
         let missing = || Violation::new(what, "an assigned province", "none");
         self.provinces.get(&account).copied().ok_or_else(missing)
     }
@@ -273,7 +275,7 @@ impl Compliance {
         in_force.check_usable(from)?;
         let later = from.vintage().zip(to.vintage()).filter(|(old, new)| old < new);
         let Some((_, vintage)) = later else {
-            return Err(Violation::new("vintage", format!("a vintage later than {from}"), to));
+            return Err(Violation::new("vintage", text!("a vintage later than {from}"), to));
         };
         if let Some(day) = open_day.filter(|day| (sold_from..=sold_to).contains(&day)) {
             return Err(Violation::new(
@@ -283,7 +285,7 @@ impl Compliance {
             ));
         }
         let sold = books.net_sold(account, vintage, *sold_from, *sold_to);
-        same(format!("net sales of account {account}, in tonnes"), sold, (*net_sold).into())?;
+        same(label!("net sales of account {account}, in tonnes"), sold, (*net_sold).into())?;
         if in_force.rules_version >= RULES_V9 {
             self.check_may_carry(account, vintage, books, in_force)?;
             self.check_within_limit((account, to), burned.saturating_neg())?;
@@ -295,8 +297,8 @@ impl Compliance {
         if *carried <= limit {
             return Ok(());
         }
-        let what = format!("quantity that account {account} carried over into {to}");
-        Err(Violation::new(what, format!("at most {limit}"), *carried))
+        let what = label!("quantity that account {account} carried over into {to}");
+        Err(Violation::new(what, text!("at most {limit}"), *carried))
     }
 
     /// Returns the tonnes of a firm's verified emissions in force.
@@ -338,7 +340,7 @@ fn given(event: &Event) -> Vec<Posting> {
 }
 
 fn next(what: &str, last: &mut u64, number: u64) -> CheckResult {
-    same(format!("number of a new {what}"), *last + 1, number)?;
+    same(label!("number of a new {what}"), *last + 1, number)?;
     *last = number;
     Ok(())
 }

@@ -15,7 +15,7 @@ use self::factors::Factors;
 use crate::auditor::Auditor;
 use crate::controls::actors::by_firm;
 use crate::controls::documents::compared_text;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::holder::check_consent;
 use crate::journal::code::Date;
 use crate::journal::emissions::{Installation, InstallationActivity, Measure};
@@ -58,7 +58,7 @@ pub(crate) fn find_installation<'a>(
 ) -> CheckResult<&'a Installation> {
     let wanted = compared_text(name);
     installations.iter().find(|known| compared_text(&known.name) == wanted).ok_or_else(|| {
-        let what = format!("installation of account {account}");
+        let what = label!("installation of account {account}");
         Violation::new(what, "a registered installation", name)
     })
 }
@@ -89,7 +89,7 @@ impl Auditor {
                 by_firm(event, *account)?;
                 let name = &measure.installation;
                 let known = find_installation(plants.installations(*account), *account, name)?;
-                same(format!("installation of account {account}"), &known.name, name)?;
+                same(label!("installation of account {account}"), &known.name, name)?;
                 let is_earlier = measure.base_year < measure.start.year();
                 same("whether the base year ended before the period", true, is_earlier)?;
                 plants.measures.insert((*account, event.number), measure.clone());

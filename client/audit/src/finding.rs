@@ -4,8 +4,19 @@ use std::fmt;
 
 use super::journal::checkpoint::Checkpoint;
 use registry_core::error::ClientError;
+use registry_wording::{error_texts, text};
+
+/// Names the item of a check, with the syntax of `format!`. The name is formatted only if the check
+/// fails, because an audit makes millions of checks.
+macro_rules! label {
+    ($($template:tt)+) => {
+        std::fmt::from_fn(|f| f.write_str(&registry_wording::text!($($template)+)))
+    };
+}
+pub(crate) use label;
 
 /// The first violation that an audit found.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("event {event}{}: {what}: expected {expected}, found {found}", kind_in_brackets(kind))]
 pub struct Finding {
@@ -58,11 +69,11 @@ pub(crate) struct Violation {
 
 impl Violation {
     pub(crate) fn new(
-        what: impl Into<String>,
+        what: impl fmt::Display,
         expected: impl fmt::Display,
         found: impl fmt::Display,
     ) -> Self {
-        Self { what: what.into(), expected: expected.to_string(), found: found.to_string() }
+        Self { what: what.to_string(), expected: expected.to_string(), found: found.to_string() }
     }
 
     pub(crate) fn at(self, event: u64, kind: &'static str) -> Finding {
@@ -76,7 +87,7 @@ pub(crate) type CheckResult<T = ()> = Result<T, Violation>;
 
 /// Checks that two values are equal.
 pub(crate) fn same<T: PartialEq + fmt::Display>(
-    what: impl Into<String>,
+    what: impl fmt::Display,
     expected: T,
     found: T,
 ) -> CheckResult {
@@ -88,25 +99,25 @@ pub(crate) fn same<T: PartialEq + fmt::Display>(
 
 /// Checks that a number is within an inclusive range.
 pub(crate) fn between<T: PartialOrd + fmt::Display>(
-    what: impl Into<String>,
+    what: impl fmt::Display,
     (least, most): (T, T),
     found: T,
 ) -> CheckResult {
     match least <= found && found <= most {
         true => Ok(()),
-        false => Err(Violation::new(what, format!("{least} to {most}"), found)),
+        false => Err(Violation::new(what, text!("{least} to {most}"), found)),
     }
 }
 
 /// Checks that two hashes are equal.
-pub(crate) fn same_hash(what: impl Into<String>, expected: &[u8], found: &[u8]) -> CheckResult {
+pub(crate) fn same_hash(what: impl fmt::Display, expected: &[u8], found: &[u8]) -> CheckResult {
     same(what, registry_core::ids::hex(expected), registry_core::ids::hex(found))
 }
 
 /// Checks that a page contains the next `expected` items, and all remaining items if it is the last
 /// page.
 pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
-    what: &str,
+    what: impl fmt::Display,
     mut expected: impl Iterator<Item = T>,
     found: &[T],
     is_last: bool,
@@ -129,6 +140,7 @@ pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
 }
 
 /// The reason why an audit failed.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub enum AuditError {
     /// The journal is invalid, or the node's state does not match it.

@@ -19,6 +19,7 @@ use super::journal::posting::{Posting, money_set_aside};
 use super::journal::terms::{FreezeTarget, PledgeParties};
 use super::pledge::{Pledges, must_post};
 use super::state::stored_books::kept;
+use crate::finding::label;
 
 /// An active freeze.
 #[derive(Clone, Debug)]
@@ -272,7 +273,7 @@ impl Freezes {
             Posting::Goods { account, instrument, part: PositionPart::Frozen, .. } => {
                 let held = self.held.get(&(account, instrument)).copied().unwrap_or_default();
                 let is = books.tonnes(account, instrument, PositionPart::Frozen);
-                same(format!("quantity of {instrument} frozen in account {account}"), held, is)
+                same(label!("quantity of {instrument} frozen in account {account}"), held, is)
             }
             _ => Ok(()),
         })
@@ -323,7 +324,7 @@ fn imposed(
                 let offered = pledge.is_offer() && pledge.instrument == instrument
                     || pledge.other.is_some_and(|other| other.instrument == instrument);
                 if reached < tonnes && offered {
-                    let what = format!(
+                    let what = label!(
                         "state of the offer of collateral for pledge {id}, which must end \
                          before the freeze"
                     );

@@ -2,6 +2,7 @@
 //! Covers platforms' quotas, personal accounts, credits and vouchers.
 
 use registry_proto::registry as wire;
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use super::finding::{CheckResult, Violation, same, same_hash};
@@ -9,6 +10,7 @@ use super::journal::code::VoucherState;
 use super::journal::event::{Event, EventKind, topic_events};
 use super::state::stored_books::kept;
 use crate::controls::actors::institution;
+use crate::finding::label;
 use registry_core::amount::format_fen;
 
 topic_events! {
@@ -100,8 +102,7 @@ pub(crate) struct Version {
 }
 
 fn plus(what: &str, grams: i64, more: i64) -> CheckResult<i64> {
-    let wrong =
-        || Violation::new(what, "a sum that fits in 64 bits", format!("{grams} and {more}"));
+    let wrong = || Violation::new(what, "a sum that fits in 64 bits", text!("{grams} and {more}"));
     grams.checked_add(more).ok_or_else(wrong)
 }
 
@@ -109,8 +110,8 @@ fn positive(what: &str, number: i64) -> CheckResult {
     if number > 0 { Ok(()) } else { Err(Violation::new(what, "more than 0", number)) }
 }
 
-fn at_most(what: String, most: i64, found: i64) -> CheckResult {
-    if found <= most { Ok(()) } else { Err(Violation::new(what, format!("{most} or less"), found)) }
+fn at_most(what: impl std::fmt::Display, most: i64, found: i64) -> CheckResult {
+    if found <= most { Ok(()) } else { Err(Violation::new(what, text!("{most} or less"), found)) }
 }
 
 /// Checks that the actor is the platform, because only a platform may act on its users' personal
@@ -150,7 +151,7 @@ impl Persons {
                 )?;
                 let credited = plus("total credited in grams", books.credited_grams, *grams)?;
                 at_most(
-                    format!("total credited by platform {}, in grams", books.name),
+                    label!("total credited by platform {}, in grams", books.name),
                     books.quota_grams,
                     credited,
                 )?;
@@ -167,11 +168,11 @@ impl Persons {
             }
             EventKind::VoucherRedeemed { voucher, bank } => {
                 let books = self.open_voucher(*voucher)?;
-                same(format!("bank of voucher {voucher}"), books.bank, *bank)?;
+                same(label!("bank of voucher {voucher}"), books.bank, *bank)?;
                 same("actor", format!("bank/{bank}").as_str(), institution(&event.actor))?;
                 let in_time = event.ledger_time_ms < books.expires_at_ms;
                 same(
-                    format!("whether voucher {voucher} is redeemed before it expires"),
+                    label!("whether voucher {voucher} is redeemed before it expires"),
                     true,
                     in_time,
                 )?;
@@ -181,7 +182,7 @@ impl Persons {
             EventKind::VouchersExpired { vouchers } => vouchers.iter().try_for_each(|voucher| {
                 let books = self.open_voucher(*voucher)?;
                 let over = event.ledger_time_ms >= books.expires_at_ms;
-                same(format!("whether voucher {voucher} has reached its expiry time"), true, over)?;
+                same(label!("whether voucher {voucher} has reached its expiry time"), true, over)?;
                 (books.mark, books.closed_at_ms) = (VoucherState::Expired, event.ledger_time_ms);
                 Ok(())
             }),
@@ -194,7 +195,7 @@ impl Persons {
     pub(crate) fn check_quota_allows(&self, platform: u64, count: u64) -> CheckResult {
         let mut own = (1..).zip(&self.platforms).filter(|(id, _)| *id == platform);
         own.try_for_each(|(_, books): (u64, _)| {
-            let what = format!("number of personal accounts on platform {}", books.name);
+            let what = label!("number of personal accounts on platform {}", books.name);
             at_most(what, books.quota_grams / 1_000, (books.accounts + count).cast_signed())
         })
     }
@@ -203,7 +204,7 @@ impl Persons {
         positive("quota granted to the platform, in grams", grams)?;
         if platform == self.platforms.len() as u64 + 1 {
             let known = self.platforms.iter().any(|books| books.name == name);
-            same(format!("whether {name} was admitted before"), false, known)?;
+            same(label!("whether {name} was admitted before"), false, known)?;
             self.platforms.push(PlatformBooks { name: name.to_owned(), ..Default::default() });
         }
         let books = self.platform(platform)?;
@@ -228,7 +229,7 @@ impl Persons {
         };
         same("number of a new voucher", self.vouchers.len() as u64 + 1, voucher)?;
         let of = self.platform_of(account)?;
-        same(format!("platform of account {account}"), of, platform)?;
+        same(label!("platform of account {account}"), of, platform)?;
         let books = self.platform(platform)?;
         by_platform(books, event)?;
         positive("credits exchanged for the voucher, in grams", grams)?;
@@ -240,7 +241,7 @@ impl Persons {
         same("value of the voucher, in fen", grams / GRAMS_PER_FEN, fen)?;
         let burned = plus("total exchanged for vouchers in grams", books.burned_grams, grams)?;
         at_most(
-            format!("total exchanged for vouchers on platform {}, in grams", books.name),
+            label!("total exchanged for vouchers on platform {}, in grams", books.name),
             books.credited_grams,
             burned,
         )?;
@@ -262,7 +263,7 @@ impl Persons {
     }
 
     fn platform(&mut self, platform: u64) -> CheckResult<&mut PlatformBooks> {
-        let known = format!("a number from 1 to {}", self.platforms.len());
+        let known = text!("a number from 1 to {}", self.platforms.len());
         let place = platform.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.platforms.get_mut(place));
         books.ok_or_else(|| Violation::new("platform", known, platform))
@@ -280,7 +281,7 @@ impl Persons {
     fn opening_of(&self, account: u64) -> CheckResult<&Opened> {
         let place = self.opened.partition_point(|opened| opened.last < account);
         let found = self.opened.get(place).filter(|opened| opened.first <= account);
-        let known = || format!("a number from 1 to {}", self.accounts);
+        let known = || text!("a number from 1 to {}", self.accounts);
         found.ok_or_else(|| Violation::new("personal account", known(), account))
     }
 
@@ -301,7 +302,7 @@ impl Persons {
     pub(crate) fn compare_platforms(&self, found: &[wire::Platform]) -> CheckResult {
         same("number of platforms on the node", self.platforms.len(), found.len())?;
         for ((id, books), platform) in (1_u32..).zip(&self.platforms).zip(found) {
-            let what = |of: &str| format!("{of} of platform {id}");
+            let what = |of: &str| text!("{of} of platform {id}");
             same(what("number"), id, platform.platform_id)?;
             same(what("name"), &books.name, &platform.platform)?;
             same(what("quota"), books.quota_grams, platform.quota_grams)?;
@@ -350,7 +351,7 @@ impl Persons {
                 expires_at_ms: books.expires_at_ms,
                 closed_at_ms: books.closed_at_ms,
             };
-            same(format!("voucher {id}"), format!("{expected:?}"), format!("{voucher:?}"))?;
+            same(label!("voucher {id}"), format!("{expected:?}"), format!("{voucher:?}"))?;
         }
         Ok(id)
     }
@@ -386,12 +387,12 @@ impl PersonsCompared {
         same("next personal account on the node", self.accounts + 1, id)?;
         self.accounts = id;
         let opened = persons.opening_of(id)?;
-        let what = format!("platform of personal account {id}");
+        let what = label!("platform of personal account {id}");
         same(what, opened.platform, found.platform_id.into())?;
         let grams = found.balance_grams;
         if grams < 0 {
             return Err(Violation::new(
-                format!("balance of personal account {id}, in grams"),
+                text!("balance of personal account {id}, in grams"),
                 "0 or more",
                 grams,
             ));
@@ -406,7 +407,7 @@ impl PersonsCompared {
             let hash = std::mem::take(&mut self.owners).finalize();
             let (first, last) = (opened.first, opened.last);
             same_hash(
-                format!("owners_sha256 of personal accounts {first} to {last}"),
+                label!("owners_sha256 of personal accounts {first} to {last}"),
                 &opened.sha256,
                 &hash,
             )?;
@@ -425,7 +426,7 @@ impl PersonsCompared {
         for (books, held) in persons.platforms.iter().zip(&self.held) {
             let due = i128::from(books.credited_grams) - i128::from(books.burned_grams);
             same(
-                format!("sum of the personal balances on platform {}, in grams", books.name),
+                label!("sum of the personal balances on platform {}, in grams", books.name),
                 due,
                 *held,
             )?;

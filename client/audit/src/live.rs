@@ -6,6 +6,7 @@ use registry_proto::registry::{
     ListObligationsRequest, ListPlatformsRequest, ListPledgesRequest, ListReposRequest,
     ListVouchersRequest, Stamp,
 };
+use registry_wording::text;
 use std::sync::Arc;
 
 use super::live::feed::Feed;
@@ -174,7 +175,7 @@ async fn goes_on(
     let mut feed = Feed::behind(reads, consistency, noted.event_count);
     let journal = feed.journal().await?;
     if journal.event_count < noted.event_count {
-        let found = format!("the journal has only {} events", journal.event_count);
+        let found = text!("the journal has only {} events", journal.event_count);
         return Err(AuditError::OtherRoot { given: noted, found });
     }
     let log_index = journal.stamp.unwrap_or_default().log_index;
@@ -291,7 +292,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
     async fn advance(&mut self, stamp: Option<Stamp>) -> Result<(), AuditError> {
         let log_index = stamp.unwrap_or_default().log_index;
         if log_index < self.reached {
-            let text = format!(
+            let text = text!(
                 "the node's response is at log index {log_index}, but an earlier response was \
                  already at {}",
                 self.reached

@@ -10,7 +10,7 @@ use crate::books::Books;
 use crate::compliance::goods::passed;
 use crate::controls::actors::{by_firm, is_of_firm, is_officer};
 use crate::controls::allowance_bookings::Restoration;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{HolderKind, Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind, topic_events};
 use crate::journal::posting::Posting;
@@ -126,9 +126,9 @@ impl Locks {
                     && row.instrument == instrument.to_string()
                     && row.taken_tco2e >= tonnes
             });
-        same(format!("whether lock {number} matches the reversal"), true, fits)?;
+        same(label!("whether lock {number} matches the reversal"), true, fits)?;
         lock.tonnes = lock.tonnes.saturating_add(tonnes);
-        same(format!("quantity that remains in lock {}", parties.lock), lock.tonnes, left)
+        same(label!("quantity that remains in lock {}", parties.lock), lock.tonnes, left)
     }
 
     /// Returns whether any lock holds allowances for this clearing house.
@@ -163,7 +163,7 @@ impl Locks {
     ) -> CheckResult {
         let lock = self.get(parties)?;
         between(
-            format!("quantity that remains in lock {}", parties.lock),
+            label!("quantity that remains in lock {}", parties.lock),
             (0, lock.tonnes - 1),
             left,
         )?;
@@ -180,7 +180,7 @@ impl Locks {
 
 impl Lock {
     fn must_be_accepted(&self, expected: bool) -> CheckResult {
-        same(format!("whether lock {} is accepted", self.parties.lock), expected, self.is_accepted)
+        same(label!("whether lock {} is accepted", self.parties.lock), expected, self.is_accepted)
     }
 }
 

@@ -12,6 +12,8 @@ mod value;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use self::market::Source;
+use registry_wording::text;
+
 use self::value::Value;
 pub(crate) use self::value::read_hours;
 use super::finding::{CheckResult, Violation, same};
@@ -61,7 +63,7 @@ impl Parameters {
         if *parameter > MAX_ROWS {
             return Err(Violation::new(
                 "number of parameter changes",
-                format!("at most {MAX_ROWS}"),
+                text!("at most {MAX_ROWS}"),
                 parameter,
             ));
         }
@@ -79,7 +81,7 @@ impl Parameters {
             None => {
                 let expected = "a value within the parameter's range, in canonical form";
                 return Err(Violation::new(
-                    format!("value of {name}"),
+                    text!("value of {name}"),
                     expected,
                     format!("{value:?}"),
                 ));
@@ -293,7 +295,7 @@ fn check_scope(name: Name, (instrument, year): Scope) -> CheckResult {
     let named = instrument.map(|of| of.to_string()).into_iter();
     let named: Vec<String> = named.chain(year.map(|year| year.to_string())).collect();
     let found = if named.is_empty() { "all".to_owned() } else { named.join(" and ") };
-    Err(Violation::new(format!("scope of {name}"), expected, found))
+    Err(Violation::new(text!("scope of {name}"), expected, found))
 }
 
 /// Checks that a parameter change does not take effect on a past day, or on a settlement day that
@@ -309,9 +311,9 @@ fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64
                 | Name::SaleProceeds
         );
     let expected = match last_opened {
-        Some(last) if goes_by_trade_date && from <= last => format!("a day after {last}"),
+        Some(last) if goes_by_trade_date && from <= last => text!("a day after {last}"),
         _ if !goes_by_trade_date && from.days() < today => "today or later".to_owned(),
         _ => return Ok(()),
     };
-    Err(Violation::new(format!("effective date of {name}"), expected, from))
+    Err(Violation::new(text!("effective date of {name}"), expected, from))
 }

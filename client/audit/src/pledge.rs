@@ -12,6 +12,8 @@ mod undertakings;
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use self::insurers::Insurer;
 pub(crate) use self::insurers::Waiver;
 pub(crate) use self::sales::Sale;
@@ -25,6 +27,7 @@ use super::journal::posting::Posting;
 use super::journal::terms::{OtherTonnes, PledgeParties, PledgeTerms};
 use super::journal::trade::TradeLine;
 use super::state::stored_books::{kept, kept_variants};
+use crate::finding::label;
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -206,16 +209,16 @@ impl Pledges {
     /// Returns the pledge, after checking that it has these parties and is in one of `stages`.
     fn in_stage(&mut self, parties: &PledgeParties, stages: &[Stage]) -> CheckResult<&mut Pledge> {
         let pledge = self.get_mut(parties.pledge)?;
-        let what = format!("pledge {}", parties.pledge);
+        let what = label!("pledge {}", parties.pledge);
         if pledge.parties != *parties {
             let (is, said) = (format!("{:?}", pledge.parties), format!("{parties:?}"));
-            return Err(Violation::new(format!("parties of {what}"), is, said));
+            return Err(Violation::new(text!("parties of {what}"), is, said));
         }
         match stages.contains(&pledge.stage) {
             true => Ok(pledge),
             false => {
                 let (needed, is) = (format!("{stages:?}"), format!("{:?}", pledge.stage));
-                Err(Violation::new(format!("state of {what}"), needed, is))
+                Err(Violation::new(text!("state of {what}"), needed, is))
             }
         }
     }
@@ -257,7 +260,7 @@ impl Pledges {
             Posting::Goods { account, instrument, part: PositionPart::Pledged, .. } => {
                 let held = self.held.get(&(account, instrument)).copied().unwrap_or_default();
                 let is = books.tonnes(account, instrument, PositionPart::Pledged);
-                same(format!("quantity of {instrument} pledged by account {account}"), held, is)
+                same(label!("quantity of {instrument} pledged by account {account}"), held, is)
             }
             _ => Ok(()),
         })
@@ -279,12 +282,12 @@ fn is_party(principal: &str, parties: &PledgeParties) -> bool {
 }
 
 fn unfrozen(books: &Books, account: u64) -> CheckResult {
-    same(format!("whether account {account} is frozen"), false, books.is_frozen(account))
+    same(label!("whether account {account} is frozen"), false, books.is_frozen(account))
 }
 
 fn check_not_stayed(pledge: &Pledge) -> CheckResult {
     same(
-        format!("number of court freezes that block pledge {}", pledge.parties.pledge),
+        label!("number of court freezes that block pledge {}", pledge.parties.pledge),
         0,
         pledge.stays,
     )

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use super::compliance::goods;
 use super::finding::{CheckResult, Violation, same};
 use super::journal::code::{CashPart, CashPot, GoodsPot, PositionPart};
 use super::journal::event::{Event, EventKind, Postings, Topic};
 use super::journal::posting::Posting;
+use crate::finding::label;
 
 /// Checks an event's postings, without reference to the books.
 pub(crate) fn check(event: &Event) -> CheckResult {
@@ -16,7 +19,7 @@ pub(crate) fn check(event: &Event) -> CheckResult {
         true => Ok(()),
         false => Err(Violation::new(
             "postings",
-            format!("the postings that a {} event requires", event.what.name()),
+            text!("the postings that a {} event requires", event.what.name()),
             format!("{:?}", event.postings),
         )),
     }
@@ -67,10 +70,10 @@ fn sums_are_zero(postings: &[Posting]) -> CheckResult {
         }
     }
     for (instrument, sum) in goods {
-        same(format!("sum of the postings of {instrument}, in tonnes"), 0, sum)?;
+        same(label!("sum of the postings of {instrument}, in tonnes"), 0, sum)?;
     }
     for (bank, sum) in money {
-        same(format!("sum of the postings at bank {bank}, in fen"), 0, sum)?;
+        same(label!("sum of the postings at bank {bank}, in fen"), 0, sum)?;
     }
     same("sum of the interbank postings over all banks, in fen", 0, interbank)
 }

@@ -7,13 +7,15 @@ mod proceeds;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_wording::text;
+
 use self::orders::{Asset, Orders};
 use self::proceeds::AcceptedSums;
 use crate::auditor::Auditor;
 use crate::cash::fees::fee_rounded_half_up;
 use crate::controls::actors::by_role;
 use crate::controls::awaited::{Awaited, amount_of_consequence, without_cause};
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{CashPart, Date, Instrument, PositionPart, RestrictionScope};
 use crate::journal::event::{Event, EventKind, topic_events};
 use crate::journal::posting::Posting;
@@ -291,8 +293,8 @@ impl Auditor {
         if needed <= left.into() {
             return Ok(());
         }
-        let what = format!("balance that account {account} has for its reservation");
-        Err(Violation::new(what, format!("{needed} or more"), left))
+        let what = label!("balance that account {account} has for its reservation");
+        Err(Violation::new(what, text!("{needed} or more"), left))
     }
 
     /// Checks that the event respects the reservations. Called after its postings are booked.

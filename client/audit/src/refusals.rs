@@ -1,6 +1,8 @@
 //! Checks that an event is not one of the operations that version 9 of the rules forbids, such as a
 //! withdrawal by an account that owes the reserve.
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::cluster::OUTFLOWS_GATED;
 use crate::controls::outflows::needed_for_trades;
@@ -121,8 +123,8 @@ impl Auditor {
             let needed = needed_for_trades(day, posting);
             if needed > left.into() {
                 let what =
-                    format!("balance that account {account} has left for its undelivered trades");
-                return Err(Violation::new(what, format!("{needed} or more"), left));
+                    text!("balance that account {account} has left for its undelivered trades");
+                return Err(Violation::new(what, text!("{needed} or more"), left));
             }
         }
         Ok(())
@@ -139,8 +141,8 @@ impl Auditor {
         match self.pledges.usable_until.get(&instrument).filter(|until| **until < date) {
             None => Ok(()),
             Some(until) => Err(Violation::new(
-                format!("last usable day of {instrument}"),
-                format!("{date} or later"),
+                text!("last usable day of {instrument}"),
+                text!("{date} or later"),
                 until,
             )),
         }

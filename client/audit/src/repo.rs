@@ -1,6 +1,7 @@
 //! Audits repos: each leg must match the contract, and settle once and on time.
 
 use registry_proto::registry as wire;
+use registry_wording::text;
 
 use super::finding::{CheckResult, Violation, same};
 use super::journal::bytes::{DecodeError, Reader, Wire};
@@ -9,6 +10,7 @@ use super::journal::code::{
 };
 use super::journal::event::{Event, EventKind, topic_events};
 use super::journal::posting::Posting;
+use crate::finding::label;
 use registry_core::amount::format_fen;
 
 topic_events! {
@@ -178,13 +180,13 @@ impl Repos {
                 let books = self.in_state(*repo, RepoState::Proposed, (*seller, *buyer))?;
                 by_firm(principal, &[*buyer])?;
                 same(
-                    format!("whether repo {repo} is accepted before the offer expires"),
+                    label!("whether repo {repo} is accepted before the offer expires"),
                     true,
                     now < books.expires_at_ms,
                 )?;
                 let in_time = now < books.terms.deadline_ms();
                 same(
-                    format!("whether repo {repo} is accepted before the deadline for its return"),
+                    label!("whether repo {repo} is accepted before the deadline for its return"),
                     true,
                     in_time,
                 )?;
@@ -192,7 +194,7 @@ impl Repos {
                 let fell_due = books.proposed_at_ms < due_at_ms && due_at_ms <= now;
                 let too_late = return_ahead && fell_due;
                 same(
-                    format!(
+                    label!(
                         "whether the return of repo {repo} fell due before the offer was accepted"
                     ),
                     false,
@@ -213,7 +215,7 @@ impl Repos {
             EventKind::RepoExpired { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Proposed, (*seller, *buyer))?;
                 same(
-                    format!("whether the offer of repo {repo} has reached its expiry time"),
+                    label!("whether the offer of repo {repo} has reached its expiry time"),
                     true,
                     now >= books.expires_at_ms,
                 )?;
@@ -223,7 +225,7 @@ impl Repos {
             EventKind::RepoReturned { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Open, (*seller, *buyer))?;
                 same(
-                    format!("whether the return of repo {repo} is due"),
+                    label!("whether the return of repo {repo} is due"),
                     true,
                     now >= books.terms.due_at_ms(),
                 )?;
@@ -236,12 +238,12 @@ impl Repos {
             EventKind::RepoReturnMissed { repo, seller, buyer, reason } => {
                 let books = self.in_state(*repo, RepoState::Open, (*seller, *buyer))?;
                 same(
-                    format!("whether the return of repo {repo} is due"),
+                    label!("whether the return of repo {repo} is due"),
                     true,
                     now >= books.terms.due_at_ms(),
                 )?;
                 same(
-                    format!("whether a missed return of repo {repo} was already recorded"),
+                    label!("whether a missed return of repo {repo} was already recorded"),
                     false,
                     books.shortage.is_some(),
                 )?;
@@ -252,7 +254,7 @@ impl Repos {
             EventKind::RepoFailed { repo, seller, buyer, reason } => {
                 let books = self.in_state(*repo, RepoState::Open, (*seller, *buyer))?;
                 let over = now >= books.terms.deadline_ms();
-                same(format!("whether the grace period of repo {repo} has ended"), true, over)?;
+                same(label!("whether the grace period of repo {repo} has ended"), true, over)?;
                 must_be_short(*repo, *reason, short_of(&books.terms.leg(false)))?;
                 books.shortage = Some(*reason);
                 books.close(RepoState::Failed, now);
@@ -306,9 +308,9 @@ impl Repos {
         let place = repo.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.0.get_mut(place));
         let books = books.ok_or_else(|| Violation::new("repo", "an existing repo", repo))?;
-        same(format!("state of repo {repo}"), mark, books.mark)?;
+        same(label!("state of repo {repo}"), mark, books.mark)?;
         let of = (books.terms.seller, books.terms.buyer);
-        same(format!("parties of repo {repo}"), format!("{of:?}"), format!("{parties:?}"))?;
+        same(label!("parties of repo {repo}"), format!("{of:?}"), format!("{parties:?}"))?;
         Ok(books)
     }
 
@@ -324,7 +326,7 @@ impl Repos {
                 return Err(Violation::new("number of repos on the node", self.0.len(), id));
             };
             let (expected, found) = (format!("{:?}", books.listed(id)), format!("{repo:?}"));
-            same(format!("repo {id}"), expected, found)?;
+            same(label!("repo {id}"), expected, found)?;
         }
         Ok(id)
     }
@@ -402,14 +404,14 @@ fn by_firm(principal: &str, firms: &[u64]) -> CheckResult {
 
 fn same_postings(repo: u64, expected: &[Posting], event: &Event) -> CheckResult {
     let (expected, found) = (format!("{expected:?}"), format!("{:?}", event.postings));
-    same(format!("postings of repo {repo}"), expected, found)
+    same(label!("postings of repo {repo}"), expected, found)
 }
 
 fn must_be_covered(repo: u64, short_of: Option<Shortage>) -> CheckResult {
     match short_of {
         None => Ok(()),
         Some(short) => Err(Violation::new(
-            format!("delivery of repo {repo}"),
+            text!("delivery of repo {repo}"),
             "enough allowances and money for delivery",
             short,
         )),
@@ -418,5 +420,5 @@ fn must_be_covered(repo: u64, short_of: Option<Shortage>) -> CheckResult {
 
 fn must_be_short(repo: u64, said: Shortage, is: Option<Shortage>) -> CheckResult {
     let is = is.map_or("nothing".to_owned(), |short| short.to_string());
-    same(format!("reason why repo {repo} cannot be returned"), is, said.to_string())
+    same(label!("reason why repo {repo} cannot be returned"), is, said.to_string())
 }

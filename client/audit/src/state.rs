@@ -4,6 +4,7 @@ pub(crate) mod stored_books;
 
 use std::io::{self, Read, Write};
 
+use registry_wording::{error_texts, text};
 use sha2::{Digest as _, Sha256};
 
 use super::auditor::Auditor;
@@ -27,6 +28,7 @@ pub struct AuditState {
 }
 
 /// The reason why an audit cannot resume from a saved state.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
     /// The file cannot be read.
@@ -102,7 +104,7 @@ impl AuditState {
             return Err(unfit("the file was cut off or changed"));
         }
         Self::read_content(content).map_err(|error| {
-            StateError::Unfit(format!("another version of this program wrote the file ({error})"))
+            StateError::Unfit(text!("another version of this program wrote the file ({error})"))
         })
     }
 
@@ -110,7 +112,7 @@ impl AuditState {
         let mut from = Reader::new(content);
         let format: u8 = from.read()?;
         if format != FORMAT {
-            return from.bad(format!("state format {format} is not supported, only {FORMAT} is"));
+            return from.bad(text!("state format {format} is not supported, only {FORMAT} is"));
         }
         let state = Self { auditor: from.read()?, passed: from.read()? };
         from.finish()?;

@@ -2,10 +2,12 @@
 
 use std::str::FromStr as _;
 
+use registry_wording::error_texts;
 use rust_decimal::Decimal;
 use rust_decimal::prelude::ToPrimitive as _;
 
 /// Why a text is not a valid amount in yuan.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AmountError {
     /// The text is not ASCII digits with at most one decimal point between them.

@@ -15,6 +15,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
+use registry_wording::error_texts;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite};
@@ -77,6 +78,7 @@ impl fmt::Debug for Dialler {
 }
 
 /// A step of connection setup timed out.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 #[error("{step} within {} ms", within.as_millis())]
 pub struct Hangs {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::{error_texts, text};
 use tonic::Code;
 
 /// Reason code that a node returns when it cannot find the requested item but its state may be
@@ -9,6 +10,7 @@ use tonic::Code;
 pub const NOT_KNOWN_HERE: &str = "NOT_KNOWN_HERE";
 
 /// Why a call failed.
+#[error_texts]
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ClientError {
     /// The request was rejected.
@@ -80,7 +82,7 @@ fn unanswered(write: bool, cause: &str) -> &'static str {
 fn resolve(request_id: &str) -> String {
     match request_id {
         "" => "check whether it was applied before you retry".to_owned(),
-        id => format!("retry with request id {id} and the same content"),
+        id => text!("retry with request id {id} and the same content"),
     }
 }
 

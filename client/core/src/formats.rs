@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use registry_proto::registry::{Trade, TradeKind};
+use registry_wording::error_texts;
 use sha2::{Digest as _, Sha256};
 
 use crate::amount::{AmountError, parse_fen};
@@ -30,6 +31,7 @@ pub fn credit_sha256(batch_number: u64, lines: &[([u8; 16], i64)]) -> [u8; 32] {
 }
 
 /// Why a trade or a date has no canonical encoding.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
     /// The date is not of the form `YYYY-MM-DD`.

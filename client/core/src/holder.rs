@@ -1,5 +1,6 @@
 //! Reads the holder's identity from a TLS certificate, without contacting a node.
 
+use registry_wording::text;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
@@ -56,7 +57,7 @@ pub fn from_der(der: &[u8]) -> Result<Holder, String> {
     };
     let path = uri.strip_prefix("spiffe://carbon-registry/").and_then(|path| path.split_once('/'));
     let (role, name) = path.ok_or_else(|| {
-        format!("the URI {uri} does not have the form spiffe://carbon-registry/<role>/<name>")
+        text!("the URI {uri} does not have the form spiffe://carbon-registry/<role>/<name>")
     })?;
     Ok(Holder {
         role: role.to_owned(),

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use prost::Message as _;
 use registry_proto::registry::{RecoveryPlan, RecoveryReport, SignedDocument, Survivor};
+use registry_wording::{error_texts, text};
 
 use crate::signed::{self, PeerAuthority, SignedError, Statement, StatementError};
 
@@ -13,6 +14,7 @@ use crate::signed::{self, PeerAuthority, SignedError, Statement, StatementError}
 pub const REPORT_PURPOSE: &str = "recovery-report";
 
 /// Why a set of reports does not prove a recovery.
+#[error_texts]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReportError {
     /// A report does not have a valid node signature.
@@ -79,10 +81,10 @@ pub fn verify_reports(
     };
     let plan = RecoveryPlan::decode(&first.plan[..]).map_err(|e| ReportError::Malformed {
         place: 1,
-        why: format!("cannot decode the recovery plan in the report: {e}"),
+        why: text!("cannot decode the recovery plan in the report: {e}"),
     })?;
     for report in &reports {
-        let said = |what: &str| format!("{} reports a different {what}", report.node_name);
+        let said = |what: &str| text!("{} reports a different {what}", report.node_name);
         if report.plan != first.plan {
             return contradiction(said("plan"));
         }
@@ -94,7 +96,7 @@ pub fn verify_reports(
             return contradiction(said("state"));
         }
         if report.approved_by.iter().collect::<BTreeSet<_>>().len() < 2 {
-            return contradiction(format!(
+            return contradiction(text!(
                 "the report of {} does not name two approvers",
                 report.node_name
             ));
@@ -108,13 +110,13 @@ pub fn verify_reports(
     }
     let survived = |id: &u64| plan.survivors.iter().any(|of: &Survivor| of.node_id == *id);
     if let Some(other) = signed_by.iter().find(|id| !survived(id)) {
-        return contradiction(format!(
+        return contradiction(text!(
             "node {other} signed a report, but the recovery plan does not list it as a survivor"
         ));
     }
     let held = plan.last_log_index();
     if first.log_index < held {
-        return contradiction(format!(
+        return contradiction(text!(
             "the states were compared at log index {}, but the survivors had entries up to \
              {held}",
             first.log_index

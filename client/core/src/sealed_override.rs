@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use registry_proto::registry::{OverrideStatement, SignedDocument};
+use registry_wording::{error_texts, text};
 
 use crate::signed::{self, PeerAuthority, SignedError, Statement, StatementError};
 
@@ -14,6 +15,7 @@ pub const OVERRIDE_PURPOSE: &str = "sealed-override";
 pub const OVERRIDE_FORMAT: u32 = 1;
 
 /// Why a set of statements is not a valid sealed override.
+#[error_texts]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum OverrideError {
     /// No node has signed the override.
@@ -68,7 +70,7 @@ pub fn verify_override(
     for (place, statement) in (1..).zip(&statements) {
         let OverrideStatement { node_id, node_city, .. } = statement.clone();
         if *statement != (OverrideStatement { node_id, node_city, ..first.clone() }) {
-            let why = format!(
+            let why = text!(
                 "the statement of node {node_id} differs from that of node {}",
                 first.node_id
             );

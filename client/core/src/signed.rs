@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use prost::Message;
 use registry_proto::registry::{EpochStatement, SignedDocument};
+use registry_wording::{error_texts, text};
 use rustls::SignatureScheme;
 use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::pem::PemObject as _;
@@ -14,6 +15,7 @@ use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
 use crate::{chain, holder};
 
 /// Why a document's node signature is not valid.
+#[error_texts]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SignedError {
     /// The CA's certificate file cannot be used.
@@ -154,7 +156,7 @@ pub fn verify(
         None,
     );
     path.map_err(|e| {
-        refused(format!("the certificate does not verify against the CA {}: {e}", authority.name))
+        refused(text!("the certificate does not verify against the CA {}: {e}", authority.name))
     })?;
     let bytes = signed_bytes(purpose, document.signed_at_ms, &document.content);
     if !fits(&certificate, algorithms, document, &bytes) {
@@ -166,9 +168,10 @@ pub fn verify(
             Err(refused("the certificate is not a node's certificate for the peer port".to_owned()))
         }
         ("node", Ok(node_id)) => Ok(Signer { node_id, signed_at_ms: document.signed_at_ms }),
-        _ => Err(refused(format!(
+        _ => Err(refused(text!(
             "the certificate belongs to {}/{}, not to a node",
-            holder.role, holder.name
+            holder.role,
+            holder.name
         ))),
     }
 }
@@ -200,13 +203,13 @@ pub fn verify_statement<S: Statement>(
         Err(error) => return malformed(error.to_string()),
     };
     if said.format() != FORMAT {
-        return malformed(format!(
+        return malformed(text!(
             "the statement has format version {}, but this release reads only version {FORMAT}",
             said.format()
         ));
     }
     if said.node_id() != signer.node_id {
-        return malformed(format!(
+        return malformed(text!(
             "node {} signed a statement in the name of node {}",
             signer.node_id,
             said.node_id()

@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use anyhow::Result;
 use registry_client::proto::{GetStatusReply, ServedCertificate};
+use registry_wording::text;
 
 use crate::alerts::Situation;
 use crate::rehearsal::{Rehearsal, has_alarm};
@@ -16,14 +17,14 @@ pub(super) async fn renewed(rehearsal: &mut Rehearsal) -> Result<()> {
     let from = Instant::now();
     rehearsal.note("issuing TLS certificates that expire within days to every node");
     certified(rehearsal, true).await?;
-    rehearsal.note(format!(
+    rehearsal.note(text!(
         "every node uses the short-lived TLS certificates on both ports, and raises the alarm \
          {ALARM}"
     ));
     rehearsal.observe(&Situation::CERTIFICATES_EXPIRING).await;
     rehearsal.note("issuing TLS certificates that are valid for a year to every node");
     certified(rehearsal, false).await?;
-    rehearsal.note(format!(
+    rehearsal.note(text!(
         "every node uses the renewed TLS certificates, and has cleared the alarm {ALARM}"
     ));
     rehearsal.measured("certificate-renewal", from).await?;
@@ -39,7 +40,7 @@ async fn certified(rehearsal: &Rehearsal, ending: bool) -> Result<()> {
         let serves = |status: &GetStatusReply| {
             is_renewed(&before, &status.certificates) && has_alarm(status, ALARM) == ending
         };
-        let what = format!("{} to use its renewed TLS certificates on both ports", node.name);
+        let what = text!("{} to use its renewed TLS certificates on both ports", node.name);
         rehearsal.wait_for_status(&node, &what, serves).await?;
     }
     Ok(())

@@ -10,6 +10,7 @@ use registry_client::hex;
 use registry_client::signed::PeerAuthority;
 use registry_support::errors::{Coded, Place};
 use registry_support::output_file::{self, Audience};
+use registry_wording::text;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -77,7 +78,7 @@ impl VerifiedChain {
     pub fn require_newest(&self, newest: Option<&str>) -> Result<()> {
         let before = &self.newest_sha256;
         if let Some(newest) = newest.filter(|newest| !newest.eq_ignore_ascii_case(before)) {
-            bail!(broken(format!("the newest report has the hash {before}, not {newest}")));
+            bail!(broken(text!("the newest report has the hash {before}, not {newest}")));
         }
         Ok(())
     }
@@ -87,7 +88,7 @@ impl ReportStore {
     /// Opens the directory, creating it if necessary. Fails unless its chain is intact.
     pub fn open(folder: &Path) -> Result<Self> {
         fs::create_dir_all(folder)
-            .with_context(|| format!("creating the folder {}", folder.display()))?;
+            .with_context(|| text!("creating the folder {}", folder.display()))?;
         let newest = verify(folder, None, None)?.newest_sha256;
         let (drills, left_out) = (Vec::new(), Vec::new());
         Ok(Self { folder: folder.to_owned(), newest, drills, left_out })
@@ -117,7 +118,7 @@ impl ReportStore {
         chained.push(b'\n');
         let path = self.folder.join(CHAIN);
         let mut chain = fs::OpenOptions::new().create(true).append(true).open(&path)?;
-        chain.write_all(&chained).with_context(|| format!("writing {}", path.display()))?;
+        chain.write_all(&chained).with_context(|| text!("writing {}", path.display()))?;
         self.drills.push(line.clone());
         self.write_summary()?;
         let html = self.folder.join(format!("{name}.html")).display().to_string();
@@ -179,11 +180,11 @@ pub fn follow(
         _ => plain_file(folder, CHAIN)?,
     };
     let text = String::from_utf8(bytes)
-        .map_err(|error| broken(format!("{}: the chain is damaged: {error}", path.display())))?;
+        .map_err(|error| broken(text!("{}: the chain is damaged: {error}", path.display())))?;
     let mut before = NO_PREVIOUS_HASH.to_owned();
     let (mut files, mut signed) = (Vec::new(), 0);
     for (number, line) in text.lines().enumerate() {
-        let place = || Place(format!("line {} of {}", number + 1, path.display()));
+        let place = || Place(text!("line {} of {}", number + 1, path.display()));
         let (link, report) = checked(folder, line, &before).with_context(place)?;
         let is_signed = signature::check(&report, authority);
         let is_signed = is_signed.map_err(|error| not_signed(&link.file, &error));
@@ -199,13 +200,13 @@ pub fn follow(
 /// Validates one line of the chain against its files. Returns the line and the report.
 fn checked(folder: &Path, line: &str, before: &str) -> Result<(Link, Value)> {
     let link: Link = serde_json::from_str(line)
-        .map_err(|error| broken(format!("the chain is damaged: {error}")))?;
+        .map_err(|error| broken(text!("the chain is damaged: {error}")))?;
     if link.previous_sha256 != before {
-        bail!(broken(format!("{} does not follow the report before it in the chain", link.file)));
+        bail!(broken(text!("{} does not follow the report before it in the chain", link.file)));
     }
     let stem = link.file.strip_suffix(".json").filter(|stem| is_plain(stem));
     let stem = stem.ok_or_else(|| {
-        broken(format!("the chain lists {:?}, which is not a report in this folder", link.file))
+        broken(text!("the chain lists {:?}, which is not a report in this folder", link.file))
     })?;
     let report = plain_file(folder, &link.file)?;
     let drawn = format!("{stem}.html");
@@ -214,16 +215,13 @@ fn checked(folder: &Path, line: &str, before: &str) -> Result<(Link, Value)> {
         (&drawn, sha256(&plain_file(folder, &drawn)?), &link.html_sha256),
     ] {
         if found != *expected {
-            bail!(broken(format!("{file} was changed: its hash is {found}, not {expected}")));
+            bail!(broken(text!("{file} was changed: its hash is {found}, not {expected}")));
         }
     }
     let told: Value = serde_json::from_slice(&report)
-        .map_err(|error| broken(format!("{} is not a valid report: {error}", link.file)))?;
+        .map_err(|error| broken(text!("{} is not a valid report: {error}", link.file)))?;
     if told["previous_sha256"] != *before {
-        bail!(broken(format!(
-            "{} names a different previous report than the chain does",
-            link.file
-        )));
+        bail!(broken(text!("{} names a different previous report than the chain does", link.file)));
     }
     Ok((link, told))
 }
@@ -238,13 +236,13 @@ fn is_plain(name: &str) -> bool {
 /// Reads a regular file in the directory. Rejects symbolic links, devices and oversized files.
 fn plain_file(folder: &Path, name: &str) -> Result<Vec<u8>> {
     let path = folder.join(name);
-    let unreadable = |error: std::io::Error| broken(format!("{name} cannot be read: {error}"));
+    let unreadable = |error: std::io::Error| broken(text!("{name} cannot be read: {error}"));
     let found = fs::symlink_metadata(&path).map_err(unreadable)?;
     if !found.is_file() {
-        bail!(broken(format!("{name} is not a regular file")));
+        bail!(broken(text!("{name} is not a regular file")));
     }
     if found.len() > MAX_REPORT_BYTES {
-        bail!(broken(format!("{name} is longer than {} MiB", MAX_REPORT_BYTES >> 20)));
+        bail!(broken(text!("{name} is longer than {} MiB", MAX_REPORT_BYTES >> 20)));
     }
     let file = fs::File::open(&path).map_err(unreadable)?;
     let mut bytes = Vec::new();

@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use anyhow::{Result, ensure};
 use registry_support::clock::now_ms;
+use registry_wording::text;
 
 use crate::alerts::Situation;
 use crate::course::Fault;
@@ -22,7 +23,7 @@ pub(super) async fn survived(rehearsal: &mut Rehearsal) -> Result<()> {
     let from = Instant::now();
     rehearsal.kill_temporarily(&lost).await?;
     let next = rehearsal.next_leader(|next| next.city != leader.city).await?;
-    rehearsal.note(format!("the leader is now {} in {}", next.node_name, next.city));
+    rehearsal.note(text!("the leader is now {} in {}", next.node_name, next.city));
     rehearsal.measured("city-loss", from).await?;
     rehearsal.observe(&Situation::NODES_LOST).await;
     rehearsal.start(&lost).await?;
@@ -42,10 +43,12 @@ pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
     let mut spares = rehearsal.target.spares_in(&lost_city);
     ensure!(
         spares.len() >= lost.len(),
-        "the target file lists {} spare nodes in {lost_city}, but {} are needed to rebuild that \
+        text!(
+            "the target file lists {} spare nodes in {lost_city}, but {} are needed to rebuild that \
          city; no node was killed",
-        spares.len(),
-        lost.len()
+            spares.len(),
+            lost.len()
+        )
     );
     spares.truncate(lost.len());
     rehearsal.kill_temporarily(&lost).await?;
@@ -56,7 +59,7 @@ pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
     let loses_preference = before.preferred_city == lost_city;
     if loses_preference {
         rehearsal.target.course.begins(Fault::PreferredCity(lost_city.clone()));
-        rehearsal.note(format!(
+        rehearsal.note(text!(
             "the recovery clears the preferred city {lost_city}, and the drill restores it later"
         ));
     }
@@ -64,17 +67,23 @@ pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
     let from = Instant::now();
     let recover = ["failover", "recover", "--lost", &lost_city, "--checker-identity", &second];
     let told = rehearsal.typed(&recover).await?;
-    rehearsal.note(format!(
+    rehearsal.note(text!(
         "recovered in epoch {}: {} entries missing, states agree: {}, {} ms",
-        told["recovery_epoch"], told["rpo_entries"], told["states_agree"], told["took_ms"]
+        told["recovery_epoch"],
+        told["rpo_entries"],
+        told["states_agree"],
+        told["took_ms"]
     ));
-    ensure!(told["rpo_entries"] == 0, "the recovery reports that log entries were lost: {told}");
-    ensure!(told["states_agree"] == true, "the survivors' states differ: {told}");
+    ensure!(
+        told["rpo_entries"] == 0,
+        text!("the recovery reports that log entries were lost: {told}")
+    );
+    ensure!(told["states_agree"] == true, text!("the survivors' states differ: {told}"));
     rehearsal.measured("city-loss", from).await?;
     returned(rehearsal, &lost_city, &lost, &spares).await?;
     if loses_preference {
         rehearsal.target.restore_preferred_city(&lost_city).await?;
-        rehearsal.note(format!("{lost_city} is the preferred city again"));
+        rehearsal.note(text!("{lost_city} is the preferred city again"));
     }
     Ok(())
 }
@@ -102,7 +111,7 @@ async fn returned(
             superseded,
         )
         .await?;
-    rehearsal.note(format!(
+    rehearsal.note(text!(
         "the old nodes {} have detected that a failover has superseded them",
         names(lost)
     ));
@@ -134,6 +143,6 @@ async fn rebuild(rehearsal: &mut Rehearsal, city: &str, spares: &[Node]) -> Resu
     };
     rehearsal.wait_for_topology("both cities to be in the quorum", is_whole).await?;
     rehearsal.note("writes are durable in both cities again");
-    rehearsal.note(format!("the new sealed override is {file}: store it offline in {city}"));
+    rehearsal.note(text!("the new sealed override is {file}: store it offline in {city}"));
     Ok(())
 }

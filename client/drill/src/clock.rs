@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use registry_client::ClientError;
+use registry_wording::text;
 
 use crate::alerts::Situation;
 use crate::rehearsal::{PATIENCE, Rehearsal, has_alarm};
@@ -21,29 +22,30 @@ pub(super) async fn behind(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let node = rehearsal.follower().await?;
     let minutes = BEHIND_MS / 60_000;
-    rehearsal.note(format!("setting the clock of {} back by {minutes} minutes", node.name));
+    rehearsal.note(text!("setting the clock of {} back by {minutes} minutes", node.name));
     rehearsal.target.set_clock(&node, -BEHIND_MS).await?;
-    let what = format!("{} to raise the alarm {ALARM}", node.name);
+    let what = text!("{} to raise the alarm {ALARM}", node.name);
     rehearsal.wait_for_status(&node, &what, |status| has_alarm(status, ALARM)).await?;
-    rehearsal.note(format!("{} raises the alarm {ALARM}", node.name));
+    rehearsal.note(text!("{} raises the alarm {ALARM}", node.name));
     rehearsal.whole().await?;
     rehearsal.observe(&Situation::CLOCK_BEHIND).await;
 
     let from = Instant::now();
     let term = transfer_leadership(rehearsal, &node).await?;
-    rehearsal.note(format!("{} was made the leader despite its slow clock", node.name));
+    rehearsal.note(text!("{} was made the leader despite its slow clock", node.name));
     let next = rehearsal.next_leader(|next| next.node_id != node.id && next.term > term).await?;
-    rehearsal.note(format!(
+    rehearsal.note(text!(
         "the node with the slow clock gave up the leadership; the leader is now {} in {}",
-        next.node_name, next.city
+        next.node_name,
+        next.city
     ));
     rehearsal.measured("clock-behind", from).await?;
 
-    rehearsal.note(format!("correcting the clock of {}", node.name));
+    rehearsal.note(text!("correcting the clock of {}", node.name));
     rehearsal.target.set_clock(&node, 0).await?;
-    let what = format!("{} to clear the alarm {ALARM}", node.name);
+    let what = text!("{} to clear the alarm {ALARM}", node.name);
     rehearsal.wait_for_status(&node, &what, |status| !has_alarm(status, ALARM)).await?;
-    rehearsal.note(format!("{} has cleared the alarm {ALARM}", node.name));
+    rehearsal.note(text!("{} has cleared the alarm {ALARM}", node.name));
     rehearsal.whole().await
 }
 
@@ -56,7 +58,7 @@ async fn transfer_leadership(rehearsal: &Rehearsal, node: &Node) -> Result<u64> 
             Ok(moved) if moved.to_node_id == node.id => return Ok(moved.term),
             // Retry: the node was missing log entries, or another node won the election.
             Ok(_) | Err(ClientError::Rejected(_)) if Instant::now() < deadline => {}
-            Ok(_) => bail!("{} was not elected leader", node.name),
+            Ok(_) => bail!(text!("{} was not elected leader", node.name)),
             Err(error) => return Err(error.into()),
         }
         tokio::time::sleep(HAND_OVER_RETRY_INTERVAL).await;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::{join_all, try_join_all};
+use registry_wording::text;
 use tokio::process::Command;
 
 use crate::course::Fault;
@@ -187,21 +188,21 @@ impl Target {
             ("CITY", node.city.clone()),
         ]);
         variables.extend(more);
-        self.run(command, &variables).await.with_context(|| format!("node {}", node.name))
+        self.run(command, &variables).await.with_context(|| text!("node {}", node.name))
     }
 
     async fn run(&self, key: &'static str, variables: &BTreeMap<&str, String>) -> Result<()> {
         let command = self.commands.get(key);
-        let command = command.with_context(|| format!("the target file has no command `{key}`"))?;
+        let command = command.with_context(|| text!("the target file has no command `{key}`"))?;
         let mut child = Command::new("sh");
         child.args(["-c", command]).current_dir(&self.folder).envs(variables);
         child.stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true);
         let ended = tokio::time::timeout(COMMAND_TIMEOUT, child.output()).await;
-        let what = || format!("the target file's command `{command}`");
-        let ended = ended.with_context(|| format!("{} timed out", what()))?;
+        let what = || text!("the target file's command `{command}`");
+        let ended = ended.with_context(|| text!("{} timed out", what()))?;
         let ended = ended.with_context(what)?;
         let told = String::from_utf8_lossy(&ended.stderr);
-        ensure!(ended.status.success(), "{} failed with {}: {told}", what(), ended.status);
+        ensure!(ended.status.success(), text!("{} failed with {}: {told}", what(), ended.status));
         Ok(())
     }
 }

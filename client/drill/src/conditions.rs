@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
 use serde::Serialize;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -68,7 +69,7 @@ impl Conditions {
     /// Returns a readable description of the hardware.
     pub(super) fn machine(&self) -> String {
         let Hardware { processor, processors, memory_mib, kernel } = &self.hardware;
-        format!("{processors} × {processor}, {memory_mib} MiB, {kernel}")
+        text!("{processors} × {processor}, {memory_mib} MiB, {kernel}")
     }
 }
 
@@ -109,10 +110,10 @@ impl Versions {
         }
         let nodes = programs.iter().map(|(version, nodes)| {
             let nodes = nodes.join(", ");
-            format!("; registry-node {version} ({nodes})")
+            text!("; registry-node {version} ({nodes})")
         });
         let nodes: String = nodes.collect();
-        format!("registryctl {}{nodes}; version {} of the rules", self.registryctl, self.rules)
+        text!("registryctl {}{nodes}; version {} of the rules", self.registryctl, self.rules)
     }
 }
 
@@ -143,7 +144,7 @@ impl Load {
 
     /// Returns a readable summary for the HTML page.
     pub fn words(&self) -> String {
-        format!(
+        text!(
             "the probes made {} writes and {} reads per second; {} requests succeeded; all \
              clients together wrote {} log entries; the machine's load average was {} before \
              the drill and {} after it",

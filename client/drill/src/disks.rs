@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use registry_client::NodeStatus;
 use registry_client::preflight::CAUGHT_UP_ENTRIES;
 use registry_client::proto::Topology;
+use registry_wording::text;
 
 use crate::alerts::Situation;
 use crate::rehearsal::{PATIENCE, Rehearsal};
@@ -30,18 +31,18 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     let node = rehearsal.follower().await?;
     let moves = rehearsal.target.has_small_disks();
     if moves {
-        rehearsal.note(format!("moving {} to a separate small disk", node.name));
+        rehearsal.note(text!("moving {} to a separate small disk", node.name));
         rehearsal.target.stop(&node).await?;
         rehearsal.target.start_on_small_disk(&node).await?;
         rehearsal.whole().await?;
     }
     let from = Instant::now();
-    rehearsal.note(format!("filling the disk of {}", node.name));
+    rehearsal.note(text!("filling the disk of {}", node.name));
     rehearsal.target.fill_disk(&node).await?;
     if ends(rehearsal, &node).await {
-        rehearsal.note(format!("{} has exited", node.name));
+        rehearsal.note(text!("{} has exited", node.name));
     } else {
-        rehearsal.note(format!(
+        rehearsal.note(text!(
             "{} is still running, because its preallocated log file has free space",
             node.name
         ));
@@ -53,17 +54,16 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     tokio::time::sleep(FREE_DISK_DELAY).await;
     // The node may respond briefly after each restart, until its first write fails.
     let has = rehearsal.watch.said(&node).map_or(0, |status| status.last_log_index);
-    ensure!(has <= ended_at, "{} is still writing, so its disk is not full", node.name);
+    ensure!(has <= ended_at, text!("{} is still writing, so its disk is not full", node.name));
 
-    rehearsal
-        .note(format!("freeing the disk of {}; the node must restart automatically", node.name));
+    rehearsal.note(text!("freeing the disk of {}; the node must restart automatically", node.name));
     rehearsal.target.free_disk(&node).await?;
     rehearsal.whole().await?;
-    rehearsal.note(format!("{} has restarted automatically", node.name));
+    rehearsal.note(text!("{} has restarted automatically", node.name));
     rehearsal.wait_for_alarm("MEMBER_UNREACHABLE", false).await?;
     rehearsal.measured("disk-full", from).await?;
     if moves {
-        rehearsal.note(format!("moving {} back to its original disk", node.name));
+        rehearsal.note(text!("moving {} back to its original disk", node.name));
         rehearsal.target.leave_small_disk(&node).await?;
         rehearsal.whole().await?;
     }
@@ -90,7 +90,7 @@ async fn ends(rehearsal: &Rehearsal, node: &Node) -> bool {
 pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let (node, spare) = replaceable(rehearsal).await?;
-    rehearsal.note(format!("stopping {} and copying its disk", node.name));
+    rehearsal.note(text!("stopping {} and copying its disk", node.name));
     rehearsal.target.stop_temporarily(&node).await?;
     rehearsal.target.copy_disk(&node).await?;
     let copied = rehearsal.leader().await?.last_log_index;
@@ -100,12 +100,12 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
 
     let from = Instant::now();
     rehearsal.kill(std::slice::from_ref(&node)).await?;
-    rehearsal.note(format!("rolling the disk of {} back to the older copy", node.name));
+    rehearsal.note(text!("rolling the disk of {} back to the older copy", node.name));
     rehearsal.target.put_back_disk(&node).await?;
     rehearsal.start(std::slice::from_ref(&node)).await?;
-    let what = format!("{} to be fenced (barred from voting)", node.name);
+    let what = text!("{} to be fenced (barred from voting)", node.name);
     rehearsal.wait_for_status(&node, &what, |status| status.lacks_log_index > 0).await?;
-    rehearsal.note(format!(
+    rehearsal.note(text!(
         "{} is fenced (barred from voting), because it has lost log entries that it had \
          acknowledged",
         node.name
@@ -115,8 +115,11 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.observe(&Situation::NODE_FENCED).await;
 
     let from = Instant::now();
-    rehearsal
-        .note(format!("stopping {} permanently, and replacing it with {}", node.name, spare.name));
+    rehearsal.note(text!(
+        "stopping {} permanently, and replacing it with {}",
+        node.name,
+        spare.name
+    ));
     rehearsal.target.stop(&node).await?;
     rehearsal.start(std::slice::from_ref(&spare)).await?;
     rehearsal.admit(&spare).await?;
@@ -159,9 +162,11 @@ async fn wait_for_watermark(rehearsal: &Rehearsal, node: &Node, copied: u64) -> 
             }
             ensure!(
                 Instant::now() < deadline,
-                "{} has not learned which log entries {} has acknowledged",
-                other.name,
-                node.name
+                text!(
+                    "{} has not learned which log entries {} has acknowledged",
+                    other.name,
+                    node.name
+                )
             );
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -180,7 +185,7 @@ async fn seated(rehearsal: &mut Rehearsal, node: &Node, spare: &Node) -> Result<
     };
     rehearsal
         .watch
-        .until(&format!("{} to catch up with the log", spare.name), PATIENCE, has_log)
+        .until(&text!("{} to catch up with the log", spare.name), PATIENCE, has_log)
         .await?;
     let deadline = Instant::now() + PATIENCE;
     loop {

@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use anyhow::Result;
 use registry_client::proto::{Consistency, GetAccountRequest};
+use registry_wording::text;
 
 use crate::alerts::Situation;
 use crate::rehearsal::Rehearsal;
@@ -167,7 +168,7 @@ async fn leader_kill(rehearsal: &mut Rehearsal) -> Result<()> {
     let from = Instant::now();
     rehearsal.kill_temporarily(std::slice::from_ref(&node)).await?;
     let next = rehearsal.next_leader(|next| next.term > leader.term).await?;
-    rehearsal.note(format!("the leader is now {} in {}", next.node_name, next.city));
+    rehearsal.note(text!("the leader is now {} in {}", next.node_name, next.city));
     rehearsal.measured("leader-kill", from).await?;
     rehearsal.observe(&Situation::NODES_LOST).await;
     rehearsal.start(&[node]).await?;
@@ -193,7 +194,7 @@ async fn rolling_restart(rehearsal: &mut Rehearsal) -> Result<()> {
     nodes.sort_by_key(|node| node.id == leader);
     let from = Instant::now();
     for node in nodes {
-        rehearsal.note(format!("stopped {}", node.name));
+        rehearsal.note(text!("stopped {}", node.name));
         rehearsal.target.stop_temporarily(&node).await?;
         rehearsal.observe(&Situation::NODE_STOPPED).await;
         rehearsal.start(&[node]).await?;
@@ -209,11 +210,11 @@ async fn city_isolation(rehearsal: &mut Rehearsal) -> Result<()> {
     let (city, witnessed) = (leader.city.clone(), rehearsal.target.layout == "witnessed");
     let other = rehearsal.other_city(&city).await?;
     let cut_at = Instant::now();
-    rehearsal.note(format!("disconnecting {city} from the other sites"));
+    rehearsal.note(text!("disconnecting {city} from the other sites"));
     rehearsal.target.isolate(&city).await?;
     if witnessed {
         let next = rehearsal.next_leader(|next| next.term > leader.term).await?;
-        rehearsal.note(format!("the leader is now {} in {}", next.node_name, next.city));
+        rehearsal.note(text!("the leader is now {} in {}", next.node_name, next.city));
         rehearsal.measured("city-isolation", cut_at).await?;
     }
     refused(rehearsal, &city).await?;
@@ -223,7 +224,7 @@ async fn city_isolation(rehearsal: &mut Rehearsal) -> Result<()> {
     let situation = if witnessed { &Situation::LEADER_CUT_OFF } else { &Situation::OUTAGE };
     rehearsal.observe(situation).await;
     let healed_at = Instant::now();
-    rehearsal.note(format!("reconnecting {city} to the other sites"));
+    rehearsal.note(text!("reconnecting {city} to the other sites"));
     rehearsal.target.heal().await?;
     rehearsal.whole().await?;
     if !witnessed {
@@ -246,15 +247,17 @@ async fn refused(rehearsal: &mut Rehearsal, city: &str) -> Result<()> {
         match read(Consistency::Linearizable).await {
             Err(error) => break error,
             Ok(_) if Instant::now() > deadline => {
-                anyhow::bail!("{city} still serves linearizable reads although it has no quorum")
+                anyhow::bail!(text!(
+                    "{city} still serves linearizable reads although it has no quorum"
+                ))
             }
             Ok(_) => {}
         }
     };
     let stale = read(Consistency::StaleOk).await?;
     let stale_ms = stale.stamp.unwrap_or_default().stale_ms;
-    rehearsal.note(format!("{city} refuses linearizable reads: {error}"));
-    rehearsal.note(format!(
+    rehearsal.note(text!("{city} refuses linearizable reads: {error}"));
+    rehearsal.note(text!(
         "{city} still serves stale reads, and reports that their data is {stale_ms} ms old"
     ));
     Ok(())

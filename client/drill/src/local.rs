@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use registry_support::errors::Usage;
+use registry_wording::text;
 use tokio::process::Command;
 
 use crate::target::Target;
@@ -42,7 +43,7 @@ impl Local {
         self.stopped = true;
         if let Err(error) = self.told(&["stop"], STOP_TIMEOUT).await {
             let folder = self.folder.display();
-            (self.note)(&format!("the local cluster in {folder} may still be running: {error:#}"));
+            (self.note)(&text!("the local cluster in {folder} may still be running: {error:#}"));
         }
     }
 
@@ -51,10 +52,10 @@ impl Local {
         let mut child = Command::new(program()?);
         child.args(self.with_folder(arguments)).stdin(Stdio::null()).kill_on_drop(true);
         let ended = tokio::time::timeout(timeout, child.output()).await;
-        let ended = ended.with_context(|| format!("{} timed out", what()))?;
+        let ended = ended.with_context(|| text!("{} timed out", what()))?;
         let ended = ended.with_context(what)?;
         let told = String::from_utf8_lossy(&ended.stderr);
-        ensure!(ended.status.success(), "{} failed with {}: {told}", what(), ended.status);
+        ensure!(ended.status.success(), text!("{} failed with {}: {told}", what(), ended.status));
         Ok(())
     }
 
@@ -76,7 +77,7 @@ impl Drop for Local {
             .stdin(Stdio::null())
             .output();
         if !ended.is_ok_and(|ended| ended.status.success()) {
-            (self.note)(&format!(
+            (self.note)(&text!(
                 "the local cluster in {} may still be running",
                 self.folder.display()
             ));
@@ -92,7 +93,7 @@ fn program() -> Result<PathBuf> {
     let own = std::env::current_exe().context("finding the path of registryctl")?;
     let beside = own.with_file_name(PROGRAM);
     if !beside.is_file() {
-        bail!(Usage(format!(
+        bail!(Usage(text!(
             "a local cluster needs the program {PROGRAM:?} in the same directory as \
              registryctl: build it with `make build`, or name a cluster with --target"
         )));

@@ -8,6 +8,7 @@ use registry_client::proto::Topology;
 use registry_client::{NodeStatus, comparable};
 use registry_support::errors::Coded;
 use registry_support::statuses::error_if_all_unreachable;
+use registry_wording::text;
 
 use crate::target::{Node, Target};
 
@@ -26,7 +27,7 @@ pub async fn compare(target: &Target) -> Result<()> {
     }
     bail!(Coded {
         reason: "TARGET_DIFFERS",
-        text: format!(
+        text: text!(
             "the target file of {:?} does not match the running cluster: {}; nothing was done",
             target.name,
             differences.join("; ")
@@ -47,13 +48,14 @@ fn differences(target: &Target, nodes: &[NodeStatus]) -> Vec<String> {
     };
     let mut found = Vec::new();
     if record.layout != target.layout {
-        found.push(format!(
+        found.push(text!(
             "the cluster's layout is {}, but the target file says {}",
-            record.layout, target.layout
+            record.layout,
+            target.layout
         ));
     }
     if let Some(one) = &record.one_city {
-        found.push(format!("{} is out of the quorum", one.city_out));
+        found.push(text!("{} is out of the quorum", one.city_out));
     }
     let present = target.present();
     found.extend(present.iter().filter_map(|node| of_node(node, record)));
@@ -61,7 +63,7 @@ fn differences(target: &Target, nodes: &[NodeStatus]) -> Vec<String> {
     let voters = record.nodes.iter().filter(|node| node.standing == "voter");
     let missing = voters.filter(|node| !named.contains(&node.node_id));
     found.extend(
-        missing.map(|node| format!("the voter {} is missing from the target file", node.node_name)),
+        missing.map(|node| text!("the voter {} is missing from the target file", node.node_name)),
     );
     found.extend(present.iter().filter_map(|node| elsewhere(node, nodes)));
     found
@@ -72,18 +74,19 @@ fn of_node(node: &Node, record: &Topology) -> Option<String> {
     let recorded = record.nodes.iter().find(|of| of.node_id == *id);
     match (recorded, spare) {
         (None, true) => None,
-        (None, false) => Some(format!("the cluster has no node {id} ({name})")),
-        (Some(of), true) => Some(format!(
+        (None, false) => Some(text!("the cluster has no node {id} ({name})")),
+        (Some(of), true) => Some(text!(
             "node {id} ({name}) is a spare node in the target file, but already has the \
                  status {} in the cluster",
             of.standing
         )),
         (Some(of), false) if of.standing != "voter" => {
-            Some(format!("node {id} ({name}) is not a voter: its status is {}", of.standing))
+            Some(text!("node {id} ({name}) is not a voter: its status is {}", of.standing))
         }
-        (Some(of), false) if (&of.node_name, &of.city) != (name, city) => Some(format!(
+        (Some(of), false) if (&of.node_name, &of.city) != (name, city) => Some(text!(
             "node {id} is {} in {}, but the target file says {name} in {city}",
-            of.node_name, of.city
+            of.node_name,
+            of.city
         )),
         (Some(_), false) => None,
     }
@@ -94,9 +97,10 @@ fn elsewhere(node: &Node, nodes: &[NodeStatus]) -> Option<String> {
     let asked = nodes.iter().find(|of| of.endpoint == node.endpoint)?;
     let found = asked.status.as_ref().ok()?.node_id;
     (found != node.id).then(|| {
-        format!(
+        text!(
             "node {found} responds at {}, but the target file lists node {} at that address",
-            node.endpoint, node.id
+            node.endpoint,
+            node.id
         )
     })
 }

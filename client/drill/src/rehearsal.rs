@@ -8,6 +8,7 @@ use registry_client::preflight::CAUGHT_UP_ENTRIES;
 use registry_client::probe::{Contest, Probe, StallMonitor, bound_to, impatient};
 use registry_client::proto::{GetStatusReply, Topology};
 use registry_client::{NodeStatus, RegistryClient};
+use registry_wording::text;
 use serde_json::Value;
 use tokio::process::Command;
 use tokio::sync::watch;
@@ -143,7 +144,9 @@ impl Rehearsal {
             let wrote = probe.more(SOME_WRITES, PROBE_PATIENCE).await;
             ensure!(
                 wrote,
-                "fewer than {SOME_WRITES} writes were acknowledged within {PROBE_PATIENCE:?}"
+                text!(
+                    "fewer than {SOME_WRITES} writes were acknowledged within {PROBE_PATIENCE:?}"
+                )
             );
         }
         Ok(())
@@ -170,7 +173,7 @@ impl Rehearsal {
         let term = moved["term"].as_u64().unwrap_or(u64::MAX);
         // If the other city is preferred, the leadership may have returned there already.
         let leader = self.next_leader(|leader| leader.city == city || leader.term > term).await?;
-        self.note(format!("the leader is now {} in {}", leader.node_name, leader.city));
+        self.note(text!("the leader is now {} in {}", leader.node_name, leader.city));
         Ok(())
     }
 
@@ -254,19 +257,19 @@ impl Rehearsal {
             (has_alarm(&leader, code) == there).then_some(leader.node_name)
         };
         let what = match there {
-            true => format!("the leader to raise the alarm {code}"),
-            false => format!("the leader to clear the alarm {code}"),
+            true => text!("the leader to raise the alarm {code}"),
+            false => text!("the leader to clear the alarm {code}"),
         };
         let name = self.watch.until(&what, PATIENCE, told).await?;
         self.note(match there {
-            true => format!("the leader {name} raises the alarm {code}"),
-            false => format!("the leader {name} has cleared the alarm {code}"),
+            true => text!("the leader {name} raises the alarm {code}"),
+            false => text!("the leader {name} has cleared the alarm {code}"),
         });
         Ok(())
     }
 
     pub async fn kill(&mut self, nodes: &[Node]) -> Result<()> {
-        self.note(format!("killed {}", names(nodes)));
+        self.note(text!("killed {}", names(nodes)));
         self.target.kill(nodes).await?;
         self.down(nodes).await
     }
@@ -274,7 +277,7 @@ impl Rehearsal {
     /// Kills nodes temporarily. They are started again later, even if the drill fails or is
     /// interrupted.
     pub(super) async fn kill_temporarily(&mut self, nodes: &[Node]) -> Result<()> {
-        self.note(format!("killed {}", names(nodes)));
+        self.note(text!("killed {}", names(nodes)));
         self.target.kill_temporarily(nodes).await?;
         self.down(nodes).await
     }
@@ -286,11 +289,11 @@ impl Rehearsal {
             };
             (!statuses.is_empty() && !nodes.iter().any(up)).then_some(())
         };
-        self.watch.until(&format!("{} to stop", names(nodes)), PATIENCE, ended).await
+        self.watch.until(&text!("{} to stop", names(nodes)), PATIENCE, ended).await
     }
 
     pub async fn start(&mut self, nodes: &[Node]) -> Result<()> {
-        self.note(format!("started {}", names(nodes)));
+        self.note(text!("started {}", names(nodes)));
         self.target.start(nodes).await?;
         let answering = |statuses: &[NodeStatus]| {
             let up = |node: &Node| {
@@ -298,7 +301,7 @@ impl Rehearsal {
             };
             nodes.iter().all(up).then_some(())
         };
-        self.watch.until(&format!("{} to respond", names(nodes)), PATIENCE, answering).await
+        self.watch.until(&text!("{} to respond", names(nodes)), PATIENCE, answering).await
     }
 
     /// Admits a spare node as a learner, which receives the log but does not vote.
@@ -362,7 +365,7 @@ impl Rehearsal {
     }
 
     fn note_command(&mut self, operator: usize, arguments: &[&str]) {
-        self.note(format!("operator {}: registryctl {}", operator + 1, arguments.join(" ")));
+        self.note(text!("operator {}: registryctl {}", operator + 1, arguments.join(" ")));
     }
 
     /// Returns a client that calls only the nodes of one city.
@@ -387,13 +390,13 @@ async fn run_registryctl(
     child.stdin(Stdio::null()).kill_on_drop(true);
     let ended = tokio::time::timeout(OPERATOR_COMMAND_TIMEOUT, child.output()).await;
     let command = arguments.join(" ");
-    let ended = ended.with_context(|| format!("`{command}` timed out"))??;
+    let ended = ended.with_context(|| text!("`{command}` timed out"))??;
     if !ended.status.success() {
         let told = String::from_utf8_lossy(&ended.stderr);
-        bail!("`registryctl {command}` failed with {}: {}", ended.status, told.trim());
+        bail!(text!("`registryctl {command}` failed with {}: {}", ended.status, told.trim()));
     }
     serde_json::from_slice(&ended.stdout)
-        .with_context(|| format!("parsing the output of `{command}`"))
+        .with_context(|| text!("parsing the output of `{command}`"))
 }
 
 fn bound(target: &Target, city: &str) -> Result<RegistryClient> {

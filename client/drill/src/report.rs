@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use registry_support::clock::now_ms;
+use registry_wording::text;
 use serde::Serialize;
 
 use crate::conditions::{Conditions, Load, Versions, date_and_time};
@@ -29,6 +30,9 @@ pub struct DrillReport {
     pub passed: bool,
     /// The reasons why the drill failed.
     pub failures: Vec<String>,
+    /// The templates and arguments of `failures`, with which a later command translates them.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    failure_origins: String,
     pub measures: Vec<Measure>,
     /// The number of acknowledged log entries that were lost.
     pub rpo_entries: usize,
@@ -113,6 +117,7 @@ impl DrillReport {
             split_brain_writes: contests().map(|contest| contest.granted_twice).sum(),
             alerts_evaluated: !sessions.is_empty() && sessions.iter().all(|of| of.alerts.evaluated),
             failures,
+            failure_origins: String::new(),
             conditions,
             sessions,
             signature: None,
@@ -129,7 +134,7 @@ impl DrillReport {
             Ok(signature) => self.signature = Some(signature),
             Err(error) => {
                 let why = format!("{error:#}");
-                note(&format!("  the report is not signed: {why}"));
+                note(&text!("  the report is not signed: {why}"));
                 self.not_signed_because = Some(why);
             }
         }
@@ -140,9 +145,9 @@ impl DrillReport {
         let (lost, failed) = (self.acknowledged_lost, self.failed_requests);
         let twice = self.split_brain_writes;
         for (count, failure) in [
-            (lost, format!("{lost} acknowledged writes are lost")),
-            (failed, format!("{failed} requests failed")),
-            (twice, format!("{twice} request ids were accepted by both cities (split brain)")),
+            (lost, text!("{lost} acknowledged writes are lost")),
+            (failed, text!("{failed} requests failed")),
+            (twice, text!("{twice} request ids were accepted by both cities (split brain)")),
         ] {
             if count > 0 {
                 self.failures.push(failure);
@@ -159,6 +164,7 @@ impl DrillReport {
             }
         }
         self.passed = self.failures.is_empty();
+        self.failure_origins = registry_wording::export(&self.failures.join("; "));
         self
     }
 
@@ -187,7 +193,7 @@ impl Measure {
         let most = ("p99", self.rto_own_ms_p99, self.limit_ms_p99);
         let over = [half, most].into_iter().filter_map(|(name, ms, limit)| {
             let limit = limit.filter(|limit| ms > *limit)?;
-            Some(format!("{}: RTO {name} was {ms} ms, above the limit of {limit} ms", self.event))
+            Some(text!("{}: RTO {name} was {ms} ms, above the limit of {limit} ms", self.event))
         });
         over.collect::<Vec<String>>().into_iter()
     }
@@ -235,7 +241,7 @@ fn nearest_rank(sorted: &[u64], per_cent: usize) -> u64 {
 fn differing(digests: &[NodeDigest]) -> Option<String> {
     let first = digests.first()?;
     let other = digests.iter().find(|of| of.state_sha256 != first.state_sha256)?;
-    Some(format!("{} and {} have different state digests", first.node, other.node))
+    Some(text!("{} and {} have different state digests", first.node, other.node))
 }
 
 #[cfg(test)]
@@ -355,5 +361,14 @@ mod tests {
             let report = judged(of);
             assert!(!report.passed && report.failures.join("; ").contains(expected), "{expected}");
         }
+    }
+
+    #[test]
+    fn a_report_stores_the_templates_of_its_failures() {
+        registry_wording::remember(1 << 20);
+        let mut failed = session(&[1_000]);
+        failed.probes[0].failed = 2;
+        let report = serde_json::to_value(judged(failed)).expect("encoded");
+        assert_eq!(report["failure_origins"], "{failed} requests failed\tfailed=2");
     }
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use registry_client::hex;
 use registry_client::probe::{Probe, ProbeLog, impatient};
+use registry_wording::text;
 
 use crate::rehearsal::{PATIENCE, Rehearsal, names};
 use crate::target::{Node, Target};
@@ -48,7 +49,7 @@ pub(super) async fn from_backup(rehearsal: &mut Rehearsal) -> Result<()> {
         failed => failed,
     };
     let nodes: Vec<Node> = restored.members().collect();
-    rehearsal.note(format!("stopping the nodes of the restored registry: {}", names(&nodes)));
+    rehearsal.note(text!("stopping the nodes of the restored registry: {}", names(&nodes)));
     for node in &nodes {
         restored.stop(node).await?;
     }
@@ -64,7 +65,7 @@ async fn writes(rehearsal: &Rehearsal) -> Result<ProbeLog> {
     let name = format!("{}-archived", rehearsal.run_id);
     let probe = Probe::start(registry, &name, target.account(0));
     let wrote = probe.more(50, PATIENCE).await;
-    ensure!(wrote, "fewer than 50 writes were acknowledged within {PATIENCE:?}");
+    ensure!(wrote, text!("fewer than 50 writes were acknowledged within {PATIENCE:?}"));
     probe.stop().await.context("a probe (the drill's test client) ended abnormally")
 }
 
@@ -78,7 +79,7 @@ async fn digest_at(rehearsal: &Rehearsal, log_index: u64) -> Result<String> {
         .filter(|digest| !digest.is_empty());
     digests
         .next()
-        .with_context(|| format!("no node has retained its state digest for log index {log_index}"))
+        .with_context(|| text!("no node has retained its state digest for log index {log_index}"))
 }
 
 async fn restore(
@@ -91,9 +92,9 @@ async fn restore(
 ) -> Result<()> {
     let nodes: Vec<Node> = restored.members().collect();
     let first = nodes.first().context("the target file of the restored registry lists no node")?;
-    rehearsal.note(format!("restoring the backup on {}, up to log index {position}", first.name));
+    rehearsal.note(text!("restoring the backup on {}, up to log index {position}", first.name));
     restored.restore(first, backup, archive, position).await?;
-    rehearsal.note(format!("starting {}", names(&nodes)));
+    rehearsal.note(text!("starting {}", names(&nodes)));
     restored.start(&nodes).await?;
     let up = |statuses: &[registry_client::NodeStatus]| {
         let all = !statuses.is_empty() && statuses.iter().all(|node| node.status.is_ok());
@@ -104,13 +105,13 @@ async fn restore(
     let found = ["--timeout", &timeout, "cluster", "bootstrap"];
     rehearsal.run_command_on(restored, 0, std::slice::from_ref(&first.endpoint), &found).await?;
     let leads = watch.until("the restored registry to elect a leader", PATIENCE, leader).await?;
-    rehearsal.note(format!("{} is the leader of the restored registry", leads.node_name));
+    rehearsal.note(text!("{} is the leader of the restored registry", leads.node_name));
     let registry = impatient(restored.officer()?, endpoints(restored), PATIENCE)?;
     let name = format!("{}-restored", rehearsal.run_id);
     let probe = Probe::start(registry, &name, restored.account(0));
     let wrote = probe.more(1, PATIENCE).await;
     probe.stop().await.context("a probe (the drill's test client) ended abnormally")?;
-    ensure!(wrote, "the restored registry acknowledged no write within {PATIENCE:?}");
+    ensure!(wrote, text!("the restored registry acknowledged no write within {PATIENCE:?}"));
     Ok(())
 }
 
@@ -130,10 +131,12 @@ async fn compared(
     let held = hex(&told.state_digest);
     ensure!(
         held == digest,
-        "the restored registry started with the state digest {held}, but the original registry \
+        text!(
+            "the restored registry started with the state digest {held}, but the original registry \
          had {digest}"
+        )
     );
-    rehearsal.note(format!(
+    rehearsal.note(text!(
         "the restored and the original registry have the same state digest at log index {}: \
          {digest}",
         told.log_index
@@ -142,14 +145,13 @@ async fn compared(
     let presence = promised.presence(&registry).await?;
     ensure!(
         presence.lost.is_empty(),
-        "these acknowledged writes were not restored: {}",
-        presence.lost.join("; ")
+        text!("these acknowledged writes were not restored: {}", presence.lost.join("; "))
     );
     ensure!(
         presence.asked > 0,
         "no write was acknowledged before the log was archived, so the restore cannot be checked"
     );
-    rehearsal.note(format!(
+    rehearsal.note(text!(
         "{} acknowledged writes were retried on the restored registry, and each got its \
          original response",
         presence.asked

@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use registry_client::probe::{ContestLog, ProbeLog, Sample, Stalls, impatient};
 use registry_client::{common_log_index, comparable, hex};
 use registry_support::clock::now_ms;
+use registry_wording::text;
 use serde::Serialize;
 
 use crate::alerts::{AlertOptions, AlertReport};
@@ -151,10 +152,10 @@ impl Session {
         let mut failures = Vec::new();
         for run in 1..=runs {
             if let Err(error) = drill.run(&mut rehearsal).await {
-                rehearsal.note(format!("failed: {error:#}"));
-                failures.push(format!("run {run}: {error:#}"));
+                rehearsal.note(text!("failed: {error:#}"));
+                failures.push(text!("run {run}: {error:#}"));
                 if let Err(error) = rehearsal.target.undo().await {
-                    failures.push(format!("undoing the drill's changes: {error:#}"));
+                    failures.push(text!("undoing the drill's changes: {error:#}"));
                 }
                 break;
             }
@@ -217,7 +218,7 @@ impl Session {
                     line.lost = found.lost;
                     lost_positions.extend(found.lost_positions);
                 }
-                Err(error) => failures.push(format!(
+                Err(error) => failures.push(text!(
                     "could not check that all writes acknowledged to the probe in {city} are \
                      present: {error:#}"
                 )),
@@ -230,7 +231,7 @@ impl Session {
         let digests = match digests(&target).await {
             Ok(digests) => digests,
             Err(error) => {
-                failures.push(format!("comparing the nodes' states: {error:#}"));
+                failures.push(text!("comparing the nodes' states: {error:#}"));
                 Vec::new()
             }
         };
@@ -411,8 +412,10 @@ async fn digests(target: &Target) -> Result<Vec<NodeDigest>> {
         let missing: Vec<&str> = missing.map(|of| of.node.as_str()).collect();
         ensure!(
             Instant::now() < deadline,
-            "these nodes have not retained their state digest for log index {log_index}: {}",
-            missing.join(", ")
+            text!(
+                "these nodes have not retained their state digest for log index {log_index}: {}",
+                missing.join(", ")
+            )
         );
         tokio::time::sleep(POLL_INTERVAL).await;
     }

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use registry_client::proto::{PreferCityRequest, Topology};
+use registry_wording::text;
 
 use crate::course::Fault;
 use crate::rehearsal::PATIENCE;
@@ -20,7 +21,7 @@ pub(super) fn changes(before: &Topology, after: &Topology) -> Vec<String> {
     ];
     let changed = settings.into_iter().filter(|(_, before, after)| before != after);
     let describe = |(setting, before, after): (&str, &String, &String)| {
-        format!("the setting {setting} was {before:?} before the drill and is {after:?} now")
+        text!("the setting {setting} was {before:?} before the drill and is {after:?} now")
     };
     changed.map(describe).collect()
 }
@@ -36,7 +37,7 @@ impl Target {
         }
         let request = PreferCityRequest { request_id: String::new(), city: city.to_owned() };
         operator.prefer_city(request).await.with_context(|| {
-            format!(
+            text!(
                 "the preferred city was not restored. When {city} is back in the quorum, run \
                  `registryctl failover prefer --city {city}`"
             )

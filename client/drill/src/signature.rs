@@ -10,6 +10,7 @@ use registry_client::attestation::verify_attestation;
 use registry_client::proto::SignedDocument;
 use registry_client::signed::PeerAuthority;
 use registry_client::{hex, unhex};
+use registry_wording::text;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -49,7 +50,7 @@ impl Signature {
         let sha256 = report_sha256(&serde_json::to_value(report)?)?;
         let path = target.peer_authority();
         let pem = registry_client::pem::read(&path);
-        let pem = pem.with_context(|| format!("reading {}", path.display()))?;
+        let pem = pem.with_context(|| text!("reading {}", path.display()))?;
         let operator = target.watcher()?.with_timeout(SIGNING_TIMEOUT);
         let mut refused = Vec::new();
         for node in target.members() {
@@ -59,14 +60,14 @@ impl Signature {
                         PeerAuthority::from_pem(path.display().to_string(), pem.as_bytes())?;
                     return Self::read(&document, &authority, &pem);
                 }
-                Ok(None) => refused.push(format!(
+                Ok(None) => refused.push(text!(
                     "{} has not retained its state digest for log index {log_index}",
                     node.name
                 )),
                 Err(error) => refused.push(format!("{}: {error}", node.name)),
             }
         }
-        bail!("no node signed the report: {}", refused.join("; "))
+        bail!(text!("no node signed the report: {}", refused.join("; ")))
     }
 
     pub fn read(document: &SignedDocument, authority: &PeerAuthority, pem: &str) -> Result<Self> {
@@ -105,24 +106,30 @@ pub fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result<bool> 
     let signed = Signature::read(&document, &authority, pem)?;
     ensure!(
         signed == told,
-        "the signature details in the report differ from the statement that {} signed",
-        signed.node
+        text!(
+            "the signature details in the report differ from the statement that {} signed",
+            signed.node
+        )
     );
     let sha256 = hex(&report_sha256(report)?);
     ensure!(
         signed.report_sha256 == sha256,
-        "{} signed a report with the hash {}, but this report has the hash {sha256}",
-        signed.node,
-        signed.report_sha256
+        text!(
+            "{} signed a report with the hash {}, but this report has the hash {sha256}",
+            signed.node,
+            signed.report_sha256
+        )
     );
     let sessions = report["sessions"].as_array().and_then(|sessions| sessions.last());
     let states = sessions.and_then(|last| last["digests"].as_array()).into_iter().flatten();
     for state in states.filter(|state| state["log_index"] == signed.log_index) {
         ensure!(
             state["state_sha256"] == *signed.state_sha256,
-            "the state that {} signed differs from the state that the report shows for {}",
-            signed.node,
-            state["node"]
+            text!(
+                "the state that {} signed differs from the state that the report shows for {}",
+                signed.node,
+                state["node"]
+            )
         );
     }
     Ok(true)

@@ -10,6 +10,7 @@ use figment::providers::{Format as _, Toml};
 use registry_client::probe::ProbeAccount;
 use registry_client::{Cluster, Identity, OperatorClient};
 use registry_support::errors::Usage;
+use registry_wording::text;
 use serde::Deserialize;
 
 use crate::course::TargetChanges;
@@ -103,8 +104,8 @@ pub struct Node {
 
 impl Target {
     pub fn read(path: &Path) -> Result<Self> {
-        let what = || format!("drill target {}", path.display());
-        ensure!(path.is_file(), Usage(format!("{}: there is no such file", what())));
+        let what = || text!("drill target {}", path.display());
+        ensure!(path.is_file(), Usage(text!("{}: there is no such file", what())));
         let read = Figment::from(Toml::file_exact(path)).extract();
         let read: Self = read.map_err(|error| Usage(format!("{}: {error}", what())))?;
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -117,27 +118,27 @@ impl Target {
     fn check(&self) -> Result<()> {
         if self.accounts.len() < ACCOUNTS {
             let found = self.accounts.len();
-            bail!(Usage(format!(
+            bail!(Usage(text!(
                 "accounts: drills need {ACCOUNTS} accounts, but the file lists {found}"
             )));
         }
         if !LAYOUTS.contains(&self.layout.as_str()) {
             let (known, found) = (LAYOUTS.join(" or "), &self.layout);
-            bail!(Usage(format!("layout: it must be {known}, not {found:?}")));
+            bail!(Usage(text!("layout: it must be {known}, not {found:?}")));
         }
         if self.cities().len() < 2 {
             bail!(Usage("nodes: all nodes are in one city; drills need two cities".to_owned()));
         }
         if let Some(key) = self.commands.keys().find(|key| !is_target_command(key)) {
             let known = [&COMMANDS[..], &OPTIONAL_COMMANDS].concat().join(", ");
-            bail!(Usage(format!("commands: {key:?} is not one of {known}")));
+            bail!(Usage(text!("commands: {key:?} is not one of {known}")));
         }
         if let Some(key) = COMMANDS.iter().find(|key| !self.commands.contains_key(**key)) {
-            bail!(Usage(format!("commands: missing field `{key}`")));
+            bail!(Usage(text!("commands: missing field `{key}`")));
         }
         let is_drill = |name: &&String| Drill::ALL.iter().any(|drill| drill.name() == *name);
         if let Some(name) = self.left_out.keys().find(|name| !is_drill(name)) {
-            bail!(Usage(format!("left_out: there is no drill {name:?}")));
+            bail!(Usage(text!("left_out: there is no drill {name:?}")));
         }
         Ok(())
     }
@@ -150,7 +151,7 @@ impl Target {
         let missing = drill.commands().iter().filter(|key| !self.commands.contains_key(**key));
         let missing: Vec<String> = missing.map(|key| format!("`{key}`")).collect();
         if !missing.is_empty() {
-            return Some(format!(
+            return Some(text!(
                 "the [commands] section of the target file must define {}",
                 missing.join(" and ")
             ));
@@ -199,7 +200,7 @@ impl Target {
     pub fn node(&self, id: u64) -> Result<Node> {
         let found = self.nodes.iter().find(|node| node.id == id).cloned();
         found.with_context(|| {
-            format!("the leader, node {id}, is missing from the target file: add that node")
+            text!("the leader, node {id}, is missing from the target file: add that node")
         })
     }
 
@@ -235,7 +236,7 @@ impl Target {
     pub fn backups(&self, name: &str) -> Result<PathBuf> {
         let folder = self.folder.join("backups").join(name);
         std::fs::create_dir_all(&folder)
-            .with_context(|| format!("creating the folder {}", folder.display()))?;
+            .with_context(|| text!("creating the folder {}", folder.display()))?;
         Ok(folder)
     }
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 use registry_client::proto::GetStatusReply;
 use registry_client::{NodeStatus, OperatorClient};
+use registry_wording::text;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -85,7 +86,7 @@ impl Watch {
             }
             let changed = tokio::time::timeout_at(deadline, latest.changed()).await;
             let Ok(changed) = changed else {
-                bail!("timed out after {} s while waiting for {what}", timeout.as_secs());
+                bail!(text!("timed out after {} s while waiting for {what}", timeout.as_secs()));
             };
             changed.context(POLLING_STOPPED)?;
         }
@@ -138,9 +139,9 @@ pub(super) fn state(status: Option<&GetStatusReply>) -> (&'static str, String) {
     };
     let epoch = match status.recovery_epoch {
         0 => String::new(),
-        epoch => format!(", recovery epoch {epoch}"),
+        epoch => text!(", recovery epoch {epoch}"),
     };
-    (state, format!("term {}{epoch}", status.term))
+    (state, text!("term {}{epoch}", status.term))
 }
 
 /// Returns the leader of the newest term, if a majority of the responding nodes of the current

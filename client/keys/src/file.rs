@@ -4,6 +4,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use registry_proof::{KeyError, PublicKey, SecretKey};
+use registry_wording::error_texts;
 
 use crate::{Uri, UriError};
 
@@ -29,6 +30,7 @@ pub enum SigningKey {
 }
 
 /// Why a key file cannot be used.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyFileError {

@@ -14,6 +14,8 @@ mod tests;
 mod token;
 mod uri;
 
+use registry_wording::error_texts;
+
 pub use file::{KeyFileError, KeyReference, SigningKey, parse, read};
 pub use manage::{CHECK_MESSAGE, check_key, create_key, find_key};
 pub use signer::{Health, ModuleSigner, Opener};
@@ -21,6 +23,7 @@ pub use token::{LoginState, Token, open_token};
 pub use uri::{Uri, UriError};
 
 /// Why a hardware module did not do what was requested. The text never contains a PIN.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ModuleError {

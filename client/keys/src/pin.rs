@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use crate::uri::{PinSource, TokenName};
@@ -87,9 +88,8 @@ fn read(source: &PinSource) -> Result<(String, Option<SystemTime>), ModuleError>
             (text, saved_at, path.display().to_string())
         }
         PinSource::Variable(name) => {
-            let unset = |_| {
-                failed(format!("the environment variable {name} is not set: set it to the PIN"))
-            };
+            let unset =
+                |_| failed(text!("the environment variable {name} is not set: set it to the PIN"));
             (std::env::var(name).map_err(unset)?, None, name.clone())
         }
     };
@@ -99,7 +99,7 @@ fn read(source: &PinSource) -> Result<(String, Option<SystemTime>), ModuleError>
         || pin != pin.trim()
         || pin.contains(|it: char| it.is_control() || it == '\u{fffd}')
     {
-        return Err(failed(format!(
+        return Err(failed(text!(
             "{name} must contain only the PIN, on one line in UTF-8, with no space before or \
              after it"
         )));
@@ -108,11 +108,11 @@ fn read(source: &PinSource) -> Result<(String, Option<SystemTime>), ModuleError>
 }
 
 fn read_file(path: &Path) -> Result<(String, Option<SystemTime>), ModuleError> {
-    let unreadable = |why| failed(format!("cannot read the PIN file {}: {why}", path.display()));
+    let unreadable = |why| failed(text!("cannot read the PIN file {}: {why}", path.display()));
     let metadata = std::fs::metadata(path).map_err(unreadable)?;
     #[cfg(unix)]
     if std::os::unix::fs::MetadataExt::mode(&metadata) & 0o007 != 0 {
-        return Err(failed(format!(
+        return Err(failed(text!(
             "every user of this machine may access the PIN file {}: run chmod o= on it",
             path.display()
         )));

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use registry_proof::PublicKey;
+use registry_wording::text;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::pin::{self, Login};
@@ -49,9 +50,7 @@ impl ModuleSigner {
         std::thread::Builder::new()
             .name("key-module".to_owned())
             .spawn(move || Worker { key, open, session: None, health }.run(queue))
-            .map_err(|why| {
-                failed(format!("cannot start a thread for the hardware module: {why}"))
-            })?;
+            .map_err(|why| failed(text!("cannot start a thread for the hardware module: {why}")))?;
         Ok(signer)
     }
 
@@ -148,7 +147,7 @@ pub(crate) fn sign_verified(
 ) -> Result<[u8; 64], ModuleError> {
     let signature = <[u8; 64]>::try_from(token.sign(message)?).ok();
     signature.filter(|signature| public.verifies(message, signature)).ok_or_else(|| {
-        failed(format!(
+        failed(text!(
             "the module's signature does not match the public key {public}: the key in the token \
              was replaced, or the module is faulty"
         ))

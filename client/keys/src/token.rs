@@ -13,6 +13,7 @@ use cryptoki::session::{Session, SessionState, UserType};
 use cryptoki::slot::Slot;
 use cryptoki::types::AuthPin;
 use registry_proof::PublicKey;
+use registry_wording::text;
 
 use crate::uri::TokenName;
 use crate::{ModuleError, Uri, failed, lock};
@@ -80,10 +81,10 @@ pub fn open_token(uri: &Uri) -> Result<Box<dyn Token>, ModuleError> {
 fn call_failed(error: Error) -> ModuleError {
     match error {
         // The library's own text for a return value is several sentences long.
-        Error::Pkcs11(code, function) => failed(format!(
+        Error::Pkcs11(code, function) => failed(text!(
             "the hardware module returned {code:?} from C_{function:?}: see the module's own log"
         )),
-        other => failed(format!("the call to the hardware module failed: {other}")),
+        other => failed(text!("the call to the hardware module failed: {other}")),
     }
 }
 
@@ -114,7 +115,7 @@ impl Lease {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
                 let pkcs11 = Pkcs11::new(path).map_err(|why| {
-                    failed(format!(
+                    failed(text!(
                         "the PKCS#11 library cannot be loaded ({why}): install it, or correct \
                          module-path"
                     ))

@@ -7,6 +7,7 @@ use futures::StreamExt as _;
 use registry_client::backup::BackupError;
 use registry_client::new_request_id;
 use registry_support::errors::Coded;
+use registry_wording::text;
 use time::format_description::BorrowedFormatItem;
 use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
@@ -200,7 +201,7 @@ async fn read_backup(store: &Store, folder: &Folder) -> Result<Option<Backup>> {
 fn no_backup(store: &Store, folder: &str) -> anyhow::Error {
     Coded {
         reason: "NO_BACKUP",
-        text: format!("{} contains no complete backup", store.bucket.url(folder)),
+        text: text!("{} contains no complete backup", store.bucket.url(folder)),
         hint: "check `bucket`, `prefix` and `cluster_id` in the store file. `backup list` shows \
                the backups, and `backup create` takes a new backup",
     }

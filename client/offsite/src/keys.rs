@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use age::{DecryptError, Decryptor, Encryptor, pq, x25519};
 use anyhow::Result;
+use registry_wording::text;
 
 use crate::settings::{invalid_line, read_text};
 
@@ -21,7 +22,7 @@ impl Recipients {
                 (Ok(key), _) => recipients.0.push(Box::new(key)),
                 (_, Ok(key)) => recipients.0.push(Box::new(key)),
                 _ => {
-                    return Err(format!(
+                    return Err(text!(
                         "entry {number} of `recipients` is not a public age key; use the line \
                          that `age-keygen -y KEY_FILE` prints"
                     ));

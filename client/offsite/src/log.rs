@@ -9,6 +9,7 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use registry_client::backup::BackupError;
 use registry_client::{hex, new_request_id};
 use registry_support::errors::Advice;
+use registry_wording::text;
 
 use crate::Store;
 use crate::bucket::CONCURRENT_REQUESTS;
@@ -182,7 +183,7 @@ fn select(listed: &[Span], start: u64, signed_end: u64, to: Option<u64>) -> Resu
     let end = listed.iter().map(|span| span.last).fold(start.max(signed_end), u64::max);
     let wanted = to.unwrap_or(end);
     if !(start..=end).contains(&wanted) {
-        let message = format!(
+        let message = text!(
             "cannot restore up to log entry {wanted}: this backup and its archive cover the \
              entries {start} to {end}"
         );

@@ -8,6 +8,7 @@ use registry_client::attestation::verify_attestation;
 use registry_client::proto::{Attestation, GetStatusReply, SignedDocument};
 use registry_client::{ClientError, OperatorClient, hex, is_superseded, unhex};
 use registry_support::clock::now_ms;
+use registry_wording::text;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
@@ -88,11 +89,11 @@ impl Store {
         let content: Content = serde_json::from_str(line).map_err(|error| error.to_string())?;
         if content.format != FORMAT {
             let found = content.format;
-            return Err(format!("the record has format {found}; use the release that wrote it"));
+            return Err(text!("the record has format {found}; use the release that wrote it"));
         }
         if content.name != name || attestation.cluster_id != self.cluster_id {
             let (cluster, own) = (&attestation.cluster_id, &content.name);
-            return Err(format!("the record was signed as {own} of the cluster {cluster}"));
+            return Err(text!("the record was signed as {own} of the cluster {cluster}"));
         }
         let (node, writer) = (Some(document.signed_at_ms), content.writer_clock_ms);
         Ok(Signed { content, attestation, times: Times { node, writer, store: None } })
@@ -182,7 +183,7 @@ pub async fn members(
     match failure {
         _ if !members.is_empty() => Ok(members),
         Some(error) if other_cluster.is_empty() => Err(error.into()),
-        _ => bail!(registry_support::errors::Usage(format!(
+        _ => bail!(registry_support::errors::Usage(text!(
             "the nodes belong to the cluster {other_cluster}, but the backups belong to {}; \
              correct `cluster_id` in the store file, or use other endpoints",
             cluster_id.unwrap_or_default()

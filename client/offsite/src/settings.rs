@@ -7,6 +7,7 @@ use registry_client::pem;
 use registry_client::signed::PeerAuthority;
 use registry_support::errors::{Place, Usage};
 use registry_support::text::decode_text;
+use registry_wording::text;
 use reqwest::Url;
 use serde::Deserialize;
 
@@ -60,7 +61,7 @@ pub(crate) struct Credentials {
 
 /// Reads a text file as editors on any system save it.
 pub(super) fn read_text(path: &Path) -> Result<String> {
-    let bytes = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let bytes = std::fs::read(path).with_context(|| text!("cannot read {}", path.display()))?;
     Ok(decode_text(&bytes).replace("\r\n", "\n").replace('\r', "\n"))
 }
 
@@ -76,7 +77,7 @@ impl Settings {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             let line = before.split('\n').count();
             let column = before.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
-            let why = format!("the store file is invalid: {}", error.message().trim());
+            let why = text!("the store file is invalid: {}", error.message().trim());
             let place = Place(format!("{}:{line}:{column}", file.display()));
             anyhow::Error::new(Usage(why)).context(place)
         });
@@ -154,7 +155,7 @@ impl Settings {
     /// Returns the PEM text of the server's CA, if the file names a CA.
     pub(super) fn server_ca(&self) -> Result<Option<String>> {
         let Some(path) = self.ca.as_deref().map(|ca| self.resolve(ca)) else { return Ok(None) };
-        Ok(Some(pem::read(&path).with_context(|| format!("cannot read {}", path.display()))?))
+        Ok(Some(pem::read(&path).with_context(|| text!("cannot read {}", path.display()))?))
     }
 
     /// Reads the access key from `credentials_file`, or without that key from `environment`. There
@@ -174,7 +175,7 @@ impl Settings {
         };
         let required = |name: &str| {
             value(name).ok_or_else(|| {
-                self.invalid(format!(
+                self.invalid(text!(
                     "{name} is missing or invalid; set it in the file that `credentials_file` \
                      names, or without that key in the environment"
                 ))

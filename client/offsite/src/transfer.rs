@@ -12,6 +12,7 @@ use object_store::WriteMultipart;
 use prost::bytes::Bytes;
 use registry_client::hex;
 use registry_support::errors::Coded;
+use registry_wording::text;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::mpsc;
@@ -210,13 +211,13 @@ pub async fn download(
     decrypted.transpose().map_err(|error| match error {
         DecryptError::NoMatchingKeys => Coded {
             reason: "WRONG_KEY",
-            text: format!("no key of --decrypt-with can decrypt {}", bucket.url(name)),
+            text: text!("no key of --decrypt-with can decrypt {}", bucket.url(name)),
             hint: "use the private key of a public key that was in `recipients` when the object \
                    was written. One file can contain several keys",
         }
         .into(),
         DecryptError::Io(error) => {
-            anyhow::Error::new(error).context(format!("cannot decrypt {}", bucket.url(name)))
+            anyhow::Error::new(error).context(text!("cannot decrypt {}", bucket.url(name)))
         }
         other => bucket.broken(name, other.to_string()),
     })

@@ -14,4 +14,4 @@ pub mod views;
 pub mod warnings;
 pub mod words;
 
-pub use registry_presentation_macros::{say, sentence};
+pub use registry_wording_macros::{say, sentence};

@@ -6,6 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
+use registry_wording::error_texts;
+
 use crate::checkpoint::SignedCheckpoint;
 use crate::note::{KeyKind, NamedKey};
 use crate::{Malformed, number};
@@ -43,6 +45,7 @@ pub struct Policy {
 }
 
 /// Why a text is not a valid policy.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PolicyError {
     /// An error in one line. Lines are numbered from 1.
@@ -54,6 +57,7 @@ pub enum PolicyError {
 }
 
 /// Why a log checkpoint does not satisfy a policy.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unmet {
     /// The checkpoint belongs to another log. Contains the checkpoint's origin and the policy's

@@ -28,6 +28,10 @@ use registry_command_context::task::Task;
 
 use crate::args::Cli;
 
+/// The memory for the templates of the libraries' sentences. It holds at least 50,000 lines of an
+/// exceptions report. Earlier lines of a longer report are shown in English.
+const SENTENCE_MEMORY_BYTES: usize = 128 << 20;
+
 #[cfg(unix)]
 fn main() -> ExitCode {
     execute(std::env::args_os().collect())
@@ -40,6 +44,7 @@ fn main() -> ExitCode {
 
 /// Runs a command line, and reports its result or error.
 fn execute(arguments: Vec<OsString>) -> ExitCode {
+    registry_wording::remember(SENTENCE_MEMORY_BYTES);
     registry_presentation::language::choose(registry_command_context::global::reader_of_arguments(
         arguments.iter().cloned(),
     ));

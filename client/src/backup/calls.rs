@@ -7,6 +7,7 @@ use registry_proto::registry::{
     BeginBackupRequest, EndBackupRequest, FetchBackupReply, FetchBackupRequest,
     RecordRestoreTestRequest, SignedDocument,
 };
+use registry_wording::text;
 use tokio::time::Instant;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
@@ -153,7 +154,7 @@ impl RetryDeadline<'_> {
         };
         if retry.reach == Reach::OtherCertificates {
             let files = &self.connector.credentials().files;
-            return Err(ClientError::Setup(format!(
+            return Err(ClientError::Setup(text!(
                 "cannot communicate with {endpoint} using {files}: {}",
                 retry.cause
             )));
@@ -172,7 +173,7 @@ impl RetryDeadline<'_> {
         if Instant::now() < self.deadline {
             return Ok(());
         }
-        let cause = format!("{endpoint}: no response in time");
+        let cause = text!("{endpoint}: no response in time");
         Err(ClientError::Unavailable { call, write: false, cause })
     }
 }

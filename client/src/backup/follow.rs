@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use registry_proto::registry::backup_service_client::BackupServiceClient;
 use registry_proto::registry::{BackupManifest, FollowLogReply, FollowLogRequest};
+use registry_wording::text;
 use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
@@ -159,7 +160,7 @@ fn joins(archive: &ArchiveWriter, backup: &BackupManifest, out: &Path) -> Result
         return Err(BackupError::Gap {
             from_index: archive.next_index(),
             begins_at: backup.log_index + 1,
-            why: format!(
+            why: text!(
                 "the archive {} ends before the backup's last entry; run without --from-backup \
                  to fetch the missing entries, or start a new archive",
                 out.display()
@@ -437,7 +438,7 @@ impl<'a, P: FnMut(u64, u64)> Following<'a, P> {
             return Err(ended.unwrap_or_else(|| ClientError::Protocol(error).into()));
         }
         if reply.first_index != self.next_index() {
-            let error = format!(
+            let error = text!(
                 "received entry {} instead of the requested entry {}",
                 reply.first_index,
                 self.next_index()

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use registry_wording::text;
 use serde_json::Value;
 use tokio::process::Command;
 
@@ -50,6 +51,7 @@ pub async fn restore(options: &RestoreOptions) -> Result<Value, BackupError> {
         return Ok(told["restored"].take());
     }
     let text = |key: &str| told["refused"][key].as_str().map(str::to_owned);
+    registry_wording::import(&text("origins").unwrap_or_default());
     let (reason, message) = match (text("reason"), text("message")) {
         (Some(reason), Some(message)) => (reason, message),
         // The configuration is invalid, or the process was killed.
@@ -61,7 +63,7 @@ pub async fn restore(options: &RestoreOptions) -> Result<Value, BackupError> {
 fn said(program: &Path, ended: &std::process::Output) -> String {
     let text = String::from_utf8_lossy(&ended.stderr);
     let last = text.trim().lines().last().unwrap_or("no output").to_owned();
-    format!("{} failed ({}): {last}", program.display(), ended.status)
+    text!("{} failed ({}): {last}", program.display(), ended.status)
 }
 
 fn beside_this_program() -> PathBuf {

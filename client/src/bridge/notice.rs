@@ -1,7 +1,10 @@
 //! Notices that a bridge reports to its operator.
 
+use registry_wording::error_texts;
+
 /// A notice for the bridge's operator. Each notice is reported once. Text from the CCER registry is
 /// sanitized into a single line.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum Notice {

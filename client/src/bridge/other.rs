@@ -9,6 +9,7 @@ use registry_proto::ccer::{
     AcknowledgeRequest, InstructReply, InstructRequest, ListFrozenReply, ListFrozenRequest,
 };
 use registry_proto::registry::OffsetInstruction;
+use registry_wording::text;
 use tonic::transport::{self, Certificate, Channel, ClientTlsConfig, Endpoint};
 use tonic::{Code, Response, Status};
 
@@ -62,7 +63,7 @@ impl OtherRegistry {
         tls: Option<&OtherTls>,
         timeout: Duration,
     ) -> Result<Self, ClientError> {
-        let setup = |why: &str| ClientError::Setup(format!("CCER registry at {address}: {why}"));
+        let setup = |why: &str| ClientError::Setup(text!("CCER registry at {address}: {why}"));
         let scheme = if tls.is_some() { "https" } else { "http" };
         let endpoint = Endpoint::from_shared(format!("{scheme}://{address}")).ok();
         let endpoint = endpoint.filter(|endpoint| endpoint.uri().port().is_some());
@@ -117,7 +118,7 @@ impl OtherRegistry {
         match tokio::time::timeout(self.timeout, call).await {
             Ok(answered) => answered.map(Response::into_inner).map_err(|status| no_answer(&status)),
             Err(_) => {
-                let cause = format!("no response within {} ms", self.timeout.as_millis());
+                let cause = text!("no response within {} ms", self.timeout.as_millis());
                 Err(CallFailure { is_refusal: false, cause })
             }
         }

@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use registry_tables::{Column, Fault, Holds, Problem, Row};
+use registry_wording::text;
 use rust_decimal::Decimal;
 
 use super::entry::Entry;
@@ -59,7 +60,7 @@ pub(super) fn check_total(row: &Row<'_>, months: &[Entry]) -> Result<(), Fault> 
     if number(row.text(TOTAL.name)).is_some_and(agrees) {
         return Ok(());
     }
-    let why = format!("the months of this line add up to {sum}, which is not its total");
+    let why = text!("the months of this line add up to {sum}, which is not its total");
     let remedy = "correct the total or the months".to_owned();
     Err(row.fault(TOTAL.name, Problem::Unusable { why, remedy }))
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use registry_tables::{Fault, Holds, Place, Problem, Row};
+use registry_wording::text;
 use rust_decimal::Decimal;
 
 use super::ITEMS;
@@ -122,6 +123,6 @@ impl Entry {
             return Ok(share.map_or_else(|| text.to_owned(), |it| it.to_string()));
         }
         let (why, units) = ("this item is not measured in this unit", units.join(", "));
-        Err(unusable(self, "unit", why, format!("write one of the units {units}")))
+        Err(unusable(self, "unit", why, text!("write one of the units {units}")))
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use registry_proto::registry::Factor;
+use registry_wording::text;
 use rust_decimal::Decimal;
 
 use crate::error::ClientError;
@@ -26,9 +27,8 @@ impl Factors {
         let parse = |Factor { name, value, .. }: &Factor| {
             let range = Decimal::ZERO..=LARGEST_VALUE.into();
             let parsed = super::declared::decimal(value).filter(|it| range.contains(it));
-            let invalid = || {
-                ClientError::Protocol(format!("the factor {name} has the invalid value {value}"))
-            };
+            let invalid =
+                || ClientError::Protocol(text!("the factor {name} has the invalid value {value}"));
             Ok((name.clone(), parsed.ok_or_else(invalid)?))
         };
         Ok(Self { year, values: rows.iter().map(parse).collect::<Result<_, ClientError>>()? })

@@ -5,6 +5,7 @@ use std::io::Read;
 
 use registry_proto::registry::Installation;
 use registry_tables::{Column, Fault, Holds, Options, Problem, Row, Table};
+use registry_wording::text;
 
 use super::entry::Entry;
 use super::line::Line;
@@ -227,7 +228,7 @@ fn unknown_installation(row: &Entry, installations: &[Installation]) -> Fault {
         names if names.is_empty() => {
             "ask the province to add the installation to its list of emitters".to_owned()
         }
-        names => format!("write one of the registered names {names}"),
+        names => text!("write one of the registered names {names}"),
     };
     unusable(row, "installation", "the firm has no installation with this name", remedy)
 }
@@ -236,5 +237,5 @@ fn month(row: &Entry, year: u32) -> Result<u32, Fault> {
     let text = row.text("month");
     let digits = text.strip_prefix(&format!("{year}-")).unwrap_or(text);
     let month = (1..=12).find(|month| format!("{month:02}") == digits);
-    month.ok_or_else(|| row.refuse("month", format!("write a month of {year}, such as {year}-01")))
+    month.ok_or_else(|| row.refuse("month", text!("write a month of {year}, such as {year}-01")))
 }

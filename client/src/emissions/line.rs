@@ -2,6 +2,7 @@
 
 use registry_proto::registry::InstallationClass as Class;
 use registry_tables::Fault;
+use registry_wording::text;
 use rust_decimal::Decimal;
 
 use super::Factors;
@@ -50,7 +51,7 @@ fn unknown_item(row: &Entry, class: Class, factors: &Factors) -> Fault {
         row,
         "item",
         "the formula of this installation has no such item",
-        format!("write one of the items {names}"),
+        text!("write one of the items {names}"),
     )
 }
 
@@ -66,7 +67,7 @@ fn amount(row: &Entry, role: &Role) -> Result<Decimal, Fault> {
             row,
             "unit",
             "this item is not measured in this unit",
-            format!("write one of the units {units}"),
+            text!("write one of the units {units}"),
         )
     })?;
     Some(converted).filter(is_in_range).ok_or_else(refused)

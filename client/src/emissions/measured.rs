@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use registry_tables::{Fault, Problem};
+use registry_wording::text;
 use rust_decimal::Decimal;
 
 use super::Factors;
@@ -81,7 +82,7 @@ impl Values<'_> {
         let text = if unit == "%" { text.trim_end_matches(['%', ' ']) } else { text };
         let (lowest, highest) = (range.start().normalize(), range.end().normalize());
         let refused = || {
-            self.row.refuse(column, format!("write a number from {lowest} to {highest}, in {unit}"))
+            self.row.refuse(column, text!("write a number from {lowest} to {highest}, in {unit}"))
         };
         number(text).filter(|value| range.contains(value)).map(Some).ok_or_else(refused)
     }
@@ -90,10 +91,10 @@ impl Values<'_> {
     pub(super) fn factor(&self, name: &str, column: &str) -> Result<Decimal, Fault> {
         self.factors.get(name).ok_or_else(|| {
             let year = self.factors.year();
-            let why = format!("the registry has no value of the factor {name} for {year}");
+            let why = text!("the registry has no value of the factor {name} for {year}");
             let remedy = match self.row.heading(column) {
-                "" => format!("add the column {column} to the file, and write the value in it"),
-                heading => format!("write the value in the column {heading}"),
+                "" => text!("add the column {column} to the file, and write the value in it"),
+                heading => text!("write the value in the column {heading}"),
             };
             unusable(self.row, column, why, remedy)
         })

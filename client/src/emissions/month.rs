@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use registry_proto::registry::{Activity, Installation, MonthFigures};
 use registry_tables::{Fault, Place, Problem};
+use registry_wording::text;
 use rust_decimal::Decimal;
 
 use super::entry::Entry;
@@ -94,7 +95,7 @@ impl MonthSums {
             MEASURED.iter().filter(|_| item.starts_with("other-")).map(|it| row.text(it));
         let cells = [item].into_iter().chain(measured).map(str::to_owned).collect();
         self.lines.insert((line.leaves, cells), row.line()).map_or(Ok(()), |first| {
-            let why = format!("line {first} has the same installation, month and item");
+            let why = text!("line {first} has the same installation, month and item");
             Err(unusable(row, "item", why, "give each item once a month, with the month's total"))
         })
     }
@@ -110,7 +111,7 @@ impl MonthSums {
             Err(Fault { problem, place: Box::new(Place { line, ..Place::default() }) })
         };
         let Some(output) = self.output else {
-            let why = format!("month {month} of {name} has no line for its output");
+            let why = text!("month {month} of {name} has no line for its output");
             return refuse(
                 why,
                 "add the electricity or the product, with 0 if there was no output",
@@ -118,12 +119,12 @@ impl MonthSums {
         };
         if self.has_unnamed_output && (self.has_named_output || self.own_tonnes.is_none()) {
             let why =
-                format!("the formula for month {month} of {name} needs the name of the product");
+                text!("the formula for month {month} of {name} needs the name of the product");
             return refuse(why, "write the product, such as clinker, instead of the item output");
         }
         let has_run = !(output.is_zero() && self.heat.is_zero());
         if has_run && !self.has_inputs && self.own_tonnes.is_none() {
-            let why = format!("month {month} of {name} has an output, but no fuel or material");
+            let why = text!("month {month} of {name} has an output, but no fuel or material");
             return refuse(
                 why,
                 "add the fuels and materials, or the emissions that the plant computed",
@@ -131,7 +132,7 @@ impl MonthSums {
         }
         let tonnes = rounded(self.own_tonnes.unwrap_or(self.by_formulas), 2);
         if !(Decimal::ZERO..=LARGEST_FIGURE.into()).contains(&tonnes) {
-            let why = format!(
+            let why = text!(
                 "the lines of month {month} of {name} add up to the impossible figure of {tonnes} t"
             );
             return refuse(why, "check the amounts, the units and the directions");

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use registry_proto::registry::GetStatusReply;
+use registry_wording::text;
 
 use super::{Health, QUORUM_AGE_LIMIT_MS, hears_quorum, is_split};
 use crate::compared::{is_fenced, is_superseded};
@@ -29,18 +30,18 @@ impl Health<'_> {
             false => self.silent_cities(),
         };
         let mut faults: Vec<String> =
-            lost_cities.iter().map(|city| format!("NO QUORUM IN {city}")).collect();
+            lost_cities.iter().map(|city| text!("NO QUORUM IN {city}")).collect();
         match self.leader() {
             None if self.hears_quorum() => {}
             None => faults.push("NO LEADER".to_owned()),
             Some(leader) if leader.quorum_age_ms > QUORUM_AGE_LIMIT_MS => {
                 let age_ms = leader.quorum_age_ms;
-                faults.push(format!("THE LEADER HEARS NO QUORUM SINCE {age_ms} ms"));
+                faults.push(text!("THE LEADER HEARS NO QUORUM SINCE {age_ms} ms"));
             }
             Some(_) => {}
         }
         if let Some((one, other)) = halves(&self.answers) {
-            faults.push(format!(
+            faults.push(text!(
                 "THE CLUSTER IS SPLIT: {} AND {} LEAD WITHOUT EACH OTHER, STOP EVERY NODE OF ONE SIDE",
                 one.node_name, other.node_name
             ));
@@ -97,7 +98,7 @@ impl Health<'_> {
         let cities: BTreeSet<&str> =
             node_ids.iter().filter_map(|id| Some(self.members.get(id)?.city.as_str())).collect();
         match cities.is_empty() {
-            true => format!("voter set {node_ids:?}"),
+            true => text!("voter set {node_ids:?}"),
             false => cities.into_iter().collect::<Vec<&str>>().join("+"),
         }
     }

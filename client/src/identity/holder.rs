@@ -3,6 +3,7 @@
 use registry_core::holder;
 pub use registry_core::holder::Holder;
 use registry_core::ids::hex;
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use crate::error::ClientError;
@@ -26,7 +27,7 @@ impl Identity {
     /// `Setup` unless the certificate has exactly one URI with a role and a name, as nodes require.
     pub fn holder(&self) -> Result<Holder, ClientError> {
         holder::from_pem(self.cert_pem.as_bytes()).map_err(|problem| {
-            ClientError::Setup(format!("certificate of {}: {problem}", self.files))
+            ClientError::Setup(text!("certificate of {}: {problem}", self.files))
         })
     }
 }

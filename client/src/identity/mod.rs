@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use registry_core::revocation::{RevocationList, Revoked, UnlessRevoked};
 use registry_keys::SigningKey;
+use registry_wording::text;
 use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -47,7 +48,7 @@ impl Identity {
             ca_pem: read_pem(ca, "CERTIFICATE")?,
             cert_pem: read_pem(cert, "CERTIFICATE")?,
             key_pem: read_pem(key, "PRIVATE KEY")?,
-            files: format!("CA certificate {} and certificate {}", ca.display(), cert.display()),
+            files: text!("CA certificate {} and certificate {}", ca.display(), cert.display()),
         };
         let beside = key.with_extension("signing.key");
         if beside.exists() { identity.signing_with(&beside) } else { Ok(identity) }
@@ -93,7 +94,7 @@ impl Identity {
     /// by a CA that this identity trusts.
     pub fn checking_revocation(self, crl: &Path) -> Result<Self, ClientError> {
         let unusable = |why: &dyn std::fmt::Display| {
-            ClientError::Setup(format!("{} cannot be used: {why}", crl.display()))
+            ClientError::Setup(text!("{} cannot be used: {why}", crl.display()))
         };
         let bytes = std::fs::read(crl).map_err(|error| unusable(&error))?;
         let text = crate::pem::decode(&bytes);
@@ -105,7 +106,7 @@ impl Identity {
         authorities.extend(registry_core::chain::issuers(&chain, &authorities));
         if let Some(list) = lists.iter().find(|list| list.signer(&authorities).is_none()) {
             let issuer = list.issuer_name();
-            return Err(unusable(&format!(
+            return Err(unusable(&text!(
                 "the revocation list of \"{issuer}\" was not signed by any CA in the client CA \
                  file"
             )));
@@ -129,7 +130,7 @@ impl Identity {
     /// Builds the TLS client configuration for this identity.
     fn client_config(&self) -> Result<ClientConfig, ClientError> {
         let unusable = |why: &dyn std::fmt::Display| {
-            ClientError::Setup(format!("{} cannot be used: {why}", self.files))
+            ClientError::Setup(text!("{} cannot be used: {why}", self.files))
         };
         let chain = |pem: &str| {
             let read = CertificateDer::pem_slice_iter(pem.as_bytes());
@@ -206,7 +207,7 @@ pub(crate) struct Credentials {
 impl Credentials {
     pub(crate) fn new(identity: &Identity, server_name: &str) -> Result<Self, ClientError> {
         let name = ServerName::try_from(server_name.to_owned()).map_err(|_| {
-            ClientError::Setup(format!("server name {server_name:?}: not a valid DNS name"))
+            ClientError::Setup(text!("server name {server_name:?}: not a valid DNS name"))
         })?;
         let tls = Some((identity.client_config()?, name));
         let (files, signing_key) = (identity.files.clone(), identity.signing_key.clone());
@@ -228,9 +229,9 @@ impl Credentials {
 
 fn read_pem(path: &Path, kind: &str) -> Result<String, ClientError> {
     let text = crate::pem::read(path)
-        .map_err(|error| ClientError::Setup(format!("cannot read {}: {error}", path.display())))?;
+        .map_err(|error| ClientError::Setup(text!("cannot read {}: {error}", path.display())))?;
     if !text.contains(&format!("{kind}-----")) {
-        return Err(ClientError::Setup(format!("{} contains no PEM {kind}", path.display())));
+        return Err(ClientError::Setup(text!("{} contains no PEM {kind}", path.display())));
     }
     Ok(text)
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use rcgen::{DnType, KeyPair, SubjectPublicKeyInfo};
 use registry_core::revocation::{RevocationList, Revoked};
+use registry_wording::text;
 
 use super::certificates::Names;
 use super::issue::Subject;
@@ -149,7 +150,7 @@ impl Applicant {
         if *found == expected || (found.is_empty() && self.node_id.is_none()) {
             return Ok(());
         }
-        Err(format!(
+        Err(text!(
             "the request is for [{found}], but you approved [{expected}]: correct the approval, or \
              ask the sender for a new request"
         ))
@@ -199,7 +200,7 @@ impl Applicant {
     ) -> Result<(), String> {
         let (found, expected) = (chain.names()?, self.names(port));
         if found != expected {
-            return Err(format!(
+            return Err(text!(
                 "the certificate is for [{found}] instead of [{expected}]: have the CA issue it \
                  again with exactly these names"
             ));

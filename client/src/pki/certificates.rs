@@ -7,6 +7,7 @@ use std::path::Path;
 use data_encoding::BASE64;
 use registry_core::chain::{is_issued_by, issuers};
 use registry_core::holder::{self, Holder};
+use registry_wording::text;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use sha2::{Digest as _, Sha256};
@@ -170,7 +171,7 @@ impl Certificates {
                  clock, or have the certificate renewed"
                     .to_owned()
             }
-            error => format!(
+            error => text!(
                 "TLS would refuse the certificate ({error}): check the CA's certificate profile"
             ),
         };
@@ -195,7 +196,7 @@ impl Certificates {
             for (der, authority) in own.0.iter().zip(own.parsed()) {
                 let name = authority.subject().to_string().escape_debug().to_string();
                 if !authority.is_ca() {
-                    return Err(format!(
+                    return Err(text!(
                         "the certificate \"{name}\" is not a CA certificate: give the certificate \
                          of the issuing CA"
                     ));
@@ -203,7 +204,7 @@ impl Certificates {
                 if other.parsed().any(|it| it.public_key().raw == authority.public_key().raw)
                     || other.0.iter().any(|it| is_issued_by(it, der))
                 {
-                    return Err(format!(
+                    return Err(text!(
                         "the CA \"{name}\" would be trusted for certificates of both ports: give \
                          each port its own issuing CA, and leave out a root CA that they share"
                     ));

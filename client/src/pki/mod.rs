@@ -35,6 +35,8 @@ pub use applicant::Applicant;
 pub use certificates::Certificates;
 pub use inventory::{Inventory, InventoryEntry, inventory};
 use issue::{Authority, Subject, Usage};
+
+use registry_wording::error_texts;
 pub use renew::{
     AuthorityOf, Issued, Renewal, forget_authority, list, renew_display, renew_later, renew_node,
     renew_user, replace_authority,
@@ -76,6 +78,7 @@ impl LaterRole {
 }
 
 /// Why a PKI operation failed.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
     /// The file already exists. It is never overwritten, because a new key under the same name

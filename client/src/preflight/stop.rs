@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use registry_proto::registry::{NodeRecord, VoterSet};
+use registry_wording::text;
 
 use super::{Check, ClusterView, check, names};
 use crate::health::Observation;
@@ -78,7 +79,7 @@ impl Observation {
 fn enough(left: &[VotersLeft]) -> Check {
     let passed = !left.is_empty() && left.iter().all(|of| of.left >= of.needed);
     let each = left.iter().map(|VotersLeft { cities, voters, left, needed, .. }| {
-        format!("{cities}: {left} of {voters} voters would be left, and {needed} are needed")
+        text!("{cities}: {left} of {voters} voters would be left, and {needed} are needed")
     });
     check("voters left", passed, each.collect::<Vec<String>>().join("; "))
 }
@@ -100,7 +101,7 @@ impl ClusterView<'_> {
         match waits.is_empty() {
             true => check("recovery", true, "no recovery is in progress"),
             false => {
-                let found = format!("a recovery is unfinished on {}", waits.join(", "));
+                let found = text!("a recovery is unfinished on {}", waits.join(", "));
                 check("recovery", false, found)
             }
         }
@@ -129,7 +130,7 @@ impl ClusterView<'_> {
         let told = self.answers.iter().flat_map(|(_, status)| &status.members);
         let mut known = recorded.chain(told.map(|member| (member.node_id, &member.node_name)));
         let named = known.find(|(of, name)| *of == id && !name.is_empty());
-        named.map_or_else(|| format!("node {id}"), |(_, name)| name.clone())
+        named.map_or_else(|| text!("node {id}"), |(_, name)| name.clone())
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
+use registry_wording::text;
 
 use super::{ProbeAccount, Sample, Stalls, deposit};
 use crate::error::ClientError;
@@ -143,14 +144,12 @@ impl ProbeLog {
             presence.asked += 1;
             let found = match again {
                 Ok(again) if again == position => continue,
-                Ok(again) => format!("is now at log index {again}"),
-                Err(ClientError::Rejected(rejected)) => format!("is now rejected: {rejected}"),
+                Ok(again) => text!("is now at log index {again}"),
+                Err(ClientError::Rejected(rejected)) => text!("is now rejected: {rejected}"),
                 Err(other) => return Err(other),
             };
             presence.lost_positions.insert(position);
-            presence
-                .lost
-                .push(format!("write {id}, acknowledged at log index {position}, {found}"));
+            presence.lost.push(text!("write {id}, acknowledged at log index {position}, {found}"));
         }
         Ok(presence)
     }

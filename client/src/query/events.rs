@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use registry_proto::registry::{
     Consistency, Event, EventFilter, ListEventsReply, ListEventsRequest, Stamp,
 };
+use registry_wording::text;
 
 use crate::error::ClientError;
 use crate::roles::reads::ReadClient;
@@ -78,7 +79,7 @@ impl EventPages {
             reply.events.truncate(good);
             let last = reply.events.last().map(|event| event.event);
             reply.next_after_event = last.ok_or_else(|| {
-                ClientError::Protocol(format!(
+                ClientError::Protocol(text!(
                     "event {} is missing from the node's response",
                     self.after_event + 1
                 ))
@@ -93,7 +94,7 @@ pub(crate) fn in_order(events: &[Event], after_event: u64) -> Result<(), String>
     let mut last = after_event;
     for event in events {
         if event.event <= last {
-            return Err(format!("event {} arrived out of order, after event {last}", event.event));
+            return Err(text!("event {} arrived out of order, after event {last}", event.event));
         }
         last = event.event;
     }

@@ -7,6 +7,7 @@ use registry_proto::registry::{
     Balances, GetPeriodStatementReply, GetPeriodStatementRequest, PositionPart, Posting, Stamp,
     StatementEntry,
 };
+use registry_wording::text;
 
 use crate::amount::parse_signed_fen;
 use crate::error::ClientError;
@@ -86,7 +87,7 @@ impl Pages {
 
     fn whole(self, request: &GetPeriodStatementRequest) -> Result<PeriodStatement, String> {
         if self.found.account_id != request.account_id {
-            return Err(format!(
+            return Err(text!(
                 "the node returned the statement of another account, {}",
                 self.found.account_id
             ));
@@ -108,7 +109,7 @@ impl PeriodStatement {
         for entry in &self.entries {
             let place = (entry.event, entry.sequence);
             if place <= last || entry.event > self.through_event {
-                return Err(format!(
+                return Err(text!(
                     "statement entry {place:?}, which follows {last:?}, is out of order or \
                      outside the period"
                 ));
@@ -116,12 +117,12 @@ impl PeriodStatement {
             last = place;
             for posting in &entry.postings {
                 sums.add(posting, self.account_id)
-                    .map_err(|problem| format!("entry {place:?}: {problem}"))?;
+                    .map_err(|problem| text!("entry {place:?}: {problem}"))?;
             }
         }
         let closing = Sums::of(&self.closing)?;
         if sums != closing {
-            return Err(format!(
+            return Err(text!(
                 "the entries add up to the balances {sums:?}, but the statement's closing \
                  balances are {closing:?}"
             ));
@@ -153,7 +154,7 @@ impl Sums {
             ];
             let total = parts.iter().try_fold(0_i64, |sum, (_, part)| sum.checked_add(*part));
             if total != Some(held.total_tco2e) {
-                return Err(format!(
+                return Err(text!(
                     "the positions in {} do not add up to the total holding",
                     held.instrument
                 ));

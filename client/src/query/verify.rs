@@ -8,6 +8,7 @@ use registry_proto::registry::verify_pledges_reply::Outcome;
 use registry_proto::registry::{
     Consistency, VerifyPledgeReply, VerifyPledgeRequest, VerifyPledgesReply,
 };
+use registry_wording::text;
 use tokio::sync::Semaphore;
 use tonic::{Request, Status};
 
@@ -148,7 +149,7 @@ async fn run_stream(
                 outcomes.push(outcome);
             }
             other => {
-                return Ended::Protocol(format!(
+                return Ended::Protocol(text!(
                     "expected a response for pledge {expected}, but received {other:?}"
                 ));
             }

@@ -14,6 +14,7 @@ use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::{
     EventFilter, WatchEventsReply, WatchEventsRequest, WatchPledgesRequest,
 };
+use registry_wording::text;
 use tonic::{Response, Status, Streaming};
 
 use super::stream::{self, Ended};
@@ -101,13 +102,13 @@ impl WatchReport {
         in_order(&reply.events, after)?;
         let (count, last) = (reply.events.len() as u64, reply.events.last());
         if through < after || last.is_some_and(|last| last.event > through) {
-            return Err(format!(
+            return Err(text!(
                 "the event stream is inconsistent: a message that ends at event {through} \
                  cannot follow event {after}"
             ));
         }
         if all && through != after + count {
-            return Err(format!(
+            return Err(text!(
                 "the event stream has a gap: {count} events that end at event {through} cannot \
                  directly follow event {after}"
             ));

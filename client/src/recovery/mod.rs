@@ -19,6 +19,7 @@ use registry_proto::registry::{
     ApproveRecoveryReply, ApproveRecoveryRequest, GetStatusReply, InspectReply, InspectRequest,
     RecoverRequest, RecoveryPlan, RecoveryRehearsal, SignedDocument, Topology, WipeNodeRequest,
 };
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 use tonic::transport::Channel;
 
@@ -134,7 +135,9 @@ impl OperatorClient {
         let mut client = self.recovery_at(endpoint)?;
         let mut request = self.connector().named(request);
         request.set_timeout(INSPECT_TIMEOUT);
-        self.answer("inspect", client.inspect(request)).await
+        let reply = self.answer("inspect", client.inspect(request)).await?;
+        registry_wording::import(&reply.origins);
+        Ok(reply)
     }
 
     /// Has one survivor run the checks of [`Self::recover`], except for the approvals. Nothing is
@@ -251,7 +254,7 @@ impl OperatorClient {
                 Failure::Final(error) => error,
                 Failure::Retry(retry) => unavailable(retry.cause),
             }),
-            Err(_) => Err(unavailable(format!("no answer within {} ms", within.as_millis()))),
+            Err(_) => Err(unavailable(text!("no answer within {} ms", within.as_millis()))),
         }
     }
 
@@ -273,7 +276,7 @@ impl OperatorClient {
                 }
                 Failure::Retry(retry) => unknown(retry.cause),
             }),
-            Err(_) => Err(unknown(format!("no answer within {} ms", within.as_millis()))),
+            Err(_) => Err(unknown(text!("no answer within {} ms", within.as_millis()))),
         }
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use prost::Message as _;
 use registry_proto::registry::{InspectReply, RecoveryPlan, Survivor, Topology, VoterSet};
+use registry_wording::{error_texts, text};
 use sha2::{Digest as _, Sha256};
 
 use crate::error::ClientError;
@@ -13,6 +14,7 @@ use crate::error::ClientError;
 const TERM_STEP: u64 = 1_000;
 
 /// Why no recovery plan can be made.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub enum PlanError {
     /// No eligible node outside the lost city responds.
@@ -208,7 +210,7 @@ impl Survey {
             replies().map(|reply| (reply.cluster_id.as_str(), reply.recovery_epoch)).collect();
         if epochs.len() > 1 {
             let told: Vec<String> =
-                epochs.iter().map(|(of, epoch)| format!("{of} in epoch {epoch}")).collect();
+                epochs.iter().map(|(of, epoch)| text!("{of} in epoch {epoch}")).collect();
             return Err(PlanError::Disagree(told.join(", ")));
         }
         let newest = self.fit_replies().max_by_key(|reply| reply.position());
@@ -323,10 +325,10 @@ impl Survey {
             });
         }
         let needed = if there.len() < majority {
-            format!("At least {majority} of the survivors must respond")
+            text!("At least {majority} of the survivors must respond")
         } else if !there.iter().any(|of| Some(of.position()) == newest) {
             let mut newest = plan.survivors.iter().filter(|of| Some(of.position()) == newest);
-            format!("The newest log is on {}", names(&mut newest))
+            text!("The newest log is on {}", names(&mut newest))
         } else {
             return Ok(());
         };
@@ -476,8 +478,8 @@ pub(super) fn sufficient(topology: &Topology, survivors: &[Survivor]) -> (usize,
 pub(super) fn lost(kept_through: u64, acknowledged_through: Option<u64>) -> String {
     let first = kept_through + 1;
     match acknowledged_through {
-        Some(last) => format!("At least log entries {first} to {last} are lost"),
-        None => format!("Any entries acknowledged after log entry {kept_through} are lost"),
+        Some(last) => text!("At least log entries {first} to {last} are lost"),
+        None => text!("Any entries acknowledged after log entry {kept_through} are lost"),
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use futures::future::join_all;
 use registry_proto::registry::{Event, ListLocalEventsReply, ListLocalEventsRequest};
+use registry_wording::error_texts;
 
 use crate::error::ClientError;
 use crate::roles::operator::OperatorClient;
@@ -12,6 +13,7 @@ use crate::roles::operator::OperatorClient;
 const PAGE_EVENTS: u32 = 1_000;
 
 /// Why two ledgers could not be compared.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SplitError {

@@ -11,6 +11,7 @@ use registry_proto::registry::{
     ClusterReply, GetStatusReply, GetStatusRequest, HandOverReply, HandOverRequest,
     MoveNodeRequest, PreferCityRequest, RetireNodeRequest, SeatNodeRequest,
 };
+use registry_wording::text;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
@@ -82,13 +83,13 @@ impl OperatorClient {
                 Failure::Final(error) => error,
                 Failure::Retry(Retry { reach: Reach::OtherCertificates, cause, .. }) => {
                     let files = &self.connector.credentials().files;
-                    ClientError::Setup(format!(
+                    ClientError::Setup(text!(
                         "cannot communicate with the node using {files}: {cause}"
                     ))
                 }
                 Failure::Retry(retry) => unavailable(retry.cause),
             }),
-            Err(_) => Err(unavailable(format!("no answer within {} ms", timeout.as_millis()))),
+            Err(_) => Err(unavailable(text!("no answer within {} ms", timeout.as_millis()))),
         }
     }
 

@@ -10,6 +10,7 @@ use registry_proto::registry::{
     Holding, InclusiveQuota, Issuance, Platform, PledgeStep, ProposeRequest, Resumption,
     Suspension, WithdrawRequest,
 };
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use crate::BankClient;
@@ -71,7 +72,7 @@ impl TwoOfficers {
             "" => new_request_id()?,
             given if given.len() <= MAX_SHARED_ID_BYTES => given.to_owned(),
             given => {
-                return Err(ClientError::Setup(format!(
+                return Err(ClientError::Setup(text!(
                     "request id {given:?} must be at most {MAX_SHARED_ID_BYTES} characters"
                 )));
             }
@@ -209,7 +210,7 @@ impl TwoOfficers {
 }
 
 fn unexpected(result: &Option<Approved>) -> ClientError {
-    ClientError::Protocol(format!("unexpected response to the approval: {result:?}"))
+    ClientError::Protocol(text!("unexpected response to the approval: {result:?}"))
 }
 
 #[cfg(test)]

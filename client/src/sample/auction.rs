@@ -3,6 +3,7 @@
 //! Adding an auction does not change the day's other trades, apart from their numbers.
 
 use registry_core::random::Random;
+use registry_wording::text;
 
 use super::fill::{Fill, split};
 use super::generate::GenerateError;
@@ -66,7 +67,7 @@ impl AuctionFigures {
         if (quantity..=quantity * i128::from(MAX_PRICE_FEN)).contains(&amount) {
             return Ok(());
         }
-        Err(GenerateError::Contradiction(vec![format!(
+        Err(GenerateError::Contradiction(vec![text!(
             "auction_yuan {} is not a possible amount for {quantity} t, because the price must \
              be between 0.01 and {} yuan per tonne",
             yuan(amount),

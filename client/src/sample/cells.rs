@@ -3,6 +3,7 @@
 use std::io;
 
 use registry_tables::{Fault, Problem, Row};
+use registry_wording::{error_texts, text};
 use time::Date;
 
 use crate::amount::parse_fen;
@@ -12,6 +13,7 @@ use super::uscc;
 
 /// Why a sample file cannot be read or written. Programs match on this enum exhaustively, so every
 /// error maps to one of these variants.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub enum SampleFileError {
     /// An I/O error, or an error in the whole file or a whole row.
@@ -85,7 +87,7 @@ impl Values for Row<'_> {
             let most = money::yuan(MAX_PRICE_FEN.into());
             self.refuse(
                 column,
-                format!(
+                text!(
                     "write a price of 0.01 to {most} yuan per tonne with at most 2 decimals, such \
                      as 44.22"
                 ),
@@ -99,7 +101,7 @@ impl Values for Row<'_> {
             let most = money::yuan(MAX_AMOUNT_FEN.into());
             self.refuse(
                 column,
-                format!(
+                text!(
                     "write an amount of 0 to {most} yuan with at most 2 decimals, such as \
                      6092830.00"
                 ),
@@ -112,7 +114,7 @@ impl Values for Row<'_> {
         tonnes.filter(|tonnes| *tonnes <= MAX_QUANTITY_TCO2E).ok_or_else(|| {
             self.refuse(
                 column,
-                format!(
+                text!(
                     "write a whole number of tonnes from 0 to {MAX_QUANTITY_TCO2E}, such as 901715"
                 ),
             )
@@ -147,7 +149,7 @@ pub fn credit_code<'r>(row: &'r Row<'_>, column: &str) -> Result<&'r str, Fault>
         return Err(row.fault(column, Problem::Rounded));
     }
     checked.map(|()| code).map_err(|error| {
-        let remedy = format!(
+        let remedy = text!(
             "write the firm's credit code (统一社会信用代码) as it appears on its business licence: \
              {error}"
         );

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{Read, Write};
 
 use registry_tables::{Column, Fault, Holds, Row, Table};
+use registry_wording::text;
 use time::Date;
 
 use super::cells::{SampleFileError, Values as _};
@@ -209,7 +210,7 @@ fn read_row(row: &Row<'_>) -> Result<DayFigures, Fault> {
     let close_fen = row.price_fen("close_yuan")?;
     let listed_amount_fen = row.amount_fen("listed_yuan")?;
     if (listed_amount_fen == 0) != (listed_quantity_tco2e == 0) {
-        let remedy = format!(
+        let remedy = text!(
             "write the amount in yuan that matches the listed volume of {listed_quantity_tco2e} t"
         );
         return Err(row.refuse("listed_yuan", remedy));
@@ -217,7 +218,7 @@ fn read_row(row: &Row<'_>) -> Result<DayFigures, Fault> {
     let block_quantity_tco2e = row.quantity_tco2e("block_tco2e")?;
     let block_amount_fen = row.amount_fen("block_yuan")?;
     if (block_amount_fen == 0) != (block_quantity_tco2e == 0) {
-        let remedy = format!(
+        let remedy = text!(
             "write the amount in yuan that matches the block volume of {block_quantity_tco2e} t"
         );
         return Err(row.refuse("block_yuan", remedy));
@@ -250,11 +251,12 @@ fn read_session(row: &Row<'_>, listed_quantity_tco2e: i64) -> Result<Option<Sess
     let low_fen = row.price_fen("low_yuan")?;
     let (low, high) = (yuan(low_fen.into()), yuan(high_fen.into()));
     if low_fen > high_fen {
-        return Err(row
-            .refuse("low_yuan", format!("write a price no higher than the day's high of {high}")));
+        return Err(
+            row.refuse("low_yuan", text!("write a price no higher than the day's high of {high}"))
+        );
     }
     if !(low_fen..=high_fen).contains(&open_fen) {
-        let remedy = format!("write a price between the day's low of {low} and its high of {high}");
+        let remedy = text!("write a price between the day's low of {low} and its high of {high}");
         return Err(row.refuse("open_yuan", remedy));
     }
     Ok(Some(SessionPrices { open_fen, high_fen, low_fen }))

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use registry_wording::error_texts;
+
 use super::population::Population;
 use super::trade::{DayTrade, Method, SampleTrade};
 
@@ -57,6 +59,7 @@ impl TopUp {
 }
 
 /// Why the firms cannot be funded for the trades.
+#[error_texts]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FundError {
     /// The trade uses an account that is not in the population.

@@ -1,5 +1,6 @@
 //! Generates a day's trades from its published figures.
 
+use registry_wording::error_texts;
 use time::{Date, OffsetDateTime, Time};
 
 use super::block::block_fills;
@@ -41,6 +42,7 @@ impl Default for DayOptions {
 }
 
 /// Why trades cannot be generated.
+#[error_texts]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GenerateError {
     /// The published figures break rules of the market.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::io::{Read, Write};
 
 use registry_tables::{Column, Fault, Holds, Note, Options, Row};
+use registry_wording::text;
 
 use super::cells::{SampleFileError, Values as _, credit_code};
 use super::money::{FEN_PER_YUAN, yuan};
@@ -77,7 +78,7 @@ impl Population {
             firms.push(Firm {
                 account_id: index as u64 + 1,
                 uscc: codes.next(division),
-                name: format!("{group} {province} {business} No. {unit}"),
+                name: text!("{group} {province} {business} No. {unit}"),
                 bank_id: SETTLEMENT_BANKS[random.below(SETTLEMENT_BANKS.len())].bank_id,
                 holding_tco2e,
                 cash_fen,
@@ -183,19 +184,19 @@ impl Population {
 fn read_row(row: &Row<'_>, expected_id: u64) -> Result<Firm, Fault> {
     let account_id = row.id("account_id")?;
     if account_id != expected_id {
-        let remedy = format!("write {expected_id}: accounts are numbered from 1 without gaps");
+        let remedy = text!("write {expected_id}: accounts are numbered from 1 without gaps");
         return Err(row.refuse("account_id", remedy));
     }
     let code = credit_code(row, "uscc")?;
     let name = row.text("name");
     if name.len() > LONGEST_NAME {
-        let remedy = format!("write a name of at most {LONGEST_NAME} bytes");
+        let remedy = text!("write a name of at most {LONGEST_NAME} bytes");
         return Err(row.refuse("name", remedy));
     }
     let bank = SETTLEMENT_BANKS.iter().find(|bank| bank.bank_id.to_string() == row.text("bank_id"));
     let bank = bank.ok_or_else(|| {
         let ids = SETTLEMENT_BANKS.map(|bank| bank.bank_id.to_string()).join(", ");
-        row.refuse("bank_id", format!("write the code of a settlement bank: {ids}"))
+        row.refuse("bank_id", text!("write the code of a settlement bank: {ids}"))
     })?;
     Ok(Firm {
         account_id,

@@ -5,6 +5,7 @@ use std::io::{Read, Write};
 
 use registry_core::random::Random;
 use registry_tables::{Fault, Options, Row, Table};
+use registry_wording::text;
 
 use super::auction::AuctionFigures;
 use super::cells::{SampleFileError, Values as _};
@@ -118,9 +119,8 @@ fn read_auctions(row: &Row<'_>) -> Result<AuctionFigures, Fault> {
         _ => row.amount_fen("auction_yuan")?,
     };
     if (amount_fen == 0) != (quantity_tco2e == 0) {
-        let remedy = format!(
-            "write the amount in yuan that matches the auction volume of {quantity_tco2e} t"
-        );
+        let remedy =
+            text!("write the amount in yuan that matches the auction volume of {quantity_tco2e} t");
         return Err(row.refuse("auction_yuan", remedy));
     }
     Ok(AuctionFigures { quantity_tco2e, amount_fen })

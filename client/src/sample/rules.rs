@@ -1,5 +1,6 @@
 //! Validates daily figures against the market's rules.
 
+use registry_wording::text;
 use time::Weekday;
 
 use super::figures::{DayFigures, SessionPrices};
@@ -39,7 +40,7 @@ pub(super) fn volume_weighted_average_fen(amount_fen: i64, quantity_tco2e: i64) 
 pub fn contradictions(figures: &DayFigures) -> Vec<String> {
     let mut found = Vec::new();
     if matches!(figures.date.weekday(), Weekday::Saturday | Weekday::Sunday) {
-        found.push(format!(
+        found.push(text!(
             "date {} is a {}, not a trading day",
             figures.date,
             figures.date.weekday()
@@ -47,7 +48,7 @@ pub fn contradictions(figures: &DayFigures) -> Vec<String> {
     }
     match &figures.session {
         Some(session) => check_listed(figures, session, &mut found),
-        None if figures.close_fen != figures.previous_close_fen => found.push(format!(
+        None if figures.close_fen != figures.previous_close_fen => found.push(text!(
             "close_yuan {} is not the previous close {}, but the two must be equal on a day \
              without listed trades",
             yuan(figures.close_fen.into()),
@@ -58,14 +59,14 @@ pub fn contradictions(figures: &DayFigures) -> Vec<String> {
     if figures.session.is_some() != (figures.listed_quantity_tco2e > 0)
         || figures.listed_quantity_tco2e < 0
     {
-        found.push(format!(
+        found.push(text!(
             "listed_tco2e {} is inconsistent with the open, high and low prices, which must be \
              given if and only if the listed volume is positive",
             figures.listed_quantity_tco2e
         ));
     }
     if figures.session.is_none() && figures.listed_amount_fen != 0 {
-        found.push(format!(
+        found.push(text!(
             "listed_yuan {} is not 0.00, although the day has no listed trades",
             yuan(figures.listed_amount_fen.into())
         ));
@@ -76,21 +77,21 @@ pub fn contradictions(figures: &DayFigures) -> Vec<String> {
 
 fn check_listed(figures: &DayFigures, session: &SessionPrices, found: &mut Vec<String>) {
     let (low_limit, high_limit) = figures.listed_limits_fen();
-    let of_close = format!("of the previous close {}", yuan(figures.previous_close_fen.into()));
+    let of_close = text!("of the previous close {}", yuan(figures.previous_close_fen.into()));
     if session.high_fen > high_limit {
         let (high, limit) = (yuan(session.high_fen.into()), yuan(high_limit.into()));
-        found.push(format!(
+        found.push(text!(
             "high_yuan {high} is above {limit}, the +{LISTED_LIMIT_PERCENT} % limit {of_close}"
         ));
     }
     if session.low_fen < low_limit {
         let (low, limit) = (yuan(session.low_fen.into()), yuan(low_limit.into()));
-        found.push(format!(
+        found.push(text!(
             "low_yuan {low} is below {limit}, the -{LISTED_LIMIT_PERCENT} % limit {of_close}"
         ));
     }
     if !(session.low_fen..=session.high_fen).contains(&session.open_fen) {
-        found.push(format!(
+        found.push(text!(
             "open_yuan {} is not between low_yuan and high_yuan",
             yuan(session.open_fen.into())
         ));
@@ -100,7 +101,7 @@ fn check_listed(figures: &DayFigures, session: &SessionPrices, found: &mut Vec<S
     let least = quantity * i128::from(session.low_fen);
     let most = quantity * i128::from(session.high_fen);
     if !(least..=most).contains(&amount) {
-        found.push(format!(
+        found.push(text!(
             "listed_yuan {} is not within {} and {}, which are the values of {quantity} t at \
              low_yuan and at high_yuan",
             yuan(amount),
@@ -111,7 +112,7 @@ fn check_listed(figures: &DayFigures, session: &SessionPrices, found: &mut Vec<S
     let average =
         volume_weighted_average_fen(figures.listed_amount_fen, figures.listed_quantity_tco2e);
     if let Some(average) = average.filter(|average| *average != figures.close_fen) {
-        found.push(format!(
+        found.push(text!(
             "close_yuan {} is not {}, the listed trades' average price ({} yuan / {quantity} t, \
              rounded half up to 0.01)",
             yuan(figures.close_fen.into()),
@@ -126,7 +127,7 @@ fn check_block(figures: &DayFigures, found: &mut Vec<String>) {
     let amount = i128::from(figures.block_amount_fen);
     if quantity == 0 {
         if amount != 0 {
-            found.push(format!(
+            found.push(text!(
                 "block_yuan {} is not 0.00, although the day has no block trades",
                 yuan(amount)
             ));
@@ -134,7 +135,7 @@ fn check_block(figures: &DayFigures, found: &mut Vec<String>) {
         return;
     }
     if quantity < i128::from(BLOCK_MIN_TCO2E) {
-        found.push(format!(
+        found.push(text!(
             "block_tco2e {quantity} is less than the minimum size of a block trade, \
              {BLOCK_MIN_TCO2E} t"
         ));
@@ -143,7 +144,7 @@ fn check_block(figures: &DayFigures, found: &mut Vec<String>) {
     let least = quantity * i128::from(low_limit);
     let most = quantity * i128::from(high_limit);
     if !(least..=most).contains(&amount) {
-        found.push(format!(
+        found.push(text!(
             "block_yuan {} is not within {} and {}, which are the values of {quantity} t at {} \
              and {}, the {BLOCK_LIMIT_PERCENT} % limits of the previous close {}",
             yuan(amount),

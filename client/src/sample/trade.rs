@@ -5,6 +5,7 @@ use std::io::{Read, Write};
 use std::ops::Range;
 
 use registry_tables::{Column, Fault, Holds, Options, Row, Table};
+use registry_wording::text;
 use time::macros::{format_description, offset};
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
 
@@ -272,9 +273,10 @@ pub fn write_day_trades<W: Write>(output: W, trades: &[DayTrade]) -> Result<(), 
     writer.write_record(COLUMNS.iter().map(|column| column.name))?;
     for trade in trades {
         let traded_at = format_time(trade.traded_at_ms).ok_or_else(|| {
-            csv::Error::from(std::io::Error::other(format!(
+            csv::Error::from(std::io::Error::other(text!(
                 "trade {} has a time that is out of range: {} ms",
-                trade.trade_number, trade.traded_at_ms
+                trade.trade_number,
+                trade.traded_at_ms
             )))
         })?;
         let kind = match trade.kind {

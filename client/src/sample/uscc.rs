@@ -8,11 +8,14 @@
 //!   character.
 //! - Character 18 is the check character for the first 17.
 
+use registry_wording::error_texts;
+
 /// The 31 characters that a credit code may contain, in the order of their numeric values. The
 /// letters I, O, S, V and Z are not used.
 pub const ALPHABET: &[u8; 31] = b"0123456789ABCDEFGHJKLMNPQRTUWXY";
 
 /// Why a text is not a valid unified social credit code.
+#[error_texts]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UsccError {
     /// The code is not 18 characters long.

@@ -4,6 +4,7 @@ use registry_proto::registry::settlement_service_client::SettlementServiceClient
 use registry_proto::registry::{
     DeliverDayReply, DeliverDayRequest, Stamp, TradeResult, TradeStatus,
 };
+use registry_wording::text;
 use tonic::Status;
 
 use crate::error::ClientError;
@@ -104,10 +105,11 @@ impl DeliveryReport {
     fn take(&mut self, reply: &DeliverDayReply) -> Result<(), String> {
         let count = reply.results.len() as u64;
         if reply.through_sequence != self.through_sequence + count {
-            return Err(format!(
+            return Err(text!(
                 "the delivery results are not consecutive: {count} results ending at sequence \
                  {} do not follow sequence {}",
-                reply.through_sequence, self.through_sequence
+                reply.through_sequence,
+                self.through_sequence
             ));
         }
         self.through_sequence = reply.through_sequence;
@@ -120,7 +122,7 @@ impl DeliveryReport {
                 TradeStatus::Voided => self.voided += 1,
                 TradeStatus::Failed => self.failed += 1,
                 status @ (TradeStatus::Accepted | TradeStatus::Unspecified) => {
-                    return Err(format!(
+                    return Err(text!(
                         "trade {} has status {}, which is not a delivery result",
                         result.trade_number,
                         status.as_str_name()

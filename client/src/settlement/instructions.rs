@@ -4,6 +4,7 @@ use registry_proto::registry::cash_service_client::CashServiceClient;
 use registry_proto::registry::{
     GetPaymentInstructionsReply, GetPaymentInstructionsRequest, PaymentLine,
 };
+use registry_wording::text;
 use tonic::{Response, Status};
 
 use crate::amount::{format_fen, parse_signed_fen};
@@ -83,7 +84,7 @@ impl PaymentInstructions {
         let told = [&totals.received_yuan, &totals.paid_yuan, &totals.net_yuan];
         if told != [&format_fen(received), &format_fen(paid), &net] || totals.interbank_yuan != net
         {
-            return Err(format!(
+            return Err(text!(
                 "the payment lines add up to {} received and {} paid, but the node reports {} \
                  and {}, and an interbank amount of {}",
                 format_fen(received),

@@ -16,6 +16,7 @@ use registry_proto::registry::{
     Consistency, GetDayRequest, SignedTrades, SubmitTradesReply, SubmitTradesRequest, Trade,
     TradeChunk,
 };
+use registry_wording::text;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
@@ -217,7 +218,7 @@ async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
         };
         let expected = window.front_number();
         if reply.chunk_number != expected {
-            return Err(Broken::Protocol(format!(
+            return Err(Broken::Protocol(text!(
                 "received the response for chunk {} instead of chunk {expected}",
                 reply.chunk_number
             )));
@@ -267,7 +268,7 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
             "" => new_request_id()?[..LONGEST_RUN].to_owned(),
             run if run.len() <= LONGEST_RUN && is_valid_request_id(run) => run.to_owned(),
             run => {
-                return Err(ClientError::Setup(format!(
+                return Err(ClientError::Setup(text!(
                     "run name {run:?} must be at most {LONGEST_RUN} characters of \
                      [A-Za-z0-9._:-]"
                 )));

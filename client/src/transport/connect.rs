@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
+use registry_wording::text;
 use rustls::client::Resumption;
 use tonic::codegen::http::Uri;
 use tonic::metadata::{Ascii, MetadataValue};
@@ -182,7 +183,7 @@ impl Connector {
         if let Some(cluster_id) = &cluster.cluster_id {
             let value = cluster_id.parse();
             let value = value.map_err(|_| {
-                ClientError::Setup(format!("cluster id {cluster_id:?}: must be printable ASCII"))
+                ClientError::Setup(text!("cluster id {cluster_id:?}: must be printable ASCII"))
             })?;
             shared.cluster_id.get_or_init(|| value);
         }
@@ -455,7 +456,7 @@ impl Shared {
 
     fn open(&self, address: &str) -> Result<Node, ClientError> {
         let setup = |error: &dyn std::fmt::Display| {
-            ClientError::Setup(format!("endpoint {address}: {error}"))
+            ClientError::Setup(text!("endpoint {address}: {error}"))
         };
         // The scheme is always `http`, because `NodeConnector` performs the TLS handshake.
         let mut endpoint = Endpoint::from_shared(format!("http://{address}"))

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use registry_wording::text;
 use tokio::time::Instant;
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 use tonic::transport::Channel;
@@ -259,7 +260,7 @@ impl<'a> Attempts<'a> {
         }
         let credentials = self.connector.credentials();
         let advice = met().find_map(|met| tls_fault::advice(&met.cause, &credentials));
-        Err(ClientError::Setup(format!(
+        Err(ClientError::Setup(text!(
             "{}: {}{}cannot communicate with any node using {}: {}",
             self.call.name,
             advice.map(|advice| format!("{advice}; ")).unwrap_or_default(),
@@ -295,7 +296,7 @@ impl<'a> Attempts<'a> {
         let found = self.met.get(&attempt.node).filter(|met| not_applied && met.reach == reach);
         let cause = found
             .map(|met| met.cause.clone())
-            .unwrap_or_else(|| format!("no {what} within {} ms", attempt.timeout.as_millis()));
+            .unwrap_or_else(|| text!("no {what} within {} ms", attempt.timeout.as_millis()));
         let retry = Retry {
             reach,
             not_applied,
@@ -434,9 +435,8 @@ impl Connector {
         tracked.end(outcome.as_ref().err());
         outcome?;
         let answer = answer.into_inner().unwrap_or_else(PoisonError::into_inner);
-        answer.ok_or_else(|| {
-            ClientError::Protocol(format!("{name}: the response contains no message"))
-        })
+        answer
+            .ok_or_else(|| ClientError::Protocol(text!("{name}: the response contains no message")))
     }
 
     async fn until_answered(

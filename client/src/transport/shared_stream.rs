@@ -13,6 +13,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, Stream};
 use registry_proto::registry::Refusal;
+use registry_wording::text;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 use tonic::{Code, Extensions, Request, Response, Status, Streaming};
@@ -211,7 +212,7 @@ fn broken(failure: Status) -> Status {
         // allowed to make the request either.
         Code::Unavailable | Code::Unauthenticated | Code::PermissionDenied => failure,
         _ if of_other_cluster(&failure) => failure,
-        _ => Status::unavailable(format!("the stream to the node broke: {}", failure.message())),
+        _ => Status::unavailable(text!("the stream to the node broke: {}", failure.message())),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::error::Error as StdError;
 
+use registry_wording::text;
 use rustls::{AlertDescription, CertificateError, Error as TlsError};
 use time::OffsetDateTime;
 use time::macros::format_description;
@@ -58,11 +59,11 @@ pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
     if says(told, AlertDescription::CertificateExpired) {
         let end = credentials.holder.as_ref().map_or(0, |holder| holder.expires_at_ms / 1_000);
         return Some(match end <= OffsetDateTime::now_utc().unix_timestamp() {
-            true => format!(
+            true => text!(
                 "{ENDED} {}: have a new certificate issued (`registryctl runbook certificates`)",
                 utc(end)
             ),
-            false => format!(
+            false => text!(
                 "your certificate is valid until {}, but the nodes consider it expired or not \
                  yet valid: compare the nodes' clocks with this machine's clock",
                 utc(end)
@@ -70,7 +71,7 @@ pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
         });
     }
     if foreign.iter().any(|alert| says(told, *alert)) {
-        return Some(format!(
+        return Some(text!(
             "the nodes do not accept certificates issued by {}: use a certificate from this \
              registry's client CA",
             issuer()

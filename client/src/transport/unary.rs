@@ -10,6 +10,7 @@ use prost::bytes::Bytes;
 use registry_core::ids::new_request_id;
 use registry_proof::request::Operation;
 use registry_proto::unary::{BytesCodec, Method, WireMessage};
+use registry_wording::text;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Response, Status};
@@ -116,7 +117,7 @@ pub(crate) fn identified_write(
 pub(crate) async fn ready_client(channel: AttemptChannel) -> Result<Grpc<AttemptChannel>, Status> {
     let mut client = Grpc::new(channel);
     // The generated clients report this failure with the same status.
-    let not_ready = |error| Status::unknown(format!("Service was not ready: {error}"));
+    let not_ready = |error| Status::unknown(text!("Service was not ready: {error}"));
     client.ready().await.map_err(not_ready)?;
     Ok(client)
 }

@@ -7,6 +7,7 @@ use registry_proto::registry::{
     AnnounceAuctionRequest, AuctionNotice, AuctionSide, Consistency, ListAuctionsRequest, Trade,
     TradeKind,
 };
+use registry_wording::text;
 
 use super::{During as _, WorkflowError};
 use crate::ExchangeClient;
@@ -31,11 +32,11 @@ pub async fn announce_auctions(
     trades: &[Trade],
 ) -> Result<(), WorkflowError> {
     let needed = notices(date, trades)
-        .map_err(|error| WorkflowError::Plan(format!("invalid auction price: {error}")))?;
+        .map_err(|error| WorkflowError::Plan(text!("invalid auction price: {error}")))?;
     if needed.is_empty() {
         return Ok(());
     }
-    let step = || format!("announce the auctions of {date}");
+    let step = || text!("announce the auctions of {date}");
     let consistency = Consistency::Linearizable.into();
     let request = ListAuctionsRequest { date: date.to_owned(), consistency };
     let entered = exchange.reads().list_auctions(request).await.during(step)?.auctions;

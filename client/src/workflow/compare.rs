@@ -2,6 +2,7 @@
 //! that the job is settling.
 
 use registry_proto::registry::{Day, DayState};
+use registry_wording::text;
 use time::OffsetDateTime;
 
 use super::WorkflowError;
@@ -30,10 +31,11 @@ impl<'p> PlanBooks<'p> {
         for trade in &plan.trades {
             let traded_on = beijing_date(trade.traded_at_ms);
             if traded_on != plan.date {
-                return Err(WorkflowError::Plan(format!(
+                return Err(WorkflowError::Plan(text!(
                     "trade {} was made on {traded_on} (Beijing time), but the day being settled \
                      is {}",
-                    trade.trade_number, plan.date
+                    trade.trade_number,
+                    plan.date
                 )));
             }
             trades_hasher.add(trade)?;
@@ -70,7 +72,7 @@ impl<'p> PlanBooks<'p> {
                 }
                 Err(self.other_trades(
                     day,
-                    format!(
+                    text!(
                         "the day's clearing hash is {}, but the supplied trades give {}",
                         hex(&day.clearing_sha256),
                         hex(&self.clearing_sha256)
@@ -96,7 +98,7 @@ impl<'p> PlanBooks<'p> {
             }
         }
         if chunks < chunk_count {
-            let difference = format!(
+            let difference = text!(
                 "the day has {chunk_count} chunks, but the supplied trades fill only {chunks}"
             );
             return Err(self.other_trades(day, difference));
@@ -104,7 +106,7 @@ impl<'p> PlanBooks<'p> {
         self.must_total(
             day,
             taken.totals(),
-            &format!("the first {chunks} chunks of the supplied trades"),
+            &text!("the first {chunks} chunks of the supplied trades"),
         )
     }
 
@@ -117,7 +119,7 @@ impl<'p> PlanBooks<'p> {
         if registry == own {
             return Ok(());
         }
-        let difference = format!("the day has {}, but {whose} have {}", told(registry), told(own));
+        let difference = text!("the day has {}, but {whose} have {}", told(registry), told(own));
         Err(self.other_trades(day, difference))
     }
 
@@ -137,7 +139,7 @@ pub(super) fn state_name(day: &Day) -> String {
 
 fn told(totals: TradeTotals) -> String {
     let TradeTotals { trade_count, quantity_tco2e, amount_fen } = totals;
-    format!("{trade_count} trades, {quantity_tco2e} t, {} yuan", format_fen(amount_fen))
+    text!("{trade_count} trades, {quantity_tco2e} t, {} yuan", format_fen(amount_fen))
 }
 
 /// Formats a time as its Beijing date, `YYYY-MM-DD`. For a time out of range, returns a phrase that

@@ -6,6 +6,7 @@ use registry_proto::registry::{
     Account, Consistency, DepositRequest, GetAccountRequest, HeldTradesRequest, MoveHoldingRequest,
     Position, Trade, TradeRecord, TradeResult, TradeStatus,
 };
+use registry_wording::text;
 
 use sha2::{Digest as _, Sha256};
 
@@ -77,7 +78,7 @@ pub(super) async fn list_held(
         .reads()
         .all_trades(date, TradeStatus::Held)
         .await
-        .during(|| format!("list the held trades of {date}"))?;
+        .during(|| text!("list the held trades of {date}"))?;
     Ok(records.into_iter().filter_map(held).collect())
 }
 
@@ -94,7 +95,7 @@ pub(super) async fn shortfalls(
     let mut goods: BTreeMap<(u64, String), i64> = BTreeMap::new();
     for HeldTrade { trade, .. } in held {
         let too_large =
-            || WorkflowError::Plan(format!("trade {}: amount out of range", trade.trade_number));
+            || WorkflowError::Plan(text!("trade {}: amount out of range", trade.trade_number));
         let amount_fen = parse_fen(&trade.price_yuan)?
             .checked_mul(trade.quantity_tco2e)
             .ok_or_else(too_large)?;
@@ -139,10 +140,10 @@ async fn read_account(
         .reads()
         .get_account(GetAccountRequest { account_id, consistency })
         .await
-        .during(|| format!("read account {account_id}"))?;
-    reply.account.ok_or_else(|| {
-        WorkflowError::Plan(format!("the response for account {account_id} is empty"))
-    })
+        .during(|| text!("read account {account_id}"))?;
+    reply
+        .account
+        .ok_or_else(|| WorkflowError::Plan(text!("the response for account {account_id} is empty")))
 }
 
 fn available_fen(account: &Account, bank_id: u32) -> Result<i64, WorkflowError> {
@@ -164,7 +165,7 @@ pub(super) async fn top_up(
     for (place, topup) in topups.iter().enumerate() {
         let request_id = topup_id(run, date, held, place, topup);
         let account_id = topup.account_id;
-        let step = || format!("top up account {account_id}");
+        let step = || text!("top up account {account_id}");
         match &topup.kind {
             TopUpKind::Cash { bank_id, amount_fen } => {
                 let request = DepositRequest {
@@ -223,7 +224,7 @@ pub(super) async fn retry(
         let reply = registry
             .retry_held(request)
             .await
-            .during(|| format!("retry the held trades of {date}"))?;
+            .during(|| text!("retry the held trades of {date}"))?;
         results.extend(reply.results);
     }
     Ok(results)

@@ -10,6 +10,7 @@ use registry_proto::registry::{
     AccountKind, Consistency, DepositRequest, Issuance, ListBanksRequest, ListInstrumentsRequest,
     MoveHoldingRequest, OpenAccountRequest, OpenBankRequest, Position, RegisterInstrumentRequest,
 };
+use registry_wording::text;
 
 use super::{During as _, WorkflowError, numbered};
 use crate::amount::{format_fen, parse_fen};
@@ -133,9 +134,10 @@ impl AccountNumbers {
             accounts.iter().map(|account| (account.uscc.as_str(), account.account_id)).collect();
         let number = |firm: &Firm| match by_code.get(firm.uscc.as_str()) {
             Some(assigned) => Ok((firm.account_id, *assigned)),
-            None => Err(WorkflowError::Plan(format!(
+            None => Err(WorkflowError::Plan(text!(
                 "{} ({}) has no account; load the population file with the firms first",
-                firm.name, firm.uscc
+                firm.name,
+                firm.uscc
             ))),
         };
         let assigned = population.firms().iter().map(number).collect::<Result<_, _>>()?;
@@ -196,7 +198,7 @@ pub async fn load_population(
     progress: impl Fn(LoadProgress),
 ) -> Result<LoadReport, WorkflowError> {
     if options.run.len() > LONGEST_RUN || !is_valid_request_id(&options.run) {
-        return Err(WorkflowError::Plan(format!(
+        return Err(WorkflowError::Plan(text!(
             "run name {:?} must be 1 to {LONGEST_RUN} characters of [A-Za-z0-9._:-]",
             options.run
         )));
@@ -243,7 +245,7 @@ async fn open_banks(officers: &TwoOfficers, options: &LoadOptions) -> Result<(),
             name: bank.chinese_name.to_owned(),
         };
         if !accepted_or_exists(officers.order(Order::BankOpening(request)).await, "BANK_EXISTS")
-            .during(|| format!("admit bank {}", bank.bank_id))?
+            .during(|| text!("admit bank {}", bank.bank_id))?
         {
             compare_bank(officers.maker(), bank).await?;
         }
@@ -261,8 +263,8 @@ async fn compare_bank(
     match banks.into_iter().find(|known| known.bank_id == bank.bank_id) {
         Some(known) if known.name != bank.name && known.name != bank.chinese_name => {
             Err(WorkflowError::ExistsOtherwise {
-                record: format!("bank {}", bank.bank_id),
-                existing: format!("the name {}", known.name),
+                record: text!("bank {}", bank.bank_id),
+                existing: text!("the name {}", known.name),
                 given: bank.name.to_owned(),
             })
         }
@@ -283,7 +285,7 @@ async fn register_instrument(
         officers.order(Order::InstrumentRegistration(request)).await,
         "INSTRUMENT_EXISTS",
     )
-    .during(|| format!("register instrument {}", options.instrument))?
+    .during(|| text!("register instrument {}", options.instrument))?
     {
         return Ok(());
     }
@@ -312,12 +314,12 @@ async fn compare_instrument(
     }
     let since = match known.last_close_date.as_str() {
         "" => "reference price".to_owned(),
-        date => format!("close of {date}"),
+        date => text!("close of {date}"),
     };
     Err(WorkflowError::ExistsOtherwise {
-        record: format!("instrument {}", options.instrument),
-        existing: format!("the {since} {} yuan", known.last_close_yuan),
-        given: format!("{} yuan", format_fen(options.reference_price_fen)),
+        record: text!("instrument {}", options.instrument),
+        existing: text!("the {since} {} yuan", known.last_close_yuan),
+        given: text!("{} yuan", format_fen(options.reference_price_fen)),
     })
 }
 
@@ -350,7 +352,7 @@ pub(super) async fn open_account(
         kind: AccountKind::Emitter.into(),
     };
     let opened = officers.maker().open_account(open).await;
-    Ok(opened.during(|| format!("open the account of {}", firm.uscc))?.account_id)
+    Ok(opened.during(|| text!("open the account of {}", firm.uscc))?.account_id)
 }
 
 /// Opens one firm's account unless it is already open, and funds it. Returns the firm and its
@@ -385,12 +387,12 @@ async fn fund(
             account_id,
             instrument: options.instrument.clone(),
             quantity_tco2e,
-            document: format!("sample allocation {}", options.run),
+            document: text!("sample allocation {}", options.run),
         };
         officers
             .issue(&request_id("issue"), units)
             .await
-            .during(|| format!("issue allowances to account {account_id}"))?;
+            .during(|| text!("issue allowances to account {account_id}"))?;
     }
     if firm.holding_tco2e > 0 {
         let to_trading = MoveHoldingRequest {
@@ -403,7 +405,7 @@ async fn fund(
         registry
             .move_holding(to_trading)
             .await
-            .during(|| format!("move allowances of account {account_id}"))?;
+            .during(|| text!("move allowances of account {account_id}"))?;
     }
     if firm.cash_fen > 0 {
         let deposit = DepositRequest {
@@ -413,7 +415,7 @@ async fn fund(
             amount_yuan: format_fen(firm.cash_fen),
             ..Default::default()
         };
-        officers.deposit(deposit).await.during(|| format!("deposit to account {account_id}"))?;
+        officers.deposit(deposit).await.during(|| text!("deposit to account {account_id}"))?;
     }
     Ok(())
 }

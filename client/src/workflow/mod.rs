@@ -21,11 +21,14 @@ pub use plan::{DayPlan, SettleProgress, SettleReport, Stage};
 pub use settle::{settle_day, settle_day_with_banks};
 pub use wire::{renumber, renumber_day, wire_day_trade, wire_day_trades, wire_trade, wire_trades};
 
+use registry_wording::error_texts;
+
 use crate::amount::AmountError;
 use crate::error::ClientError;
 use crate::formats::FormatError;
 
 /// Why a job stopped.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub enum WorkflowError {
     /// A call failed.

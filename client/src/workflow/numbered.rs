@@ -2,6 +2,7 @@
 //! one request in order.
 
 use registry_proto::registry::{AccountKind, BookLoading, Consistency, OpeningBooks};
+use registry_wording::text;
 
 use super::load::{AccountNumbers, LoadOptions, open_account};
 use super::{During as _, WorkflowError};
@@ -31,7 +32,7 @@ pub(super) async fn open_accounts(
             kind: AccountKind::Emitter.into(),
             ..Default::default()
         });
-        let document = format!("sample accounts {}", options.run);
+        let document = text!("sample accounts {}", options.run);
         let books = BookLoading { document, accounts: books.collect() };
         match officers.load_books(&request_id, books).await {
             Ok(opened) => {
@@ -48,7 +49,7 @@ pub(super) async fn open_accounts(
             }
             Err(error) => {
                 return Err(error)
-                    .during(|| format!("open {} accounts starting at number {first}", part.len()));
+                    .during(|| text!("open {} accounts starting at number {first}", part.len()));
             }
         }
     }

@@ -9,6 +9,7 @@ use registry_proto::registry::{
     ConfirmClearingRequest, Consistency, Day, DayReply, DayRequest, DayState, GetDayRequest,
     OpenDayRequest, SubmitManifestRequest, Trade,
 };
+use registry_wording::text;
 
 use super::auctions::announce_auctions;
 use super::compare::{PlanBooks, state_name};
@@ -170,7 +171,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
         match self.read_day().await {
             Ok(reply) => Ok(reply.day),
             Err(error) if error.is_rejected_with("UNKNOWN_DAY") => Ok(None),
-            Err(error) => Err(error).during(|| format!("read day {}", self.plan.date)),
+            Err(error) => Err(error).during(|| text!("read day {}", self.plan.date)),
         }
     }
 
@@ -213,7 +214,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
                 progress(SettleProgress { stage: Stage::Submit, done, total });
             })
             .await
-            .during(|| format!("submit trades of {}", self.plan.date))?;
+            .during(|| text!("submit trades of {}", self.plan.date))?;
         self.resumptions += sent.resumptions;
         self.done(Stage::Submit, started);
         self.manifest().await
@@ -270,7 +271,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
                 });
             })
             .await
-            .during(|| format!("deliver the trades of day {}", self.plan.date))?;
+            .during(|| text!("deliver the trades of day {}", self.plan.date))?;
         self.resumptions += delivered.resumptions;
         self.done(Stage::Deliver, started);
         self.reread().await
@@ -346,7 +347,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             .reads()
             .get_clearing(request)
             .await
-            .during(|| format!("read the clearing of {}", self.plan.date))?;
+            .during(|| text!("read the clearing of {}", self.plan.date))?;
         // Read the day again if held trades were retried, because that changed its counts of held
         // and delivered trades.
         let day = if self.topups.is_empty() { day } else { self.reread().await? };
@@ -364,13 +365,13 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
     }
 
     async fn reread(&self) -> Result<Day, WorkflowError> {
-        let reply = self.read_day().await.during(|| format!("read day {}", self.plan.date))?;
+        let reply = self.read_day().await.during(|| text!("read day {}", self.plan.date))?;
         self.day_of(reply)
     }
 
     fn day_of(&self, reply: DayReply) -> Result<Day, WorkflowError> {
         reply.day.ok_or_else(|| {
-            WorkflowError::Plan(format!(
+            WorkflowError::Plan(text!(
                 "the response to the query for day {} is empty",
                 self.plan.date
             ))
@@ -392,7 +393,18 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
     }
 
     fn step(&self, stage: Stage) -> String {
-        format!("{} day {}", stage.as_str(), self.plan.date)
+        let date = &self.plan.date;
+        match stage {
+            Stage::Open => text!("open day {date}"),
+            Stage::Submit => text!("submit day {date}"),
+            Stage::Manifest => text!("manifest day {date}"),
+            Stage::Clear => text!("clear day {date}"),
+            Stage::Confirm => text!("confirm day {date}"),
+            Stage::Deliver => text!("deliver day {date}"),
+            Stage::Held => text!("held day {date}"),
+            Stage::Statements => text!("statements day {date}"),
+            Stage::Finalize => text!("finalize day {date}"),
+        }
     }
 
     fn start(&mut self, stage: Stage, done: u64, total: u64) -> Instant {

@@ -1,6 +1,7 @@
 //! Converts sample trades to the messages that the exchange sends.
 
 use registry_proto::registry::{Trade, TradeKind};
+use registry_wording::text;
 
 use super::WorkflowError;
 use super::load::AccountNumbers;
@@ -28,7 +29,7 @@ pub fn renumber_day<Kind: Clone>(
 ) -> Result<Vec<TradeOf<Kind>>, WorkflowError> {
     let assigned = |trade: &TradeOf<Kind>, account_id: u64| {
         accounts.assigned(account_id).ok_or_else(|| {
-            WorkflowError::Plan(format!(
+            WorkflowError::Plan(text!(
                 "trade {}: account {account_id} is not in the population file",
                 trade.trade_number
             ))

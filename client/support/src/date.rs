@@ -5,6 +5,7 @@ use std::ops::Deref;
 use std::str::FromStr;
 
 use registry_client::sample::BEIJING;
+use registry_wording::text;
 use time::{Date, Month, OffsetDateTime};
 
 use crate::errors::Malformed;
@@ -52,12 +53,12 @@ pub fn date(text: &str) -> Result<Date, String> {
     });
     match (found, parts) {
         (Some(date), _) => Ok(date),
-        (None, Some(_)) if !is_packed => Err(format!("the date {text} does not exist")),
-        _ if text.chars().any(|letter| letter.is_ascii_digit()) => Err(format!(
+        (None, Some(_)) if !is_packed => Err(text!("the date {text} does not exist")),
+        _ if text.chars().any(|letter| letter.is_ascii_digit()) => Err(text!(
             "{text} is ambiguous or not a date; write the year first, with four digits: \
              2021-07-21, 2021/7/21, 20210721 or 2021年7月21日"
         )),
-        _ => Err(format!("{text} is not a date; write 2021-07-21, today or yesterday")),
+        _ => Err(text!("{text} is not a date; write 2021-07-21, today or yesterday")),
     }
 }
 

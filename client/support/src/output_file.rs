@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use registry_client::backup::inherit_access;
+use registry_wording::text;
 use tempfile::TempPath;
 
 use crate::errors::Coded;
@@ -221,7 +222,7 @@ fn move_into_place(temporary: TempPath, target: &Path) -> io::Result<()> {
 }
 
 fn cannot_write(path: &Path) -> String {
-    format!("cannot write {}", path.display())
+    text!("cannot write {}", path.display())
 }
 
 /// Writes a file, and replaces the content of an existing file.
@@ -232,7 +233,7 @@ pub fn replace(path: &Path, bytes: &[u8], audience: Audience) -> Result<()> {
 }
 
 fn already_exists(path: &Path) -> Coded {
-    let text = format!("{} already exists", path.display());
+    let text = text!("{} already exists", path.display());
     Coded { reason: "FILE", text, hint: "choose another --out: nothing is ever overwritten" }
 }
 

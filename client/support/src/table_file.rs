@@ -6,6 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Error, Result};
 use registry_tables::{Concern, Doubt, Fault, Lines, Note, Problem, Table};
+use registry_wording::text;
 
 use crate::errors::{Advice, Place, with_further};
 use crate::reporter::Reporter;
@@ -56,7 +57,7 @@ fn named(path: &Path, sheet: Option<&str>, reporter: Reporter) -> String {
     match sheet {
         // Translate the word "sheet" here. The result is later inserted into messages as a file
         // name, and file names are never translated.
-        Some(sheet) => (reporter.translate)(&format!("{path}, sheet {sheet}")).into_owned(),
+        Some(sheet) => (reporter.translate)(&text!("{path}, sheet {sheet}")).into_owned(),
         None => path.to_string(),
     }
 }
@@ -71,13 +72,13 @@ pub fn misread(fault: Fault, path: &Path, reporter: Reporter) -> Error {
         let file = path.display().to_string();
         let (advice, doubts) = match &fault.problem {
             Problem::Unconfirmed(doubts) if concerns_a_column(doubts) => (
-                format!(
+                text!(
                     "if a listed column has the right values, give it the heading from the template. Otherwise correct the file, or add --confirm-file {file} to read the file without that column"
                 ),
                 doubts.clone(),
             ),
             Problem::Unconfirmed(doubts) => (
-                format!(
+                text!(
                     "check each listed place. Correct the file, or add --confirm-file {file} to read its cells as they stand"
                 ),
                 doubts.clone(),
@@ -116,8 +117,8 @@ pub fn needs_confirmation(error: &Error) -> bool {
 /// Names a file, one of its lines, or a cell if `heading` is not empty.
 pub fn place(file: &str, line: Option<u64>, heading: &str) -> Place {
     Place(match line {
-        Some(line) if heading.is_empty() => format!("line {line} of {file}"),
-        Some(line) => format!("line {line}, column {heading} of {file}"),
+        Some(line) if heading.is_empty() => text!("line {line} of {file}"),
+        Some(line) => text!("line {line}, column {heading} of {file}"),
         None => file.to_owned(),
     })
 }
@@ -127,7 +128,7 @@ pub fn open(path: &Path) -> Result<BufReader<File>> {
 }
 
 pub fn opened(path: &Path) -> Result<File> {
-    File::open(path).with_context(|| format!("cannot read {}", path.display()))
+    File::open(path).with_context(|| text!("cannot read {}", path.display()))
 }
 
 #[cfg(test)]

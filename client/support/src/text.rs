@@ -6,6 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use encoding_rs::{GB18030, UTF_8};
+use registry_wording::text;
 
 /// Maximum number of bytes to read. A typical certificate has 2 KiB, and a certificate of the
 /// largest event, a policy, has 25 KiB.
@@ -17,7 +18,7 @@ pub fn read_text(path: &Path) -> Result<String> {
     let mut bytes = Vec::new();
     File::open(path)
         .and_then(|file| file.take(MAX_INPUT_BYTES).read_to_end(&mut bytes))
-        .with_context(|| format!("cannot read {}", path.display()))?;
+        .with_context(|| text!("cannot read {}", path.display()))?;
     Ok(decode_text(&bytes))
 }
 

@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use registry_wording::text;
+
 use crate::cells::Record;
 use crate::characters::key;
 use crate::column::Holds;
@@ -162,7 +164,7 @@ impl<'h> Body<'h> {
 
     fn read_summary(&mut self, record: &Record) -> Result<(), Fault> {
         if self.summaries.len() == SUMMARY_LIMIT {
-            let why = format!("a table can have at most {SUMMARY_LIMIT} rows of totals");
+            let why = text!("a table can have at most {SUMMARY_LIMIT} rows of totals");
             let problem = Problem::Unusable { why, remedy: "export fewer rows".to_owned() };
             return Err(self.head.in_row(record, problem).finding(&record.text()));
         }

@@ -2,6 +2,8 @@
 
 use std::io;
 
+use registry_wording::{error_texts, text};
+
 use crate::containers::budget::{MAX_FILE_BYTES, MAX_UNPACKED_BYTES};
 use crate::doubt::Doubt;
 use crate::text_file::MAX_ROW_BYTES;
@@ -42,6 +44,7 @@ pub struct Place {
 }
 
 /// A problem that makes a table unreadable.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub enum Problem {
     /// The file cannot be read to its end.
@@ -287,8 +290,8 @@ impl Fault {
         let (message, remedy) = (self.message(), self.remedy());
         let heading = &self.place.heading;
         match self.place.line {
-            Some(line) if heading.is_empty() => format!("line {line}: {message}; {remedy}"),
-            Some(line) => format!("line {line}, column {heading}: {message}; {remedy}"),
+            Some(line) if heading.is_empty() => text!("line {line}: {message}; {remedy}"),
+            Some(line) => text!("line {line}, column {heading}: {message}; {remedy}"),
             None => format!("{message}; {remedy}"),
         }
     }
@@ -319,7 +322,7 @@ impl Problem {
                 "save the sheet as CSV in UTF-8, to which this limit does not apply".to_owned()
             }
             Self::NoHeader { expected } | Self::MissingColumns { expected, .. } => {
-                format!("give every column its name in the first row: {expected}")
+                text!("give every column its name in the first row: {expected}")
             }
             Self::Several(faults) => faults.first().map(Fault::remedy).unwrap_or_default(),
             Self::Unconfirmed(_) => {

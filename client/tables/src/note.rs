@@ -1,8 +1,11 @@
 //! Notes for the user about a table that was read successfully.
 
+use registry_wording::error_texts;
+
 use crate::doubt::Doubt;
 
 /// A remark about a table that is valid, but may not have been read as the user intended.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Note {
     /// A column's amounts were converted from the unit that the file states.

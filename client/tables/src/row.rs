@@ -3,6 +3,8 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
+use registry_wording::text;
+
 use crate::cells::{Mark, Record};
 use crate::characters::typed;
 use crate::column::{Column, Holds};
@@ -121,7 +123,7 @@ impl Row<'_> {
         let is_shown = |name: &&&str| self.head.options.is_chinese && !name.is_ascii();
         let names = words.iter().map(|(word, also)| *also.iter().find(is_shown).unwrap_or(word));
         let values = names.collect::<Vec<_>>().join(", ");
-        self.refuse(column, format!("write one of these values: {values}"))
+        self.refuse(column, text!("write one of these values: {values}"))
     }
 
     /// Returns the column's name in the file's header, or an empty string if the file omits the

@@ -3,6 +3,7 @@
 use std::fmt::Display;
 
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
+use registry_wording::text;
 
 #[inline]
 pub(crate) fn next_key(bytes: &mut &[u8]) -> Result<Option<(u32, WireType)>, String> {
@@ -33,7 +34,7 @@ pub(crate) fn varint(bytes: &mut &[u8]) -> Result<u64, String> {
 pub(crate) fn number(wire_type: WireType, bytes: &mut &[u8]) -> Result<u64, String> {
     match wire_type {
         WireType::Varint => varint(bytes),
-        other => Err(format!("wire type {other:?} where a number belongs")),
+        other => Err(text!("wire type {other:?} where a number belongs")),
     }
 }
 
@@ -45,7 +46,7 @@ pub(crate) fn text<'a>(wire_type: WireType, bytes: &mut &'a [u8]) -> Result<&'a 
 #[inline]
 pub(crate) fn delimited<'a>(wire_type: WireType, bytes: &mut &'a [u8]) -> Result<&'a [u8], String> {
     if wire_type != WireType::LengthDelimited {
-        return Err(format!("wire type {wire_type:?} where text or a message belongs"));
+        return Err(text!("wire type {wire_type:?} where text or a message belongs"));
     }
     let length = varint(bytes)?;
     let cut = usize::try_from(length).ok().and_then(|length| bytes.split_at_checked(length));

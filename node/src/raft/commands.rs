@@ -5,6 +5,7 @@ use prost::Message as _;
 use registry_ledger::{Answer, Ledger, TradeRequests};
 use registry_proto::storage::log_command::Command as Wire;
 use registry_proto::storage::{LogBatch, LogCommand};
+use registry_wording::{error_texts, text};
 
 use super::rules::{self, LaterRules, Met};
 use super::stop::{CorruptLedger, Stop};
@@ -24,6 +25,7 @@ pub(crate) enum Commands<'a> {
 }
 
 /// Why an entry cannot be decoded. None of its commands is applied.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum EntryDecodeError {
     #[error("log entry {log_id} does not decode: {why}")]
@@ -115,7 +117,7 @@ pub(crate) fn apply_commands(
         // so the command must come from a newer release. Older releases add no salt and do not
         // validate. In their entries, the command is simply malformed, and every node rejects it.
         Err(rejection) if !batch.salt.is_empty() => {
-            let what = format!("a command that this release cannot decode ({rejection})");
+            let what = text!("a command that this release cannot decode ({rejection})");
             Err(LaterRules::Entry { log_index, what })
         }
         Err(rejection) => {

@@ -9,6 +9,7 @@ use prost::Message as _;
 use prost::bytes::Bytes;
 use registry_ledger::{Command, Ledger, Reason, Rejection};
 use registry_proto::storage::{LogBatch, LogCommand};
+use registry_wording::{error_texts, text};
 
 use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
@@ -23,6 +24,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The log needs rules that this binary does not support. No data is lost: after an upgrade, the
 /// node resumes where it stopped.
+#[error_texts]
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 pub(crate) enum LaterRules {
     /// An unsupported rules version is in force.
@@ -58,10 +60,10 @@ pub(crate) enum Met {
 impl fmt::Display for Met {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Entry { log_index } => write!(f, "log entry {log_index} activates"),
+            Self::Entry { log_index } => f.write_str(&text!("log entry {log_index} activates")),
             Self::Ledger => write!(f, "the ledger in the data folder uses"),
             Self::Snapshot { log_index } => {
-                write!(f, "the received snapshot at log index {log_index} uses")
+                f.write_str(&text!("the received snapshot at log index {log_index} uses"))
             }
         }
     }
@@ -83,10 +85,10 @@ pub(crate) fn check_entry(
 ) -> Result<(), LaterRules> {
     let refused = |what| Err(LaterRules::Entry { log_index: log_id.index, what });
     if batch.format != BATCH_FORMAT {
-        return refused(format!("the unknown format {}", batch.format));
+        return refused(text!("the unknown format {}", batch.format));
     }
     if ![0, SALT_BYTES].contains(&batch.salt.len()) {
-        return refused(format!("a salt of {} bytes", batch.salt.len()));
+        return refused(text!("a salt of {} bytes", batch.salt.len()));
     }
     let has_commands = batch.commands.iter().all(|command| command.command.is_some());
     // Decoding skips unknown fields, which changes the length of the re-encoded batch. Search for
@@ -104,13 +106,13 @@ pub(crate) fn check_entry(
 fn told(unready: &UnsupportedContent) -> String {
     match unready {
         UnsupportedContent::Unknown { number, of } if of == "storage.v1.LogCommand" => {
-            format!("a command of the unknown kind {number}")
+            text!("a command of the unknown kind {number}")
         }
         UnsupportedContent::Unknown { number, of } => {
-            format!("the unknown field or value number {number} of {of}")
+            text!("the unknown field or value number {number} of {of}")
         }
         UnsupportedContent::Later { name, since } => {
-            format!("{name}, which needs version {since} of the rules")
+            text!("{name}, which needs version {since} of the rules")
         }
     }
 }

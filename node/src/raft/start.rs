@@ -11,6 +11,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::{Config as RaftSettings, SnapshotPolicy};
 use registry_ledger::{Genesis, Restoration};
 use registry_proto::peer::raft_service_server::RaftServiceServer;
+use registry_wording::text;
 
 use super::at_rest;
 use super::batcher::Batcher;
@@ -200,12 +201,14 @@ async fn start_clock(config: &Config, applied: &Applied) -> Arc<ComparedClock> {
 fn check_restoration(restoration: &Restoration, config: &Config) -> anyhow::Result<()> {
     anyhow::ensure!(
         restoration.cluster_id == config.cluster_id,
-        "the ledger under {} was restored for cluster {}, but this node is configured for {}: \
+        text!(
+            "the ledger under {} was restored for cluster {}, but this node is configured for {}: \
          start the node with its own data folder, or restore again with this node's \
          configuration",
-        config.node.data_dir.display(),
-        restoration.cluster_id,
-        config.cluster_id
+            config.node.data_dir.display(),
+            restoration.cluster_id,
+            config.cluster_id
+        )
     );
     Ok(())
 }
@@ -220,17 +223,21 @@ fn check_genesis(genesis: &Genesis, config: &Config) -> anyhow::Result<()> {
     let data = config.node.data_dir.display();
     anyhow::ensure!(
         genesis.cluster_id == config.cluster_id,
-        "the ledger under {data} belongs to cluster {}, but this node is configured for {}: \
+        text!(
+            "the ledger under {data} belongs to cluster {}, but this node is configured for {}: \
          start the node with its own data folder",
-        genesis.cluster_id,
-        config.cluster_id
+            genesis.cluster_id,
+            config.cluster_id
+        )
     );
     anyhow::ensure!(
         genesis.layout == config.layout.as_str(),
-        "the cluster was formed with layout {}, but this node is configured for {}: a cluster's \
+        text!(
+            "the cluster was formed with layout {}, but this node is configured for {}: a cluster's \
          layout cannot change, so correct the configuration",
-        genesis.layout,
-        config.layout.as_str()
+            genesis.layout,
+            config.layout.as_str()
+        )
     );
     Ok(())
 }
@@ -290,7 +297,7 @@ impl Running {
     ) -> impl Future<Output = anyhow::Result<()>> {
         let address = config.node.peer_listen;
         let incoming =
-            listen(address).with_context(|| format!("cannot listen on peer port {address}"));
+            listen(address).with_context(|| text!("cannot listen on peer port {address}"));
         async move { self.serve_peers(config, incoming?).await }
     }
 
@@ -331,8 +338,9 @@ impl Running {
         loop {
             if let Err(fatal) = &metrics.borrow_watched().running_state {
                 let why = stopped(&self.consensus.inner.applied);
-                return why
-                    .unwrap_or_else(|| anyhow::anyhow!("Raft has stopped on this node: {fatal}"));
+                return why.unwrap_or_else(|| {
+                    anyhow::anyhow!(text!("Raft has stopped on this node: {fatal}"))
+                });
             }
             if metrics.changed().await.is_err() {
                 return anyhow::anyhow!("Raft has stopped on this node");

@@ -14,6 +14,7 @@ use openraft::OptionalSend;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use registry_ledger::{Answer, Genesis, Ledger, LedgerTime, RULES_KNOWN, Topology};
 use registry_proto::storage::AppliedMark;
+use registry_wording::text;
 use tokio::sync::{RwLock, RwLockReadGuard, SetOnce, watch};
 use tokio::time::Instant;
 
@@ -385,7 +386,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let met = Met::Snapshot { log_index: position(last_applied.as_ref()).1 };
         rules::check(&opened.ledger, self.rules_known, met).map_err(|later| self.stop(later))?;
         if last_applied != meta.last_log_id {
-            return Err(io::Error::other(format!(
+            return Err(io::Error::other(text!(
                 "the snapshot at log index {} does not contain the ledger's state at the \
                  announced log entry {:?}",
                 meta.last_log_id.as_ref().map_or(0, |id| id.index),

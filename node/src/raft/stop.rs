@@ -2,6 +2,8 @@
 
 use std::any::Any;
 
+use registry_wording::error_texts;
+
 use super::rules::LaterRules;
 
 /// The reason why a node stops applying entries and exits.
@@ -24,6 +26,7 @@ impl Stop {
 }
 
 /// The in-memory ledger reached an impossible state while applying an entry.
+#[error_texts]
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 #[error(
     "the ledger is corrupt at log entry {log_index}: {what}. The node stops before it stores any \

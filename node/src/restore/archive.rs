@@ -10,6 +10,7 @@ use prost::bytes::Bytes;
 use registry_core::backup::archive::{chained, ends_unwritten, has_rotted_length};
 use registry_proto::registry::BackupManifest;
 use registry_proto::storage::LogBatch;
+use registry_wording::text;
 
 use super::folder::{RestoreError, damaged};
 use crate::consensus_types::{Entry, EntryContent, LogId};
@@ -106,7 +107,7 @@ impl ArchivedEntries {
                 Some(entry) if entry.log_id.index < self.last.index => {}
                 Some(entry) if entry.log_id.index == self.last.index => {
                     if entry.log_id != self.last {
-                        let why = format!(
+                        let why = text!(
                             "entry {} in this segment differs from the backup's last entry",
                             entry.log_id.index
                         );
@@ -116,7 +117,7 @@ impl ArchivedEntries {
                 Some(entry) => {
                     let (found, last) = (entry.log_id, self.last);
                     if found.index != last.index + 1 || found.leader_id.term < last.leader_id.term {
-                        let why = format!("entry {found} does not follow entry {last}");
+                        let why = text!("entry {found} does not follow entry {last}");
                         return Err(damaged(&segment.path, why));
                     }
                     self.last = found;
@@ -136,7 +137,7 @@ impl ArchivedEntries {
             return Ok(());
         };
         if ended.cut {
-            let why = format!("the segment ends in the middle of entry {}", ended.next_index);
+            let why = text!("the segment ends in the middle of entry {}", ended.next_index);
             return Err(damaged(&ended.path, why));
         }
         if first_index > ended.next_index {
@@ -191,7 +192,7 @@ impl Segment {
         let name = String::from_utf8_lossy(&segment.bytes(name_bytes)?).into_owned();
         let epoch = u64::from_be_bytes(segment.array()?);
         if (name.as_str(), epoch) != (of.0.as_str(), of.1) {
-            let named = |id: &str, epoch| format!("cluster {id}, recovery epoch {epoch}");
+            let named = |id: &str, epoch| text!("cluster {id}, recovery epoch {epoch}");
             return Err(RestoreError::OtherCluster {
                 expected: named(&of.0, of.1),
                 found: named(&name, epoch),
@@ -201,7 +202,7 @@ impl Segment {
         if first_index != named_index {
             return Err(damaged(
                 &segment.path,
-                format!(
+                text!(
                     "the segment begins with entry {first_index}, which does not match its file name"
                 ),
             ));
@@ -221,7 +222,7 @@ impl Segment {
         let index = self.next_index;
         if told.len() < 32 || bytes.len() < length as usize {
             if has_rotted_length(&self.chain, length, told, &bytes) {
-                let why = format!("the length of entry {index} is corrupt");
+                let why = text!("the length of entry {index} is corrupt");
                 return Err(damaged(&self.path, why));
             }
             return Ok(None);
@@ -232,13 +233,12 @@ impl Segment {
             if unwritten.map_err(|e| io_error("read", &self.path, e))? {
                 return Ok(None);
             }
-            let why = format!("the record of entry {index} is corrupt");
+            let why = text!("the record of entry {index} is corrupt");
             return Err(damaged(&self.path, why));
         }
         let entry = decode_entry(&bytes).map_err(|e| damaged(&self.path, e.to_string()))?;
         if entry.log_id.index != index {
-            let why =
-                format!("found entry {} where entry {index} was expected", entry.log_id.index);
+            let why = text!("found entry {} where entry {index} was expected", entry.log_id.index);
             return Err(damaged(&self.path, why));
         }
         self.check_format(&entry)?;
@@ -252,7 +252,7 @@ impl Segment {
     fn check_format(&self, entry: &Entry) -> Result<(), RestoreError> {
         let EntryContent::Normal(payload) = &entry.payload else { return Ok(()) };
         let batch = LogBatch::decode(Bytes::clone(&payload.0))
-            .map_err(|e| damaged(&self.path, format!("entry {}: {e}", entry.log_id)))?;
+            .map_err(|e| damaged(&self.path, text!("entry {}: {e}", entry.log_id)))?;
         if batch.format == BATCH_FORMAT {
             return Ok(());
         }
@@ -267,10 +267,7 @@ impl Segment {
 
     fn checked(&self, length: u32, most: u32) -> Result<u32, RestoreError> {
         if length > most {
-            return Err(damaged(
-                &self.path,
-                format!("a field of {length} bytes exceeds the limit"),
-            ));
+            return Err(damaged(&self.path, text!("a field of {length} bytes exceeds the limit")));
         }
         Ok(length)
     }
@@ -299,7 +296,7 @@ impl Segment {
         self.from.read_exact(bytes).map_err(|error| match error.kind() {
             std::io::ErrorKind::UnexpectedEof => damaged(
                 &self.path,
-                format!("the segment ends before entry {} is complete", self.next_index),
+                text!("the segment ends before entry {} is complete", self.next_index),
             ),
             _ => io_error("read", &self.path, error).into(),
         })

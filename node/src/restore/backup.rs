@@ -8,6 +8,7 @@ use prost::Message as _;
 use registry_core::backup::is_stray;
 use registry_proto::registry::{BackupManifest, SignedDocument};
 use registry_proto::storage::AppliedMark;
+use registry_wording::text;
 
 use super::folder::{RestoreError, damaged};
 use crate::raft::commands::BATCH_FORMAT;
@@ -115,7 +116,7 @@ fn check_files(manifest: &BackupManifest, folder: &Path) -> Result<(), RestoreEr
         if Path::new(&file.name).file_name().is_none_or(|name| name != file.name.as_str()) {
             return Err(damaged(
                 folder,
-                format!("the backup's manifest has the invalid file name {:?}", file.name),
+                text!("the backup's manifest has the invalid file name {:?}", file.name),
             ));
         }
         if !path.exists() {

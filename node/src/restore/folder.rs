@@ -8,6 +8,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use registry_ledger::{LedgerTime, Reason, Rejection, Restoration};
+use registry_wording::error_texts;
 
 use super::ahead;
 use super::archive::ArchivedEntries;
@@ -61,6 +62,7 @@ pub(crate) struct Restored {
 }
 
 /// Why nothing was restored.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RestoreError {
     /// The target folder is not empty. A restore never overwrites data.

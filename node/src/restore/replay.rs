@@ -12,6 +12,7 @@ use registry_core::ids::random_bytes;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{CutOff, Ledger, RULES_KNOWN, Restoration};
 use registry_proto::storage::AppliedMark;
+use registry_wording::text;
 use rocksdb::DB;
 use rocksdb::checkpoint::Checkpoint;
 
@@ -167,11 +168,10 @@ impl Replay {
 fn stopped(stop: Stop) -> RestoreError {
     match stop {
         Stop::LaterRules(later) => later.into(),
-        Stop::Corrupt(CorruptLedger { log_index, what }) => StorageError::Corrupt {
-            what: format!("the ledger at log entry {log_index}"),
-            why: what,
+        Stop::Corrupt(CorruptLedger { log_index, what }) => {
+            StorageError::Corrupt { what: text!("the ledger at log entry {log_index}"), why: what }
+                .into()
         }
-        .into(),
     }
 }
 
@@ -179,8 +179,7 @@ fn not_replayed(unread: EntryDecodeError) -> RestoreError {
     match unread {
         EntryDecodeError::Later(later) => later.into(),
         EntryDecodeError::Undecodable { log_id, why } => {
-            StorageError::Corrupt { what: format!("log entry {log_id}"), why: why.to_string() }
-                .into()
+            StorageError::Corrupt { what: text!("log entry {log_id}"), why: why.to_string() }.into()
         }
     }
 }

@@ -10,6 +10,7 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use registry_core::ids::hex;
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use crate::config::TlsConfig;
@@ -51,7 +52,7 @@ impl AcceptedPolicies {
         let sha256 = hex(&Sha256::digest(policy));
         match self.lists(&sha256) {
             true => Ok(()),
-            false => Err(format!(
+            false => Err(text!(
                 "{} does not list the policy with the hash {sha256}",
                 self.path.display()
             )),

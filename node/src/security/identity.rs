@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::fmt;
 
+use registry_wording::error_texts;
 use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 use tonic::{Extensions, Request};
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
@@ -83,6 +84,7 @@ pub(crate) enum Party {
 }
 
 /// Why a call is not allowed.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum AccessError {
     /// The caller has no valid certificate that names exactly one role.

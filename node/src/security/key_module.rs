@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 
 use data_encoding::HEXLOWER;
 use registry_keys::{LoginState, ModuleError, Token, Uri, open_token};
+use registry_wording::text;
 use rustix::process::{Signal, getpid, kill_process};
 
 /// How long one call to the module may take before the child process is killed.
@@ -62,7 +63,7 @@ struct ChildToken {
 /// Starts a child process, which opens a session with the token that `uri` names.
 pub(super) fn open_in_child(uri: &Uri) -> Result<Box<dyn Token>, ModuleError> {
     let mut token = ChildToken::spawn().map_err(|why| {
-        ModuleError::Failed(format!("cannot start a process for the PKCS#11 library: {why}"))
+        ModuleError::Failed(text!("cannot start a process for the PKCS#11 library: {why}"))
     })?;
     token.call("open", uri.to_string().as_bytes())?;
     Ok(Box::new(token))

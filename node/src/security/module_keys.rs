@@ -7,6 +7,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use registry_keys::{CHECK_MESSAGE, KeyFileError, KeyReference, ModuleSigner, SigningKey};
 use registry_proof::{KeyKind, NamedKey, NoteSignature};
+use registry_wording::text;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::key_module::{CALL_TIMEOUT, open_in_child};
@@ -147,7 +148,7 @@ fn slow() -> String {
 }
 
 fn describe(reference: &KeyReference, why: &str) -> String {
-    format!("the key {} has a problem: {why}", reference.uri.key_name())
+    text!("the key {} has a problem: {why}", reference.uri.key_name())
 }
 
 /// Returns the references in both key files, and the errors of invalid references.

@@ -2,6 +2,7 @@
 
 use registry_core::signed::signed_bytes;
 use registry_proto::registry::SignedDocument;
+use registry_wording::error_texts;
 use rustls::crypto::ring::sign::any_supported_type;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -21,6 +22,7 @@ const SCHEMES: &[SignatureScheme] = &[
 ];
 
 /// Why a document was not signed.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SignError {
     /// The certificate or the key cannot be read.

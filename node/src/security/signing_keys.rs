@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use registry_keys::{KeyFileError, SigningKey};
 use registry_proof::{KeyKind, NamedKey};
+use registry_wording::text;
 
 use crate::config::TlsConfig;
 
@@ -45,6 +46,6 @@ pub(crate) fn among<'a>(
     let secret = |key: &NamedKey| own.iter().find(|own| own.public() == key.public()).cloned();
     let found = named.find_map(|key| Some((key, secret(key)?)));
     found.ok_or_else(|| {
-        format!("the signing policy lists none of the keys in {}", path(tls, kind).display())
+        text!("the signing policy lists none of the keys in {}", path(tls, kind).display())
     })
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use registry_core::chain::peer_name;
+use registry_wording::{error_texts, text};
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
 use rustls::pki_types::pem::PemObject as _;
@@ -14,6 +15,7 @@ use crate::config::{Config, TlsConfig};
 use crate::security::identity::{AccessError, Principal, Role};
 
 /// Why certificates or keys cannot be used.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TlsError {
     /// The file cannot be read.
@@ -105,7 +107,7 @@ pub(super) fn check_name(
         Principal::from_certificate(leaf).map_err(|error: AccessError| wrong(error.to_string()))?;
     match principal.role == Role::Node && principal.id() == Some(node_id) {
         true => Ok(()),
-        false => Err(wrong(format!("it was issued to {}", principal.actor()))),
+        false => Err(wrong(text!("it was issued to {}", principal.actor()))),
     }
 }
 

@@ -39,6 +39,7 @@ use std::time::Duration;
 use futures::future::{join, select};
 use registry_proto::dispatch::Dispatcher;
 use registry_proto::methods;
+use registry_wording::error_texts;
 use tokio::sync::watch;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
@@ -108,6 +109,7 @@ const PROPOSAL_FRAME_BYTES: usize = 1 << 10;
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Why the client port cannot be served.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ServeError {
     /// The address is in use or does not belong to this host.

@@ -1,11 +1,12 @@
 //! Applies the events of the topic `settlement` to the auditor's books.
 
 use registry_core::formats::TradeTotals;
+use registry_wording::text;
 
 use super::{Auditor, Step, without_check};
 use crate::cluster::DATED_PARAMETERS;
 use crate::cluster::{CLOSED_ACCOUNTS_CANNOT_OBJECT, DISPUTED_DAYS_ACCEPT_TRADES};
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{Date, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::trade::TradeLine;
@@ -156,17 +157,17 @@ impl Auditor {
     fn open_day(&mut self, date: Date, topup_window_ms: i64) -> CheckResult {
         if let Some(day) = &self.day {
             return Err(Violation::new(
-                format!("state of settlement day {} when {date} is opened", day.date),
+                text!("state of settlement day {} when {date} is opened", day.date),
                 "FINAL",
                 day.state,
             ));
         }
         if let Some(last) = self.last_date.filter(|last| *last >= date) {
-            return Err(Violation::new("settlement day", format!("a day after {last}"), date));
+            return Err(Violation::new("settlement day", text!("a day after {last}"), date));
         }
-        same(format!("whether {date} is a holiday"), false, self.holidays.contains(&date))?;
+        same(label!("whether {date} is a holiday"), false, self.holidays.contains(&date))?;
         same(
-            format!("whether the market is closed on {date}"),
+            label!("whether the market is closed on {date}"),
             false,
             self.parameters.is_closed(date),
         )?;

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use registry_proto::registry::{ReserveClaim, Withdrawal};
+use registry_wording::text;
 
 use crate::controls::Security;
-use crate::finding::{CheckResult, Violation, same, same_page};
+use crate::finding::{CheckResult, Violation, label, same, same_page};
 use crate::journal::code::{CashPart, Instrument};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -64,7 +65,7 @@ impl Dues {
                 let asked = self.withdrawals.remove(withdrawal).ok_or_else(not_open)?;
                 let (account, bank, fen) = asked.money;
                 let ended = money(event, CashPart::PendingOut)?;
-                let what = format!("account, bank and amount in fen of withdrawal {withdrawal}");
+                let what = label!("account, bank and amount in fen of withdrawal {withdrawal}");
                 same(what, format!("{:?}", (account, bank, -fen)), format!("{ended:?}"))
             }
             EventKind::ReserveRepaid { claim_fen } => {
@@ -138,7 +139,7 @@ impl Dues {
     pub(crate) fn owe(&mut self, who: (u64, u64), more_fen: i64, claim_fen: i64) -> CheckResult {
         let before = self.claims.remove(&who).unwrap_or_default();
         let owed = before.saturating_add(more_fen);
-        let what = format!("debt of account {} to the reserve of bank {}, in fen", who.0, who.1);
+        let what = label!("debt of account {} to the reserve of bank {}, in fen", who.0, who.1);
         same(what.clone(), owed, claim_fen)?;
         if owed > 0 {
             self.claims.insert(who, owed);
@@ -198,6 +199,6 @@ fn money(event: &Event, wanted: CashPart) -> CheckResult<Money> {
         _ => None,
     });
     in_part.ok_or_else(|| {
-        Violation::new("postings", format!("a posting to the {wanted} money of an account"), "none")
+        Violation::new("postings", text!("a posting to the {wanted} money of an account"), "none")
     })
 }

@@ -3,8 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{CashPot, Date, TradeStatus};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -126,11 +128,11 @@ impl Fees {
         let EventKind::TradingFeesCharged { account, through, fen } = event.what else {
             return Ok(());
         };
-        let what = format!("trading fees of account {account}");
+        let what = label!("trading fees of account {account}");
         let adjustment = self.adjustments_fen.remove(&account).unwrap_or_default();
         let is_repeated = |paid: &Date| *paid > through || (*paid == through && adjustment <= 0);
         if let Some(paid) = self.charged.insert(account, through).filter(is_repeated) {
-            return Err(Violation::new(what, format!("fees for days after {paid}"), through));
+            return Err(Violation::new(what, text!("fees for days after {paid}"), through));
         }
         let days = self.due_fen.range(..=(account, through)).rev();
         let days: Vec<_> = days.map(|(key, _)| *key).take_while(|(of, _)| *of == account).collect();
@@ -144,7 +146,7 @@ impl Fees {
         }
         let due = (due + adjustment).max(0);
         if (due - i128::from(fen)).abs() > tolerance {
-            return Err(Violation::new(format!("{what}, in fen"), due, fen));
+            return Err(Violation::new(text!("{what}, in fen"), due, fen));
         }
         event.postings.iter().try_for_each(|posting| match *posting {
             Posting::Cash { account: payer, .. } => same("payer of trading fees", account, payer),

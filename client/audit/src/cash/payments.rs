@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::CashPot;
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -83,9 +84,9 @@ impl Payments {
         reference: String,
         suspense_fen: i64,
     ) -> CheckResult {
-        let what = format!("payment {reference} of bank {bank}");
+        let what = label!("payment {reference} of bank {bank}");
         let waiting = self.waiting_fen.remove(&(bank, reference)).unwrap_or_default();
-        same(format!("amount of {what} that is in suspense, in fen"), suspense_fen, waiting)
+        same(label!("amount of {what} that is in suspense, in fen"), suspense_fen, waiting)
     }
 
     /// Returns money to a payment in suspense. `reference` is `None` if the audit has no record of
@@ -100,7 +101,7 @@ impl Payments {
 
     /// Audits the reference of the payment in the previous event.
     pub(crate) fn refer(&mut self, event: &Event, bank: u64, reference: &str) -> CheckResult {
-        let what = format!("payment {reference} of bank {bank}");
+        let what = label!("payment {reference} of bank {bank}");
         let Some(last) = self.last.take() else {
             return Err(Violation::new(
                 what,
@@ -145,8 +146,8 @@ impl Payments {
             (Done::Left { fen }, waiting) => {
                 let waiting = waiting.copied().unwrap_or_default();
                 Err(Violation::new(
-                    format!("amount of {what} that is in suspense, in fen"),
-                    format!("{fen} or more"),
+                    text!("amount of {what} that is in suspense, in fen"),
+                    text!("{fen} or more"),
                     waiting,
                 ))
             }

@@ -1,10 +1,12 @@
 //! Audits allocations: they go from a province's own account to its firms, and pre-allocations are
 //! capped.
 
+use registry_wording::text;
+
 use super::{Compliance, InForce, next};
 use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{AllocationKind, HolderKind, Instrument, Sector};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -49,7 +51,7 @@ impl Compliance {
         kind: AllocationKind,
     ) -> CheckResult {
         let of = self.province_of(account)?;
-        same(format!("province of account {account} in the {kind}"), province, of)
+        same(label!("province of account {account} in the {kind}"), province, of)
     }
 
     /// Checks that the allocating account belongs to a province. The kind of an imported account is
@@ -78,8 +80,8 @@ impl Compliance {
         let sum = *sum;
         match self.pre_allocation_limit(account, instrument, in_force) {
             Some(limit) if sum > limit => {
-                let what = format!("quantity of {instrument} pre-allocated to account {account}");
-                Err(Violation::new(what, format!("at most {limit}"), sum))
+                let what = label!("quantity of {instrument} pre-allocated to account {account}");
+                Err(Violation::new(what, text!("at most {limit}"), sum))
             }
             _ => Ok(()),
         }

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use super::{Compliance, InForce, in_force, next};
 use crate::auditor::Auditor;
 use crate::books::Books;
@@ -10,7 +12,7 @@ use crate::cluster::{DELAYS_ARE_EXCUSED, FINANCIAL_CONTROLS};
 use crate::compliance::goods::passed;
 use crate::controls::actors::{by_officer_or, principal};
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{Date, GoodsPot, HolderKind, Instrument, PositionPart, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -48,7 +50,7 @@ impl Pending {
     fn vintage(&self) -> CheckResult<u64> {
         let later = self.from.vintage().zip(self.to.vintage()).filter(|(old, new)| old < new);
         let none =
-            || Violation::new("vintage", format!("a vintage later than {}", self.from), self.to);
+            || Violation::new("vintage", text!("a vintage later than {}", self.from), self.to);
         Ok(later.ok_or_else(none)?.1)
     }
 
@@ -83,7 +85,7 @@ impl Auditor {
         let are_its_days =
             self.parameters.carry_over_days(vintage, today) == (sold_from.days(), cut_off.days());
         same(
-            format!(
+            label!(
                 "whether {sold_from} to {cut_off} is the sales period for carry-over into \
                  {instrument}"
             ),
@@ -93,7 +95,7 @@ impl Auditor {
         let is_over =
             cut_off.days() < today && self.day.as_ref().is_none_or(|day| day.date > cut_off);
         same(
-            format!("whether all days up to {cut_off} have ended and are finalized"),
+            label!("whether all days up to {cut_off} have ended and are finalized"),
             true,
             is_over,
         )?;
@@ -102,12 +104,12 @@ impl Auditor {
         self.compliance.check_may_carry(account, vintage, &self.books, in_force)?;
 
         let (held, sold) = (i128::from(limit.held_tonnes), i128::from(limit.net_sold_tonnes));
-        let what = format!("holding of account {account} at the carry-over cut-off, in tonnes");
+        let what = label!("holding of account {account} at the carry-over cut-off, in tonnes");
         between(what.clone(), (0, i64::MAX), limit.held_tonnes)?;
         if limit.taken_over {
             let began_later = self.past_days.first.is_none_or(|first| first > sold_from);
             same(
-                format!(
+                label!(
                     "whether the registry started after {sold_from}, which is the condition for \
                      using imported figures"
                 ),
@@ -116,7 +118,7 @@ impl Auditor {
             )?;
         } else {
             let own = self.books.net_sold(account, vintage, sold_from, cut_off);
-            same(format!("net sales of account {account}, in tonnes"), own, sold)?;
+            same(label!("net sales of account {account}, in tonnes"), own, sold)?;
             // Before version 13 of the rules, the ledger may have left out trades that were made by
             // the cut-off day but delivered after it.
             let may_ignore_them = in_force.rules_version < DELAYS_ARE_EXCUSED;
@@ -130,7 +132,7 @@ impl Auditor {
         let most =
             self.compliance.carry_over_limit((account, limit.sector), vintage, sales, in_force);
         same(
-            format!("carry-over limit of account {account}, in tonnes"),
+            label!("carry-over limit of account {account}, in tonnes"),
             most.min(held),
             limit.limit_tonnes.into(),
         )?;
@@ -225,7 +227,7 @@ impl Compliance {
         match years.find(has_missed) {
             None => Ok(()),
             Some(year) => Err(Violation::new(
-                format!("years whose surrender deadlines account {account} missed"),
+                text!("years whose surrender deadlines account {account} missed"),
                 "none",
                 year,
             )),
@@ -248,7 +250,7 @@ impl Compliance {
         let Some((limit, _)) = self.to_carry.limits.get(&of) else { return Ok(()) };
         let all = self.carried.get(&of).copied().unwrap_or_default() + more;
         between(
-            format!("quantity that account {} carries over into {}", of.0, of.1),
+            label!("quantity that account {} carries over into {}", of.0, of.1),
             (0, (*limit).into()),
             all,
         )
@@ -264,7 +266,7 @@ impl Compliance {
         self.check_may_carry(new.account, vintage, books, in_force)?;
         let none = || {
             Violation::new(
-                format!("carry-over limit of account {}", new.account),
+                text!("carry-over limit of account {}", new.account),
                 "a limit that was set before the application",
                 "none",
             )

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::goods::in_account;
 use crate::controls::documents::compared_text;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{AllocationKind, ClusterChange, Instrument, TransferCause};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::posting::Posting;
@@ -297,7 +297,7 @@ impl Entitlements {
 
     pub(crate) fn check_not_finalized(&self, account: u64, vintage: Instrument) -> CheckResult {
         let is_final = self.of((account, vintage)).finalized.is_some();
-        same(format!("whether account {account} has its final allocation"), false, is_final)
+        same(label!("whether account {account} has its final allocation"), false, is_final)
     }
 
     /// Returns the tonnes that are still to be withheld from a firm's allocations.

@@ -6,7 +6,7 @@
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce, given, goods_of, next};
 use crate::books::Books;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::AllocationKind;
 use crate::journal::event::{Event, EventKind};
 
@@ -42,7 +42,7 @@ impl Compliance {
         let owed = self.owed_for(&new)?;
         let open = i128::from(owed.tonnes) - owed.asked().iter().sum::<i128>();
         let withheld = -i128::from(less);
-        let what = format!("quantity that the province surrenders for account {account}");
+        let what = label!("quantity that the province surrenders for account {account}");
         same(what, withheld.min(open.max(0)), tonnes.into())?;
         owed.surrendered[0] += i128::from(tonnes);
         match withheld > tonnes.into() {

@@ -1,10 +1,11 @@
 //! Audits the return of allowances that were surrendered in excess of corrected emissions.
 
 use registry_proto::registry::Obligation;
+use registry_wording::text;
 
 use super::surrender::{Application, Stage};
 use super::{Compliance, Owed, goods_of};
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{GoodsPot, PositionPart};
 use crate::journal::event::Event;
 use crate::journal::posting::Posting;
@@ -35,7 +36,7 @@ impl Compliance {
 
     pub(crate) fn return_excess(&mut self, event: &Event, number: u64, firm: u64) -> CheckResult {
         let (place, approved) = self.approved_surrender(number)?;
-        same(format!("firm whose obligation surrender {number} covers"), approved.account, firm)?;
+        same(label!("firm whose obligation surrender {number} covers"), approved.account, firm)?;
 
         let (receiver, _, tonnes) = goods_of(&event.postings)?;
         let account = match self.entrusted_from.get(&number) {
@@ -50,7 +51,7 @@ impl Compliance {
         let (instrument, part) = (approved.instrument, PositionPart::Registered);
         let owed = self.owed_for(&approved)?;
         let most = owed.excess().min(approved.tonnes.into());
-        between(format!("quantity returned from surrender {number}"), (1, most), tonnes.into())?;
+        between(label!("quantity returned from surrender {number}"), (1, most), tonnes.into())?;
         must_post(
             event,
             &[
@@ -71,7 +72,7 @@ impl Compliance {
         found.iter().try_for_each(|line| {
             let excess = self.owed.get(&(year, line.account_id)).map_or(0, Owed::excess);
             let what =
-                format!("excess surrender of account {} for {year}, in tonnes", line.account_id);
+                text!("excess surrender of account {} for {year}, in tonnes", line.account_id);
             same(what, excess, line.excess_tco2e.into())
         })
     }

@@ -9,13 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message as _;
 use registry_proto::registry as proto;
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use self::part::OpenPart;
 use crate::auditor::Auditor;
 use crate::controls::actors::{by_role, institution, is_officer};
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, between, same, same_hash};
+use crate::finding::{CheckResult, Violation, between, label, same, same_hash};
 use crate::journal::bytes::Wire as _;
 use crate::journal::code::ComplianceStep;
 use crate::journal::compliance_file::{FileHeader, FirmRow};
@@ -110,7 +111,7 @@ impl Files {
     /// events do not state the code of an imported account, so this check has to come later.
     pub(crate) fn check_imported_code(&self, account: u64, uscc: &str) -> CheckResult {
         let Some(in_rows) = self.imported_codes.get(&account) else { return Ok(()) };
-        same(format!("credit code of account {account}"), in_rows.as_str(), uscc)
+        same(label!("credit code of account {account}"), in_rows.as_str(), uscc)
     }
 
     /// Forgets the inferred code of an account whose code an event now states.
@@ -223,6 +224,6 @@ fn by_uploader(event: &Event, header: &FileHeader) -> CheckResult {
     let province = format!("province/{}", header.province);
     match is_officer(&event.actor) || institution(&event.actor) == province {
         true => Ok(()),
-        false => Err(Violation::new("actor", format!("{province} or an officer"), &event.actor)),
+        false => Err(Violation::new("actor", text!("{province} or an officer"), &event.actor)),
     }
 }

@@ -1,12 +1,14 @@
 //! Audits surrenders made with another holder's allowances: the order of the steps, and the actor
 //! of each step.
 
+use registry_wording::text;
+
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce};
 use crate::books::Books;
 use crate::cluster::DELAYS_ARE_EXCUSED;
 use crate::controls::actors::{by_officer_or, principal};
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::HolderKind;
 use crate::journal::event::{Event, EventKind};
 
@@ -62,8 +64,7 @@ impl Compliance {
                 let was_given = !event.postings.is_empty();
                 let stage = if was_given { Stage::Pending } else { Stage::Asked };
                 let asked = self.advance(surrender, stage, Stage::Decided)?;
-                let what =
-                    format!("account that provides the allowances for surrender {surrender}");
+                let what = text!("account that provides the allowances for surrender {surrender}");
                 same(what, helper_of(&asked, surrender, account)?, helper)?;
                 if !was_given {
                     self.end_waiting(account);
@@ -98,8 +99,8 @@ impl Compliance {
             return Ok(());
         }
         let what =
-            format!("number of unanswered requests by account {firm} for help with a surrender");
-        Err(Violation::new(what, format!("at most {MAX_WAITING}"), waiting))
+            text!("number of unanswered requests by account {firm} for help with a surrender");
+        Err(Violation::new(what, text!("at most {MAX_WAITING}"), waiting))
     }
 
     fn end_waiting(&mut self, firm: u64) {
@@ -109,7 +110,7 @@ impl Compliance {
 
 /// Returns the helper of a surrender, after checking that the surrender is for `firm`.
 fn helper_of(asked: &Application, number: u64, firm: u64) -> CheckResult<u64> {
-    same(format!("firm whose obligation surrender {number} covers"), asked.account, firm)?;
+    same(label!("firm whose obligation surrender {number} covers"), asked.account, firm)?;
     asked.helper.ok_or_else(|| {
         Violation::new(
             "surrender",

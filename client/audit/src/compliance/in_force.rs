@@ -3,9 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_wording::text;
+
 use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{Date, Instrument};
 use crate::lists::Lists;
 use crate::parameters::Parameters;
@@ -62,7 +64,7 @@ impl InForce<'_> {
         let binds = self.rules_version >= LAST_DAY_BINDS_EVERY_USE;
         match self.usable_until.get(&instrument) {
             Some(until) if binds && until.days() < self.today => Err(Violation::new(
-                format!("last usable day of {instrument}"),
+                text!("last usable day of {instrument}"),
                 "today or a later day",
                 until,
             )),
@@ -75,14 +77,14 @@ impl InForce<'_> {
         let Some(vintage) = instrument.vintage() else { return self.check_usable(instrument) };
         if self.rules_version < DATED_PARAMETERS {
             self.check_usable(instrument)?;
-            let what = format!("whether {instrument} can be surrendered for {year}");
+            let what = label!("whether {instrument} can be surrendered for {year}");
             return same(what, true, (vintage >= 2025) == (year >= 2025));
         }
         let in_arrears = self.parameters.is_in_arrears(year, self.today);
         let (first, last) = self.parameters.vintages(year, self.today);
         if !(first..=last).contains(&vintage.cast_signed()) {
-            let what = format!("vintage for {}{year}", if in_arrears { "arrears of " } else { "" });
-            return Err(Violation::new(what, format!("{first} to {last}"), instrument));
+            let what = label!("vintage for {}{year}", if in_arrears { "arrears of " } else { "" });
+            return Err(Violation::new(what, text!("{first} to {last}"), instrument));
         }
         if in_arrears { Ok(()) } else { self.check_usable(instrument) }
     }

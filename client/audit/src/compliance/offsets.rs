@@ -6,12 +6,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_wording::text;
+
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce, next};
 use crate::books::{AccountBooks, Books};
 use crate::controls::actors::{by_officer_or, by_role, principal};
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::holder::Holders;
 use crate::journal::code::{Date, HolderKind, InstructionKind, Instrument, OffsetRefusal};
 use crate::journal::event::{Event, EventKind};
@@ -48,7 +50,7 @@ kept!(Offset: account, owner_uscc, registered_on, left_tonnes, parts);
 
 impl Offset {
     fn take(&mut self, number: u64, tonnes: i64) -> CheckResult {
-        between(format!("quantity taken from offset {number}"), (1, self.left_tonnes), tonnes)?;
+        between(label!("quantity taken from offset {number}"), (1, self.left_tonnes), tonnes)?;
         self.left_tonnes -= tonnes;
         Ok(())
     }
@@ -174,7 +176,7 @@ impl Compliance {
         between("quantity of the frozen reductions, in tonnes", (1, i64::MAX), item.tonnes)?;
         if !self.offsets.references.insert(item.reference.clone()) {
             return Err(Violation::new(
-                format!("frozen reductions with reference {}", item.reference),
+                text!("frozen reductions with reference {}", item.reference),
                 "received once",
                 "again",
             ));
@@ -207,7 +209,7 @@ impl Compliance {
         item.take(offset, tonnes)?;
         let serves = in_force.parameters.takes_reductions(year, item.registered_on, in_force.today);
         same(
-            format!(
+            label!(
                 "whether reductions registered on {} can be used for {year}",
                 item.registered_on
             ),
@@ -262,11 +264,11 @@ impl Compliance {
             };
         };
         let is_its = self.offsets.surrenders.get(&surrender) == Some(&offset);
-        same(format!("whether surrender {surrender} uses offset {offset}"), true, is_its)?;
+        same(label!("whether surrender {surrender} uses offset {offset}"), true, is_its)?;
         let stage = if cancels { Stage::Confirming } else { Stage::Decided };
         let asked = self.advance(surrender, Stage::Pending, stage)?;
         self.by_its_province(event, &asked)?;
-        same(format!("quantity of surrender {surrender}"), asked.tonnes, tonnes)?;
+        same(label!("quantity of surrender {surrender}"), asked.tonnes, tonnes)?;
         if !cancels {
             self.declined.insert(surrender);
             return self.count_decided(&asked, false, in_force);

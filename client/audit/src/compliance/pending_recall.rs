@@ -6,7 +6,7 @@ use crate::auditor::Auditor;
 use crate::books::Books;
 use crate::cluster::ORDERED_CLAIMS;
 use crate::controls::awaited::{Awaited, without_cause};
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{Instrument, PositionPart, TransferCause};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -87,7 +87,7 @@ impl Auditor {
                 let registered = self.books.tonnes(account, instrument, PositionPart::Registered);
                 registered.saturating_add(change) < owed
             });
-        same(format!("whether account {account} has a pending recall"), false, is_blocked)
+        same(label!("whether account {account} has a pending recall"), false, is_blocked)
     }
 
     /// Returns the tonnes that a recall can take from an account's `trading` position.

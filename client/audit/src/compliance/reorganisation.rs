@@ -3,11 +3,13 @@
 //! The entry names the approving province, and the account that becomes liable for the transferring
 //! firm's unmet obligations.
 
+use registry_wording::text;
+
 use super::{Compliance, next};
 use crate::books::Books;
 use crate::cluster::ACCOUNT_LIFECYCLE;
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::TransferCause;
 use crate::journal::event::{Event, EventKind};
 
@@ -65,7 +67,7 @@ impl Compliance {
             self.allocators.insert(giver);
         } else {
             same(
-                format!("province of account {giver} in the {cause}"),
+                label!("province of account {giver} in the {cause}"),
                 or_none(decides),
                 or_none(province),
             )?;
@@ -79,7 +81,7 @@ impl Compliance {
             true => Ok(()),
             false => Err(Violation::new(
                 "account that is liable for the open obligations",
-                format!("{giver} or {receiver}"),
+                text!("{giver} or {receiver}"),
                 or_none(liable),
             )),
         }

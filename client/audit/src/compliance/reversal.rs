@@ -6,7 +6,7 @@ use super::surrender::Stage;
 use super::{Compliance, next};
 use crate::auditor::Auditor;
 use crate::controls::allowance_bookings::{Record, Restoration};
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{ComplianceStep, Instrument};
 use crate::journal::event::{Event, EventKind};
 
@@ -72,11 +72,11 @@ impl Auditor {
                     && row.instrument == restored.instrument.to_string()
                     && (row.kind() == AllocationKind::Recall) == is_recall
             });
-        same(format!("whether allocation {number} matches the reversal"), true, fits)?;
+        same(label!("whether allocation {number} matches the reversal"), true, fits)?;
         if is_recall {
             return Ok(());
         }
-        let what = format!("whether a recall followed allocation {number}");
+        let what = label!("whether a recall followed allocation {number}");
         self.check_not_recalled(restored, what, |row| row.allocation_id > number)
     }
 
@@ -92,7 +92,7 @@ impl Auditor {
         }
         restored.account = firm;
         let made_at_ms = self.lists.surrender(number).map(|row| row.decided_at_ms);
-        let what = format!("whether a recall followed surrender {number}");
+        let what = label!("whether a recall followed surrender {number}");
         self.check_not_recalled(restored, what, |row| {
             made_at_ms.is_some_and(|at_ms| row.decided_at_ms >= at_ms)
         })
@@ -101,12 +101,12 @@ impl Auditor {
     fn check_not_recalled(
         &self,
         restored: Restoration,
-        what: String,
+        what: impl std::fmt::Display,
         follows: impl Fn(&Allocation) -> bool,
     ) -> CheckResult {
         let account = restored.account;
         let is_owed = self.compliance.pending_recall((account, restored.instrument)) > 0;
-        same(format!("whether account {account} has a pending recall"), false, is_owed)?;
+        same(label!("whether account {account} has a pending recall"), false, is_owed)?;
         let is_blocked = self
             .allocations_in_force((account, restored.instrument))
             .any(|row| row.kind() == AllocationKind::Recall && follows(row));
@@ -151,11 +151,11 @@ impl Compliance {
         let fits = has_source
             && (approved.account, approved.year, approved.instrument) == (firm, year, instrument)
             && is_pending == (record == Record::Surrender);
-        same(format!("whether surrender {number} matches the reversal"), true, fits)?;
+        same(label!("whether surrender {number} matches the reversal"), true, fits)?;
         // The quantities differ if an excess was returned.
-        same(format!("quantity returned from surrender {number}"), approved.tonnes, tonnes)?;
+        same(label!("quantity returned from surrender {number}"), approved.tonnes, tonnes)?;
         let certificate = (firm, year, ComplianceStep::Certificates);
-        let what = format!("whether account {firm} has a compliance certificate for {year}");
+        let what = label!("whether account {firm} has a compliance certificate for {year}");
         same(what, false, self.issued_documents.contains_key(&certificate))?;
 
         let owed = self.owed_for(&approved)?;

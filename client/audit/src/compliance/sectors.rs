@@ -4,7 +4,7 @@
 use registry_proto::registry::Account;
 
 use super::{Compliance, InForce};
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{Date, Sector};
 
 impl Compliance {
@@ -45,7 +45,7 @@ impl Compliance {
             return Ok(());
         }
         let names: Vec<_> = recorded.into_iter().flatten().map(Sector::to_string).collect();
-        let what = format!("sectors of account {}", found.account_id);
+        let what = label!("sectors of account {}", found.account_id);
         same(what, format!("{names:?}"), format!("{:?}", found.sectors))
     }
 }

@@ -1,11 +1,13 @@
 //! Audits surrenders: each is decided once, uses exactly the allowances set aside for it, and never
 //! exceeds the obligation.
 
+use registry_wording::text;
+
 use super::{Compliance, InForce, Owed};
 use crate::auditor::Auditor;
 use crate::cluster::FINANCIAL_CONTROLS;
 use crate::controls::actors::institution;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -48,7 +50,7 @@ impl Application {
     /// them (`sign` -1).
     pub(super) fn check_set_aside(&self, event: &Event, number: u64, sign: i64) -> CheckResult {
         let (of, code, tonnes) = set_aside(event)?;
-        let what = format!("account, instrument and quantity of surrender {number}");
+        let what = label!("account, instrument and quantity of surrender {number}");
         let giver = self.helper.unwrap_or(self.account);
         let expected = format!("{giver} {} {}", self.instrument, self.tonnes);
         same(what, expected, format!("{of} {code} {}", tonnes.saturating_mul(sign)))
@@ -68,10 +70,10 @@ impl Application {
         let share_bp = in_force.parameters.ccer_share_bp(self.year, in_force.today);
         let limit = share_rounded_down(owed, share_bp);
         if self.instrument.vintage().is_none() && reductions > limit {
-            let what = format!("CCER that account {account} uses as an offset, in tonnes");
+            let what = label!("CCER that account {account} uses as an offset, in tonnes");
             return Err(Violation::new(
                 what,
-                format!("at most {limit} t, because the obligation is {owed} t"),
+                text!("at most {limit} t, because the obligation is {owed} t"),
                 reductions,
             ));
         }
@@ -79,8 +81,8 @@ impl Application {
         if all <= owed {
             return Ok(());
         }
-        let what = format!("total quantity that account {account} surrenders");
-        Err(Violation::new(what, format!("at most {owed}"), all))
+        let what = label!("total quantity that account {account} surrenders");
+        Err(Violation::new(what, text!("at most {owed}"), all))
     }
 
     /// Returns 0 for an allowance and 1 for CCER.
@@ -127,12 +129,12 @@ impl Compliance {
     ) -> CheckResult {
         let asked = self.advance(number, Stage::Pending, Stage::Decided)?;
         same(
-            format!("whether another holder provides the allowances for surrender {number}"),
+            label!("whether another holder provides the allowances for surrender {number}"),
             false,
             asked.helper.is_some(),
         )?;
         same(
-            format!("whether surrender {number} uses an offset"),
+            label!("whether surrender {number} uses an offset"),
             false,
             self.offsets.has_surrender(number),
         )?;
@@ -143,7 +145,7 @@ impl Compliance {
     /// Records a new surrender. All kinds of surrender share one sequence of numbers.
     pub(super) fn add_surrender(&mut self, number: u64, new: Application) -> CheckResult {
         same("number of a new surrender", self.surrenders.len() as u64 + 1, number)?;
-        let what = format!("province of account {}", new.account);
+        let what = label!("province of account {}", new.account);
         same(what, self.province_of(new.account)?, new.province)?;
         self.givers_known_from.get_or_insert(number);
         self.surrenders.push(new);
@@ -193,7 +195,7 @@ impl Compliance {
     pub(super) fn owed_for(&mut self, asked: &Application) -> CheckResult<&mut Owed> {
         let Application { account, year, .. } = *asked;
         let missing = || {
-            Violation::new(format!("emissions of account {account} in {year}"), "verified", "none")
+            Violation::new(text!("emissions of account {account} in {year}"), "verified", "none")
         };
         self.owed.get_mut(&(year, account)).ok_or_else(missing)
     }

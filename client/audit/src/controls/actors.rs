@@ -1,5 +1,7 @@
 //! Checks on the identity and role of an event's actor.
 
+use registry_wording::text;
+
 use crate::cluster::{ACCOUNT_LIFECYCLE, NAMED_STAFF};
 use crate::finding::{CheckResult, Violation};
 use crate::journal::event::Event;
@@ -50,7 +52,7 @@ pub(crate) fn by_officer_or(principal: &str, firms: &[u64]) -> CheckResult {
     if is_officer(principal) || firms.iter().any(|firm| firm == principal) {
         return Ok(());
     }
-    Err(Violation::new("actor", format!("{} or an officer", firms.join(" or ")), principal))
+    Err(Violation::new("actor", text!("{} or an officer", firms.join(" or ")), principal))
 }
 
 /// Checks that the actor is the firm or one of its representatives, not an officer acting on its
@@ -66,6 +68,6 @@ pub(crate) fn by_firm(event: &Event, account: u64) -> CheckResult {
 pub(crate) fn by_role(event: &Event, role: &str) -> CheckResult {
     match event.actor.split_once('/') {
         Some((of, _)) if of == role => Ok(()),
-        _ => Err(Violation::new("actor", format!("the {role}"), &event.actor)),
+        _ => Err(Violation::new("actor", text!("the {role}"), &event.actor)),
     }
 }

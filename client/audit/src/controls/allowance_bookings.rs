@@ -9,7 +9,7 @@ use super::awaited::{Awaited, without_cause};
 use crate::auditor::Auditor;
 use crate::cluster::COMPLETE_REVERSALS;
 use crate::compliance::goods::in_account;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{AllocationKind, GoodsPot, Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -167,7 +167,7 @@ impl Auditor {
         let (numbers, collected) = match bookings.by_event.remove(&reversed) {
             Some(AllowanceBooking { opposite, numbers, collected }) => {
                 let (expected, found) = (format!("{opposite:?}"), format!("{:?}", event.postings));
-                same(format!("postings that reverse event {reversed}"), expected, found)?;
+                same(label!("postings that reverse event {reversed}"), expected, found)?;
                 (numbers, collected)
             }
             None if bookings.known_from.is_some_and(|first| first <= reversed) => return Ok(None),

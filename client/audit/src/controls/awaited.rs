@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 
+use registry_wording::text;
+
 use super::allowance_bookings::Restoration;
 use crate::cluster::needs_approval;
 use crate::compliance::is_published;
@@ -329,7 +331,7 @@ impl RequiredEvents {
             return self.take(event, trades);
         }
         if !comes {
-            let found = format!("{} in event {}", event.what.name(), event.number);
+            let found = text!("{} in event {}", event.what.name(), event.number);
             return Err(Violation::new("required follow-up event", format!("{next:?}"), found));
         }
         same("log index of the required follow-up event", self.log_index, event.log_index)?;

@@ -9,7 +9,7 @@ use registry_proto::registry::Reconciliation;
 use crate::auditor::Auditor;
 use crate::books::Books;
 use crate::cluster::{FINANCIAL_CONTROLS, INSTRUCTED_PAYMENTS};
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{CashPot, Date, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -190,14 +190,14 @@ impl Auditor {
         let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };
         let reporter = self.controls.balances.reporters.get(&bank).map_or("", String::as_str);
         same(
-            format!("sender of the last balance report of bank {bank}"),
+            label!("sender of the last balance report of bank {bank}"),
             reporter,
             &found.reported_by,
         )?;
         if self.cluster.rules_version() >= INSTRUCTED_PAYMENTS {
             let expected = format_fen(self.controls.balances.uninstructed_fen(bank));
             same(
-                format!("uninstructed interbank amount of bank {bank}"),
+                label!("uninstructed interbank amount of bank {bank}"),
                 &expected,
                 &found.uninstructed_yuan,
             )?;
@@ -207,10 +207,10 @@ impl Auditor {
                 let held = self.balance_on(bank, date, self.ledger_time_ms);
                 [held, fen.saturating_sub(held)].map(format_fen)
             });
-        let what = format!("balance of bank {bank} on the date of its report");
+        let what = label!("balance of bank {bank} on the date of its report");
         same(what, &expected, &found.expected_as_reported_yuan)?;
         same(
-            format!("difference between the reported and the booked balance of bank {bank}"),
+            label!("difference between the reported and the booked balance of bank {bank}"),
             &difference,
             &found.difference_yuan,
         )

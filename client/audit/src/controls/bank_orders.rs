@@ -4,14 +4,14 @@ use super::actors::{bank_of, institution};
 use super::awaited::Awaited;
 use crate::auditor::Auditor;
 use crate::cluster::NAMED_STAFF;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::event::{Event, EventKind};
 
 /// Checks that the maker and the checker are named staff members of the bank.
 pub(super) fn check_staff(bank: u64, deciders: [&str; 2]) -> CheckResult {
     deciders.into_iter().try_for_each(|actor| {
         let is_staff = bank_of(actor) == Some(bank) && institution(actor) != actor;
-        same(format!("whether {actor} is a named staff member of bank {bank}"), true, is_staff)
+        same(label!("whether {actor} is a named staff member of bank {bank}"), true, is_staff)
     })
 }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::awaited::{Awaited, without_cause};
 use super::balances::{BANK_DATE_AGE_LIMIT_DAYS, external_payment};
 use crate::auditor::Auditor;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{CashPart, CashPot, Date, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -183,7 +183,7 @@ impl Auditor {
         let movement = bookings.movements.remove(&reversed);
         if let Some(Movement { opposite, .. }) = &movement {
             let (expected, found) = (format!("{opposite:?}"), format!("{:?}", event.postings));
-            same(format!("postings that reverse event {reversed}"), expected, found)?;
+            same(label!("postings that reverse event {reversed}"), expected, found)?;
         } else if bookings.knows(reversed) {
             return Ok(None);
         }

@@ -1,8 +1,10 @@
 //! Audits the maximum secured amount of a pledge, which caps the pledgee's claim.
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::event::{Event, EventKind};
 use crate::pledge::Stage;
 
@@ -15,7 +17,7 @@ impl Auditor {
         };
         let (number, pledge) = (parties.pledge, self.pledges.get(parties.pledge)?);
         let (own, named) = (format!("{:?}", pledge.parties), format!("{parties:?}"));
-        same(format!("parties of pledge {number}"), own, named)?;
+        same(label!("parties of pledge {number}"), own, named)?;
         let is_of_offer = awaited.is_some();
         same(
             "whether the offer states the maximum secured amount",
@@ -25,12 +27,12 @@ impl Auditor {
         if !is_of_offer && !matches!(pledge.stage, Stage::Active | Stage::MarginCall) {
             let found = format!("{:?}", pledge.stage);
             return Err(Violation::new(
-                format!("state of pledge {number}"),
+                text!("state of pledge {number}"),
                 "[Active, MarginCall]",
                 found,
             ));
         }
-        let what = format!("maximum secured amount of pledge {number}, in fen");
+        let what = label!("maximum secured amount of pledge {number}, in fen");
         between(&what, (pledge.terms.principal_fen, i64::MAX), *ceiling_fen)?;
         match self.controls.ceilings.insert(number, *ceiling_fen) {
             None => Ok(()),
@@ -45,7 +47,7 @@ impl Auditor {
         let otherwise =
             if self.is_strict(event) { principal_fen.saturating_mul(2) } else { i64::MAX };
         let most = self.controls.ceilings.get(&pledge).copied().unwrap_or(otherwise);
-        between(format!("claim on pledge {pledge}, in fen"), (1, most), claim_fen)
+        between(label!("claim on pledge {pledge}, in fen"), (1, most), claim_fen)
     }
 
     /// Checks that a correction does not raise a claim above the secured amount.
@@ -54,7 +56,7 @@ impl Auditor {
         let stated = self.controls.ceilings.get(&pledge).copied();
         let most = stated.unwrap_or(known.terms.principal_fen.saturating_mul(2));
         between(
-            format!("claim on pledge {pledge}, in fen"),
+            label!("claim on pledge {pledge}, in fen"),
             (1, most.max(known.claim_fen)),
             claim_fen,
         )

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::finding::{CheckResult, Violation, between};
+use registry_wording::text;
+
+use crate::finding::{CheckResult, Violation, between, label};
 use crate::state::stored_books::kept;
 
 const MAX_IDENTITIES: usize = 20;
@@ -21,14 +23,10 @@ kept!(Identities: holders; without announced);
 
 impl Identities {
     pub(super) fn announce(&mut self, person: &str, identities: &[String]) -> CheckResult {
-        between(
-            format!("number of identities of {person}"),
-            (0, MAX_IDENTITIES),
-            identities.len(),
-        )?;
+        between(label!("number of identities of {person}"), (0, MAX_IDENTITIES), identities.len())?;
         for identity in identities {
             if let Some(holder) = self.holders.get(identity).filter(|holder| *holder != person) {
-                return Err(Violation::new(format!("person who holds {identity}"), holder, person));
+                return Err(Violation::new(text!("person who holds {identity}"), holder, person));
             }
         }
         self.announced = Some((person.to_owned(), identities.to_vec()));
@@ -50,7 +48,7 @@ impl Identities {
             None => Ok(()),
             Some(person) => Err(Violation::new(
                 "checker of the operation",
-                format!("someone other than {person}"),
+                text!("someone other than {person}"),
                 checker,
             )),
         }

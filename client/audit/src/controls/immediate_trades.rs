@@ -3,8 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
-use crate::finding::{CheckResult, Violation, between};
+use crate::finding::{CheckResult, Violation, between, label};
 use crate::journal::code::{CashPart, PositionPart};
 use crate::journal::event::Event;
 use crate::journal::trade::TradeLine;
@@ -49,6 +51,6 @@ impl Auditor {
 
 fn check_spared(account: u64, needed: Option<&i128>, left: i64) -> CheckResult {
     let Some(needed) = needed.filter(|needed| **needed > left.into()) else { return Ok(()) };
-    let what = format!("balance that account {account} has left for its undelivered trades");
-    Err(Violation::new(what, format!("{needed} or more"), left))
+    let what = label!("balance that account {account} has left for its undelivered trades");
+    Err(Violation::new(what, text!("{needed} or more"), left))
 }

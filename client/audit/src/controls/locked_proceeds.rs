@@ -1,9 +1,11 @@
 //! Audits locked proceeds. Under strict controls, when the reserve lends allowances to a seller,
 //! the money from their sale is locked as security for that debt.
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::controls::awaited::{Awaited, amount_of_consequence};
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{CashPot, Date, Instrument, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::{money_paid_into, money_set_aside};
@@ -109,7 +111,7 @@ impl Auditor {
         key @ (account, instrument, bank): (u64, Instrument, u64),
         owed: i64,
     ) -> CheckResult {
-        let what = format!("locked proceeds of account {account} at bank {bank}");
+        let what = label!("locked proceeds of account {account} at bank {bank}");
         let locked = self.controls.locked_proceeds.remove(&key);
         let locked = locked.ok_or_else(|| Violation::new(what, "at least one", "none"))?;
         let is_overdue = beijing_days(event.ledger_time_ms) > locked.repay_by.days();
@@ -119,8 +121,7 @@ impl Auditor {
         let close_fen = self.valuation_fen(instrument);
         let debt = self.dues.tonnes_owed(account, instrument);
         let paid_tonnes = locked.fen.checked_div(close_fen).unwrap_or(0).min(debt);
-        let what =
-            format!("quantity of {instrument} that account {account} still owes the reserve");
+        let what = text!("quantity of {instrument} that account {account} still owes the reserve");
         same(what, debt - paid_tonnes, owed)?;
         let taken_fen = paid_tonnes * close_fen;
         let mut postings = money_paid_into(CashPot::Reserve, account, bank, taken_fen);

@@ -4,6 +4,8 @@
 //! This module covers the cases that version 12 of the rules added. `docs/market/outflows.md` lists
 //! all cases.
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::books::Books;
 use crate::cluster::{AUTHORITIES_GIVE_NO_COLLATERAL, OUTFLOWS_GATED};
@@ -69,9 +71,7 @@ impl Auditor {
         let is_provincial = self.books.kind(seller) == Some(HolderKind::Province)
             || self.compliance.allocators.contains(&seller);
         match is_provincial {
-            true => {
-                Err(Violation::new(format!("kind of account {seller}"), "a firm", "a province"))
-            }
+            true => Err(Violation::new(text!("kind of account {seller}"), "a firm", "a province")),
             false => Ok(()),
         }
     }

@@ -4,7 +4,7 @@ use super::actors::institution;
 use crate::auditor::Auditor;
 use crate::controls::actors::is_officer;
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, between, same};
+use crate::finding::{CheckResult, between, label, same};
 use crate::journal::code::{DAY_MS, Date, TransferCause, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -154,7 +154,7 @@ impl Auditor {
     }
 
     pub(crate) fn check_no_debt(&self, account: u64) -> CheckResult {
-        let what = format!("whether account {account} owes the reserve");
+        let what = label!("whether account {account} owes the reserve");
         same(what, false, self.dues.owes_reserve(account))
     }
 
@@ -170,7 +170,7 @@ impl Auditor {
     fn check_all_is_booked(&self, account: u64, today: i64) -> CheckResult {
         let rate_bp = self.day.as_ref().map_or(0, |day| self.parameters.trading_fee_bp(day.date));
         let unpaid = self.fees.unpaid_fen(account, self.day.as_ref(), rate_bp);
-        same(format!("unpaid trading fees of account {account}, in fen"), 0, unpaid)?;
+        same(label!("unpaid trading fees of account {account}, in fen"), 0, unpaid)?;
         if self.compliance.province_of(account).is_err() {
             return Ok(());
         }
@@ -178,7 +178,7 @@ impl Auditor {
         (this_year.saturating_sub(1).max(FIRST_YEAR)..=this_year).try_for_each(|year| {
             let is_verified = self.compliance.verified_and_surrendered(account, year).is_some();
             let found = if is_verified { "verified" } else { "none" };
-            same(format!("emissions of account {account} in {year}"), "verified", found)
+            same(label!("emissions of account {account} in {year}"), "verified", found)
         })
     }
 }

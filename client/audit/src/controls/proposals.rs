@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use super::actors::{bank_of, firm_of, institution, is_officer};
 use super::awaited::Awaited;
 use super::bank_orders::check_staff;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::event::{Event, EventKind};
 
 /// The open proposals, each with its maker and its expiry time.
@@ -110,9 +112,9 @@ impl Proposals {
     pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> CheckResult {
         let Some((maker, _)) = self.open.get(&proposal) else { return Ok(()) };
         match deciding_party(decliner) {
-            Some(party) if !is_officer(maker) && deciding_party(maker) != Some(party) => Err(
-                Violation::new("maker of the operation", format!("{party} or an officer"), maker),
-            ),
+            Some(party) if !is_officer(maker) && deciding_party(maker) != Some(party) => {
+                Err(Violation::new("maker of the operation", text!("{party} or an officer"), maker))
+            }
             _ => Ok(()),
         }
     }
@@ -141,7 +143,7 @@ impl Proposals {
             }
             EventKind::Approved { proposal, maker } => {
                 let (made_by, expires_at_ms) = self.end(*proposal)?;
-                same(format!("maker of proposal {proposal}"), &made_by, maker)?;
+                same(label!("maker of proposal {proposal}"), &made_by, maker)?;
                 other_person(&made_by, event)?;
                 in_time(expires_at_ms, event)
             }
@@ -153,7 +155,7 @@ impl Proposals {
             EventKind::ProposalWithdrawn { proposal } => {
                 let (made_by, expires_at_ms) = self.end(*proposal)?;
                 same(
-                    format!("identity that withdraws proposal {proposal}"),
+                    label!("identity that withdraws proposal {proposal}"),
                     &made_by,
                     &event.actor,
                 )?;
@@ -162,7 +164,7 @@ impl Proposals {
             EventKind::ProposalExpired { proposal } => {
                 let (_, expires_at_ms) = self.end(*proposal)?;
                 let over = event.ledger_time_ms >= expires_at_ms;
-                same(format!("whether proposal {proposal} has reached its expiry time"), true, over)
+                same(label!("whether proposal {proposal} has reached its expiry time"), true, over)
             }
             _ => Ok(()),
         }
@@ -185,7 +187,7 @@ fn other_person(maker: &str, event: &Event) -> CheckResult {
         false => Ok(()),
         true => Err(Violation::new(
             "checker of the operation",
-            format!("someone other than {maker}"),
+            text!("someone other than {maker}"),
             maker,
         )),
     }
@@ -210,7 +212,7 @@ fn an_operator(what: &str, actor: &str) -> CheckResult {
 }
 
 fn in_time(expires_at_ms: i64, event: &Event) -> CheckResult {
-    let expected = format!("before {expires_at_ms}");
+    let expected = text!("before {expires_at_ms}");
     match event.ledger_time_ms < expires_at_ms {
         true => Ok(()),
         false => Err(Violation::new(

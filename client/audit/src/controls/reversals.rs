@@ -9,7 +9,7 @@ use crate::auditor::Auditor;
 use crate::cash::payments::{NO_REFERENCE, reference_tag};
 use crate::cluster::COMPLETE_REVERSALS;
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::bytes::{Reader, Wire as _, wire_struct};
 use crate::journal::code::{CashPart, CashPot, GoodsPot, Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind};
@@ -140,7 +140,7 @@ impl Auditor {
     pub(super) fn reverse(&mut self, event: &Event, reversed: u64) -> CheckResult<Vec<Awaited>> {
         between("reversed event", (1, event.number - 1), reversed)?;
         let is_first = self.controls.reversals.reversed.insert(reversed);
-        same(format!("whether event {reversed} was reversed before"), false, !is_first)?;
+        same(label!("whether event {reversed} was reversed before"), false, !is_first)?;
         let original = self.controls.reversals.original(reversed);
         if self.cluster.rules_version() >= COMPLETE_REVERSALS && !matches!(original, Ok(Some(_))) {
             if let Some(follows) = self.reverse_movement(event, reversed)? {
@@ -172,7 +172,7 @@ impl Auditor {
         };
         let line = original.map(|original| original.line).or(stated).ok_or_else(none)?;
         let (expected, found) = (format!("{:?}", line.opposite()), format!("{:?}", event.postings));
-        same(format!("postings that reverse event {reversed}"), expected, found)?;
+        same(label!("postings that reverse event {reversed}"), expected, found)?;
 
         // Reversing a fee only credits the account, so the checks below do not apply.
         if line.change < 0 {

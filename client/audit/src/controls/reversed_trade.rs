@@ -1,5 +1,6 @@
 //! The postings of a trade reversal, and the trade that they describe.
 
+use registry_wording::text;
 use sha2::{Digest, Sha256};
 
 use super::loans::TradeLoans;
@@ -47,7 +48,7 @@ impl ReversedTrade {
 
     pub(crate) fn stated_by(event: &Event) -> CheckResult<Self> {
         Self::of(&event.postings).ok_or_else(|| {
-            let expected = format!("the postings that a {} event requires", event.what.name());
+            let expected = text!("the postings that a {} event requires", event.what.name());
             Violation::new("postings", expected, format!("{:?}", event.postings))
         })
     }

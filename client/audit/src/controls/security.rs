@@ -3,10 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::compliance::goods::passed;
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{Date, Instrument, PositionPart, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -75,7 +77,7 @@ impl Auditor {
         let Some(terms) = self.credit_terms(beijing_days(event.ledger_time_ms)) else {
             return Ok(None);
         };
-        let what = format!(
+        let what = label!(
             "whether the reserve's payment for trade {} is within the credit and price limits",
             trade.number
         );
@@ -186,7 +188,7 @@ impl Auditor {
     fn end_security(&mut self, (account, bank): Debt) -> CheckResult<Security> {
         let none = || {
             Violation::new(
-                format!("security of account {account} at bank {bank}"),
+                text!("security of account {account} at bank {bank}"),
                 "at least one",
                 "none",
             )

@@ -10,7 +10,7 @@ use super::awaited::Awaited;
 use super::reversed_trade::{Fingerprint, ReversedTrade};
 use crate::auditor::Auditor;
 use crate::cluster::COMPLETE_REVERSALS;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{Date, TradeStatus};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::trade::TradeLine;
@@ -70,7 +70,7 @@ impl TradeReversals {
         let objectors = self.objectors.get(&date).into_iter().flatten();
         let has_objected = objectors.copied().any(|it| it == trade.buyer || it == trade.seller);
         same(
-            format!("whether a party to trade {number} has raised an objection"),
+            label!("whether a party to trade {number} has raised an objection"),
             true,
             has_objected,
         )?;
@@ -81,7 +81,7 @@ impl TradeReversals {
             }
             None => self.settled.get(&date).is_some_and(|trades| trades.contains(&stated)),
         };
-        let what = format!("whether trade {number} was settled with these parties and amounts");
+        let what = label!("whether trade {number} was settled with these parties and amounts");
         same(what, true, is_settled)
     }
 }
@@ -109,7 +109,7 @@ impl Auditor {
         let trade = ReversedTrade::stated_by(event)?;
         let reversals = &mut self.controls.trade_reversals;
         let is_first = reversals.reversed.insert((date, number));
-        same(format!("whether trade {number} was reversed before"), false, !is_first)?;
+        same(label!("whether trade {number} was reversed before"), false, !is_first)?;
         let open = self.day.as_ref().filter(|day| day.date == date);
         reversals.check_reversible((date, number), &trade, open)?;
         let is_final = open.is_none();

@@ -7,7 +7,7 @@ use registry_proto::registry as proto;
 use super::flags::flags_of;
 use super::{Plants, find_installation};
 use crate::controls::documents::compared_text;
-use crate::finding::{CheckResult, Violation, same};
+use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{Date, EmissionsFlag, InstallationClass, beijing_days};
 use crate::journal::emissions::{Activity, Declaration, Figure};
 use crate::journal::event::Event;
@@ -87,7 +87,7 @@ impl Plants {
             };
             let before = before.map(|month| &month.activity);
             let expected = flags_of(declaration, next - first, today - (next - 1), before);
-            let what = format!("flags of declaration {number}");
+            let what = label!("flags of declaration {number}");
             same(what, format!("{expected:?}"), format!("{flags:?}"))?;
         }
         Ok(())
@@ -98,7 +98,7 @@ impl Plants {
             (firm_year.0, declaration);
         let known = find_installation(self.installations(account), account, &figures.installation)?;
         same(
-            format!("installation of account {account}"),
+            label!("installation of account {account}"),
             format!("{} {} {}", known.name, known.class, known.capacity),
             format!("{} {} {}", figures.installation, figures.class, figures.capacity),
         )?;
@@ -112,7 +112,7 @@ impl Plants {
             is_flagged: flags.iter().any(|flag| *flag != EmissionsFlag::Late),
         };
         let replaced = declared.months.insert((figures.installation.clone(), *month), new);
-        let what = format!("declaration that declaration {number} corrects");
+        let what = label!("declaration that declaration {number} corrects");
         same(what, replaced.map_or(0, |month| month.number), *corrects)
     }
 }

@@ -7,7 +7,7 @@ use super::Plants;
 use crate::auditor::Auditor;
 use crate::cluster::FIGURES_FOLLOW_THEIR_SOURCE;
 use crate::controls::actors::{by_officer_or, institution, principal};
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{InstallationClass as Class, beijing_days};
 use crate::journal::emissions::{Activity, ClassIntensity, Figure, Intensity, IntensityPeriod};
 use crate::journal::event::{Event, EventKind};
@@ -52,7 +52,7 @@ impl Auditor {
         let until = bank.parse().ok().and_then(|bank| consents.get(&(account, bank)));
         let has_consent = !self.holders.is_closed(account)
             && until.is_some_and(|until| beijing_days(event.ledger_time_ms) <= until.days());
-        let what = format!("whether bank {bank} has the intensity consent of account {account}");
+        let what = label!("whether bank {bank} has the intensity consent of account {account}");
         same(what, true, has_consent)
     }
 }
@@ -172,7 +172,7 @@ impl Plants {
             let own = own.map(|it| [(certified_class(it.class), &it.activity)]);
             let value = own.and_then(|own| self.ratio(&own, year, Some(stated)));
             let expected = value.map_or("none".to_owned(), |value| value.to_string());
-            same(format!("verified intensity in {of_year}"), expected, stated.to_string())?;
+            same(label!("verified intensity in {of_year}"), expected, stated.to_string())?;
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::TryStreamExt as _;
 use registry_core::error::ClientError;
 use registry_proto::registry::{Consistency, GetJournalRequest, Stamp};
+use registry_wording::text;
 
 use super::report::Report;
 use super::reporter::Reporter;
@@ -129,7 +130,7 @@ impl TradeWindow {
         match self.cached(range) {
             [] => {
                 let TradeRange { date, first, .. } = range;
-                let text = format!(
+                let text = text!(
                     "the node did not return the trade with sequence number {first} of {date}"
                 );
                 Err(ClientError::Protocol(text).into())

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use super::history::Controls;
 use super::kind::{Kind, Level};
 use super::line::Exception;
@@ -54,7 +56,7 @@ impl Report {
     pub(super) fn finish(&mut self) {
         for (kind, mut rest) in std::mem::take(&mut self.overflow) {
             let count = self.counts[&kind] - LINES_PER_KIND_LIMIT;
-            rest.description = format!("this line sums up {count} further exceptions of this kind");
+            rest.description = text!("this line sums up {count} further exceptions of this kind");
             self.lines.push(rest);
         }
         // Within a level, sort `OfficerAlone` last. Those lines can be numerous, and would hide the

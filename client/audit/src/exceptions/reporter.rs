@@ -2,6 +2,8 @@
 
 use std::cmp::Ordering;
 
+use registry_wording::text;
+
 use super::history::{Confirmation, History};
 use super::kind::Kind;
 use super::line::Exception;
@@ -233,7 +235,7 @@ impl Reporter {
         let number = event.number;
         for line in self.deposits.extract_if(.., |line| line.bank == Some(confirmation.bank)) {
             let description =
-                format!("the bank confirmed this money with its balance report in event {number}");
+                text!("the bank confirmed this money with its balance report in event {number}");
             self.report.add(Exception { kind: Kind::ConfirmedDeposit, description, ..line });
         }
     }

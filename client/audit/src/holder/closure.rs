@@ -2,7 +2,7 @@
 
 use super::Holders;
 use crate::auditor::Auditor;
-use crate::finding::{CheckResult, Violation};
+use crate::finding::{CheckResult, Violation, label};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
 use crate::state::stored_books::kept;
@@ -33,7 +33,7 @@ impl Auditor {
             }
         }
         if let Some(obstacle) = self.obstacle(*account)? {
-            let what = format!("obstacle to closing account {account}");
+            let what = label!("obstacle to closing account {account}");
             return Err(Violation::new(what, "nothing", obstacle));
         }
         let (successor, document) = (*successor, document.clone());

@@ -5,6 +5,7 @@ use std::fmt::Debug;
 
 use registry_core::amount::format_fen;
 use registry_proto::registry as wire;
+use registry_wording::text;
 
 use super::restrictions::Restriction;
 use super::{Holders, deeds, restrictions};
@@ -32,7 +33,7 @@ impl Holders {
             successor_account_id: closure.successor.unwrap_or(0),
             document: closure.document.clone(),
         });
-        alike(|| format!("closure of account {account}"), &closure, &found.closure)
+        alike(|| text!("closure of account {account}"), &closure, &found.closure)
     }
 }
 

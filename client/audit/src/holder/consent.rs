@@ -3,7 +3,7 @@
 
 use crate::books::Books;
 use crate::controls::actors::by_firm;
-use crate::finding::{CheckResult, between, same};
+use crate::finding::{CheckResult, between, label, same};
 use crate::journal::code::beijing_days;
 use crate::journal::event::{Event, EventKind};
 
@@ -18,7 +18,7 @@ pub(crate) fn check_consent(event: &Event, books: &Books) -> CheckResult {
     };
     books.account(account)?;
     by_firm(event, account)?;
-    same(format!("whether bank {bank} was admitted"), true, books.banks.contains_key(&bank))?;
+    same(label!("whether bank {bank} was admitted"), true, books.banks.contains_key(&bank))?;
     let ahead = until.map_or(0, |until| until.days() - beijing_days(event.ledger_time_ms));
     between("number of days until the consent expires", (0, MAX_DAYS_AHEAD), ahead)
 }

@@ -5,6 +5,8 @@
 //! is therefore added to the day's totals immediately, and is subtracted again if an approval
 //! follows.
 
+use registry_wording::text;
+
 use super::Holders;
 use crate::compliance::set_aside;
 use crate::controls::actors::{is_of_firm, is_officer};
@@ -193,5 +195,5 @@ impl Holders {
 }
 
 pub(super) fn of_account(account: u64) -> String {
-    format!("daily limits of account {account}")
+    text!("daily limits of account {account}")
 }

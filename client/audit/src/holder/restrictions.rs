@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use registry_wording::text;
+
 use super::Holders;
 use crate::compliance::goods::in_account;
 use crate::controls::awaited::Awaited;
@@ -54,7 +56,7 @@ impl Holders {
                     imposed_at_ms: event.ledger_time_ms,
                 });
                 if standing.len() > MAX_STANDING {
-                    let expected = format!("at most {MAX_STANDING}");
+                    let expected = text!("at most {MAX_STANDING}");
                     return Err(Violation::new(of_account(*account), expected, standing.len()));
                 }
                 *by
@@ -174,5 +176,5 @@ impl Holders {
 }
 
 pub(super) fn of_account(account: u64) -> String {
-    format!("restrictions of account {account}")
+    text!("restrictions of account {account}")
 }

@@ -1,6 +1,9 @@
 //! Strict encoding and decoding of values. Every value has exactly one valid encoding.
 
+use registry_wording::{error_texts, text};
+
 /// An error for bytes that do not follow `docs/formats.md`.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("byte {at}: {problem}")]
 pub struct DecodeError {
@@ -39,7 +42,7 @@ impl<'a> Reader<'a> {
     pub fn finish(self) -> Result<(), DecodeError> {
         match self.bytes.len() - self.at {
             0 => Ok(()),
-            left => self.fail(format!("{left} bytes are left over")),
+            left => self.fail(text!("{left} bytes are left over")),
         }
     }
 
@@ -59,7 +62,7 @@ impl<'a> Reader<'a> {
                 self.at += count;
                 Ok(taken)
             }
-            None => self.fail(format!("{count} bytes are needed, {} are left", left.len())),
+            None => self.fail(text!("{count} bytes are needed, {} are left", left.len())),
         }
     }
 }
@@ -137,7 +140,7 @@ impl Wire for u64 {
 impl Wire for u32 {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let value: u64 = from.read()?;
-        value.try_into().or_else(|_| from.bad(format!("{value} has more than 32 bits")))
+        value.try_into().or_else(|_| from.bad(text!("{value} has more than 32 bits")))
     }
     fn put(&self, to: &mut Vec<u8>) {
         u64::from(*self).put(to);
@@ -163,7 +166,7 @@ impl Wire for bool {
         match from.read::<u8>()? {
             0 => Ok(false),
             1 => Ok(true),
-            other => from.bad(format!("{other} is not a valid flag")),
+            other => from.bad(text!("{other} is not a valid flag")),
         }
     }
     fn put(&self, to: &mut Vec<u8>) {

@@ -7,6 +7,7 @@ use std::str::FromStr;
 use crate::auditor::Auditor;
 use crate::finding::AuditError;
 use registry_core::ids::{hex, unhex};
+use registry_wording::text;
 
 /// The Merkle root of a prefix of the journal. Its text form is the event count, a colon and the
 /// root, as in `45:95f5...`.
@@ -47,13 +48,13 @@ impl Auditor {
         let found = match self.root_then {
             Some(root) if root == given.root_sha256 => return Ok(()),
             Some(root) => {
-                format!(
+                text!(
                     "the journal's first {} events have the root {}",
                     given.event_count,
                     hex(&root)
                 )
             }
-            None => format!("the journal has only {} events", self.event_count()),
+            None => text!("the journal has only {} events", self.event_count()),
         };
         Err(AuditError::OtherRoot { given, found })
     }

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use registry_wording::text;
+
 use super::bytes::{DecodeError, Reader, Wire};
 
 /// Defines enums that are encoded as one byte. Decoding rejects any byte that is not listed.
@@ -594,7 +596,7 @@ impl Wire for Date {
         let number = u32::from_be_bytes(from.read()?);
         match Self::from_number(number) {
             Some(date) => Ok(date),
-            None => from.bad(format!("{number} is not a valid date")),
+            None => from.bad(text!("{number} is not a valid date")),
         }
     }
     fn put(&self, to: &mut Vec<u8>) {

@@ -3,6 +3,8 @@
 //! Each topic declares its rows with `topic_events!`. This module joins them into [`EventKind`], so
 //! it imports the types of all their fields.
 
+use registry_wording::text;
+
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{
     AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, InstructionKind,
@@ -58,7 +60,7 @@ impl Event {
         let mut from = Reader::new(bytes);
         let format: u8 = from.read()?;
         if format != PLAIN && format != SALTED {
-            return from.bad(format!(
+            return from.bad(text!(
                 "event format {format} is not supported, only {PLAIN} and {SALTED} are"
             ));
         }
@@ -246,7 +248,7 @@ macro_rules! kinds {
             fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
                 match from.read::<u8>()? {
                     $($number => Ok(Self::$name { $($field: from.read()?,)* }),)+
-                    other => from.bad(format!(
+                    other => from.bad(text!(
                         "kind of event {other} is unknown; this program may be older than the registry"
                     )),
                 }

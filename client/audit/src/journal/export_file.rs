@@ -2,6 +2,7 @@
 
 use std::io::{self, Read, Seek, SeekFrom};
 
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use super::bytes::{DecodeError, Reader};
@@ -134,7 +135,7 @@ pub fn audit_file_with_books(
                 let counts = auditor.counts().clone();
                 return Ok((FileReport { counts, statement, sha256 }, auditor));
             }
-            _ => return Err(AuditError::Damaged(format!("unexpected record with tag {tag}"))),
+            _ => return Err(AuditError::Damaged(text!("unexpected record with tag {tag}"))),
         }
     }
 }
@@ -161,7 +162,7 @@ fn trades<R: Read>(
 ) -> Result<Vec<TradeLine>, AuditError> {
     let (tag, content) = records.next()?;
     if tag != TRADES {
-        return Err(AuditError::Damaged(format!(
+        return Err(AuditError::Damaged(text!(
             "the trades of {} are missing after their event",
             range.date
         )));
@@ -170,7 +171,7 @@ fn trades<R: Read>(
     let (date, first) = (from.read().map_err(damaged)?, from.read().map_err(damaged)?);
     let count = u64::from_be_bytes(from.read().map_err(damaged)?);
     if (date, u64::from_be_bytes(first)) != (range.date, range.first) {
-        return Err(AuditError::Damaged(format!("the trades do not match {range:?}")));
+        return Err(AuditError::Damaged(text!("the trades do not match {range:?}")));
     }
     let trades: Result<Vec<TradeLine>, DecodeError> = (0..count).map(|_| from.read()).collect();
     let mut trades = trades.map_err(damaged)?;
@@ -180,7 +181,7 @@ fn trades<R: Read>(
 }
 
 fn damaged(error: DecodeError) -> AuditError {
-    AuditError::Damaged(format!(
+    AuditError::Damaged(text!(
         "a record cannot be decoded as the type that its tag states: {error}"
     ))
 }
@@ -223,7 +224,7 @@ impl<R: Read> Records<R> {
         let head = records.bytes(MAGIC.len() + 1)?;
         match head.strip_prefix(MAGIC) {
             Some([FORMAT]) => Ok(records),
-            Some([format, ..]) => Err(AuditError::Damaged(format!("format {format} is unknown"))),
+            Some([format, ..]) => Err(AuditError::Damaged(text!("format {format} is unknown"))),
             _ => Err(AuditError::Damaged("the file is not an exported journal".to_owned())),
         }
     }
@@ -232,7 +233,7 @@ impl<R: Read> Records<R> {
         let head = self.bytes(RECORD_HEAD_BYTES)?;
         let length = u32::from_be_bytes([head[1], head[2], head[3], head[4]]);
         if length > LONGEST_RECORD_BYTES {
-            return Err(AuditError::Damaged(format!("a record of {length} bytes is too long")));
+            return Err(AuditError::Damaged(text!("a record of {length} bytes is too long")));
         }
         Ok((head[0], self.bytes(usize::try_from(length).unwrap_or(usize::MAX))?))
     }

@@ -1,5 +1,7 @@
 //! Double-entry postings: the movements that an event books.
 
+use registry_wording::text;
+
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{CashPart, CashPot, GoodsPot, Instrument, PositionPart};
 
@@ -15,7 +17,7 @@ macro_rules! postings {
             fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
                 match from.read::<u8>()? {
                     $($byte => Ok(Self::$name { $($field: from.read()?,)+ }),)+
-                    other => from.bad(format!(
+                    other => from.bad(text!(
                         "kind of posting {other} is unknown; this program may be older than the \
                          registry"
                     )),

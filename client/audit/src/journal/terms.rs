@@ -1,5 +1,7 @@
 //! Compound values in the events of pledges, freezes, limits, offsets, auctions and locks.
 
+use registry_wording::text;
+
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{AuctionSide, Date, FreePart, Instrument, Sector};
 
@@ -118,7 +120,7 @@ impl Wire for FreezeTarget {
             }),
             3 => Ok(Self::Pledge { pledge: from.read()? }),
             4 => Ok(Self::Money { account: from.read()?, bank: from.read()?, fen: from.read()? }),
-            other => from.bad(format!("{other} is not a valid freeze target")),
+            other => from.bad(text!("{other} is not a valid freeze target")),
         }
     }
     fn put(&self, to: &mut Vec<u8>) {

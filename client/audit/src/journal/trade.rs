@@ -1,6 +1,7 @@
 //! A trade in its 65-byte canonical encoding.
 
 use registry_proto::registry::{Trade, TradeKind};
+use registry_wording::text;
 
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{Date, Instrument, TradeWay};
@@ -44,7 +45,7 @@ impl TradeLine {
     /// # Errors
     /// Returns a message if the trade cannot be encoded canonically.
     pub fn from_wire(trade: &Trade) -> Result<Self, String> {
-        let bad = |what: &str| format!("trade {}: {what}", trade.trade_number);
+        let bad = |what: &str| text!("trade {}: {what}", trade.trade_number);
         Ok(Self {
             number: trade.trade_number,
             way: match trade.kind() {

@@ -5,7 +5,7 @@ use registry_proto::registry::{self as proto, Allocation, Cancellation, CarryOve
 use super::Lists;
 use crate::auditor::Auditor;
 use crate::compliance::Compliance;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{AllocationKind, Date, HolderKind, Instrument, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -150,7 +150,7 @@ impl Auditor {
             Some((None, _)) | None => return Ok(()),
         };
         same(
-            format!("holder of cancellation {} on the node", row.cancellation_id),
+            label!("holder of cancellation {} on the node", row.cancellation_id),
             expected,
             &listed,
         )

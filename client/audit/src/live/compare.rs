@@ -5,11 +5,12 @@ use std::collections::HashSet;
 use registry_proto::registry::{
     Account, Bank, Holding, Instrument as WireInstrument, Reconciliation,
 };
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use crate::auditor::{Auditor, Loaded};
 use crate::books::Called;
-use crate::finding::{CheckResult, Violation, same, same_hash};
+use crate::finding::{CheckResult, Violation, label, same, same_hash};
 use crate::journal::code::{CashPot, GoodsPot, HolderKind, Instrument};
 use registry_core::amount::{format_fen, parse_signed_fen};
 
@@ -42,11 +43,11 @@ impl Comparison {
             let kind = holder.kind.unwrap_or_else(|| kind_of(found));
             let expected = format!("{:?} {kind:?}", holder.called);
             let found = format!("{:?} {:?}", called(found), kind_of(found));
-            same(format!("holder of account {id}"), expected, found)?;
+            same(label!("holder of account {id}"), expected, found)?;
         }
         let code = <[u8; 18]>::try_from(found.uscc.as_bytes()).ok();
         if code.is_none_or(|code| !self.codes.insert(code)) {
-            let what = format!("credit code of account {id}");
+            let what = label!("credit code of account {id}");
             return Err(Violation::new(what, "a code that no other account has", &found.uscc));
         }
         self.hash_loaded(auditor, found)?;
@@ -54,42 +55,42 @@ impl Comparison {
         auditor.compliance.compare_sectors(found)?;
         auditor.compliance.files.check_imported_code(id, &found.uscc)?;
         if auditor.compliance.allocators.contains(&id) {
-            same(format!("kind of account {id}"), HolderKind::Province, kind_of(found))?;
+            same(label!("kind of account {id}"), HolderKind::Province, kind_of(found))?;
         }
 
         for holding in &found.holdings {
-            let what = format!("{} of account {id}", holding.instrument);
+            let what = label!("{} of account {id}", holding.instrument);
             let code = Instrument::from_text(&holding.instrument);
             let code =
                 code.ok_or_else(|| Violation::new(&what, "a valid instrument code", "none"))?;
             let parts = audited.holdings.get(&code).copied().unwrap_or_default();
             let (expected, found) = (format!("{parts:?}"), format!("{:?}", parts_of(holding)));
-            same(format!("quantity in each position for {what}"), expected, found)?;
+            same(label!("quantity in each position for {what}"), expected, found)?;
             let total = parts.iter().map(|tonnes| i128::from(*tonnes)).sum::<i128>();
-            same(format!("total quantity for {what}"), total, holding.total_tco2e.into())?;
+            same(label!("total quantity for {what}"), total, holding.total_tco2e.into())?;
             self.holdings += 1;
         }
         for (code, parts) in &audited.holdings {
             let listed = found.holdings.iter().filter(|h| h.instrument == code.to_string()).count();
             if listed > 1 || (listed == 0 && *parts != [0; 6]) {
                 let expected = format!("{parts:?}");
-                let found = format!("listed {listed} times");
-                return Err(Violation::new(format!("{code} of account {id}"), expected, found));
+                let found = text!("listed {listed} times");
+                return Err(Violation::new(text!("{code} of account {id}"), expected, found));
             }
         }
         for balance in &found.cash {
-            let what = format!("money of account {id} at bank {}, in fen", balance.bank_id);
+            let what = label!("money of account {id} at bank {}, in fen", balance.bank_id);
             let parts = audited.cash.get(&balance.bank_id.into()).copied().unwrap_or_default();
-            same(format!("available {what}"), parts[0], fen(&what, &balance.available_yuan)?)?;
-            same(format!("pending-out {what}"), parts[1], fen(&what, &balance.pending_out_yuan)?)?;
+            same(label!("available {what}"), parts[0], fen(&what, &balance.available_yuan)?)?;
+            same(label!("pending-out {what}"), parts[1], fen(&what, &balance.pending_out_yuan)?)?;
             self.cash_balances += 1;
         }
         for (bank, parts) in &audited.cash {
             let listed = found.cash.iter().filter(|cash| u64::from(cash.bank_id) == *bank).count();
             if listed > 1 || (listed == 0 && *parts != [0; 2]) {
-                let (expected, found) = (format!("{parts:?}"), format!("listed {listed} times"));
+                let (expected, found) = (format!("{parts:?}"), text!("listed {listed} times"));
                 return Err(Violation::new(
-                    format!("money of account {id} at bank {bank}, in fen"),
+                    text!("money of account {id} at bank {bank}, in fen"),
                     expected,
                     found,
                 ));
@@ -124,7 +125,7 @@ impl Comparison {
         }
         self.loads += 1;
         let hash = std::mem::take(&mut self.loaded).finalize();
-        same_hash(format!("accounts_sha256 of accounts {first} to {last}"), sha256, &hash)
+        same_hash(label!("accounts_sha256 of accounts {first} to {last}"), sha256, &hash)
     }
 }
 
@@ -133,7 +134,7 @@ impl Auditor {
     pub(crate) fn compare_banks(&self, found: &[Bank]) -> CheckResult {
         same("number of settlement banks on the node", self.books.banks.len(), found.len())?;
         for ((id, books), bank) in self.books.banks.iter().zip(found) {
-            let what = |of: &str| format!("{of} of bank {id}");
+            let what = |of: &str| text!("{of} of bank {id}");
             same("settlement bank", *id, bank.bank_id.into())?;
             same(what("name"), &books.name, &bank.name)?;
             let deposited = fen("deposited", &bank.deposited_yuan)?;
@@ -170,7 +171,7 @@ impl Auditor {
                 (CashPot::Suspense, &bank.suspense_yuan),
             ];
             for (pot, yuan) in pots {
-                let what = format!("balance of the control account `{pot}` of bank {id}, in fen");
+                let what = label!("balance of the control account `{pot}` of bank {id}, in fen");
                 same(what.clone(), books.pot(pot), fen(&what, yuan)?)?;
             }
             let (as_of, yuan, at_ms) =
@@ -179,7 +180,7 @@ impl Auditor {
                 });
             let found = (&bank.reported_as_of_date, &bank.reported_yuan, bank.reported_at_ms);
             let expected = format!("{:?}", (&as_of, &yuan, at_ms));
-            same(format!("last balance report of bank {id}"), expected, format!("{found:?}"))?;
+            same(label!("last balance report of bank {id}"), expected, format!("{found:?}"))?;
             self.compare_dated_report(*id, bank)?;
         }
         Ok(())
@@ -197,9 +198,9 @@ impl Auditor {
                 ));
             };
             let issued = books.issued_pot_tonnes.saturating_neg();
-            same(format!("issued quantity of {code}"), issued, wire.issued_tco2e)?;
+            same(label!("issued quantity of {code}"), issued, wire.issued_tco2e)?;
             same(
-                format!("quantity of {code} held by all accounts"),
+                label!("quantity of {code} held by all accounts"),
                 books.held_tonnes,
                 wire.held_tco2e,
             )?;
@@ -211,18 +212,18 @@ impl Auditor {
             ];
             for (pot, tonnes) in gone {
                 same(
-                    format!("balance of the control account `{pot}` for {code}, in tonnes"),
+                    label!("balance of the control account `{pot}` for {code}, in tonnes"),
                     books.pot(pot),
                     tonnes,
                 )?;
             }
             let close_fen = fen("last close", &wire.last_close_yuan)?;
-            same(format!("last close of {code}, in fen"), books.last_close_fen, close_fen)?;
+            same(label!("last close of {code}, in fen"), books.last_close_fen, close_fen)?;
             let date = books.last_close_date.map(|date| date.to_string()).unwrap_or_default();
-            same(format!("date of the last close of {code}"), &date, &wire.last_close_date)?;
+            same(label!("date of the last close of {code}"), &date, &wire.last_close_date)?;
             let until = self.pledges.usable_until.get(code).map(|date| date.to_string());
             let until = until.unwrap_or_default();
-            same(format!("last usable day of {code}"), &until, &wire.usable_until_date)?;
+            same(label!("last usable day of {code}"), &until, &wire.usable_until_date)?;
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 use registry_proto::registry as wire;
 use registry_proto::registry::freeze_target::Target;
+use registry_wording::text;
 
 use crate::auditor::Auditor;
 use crate::books::Books;
@@ -44,7 +45,7 @@ impl Auditor {
                     id,
                 ));
             };
-            let (what, expected) = (format!("pledge {id}"), listed(pledge));
+            let (what, expected) = (text!("pledge {id}"), listed(pledge));
             same_fields!(what, expected, found;
                 pledgor_account pledgee_bank instrument quantity_tco2e contract_quantity_tco2e
                 from terms status version expires_at_ms filing_reference activated_log_index
@@ -80,7 +81,7 @@ impl Auditor {
                 ));
             };
             same("next freeze on the node", *id, found.freeze_id)?;
-            let (what, expected) = (format!("freeze {id}"), listed_freeze(*id, freeze));
+            let (what, expected) = (text!("freeze {id}"), listed_freeze(*id, freeze));
             same_fields!(what, expected, found;
                 account_id target court document imposed_at_ms from_registered_tco2e
                 from_trading_tco2e stayed_pledge_ids frozen_yuan queued_yuan queued_tco2e

@@ -8,6 +8,7 @@ use registry_proto::registry::event_filter::About;
 use registry_proto::registry::{
     EventFilter, GetJournalReply, GetJournalRequest, ListEventsRequest,
 };
+use registry_wording::text;
 
 use super::pages::{FetchedEvent, Pages, Source};
 use registry_core::error::ClientError;
@@ -53,7 +54,7 @@ impl Feed {
         let log_index = journal.stamp.unwrap_or_default().log_index;
         if log_index < self.complete_at {
             let at = self.complete_at;
-            let text = format!(
+            let text = text!(
                 "the node's journal is at log index {log_index}, but an earlier response was \
                  already at {at}"
             );
@@ -102,7 +103,7 @@ impl Feed {
     async fn look(&mut self, log_index: u64) -> Result<(), ClientError> {
         let at = self.journal().await?.stamp.unwrap_or_default().log_index;
         if at < log_index {
-            let text = format!(
+            let text = text!(
                 "the node's events are at log index {at}, but an earlier response was already \
                  at {log_index}"
             );

@@ -7,6 +7,7 @@ use futures::stream::FuturesOrdered;
 use registry_proto::registry::{
     Event as WireEvent, ListEventsRequest, ListTradesRequest, TradeStatus,
 };
+use registry_wording::text;
 use std::sync::Arc;
 use tokio::task::JoinHandle;
 
@@ -83,12 +84,12 @@ impl Pages {
         let Some(page) = self.coming.next().await else { return Ok(None) };
         let Page { events, reached, until, log_index } = page.map_err(|error| {
             // The task panicked, or the runtime is shutting down.
-            ClientError::Protocol(format!("cannot read a page of events: {error}"))
+            ClientError::Protocol(text!("cannot read a page of events: {error}"))
         })??;
         if events.is_empty() {
             let as_of = self.as_of;
             if log_index < as_of {
-                let text = format!(
+                let text = text!(
                     "the node's events are at log index {log_index}, but an earlier response \
                      was already at {as_of}"
                 );
@@ -218,7 +219,7 @@ impl Source {
                 let line = TradeLine::from_wire(&trade).map_err(ClientError::Protocol)?;
                 if record.sequence != after_sequence {
                     let found = record.sequence;
-                    let text = format!(
+                    let text = text!(
                         "the node returned the trade with sequence number {found} instead of \
                          {after_sequence}"
                     );

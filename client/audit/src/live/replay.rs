@@ -3,6 +3,7 @@
 use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use registry_core::error::ClientError;
 use registry_proto::registry::{GetJournalRequest, ListEventsRequest};
+use registry_wording::text;
 
 use super::PAGE_SIZE;
 use super::pages::Source;
@@ -78,7 +79,7 @@ async fn read_events(
             events.push(event.canonical.into());
         }
         if after < next {
-            return Err(ClientError::Protocol(format!("the node did not return event {next}")));
+            return Err(ClientError::Protocol(text!("the node did not return event {next}")));
         }
     }
     Ok(events)

@@ -5,7 +5,7 @@ use super::value::Value;
 use super::{InclusiveSpan, within};
 use crate::auditor::Auditor;
 use crate::cluster::CUT_OFF_PRECEDES_DEADLINE;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{Date, ParameterName as Name, beijing_days};
 use crate::journal::event::{Event, EventKind};
 
@@ -52,7 +52,7 @@ impl Auditor {
             _ => true,
         };
         same(
-            format!(
+            label!(
                 "whether the value of {name} is consistent with the calendar and other parameters"
             ),
             true,

@@ -5,7 +5,7 @@ use super::{Pledges, Stage, check_not_stayed, holds, must_post, unfrozen};
 use crate::books::Books;
 use crate::controls::actors::{by_firm, institution};
 use crate::controls::awaited::{Awaited, amount_of_consequence};
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{CashPart, CashPot, HolderKind};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -90,9 +90,9 @@ impl Pledges {
         let named = self.insurers.get(&pledge).map(|insurer| insurer.account);
         let [named, stated] =
             [named, stated].map(|it| it.map_or("none".to_owned(), |account| account.to_string()));
-        same(format!("insurer of pledge {pledge}"), named, stated)?;
+        same(label!("insurer of pledge {pledge}"), named, stated)?;
         let is_taken_over = self.claim_holder(pledge).is_some();
-        same(format!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)
+        same(label!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)
     }
 
     pub(super) fn claim_holder(&self, pledge: u64) -> Option<u64> {

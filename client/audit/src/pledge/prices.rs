@@ -3,7 +3,7 @@
 use super::{Pledge, Pledges, Stage, holds};
 use crate::books::Books;
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{Date, Instrument, beijing_days};
 use crate::journal::event::Event;
 
@@ -67,7 +67,7 @@ pub(super) fn at_watched_price(
         return at_close(books, instrument, price_fen, date);
     };
     same(
-        format!("margin price of {instrument}"),
+        label!("margin price of {instrument}"),
         format!("{day} {fen}"),
         format!("{date} {price_fen}"),
     )
@@ -76,9 +76,9 @@ pub(super) fn at_watched_price(
 /// Checks that a price and its date are those of the instrument's latest closing price.
 fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> CheckResult {
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
-    same(format!("last close of {instrument}, in fen"), known.last_close_fen, price_fen)?;
+    same(label!("last close of {instrument}, in fen"), known.last_close_fen, price_fen)?;
     let expected = known.last_close_date.map_or("none".to_owned(), |date| date.to_string());
-    same(format!("day of the last close of {instrument}"), expected, date.to_string())
+    same(label!("day of the last close of {instrument}"), expected, date.to_string())
 }
 
 /// Returns the instrument's latest closing price, which must be at most `PRICE_LIFE_DAYS` days old.

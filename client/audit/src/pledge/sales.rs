@@ -2,7 +2,7 @@
 
 use super::{Pledges, Stage, check_not_stayed, must_post};
 use crate::controls::awaited::{Awaited, amount_of_consequence};
-use crate::finding::{CheckResult, same};
+use crate::finding::{CheckResult, label, same};
 use crate::journal::code::{Date, PositionPart};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -56,7 +56,7 @@ impl Pledges {
         let pledge = sale.parties.pledge;
         check_not_stayed(self.get(pledge)?)?;
         let is_taken_over = self.claim_holder(pledge) != sale.insurer;
-        same(format!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)?;
+        same(label!("whether the claim of pledge {pledge} was taken over"), false, is_taken_over)?;
         Ok(Some(sale))
     }
 

@@ -6,7 +6,7 @@ use crate::auditor::Auditor;
 use crate::cluster::COMPLETE_REVERSALS;
 use crate::controls::actors::{by_firm, by_role, institution};
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{AllocationKind, FreePart, HolderKind, Instrument, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
@@ -55,7 +55,7 @@ impl super::Pledges {
     }
 
     fn undertaking(&self, account: u64, number: u64) -> CheckResult<&Undertaking> {
-        let what = format!("undertaking of account {account}");
+        let what = label!("undertaking of account {account}");
         let none = || Violation::new(what, "an open undertaking", number);
         self.undertakings.get(&(account, number)).ok_or_else(none)
     }
@@ -145,7 +145,7 @@ impl Auditor {
             && (1..=terms.warning_bp).contains(&terms.disposal_bp)
             && (DAY_MS..=90 * DAY_MS).contains(&terms.cure_period_ms);
         holds("whether the terms of the undertaking are within their ranges", is_valid)?;
-        let what = format!("number of open undertakings of account {account}");
+        let what = label!("number of open undertakings of account {account}");
         between(what, (1, MAX_OPEN), self.pledges.undertaking_count(account) + 1)
     }
 
@@ -156,7 +156,7 @@ impl Auditor {
         bank: u64,
     ) -> CheckResult<Undertaking> {
         let open = self.pledges.undertaking(account, number)?.clone();
-        same(format!("bank of undertaking {number}"), open.terms.bank, bank)?;
+        same(label!("bank of undertaking {number}"), open.terms.bank, bank)?;
         self.pledges.undertakings.remove(&(account, number));
         self.controls.allowances.before_undertakings.remove(&number);
         Ok(open)
@@ -172,7 +172,7 @@ impl Auditor {
         let UndertakingTerms { instrument, tonnes, ceiling_fen, .. } = terms;
         let close = self.books.instruments.get(&instrument).copied().unwrap_or_default();
         let Some(reference_date) = close.last_close_date else {
-            let what = format!("day of the last close of {instrument}");
+            let what = label!("day of the last close of {instrument}");
             return Err(Violation::new(what, "a settlement day", "none"));
         };
         let price_fen = |share_bp: u32| {

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use registry_core::amount::format_fen;
 use registry_proto::registry::{PreTradeAccount, Reservation};
+use registry_wording::text;
 
 use crate::auditor::Auditor;
-use crate::finding::{CheckResult, same, same_page};
+use crate::finding::{CheckResult, label, same, same_page};
 use crate::settlement::day::State;
 
 /// The greatest number of accounts that are compared although the journal reserves nothing for
@@ -38,7 +39,7 @@ impl Auditor {
     ) -> CheckResult {
         let reservations = &self.controls.reservations;
         same("next account on the node", account, found.account_id)?;
-        let what = format!("reservations of account {account}");
+        let what = label!("reservations of account {account}");
         let tonnes =
             self.books.instruments.keys().filter_map(|of| {
                 Some((of.to_string(), *reservations.tonnes.get(&(account, *of))?))
@@ -78,6 +79,6 @@ impl Auditor {
                 },
             }
         });
-        same_page(&format!("orders of account {account}"), expected, found, true)
+        same_page(&text!("orders of account {account}"), expected, found, true)
     }
 }

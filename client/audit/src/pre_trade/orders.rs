@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::add;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::Instrument;
 use crate::state::stored_books::kept;
 
@@ -55,16 +55,16 @@ impl Orders {
         let before = own.remove(id).or_else(|| self.just_ended.remove(id));
         let reserved = before.filter(|(of, _)| *of == asset).map_or(0, |(_, amount)| amount);
         if change > 0 {
-            same(format!("whether order {id} already has a reservation"), false, before.is_some())?;
+            same(label!("whether order {id} already has a reservation"), false, before.is_some())?;
         } else {
-            between(format!("released part of order {id}"), (1, reserved), -change)?;
+            between(label!("released part of order {id}"), (1, reserved), -change)?;
         }
         if reserved + change > 0 {
             own.insert(id.to_owned(), (asset, reserved + change));
         }
         add(&mut self.totals, (account, asset), change);
         between(
-            format!("number of orders of account {account}"),
+            label!("number of orders of account {account}"),
             (0, MAX_ORDERS_PER_ACCOUNT),
             own.len(),
         )

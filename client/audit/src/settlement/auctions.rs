@@ -3,11 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::compliance::goods::passed;
 use crate::controls::actors::{by_role, is_officer};
 use crate::controls::awaited::Awaited;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{
     AuctionSide, Date, HolderKind, Instrument, PositionPart, TradeStatus, TradeWay,
 };
@@ -98,7 +100,7 @@ impl Auctions {
         let place = replaced.unwrap_or(all.len());
         same("number assigned to the auction", place as u64 + 1, number)?;
         between(
-            format!("number of auctions on {}", notice.date),
+            label!("number of auctions on {}", notice.date),
             (1, MAX_AUCTIONS_PER_DAY),
             number,
         )?;
@@ -110,7 +112,7 @@ impl Auctions {
             )?;
         }
         if let Some(other) = all.iter().find(|other| other.conflicts_with(&new)) {
-            let what = format!("notices that overlap with auction {number}");
+            let what = label!("notices that overlap with auction {number}");
             return Err(Violation::new(what, "none", &other.notice.reference));
         }
         all.insert(place, new);
@@ -128,13 +130,9 @@ impl Auctions {
         for trade in trades.iter().filter(|trade| trade.way == TradeWay::Auction) {
             let Auction { notice, traded_tonnes, .. } = self.of(date, trade)?;
             let prices = (notice.lowest_price_fen, notice.highest_price_fen.unwrap_or(i64::MAX));
-            between(format!("price of auction trade {}", trade.number), prices, trade.price_fen)?;
+            between(label!("price of auction trade {}", trade.number), prices, trade.price_fen)?;
             let left = notice.tonnes - *traded_tonnes;
-            between(
-                format!("quantity of auction trade {}", trade.number),
-                (1, left),
-                trade.tonnes,
-            )?;
+            between(label!("quantity of auction trade {}", trade.number), (1, left), trade.tonnes)?;
             *traded_tonnes += trade.tonnes;
         }
         Ok(())
@@ -160,7 +158,7 @@ impl Auctions {
         let found = self.days.get_mut(&date).into_iter().flatten().find(|one| one.has(trade));
         found.ok_or_else(|| {
             Violation::new(
-                format!("auction notice that covers trade {}", trade.number),
+                text!("auction notice that covers trade {}", trade.number),
                 "a matching notice",
                 "none",
             )
@@ -176,7 +174,7 @@ impl Auditor {
         let AuctionNotice { date, instrument, applicant, .. } = *notice;
         self.books.account(applicant)?;
         same(
-            format!("whether {instrument} is registered"),
+            label!("whether {instrument} is registered"),
             true,
             self.books.instruments.contains_key(&instrument),
         )?;
@@ -184,7 +182,7 @@ impl Auditor {
             Some(day) => matches!(day.state, State::Open | State::Disputed),
             None => self.can_open_one_of(date, date),
         };
-        same(format!("whether {date} still accepts trades"), true, takes_trades)?;
+        same(label!("whether {date} still accepts trades"), true, takes_trades)?;
         self.auctions.announce(*auction, notice)?;
 
         let is_authority = self.books.kind(applicant) == Some(HolderKind::Province)

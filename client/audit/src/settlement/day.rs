@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 
 use super::day_trades::hashed;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::bytes::{DecodeError, Reader, Wire};
 use crate::journal::code::{Date, Instrument, TradeStatus};
 use crate::journal::trade::TradeLine;
 use crate::state::stored_books::kept_variants;
 use registry_core::formats::{FormatError, TradesHasher};
+use registry_wording::text;
 
 /// Minimum time that the parties must have left when a top-up window is shortened.
 const NOTICE_MS: i64 = 30 * 60_000;
@@ -174,10 +175,10 @@ impl Day {
 
     /// Checks that the day is not suspended and is in one of the `needed` states.
     pub(crate) fn must_be(&self, needed: &[State]) -> CheckResult {
-        let what = format!("state of {}", self.date);
+        let what = label!("state of {}", self.date);
         let named = || needed.iter().map(State::to_string).collect::<Vec<String>>().join(" or ");
         if self.suspended {
-            return Err(Violation::new(what, named(), format!("{} but SUSPENDED", self.state)));
+            return Err(Violation::new(what, named(), text!("{} but SUSPENDED", self.state)));
         }
         match needed.contains(&self.state) {
             true => Ok(()),
@@ -267,7 +268,7 @@ impl Day {
     }
 
     fn must_not_hold_trades(&self) -> CheckResult {
-        same(format!("number of held trades of {}", self.date), 0, self.held)
+        same(label!("number of held trades of {}", self.date), 0, self.held)
     }
 
     pub(crate) fn issue_statements(&mut self) -> CheckResult {
@@ -296,7 +297,7 @@ impl Day {
         match self.objections.insert(account) {
             true => Ok(()),
             false => Err(Violation::new(
-                format!("objections of account {account}"),
+                text!("objections of account {account}"),
                 "at most one unresolved objection",
                 "two",
             )),
@@ -310,7 +311,7 @@ impl Day {
             false => Err(Violation::new(
                 "account whose objection is resolved",
                 "an account with an unresolved objection",
-                format!("account {account}"),
+                text!("account {account}"),
             )),
         }
     }
@@ -330,7 +331,7 @@ impl Day {
     /// Suspends the day. If `topups_wait` is set, a top-up window that has not yet ended is
     /// stopped, and restarts when the day resumes.
     pub(crate) fn suspend(&mut self, ledger_time_ms: i64, topups_wait: bool) -> CheckResult {
-        same(format!("whether settlement day {} is suspended", self.date), false, self.suspended)?;
+        same(label!("whether settlement day {} is suspended", self.date), false, self.suspended)?;
         self.suspended = true;
         if topups_wait && self.held > 0 {
             self.topup_deadline_ms.take_if(|deadline| ledger_time_ms <= *deadline);
@@ -339,7 +340,7 @@ impl Day {
     }
 
     pub(crate) fn resume(&mut self, ledger_time_ms: i64) -> CheckResult {
-        same(format!("whether settlement day {} is suspended", self.date), true, self.suspended)?;
+        same(label!("whether settlement day {} is suspended", self.date), true, self.suspended)?;
         self.suspended = false;
         if self.state == State::Delivered && self.held > 0 && self.topup_deadline_ms.is_none() {
             self.begin_topups(ledger_time_ms);

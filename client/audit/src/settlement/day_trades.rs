@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use super::day::{Day, Slot, State, unencodable};
 use super::defaults::DefaultTerms;
 use crate::books::Books;
-use crate::finding::{CheckResult, Violation, same, same_hash};
+use crate::finding::{CheckResult, Violation, label, same, same_hash};
 use crate::journal::code::{Instrument, TradeStatus, TradeWay};
 use crate::journal::trade::TradeLine;
 use registry_core::formats::{ClearingHasher, TradeTotals, TradesHasher};
+use registry_wording::text;
 
 impl Day {
     /// Audits one chunk of the trade stream.
@@ -48,7 +49,7 @@ impl Day {
         let mark = if immediate { TradeStatus::Delivered } else { TradeStatus::Accepted };
         for trade in trades {
             if self.places.insert(trade.number, self.slots.len()).is_some() {
-                let what = format!("trades of {} with number {}", self.date, trade.number);
+                let what = label!("trades of {} with number {}", self.date, trade.number);
                 return Err(Violation::new(what, "one", "two"));
             }
             self.slots.push(Slot { trade: *trade, mark, immediate });
@@ -101,7 +102,7 @@ impl Day {
             let average = listed.get(code).filter(|(_, tonnes)| *tonnes > 0);
             let average = average.map(|(fen, tonnes)| (2 * fen + tonnes) / (2 * tonnes));
             let expected = average.unwrap_or(before.into());
-            same(format!("closing price of {code}, in fen"), expected, (*close_fen).into())?;
+            same(label!("closing price of {code}, in fen"), expected, (*close_fen).into())?;
         }
         Ok(())
     }
@@ -119,17 +120,17 @@ impl Day {
 
     pub(crate) fn amend(&mut self, before: &TradeLine, after: Option<&TradeLine>) -> CheckResult {
         self.must_be(&[State::Disputed])?;
-        let what = format!("amended trade {}", before.number);
+        let what = label!("amended trade {}", before.number);
         let slot = self.slot_mut(before.number)?;
-        same(format!("state of {what}"), TradeStatus::Accepted, slot.mark)?;
+        same(label!("state of {what}"), TradeStatus::Accepted, slot.mark)?;
         if slot.trade != *before {
             let (is, said) = (format!("{:?}", slot.trade), format!("{before:?}"));
-            return Err(Violation::new(format!("original content of {what}"), is, said));
+            return Err(Violation::new(text!("original content of {what}"), is, said));
         }
         match after {
             None => slot.mark = TradeStatus::Voided,
             Some(after) => {
-                same(format!("number of {what}"), before.number, after.number)?;
+                same(label!("number of {what}"), before.number, after.number)?;
                 slot.trade = *after;
             }
         }
@@ -141,7 +142,7 @@ impl Day {
     fn slot_mut(&mut self, number: u64) -> CheckResult<&mut Slot> {
         let found = self.places.get(&number).and_then(|place| self.slots.get_mut(*place));
         found.ok_or_else(|| {
-            Violation::new("trade number", format!("a trade of {}", self.date), number)
+            Violation::new("trade number", text!("a trade of {}", self.date), number)
         })
     }
 
@@ -160,7 +161,7 @@ impl Day {
         if count == 0 || last > all {
             return Err(Violation::new(
                 "sequence number of the last delivered trade",
-                format!("the sequence number of an undelivered trade, at most {all}"),
+                text!("the sequence number of an undelivered trade, at most {all}"),
                 last,
             ));
         }
@@ -182,7 +183,7 @@ impl Day {
                 // Skip trades that were voided or settled immediately.
                 (_, None) => {}
                 (before, Some(mark)) => {
-                    let what = format!(
+                    let what = label!(
                         "state of trade {} before it is marked as {mark}",
                         slot.trade.number
                     );
@@ -191,7 +192,7 @@ impl Day {
             }
         }
         if let Some((place, _)) = held.next() {
-            let expected = format!("ascending sequence numbers from {first} to {last}");
+            let expected = text!("ascending sequence numbers from {first} to {last}");
             return Err(Violation::new("sequence numbers of the held trades", expected, place));
         }
         self.cursor = last;
@@ -220,7 +221,7 @@ impl Day {
         for (number, mark) in results {
             let slot = self.slot_mut(*number)?;
             if !slot.mark.is_held() {
-                let what = format!("state of trade {number} before it is tried again");
+                let what = label!("state of trade {number} before it is tried again");
                 return Err(Violation::new(what, "held", slot.mark));
             }
             let ends = mark.is_failed();
@@ -230,7 +231,7 @@ impl Day {
                 } else {
                     "no failure before the top-up deadline"
                 };
-                return Err(Violation::new(format!("held trade {number}"), expected, mark));
+                return Err(Violation::new(text!("held trade {number}"), expected, mark));
             }
             match (mark, slot.mark, default) {
                 (TradeStatus::Delivered, ..) => {
@@ -243,7 +244,7 @@ impl Day {
                 (mark, ..) if mark.is_held() => must_be_short(books, &slot.trade, *mark)?,
                 (mark, before, _) if before.failed() == Some(*mark) => {}
                 (_, before, _) => {
-                    let what = format!("new state of trade {number}, which was {before}");
+                    let what = label!("new state of trade {number}, which was {before}");
                     return Err(Violation::new(
                         what,
                         "delivered, held, or failed for the reason that it was held",
@@ -264,7 +265,7 @@ impl Day {
     pub(crate) fn cover(&mut self, number: u64, books: &mut Books) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         let slot = self.slot_mut(number)?;
-        let what = format!("state of trade {number} before the reserve pays");
+        let what = label!("state of trade {number} before the reserve pays");
         same(what, TradeStatus::HeldForCash, slot.mark)?;
         books.deliver(&slot.trade)?;
         slot.mark = TradeStatus::Covered;
@@ -304,7 +305,7 @@ fn must_be_short(books: &Books, trade: &TradeLine, mark: TradeStatus) -> CheckRe
             let is = short.map_or("delivery, because neither party is short".to_owned(), |short| {
                 short.to_string()
             });
-            Err(Violation::new(format!("trade {}", trade.number), is, mark))
+            Err(Violation::new(text!("trade {}", trade.number), is, mark))
         }
     }
 }

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::books::Books;
 use crate::cluster::{ORDERED_CLAIMS, OUTFLOWS_GATED, RULES_V9};
@@ -10,7 +12,7 @@ use crate::compliance::goods::passed;
 use crate::controls::CreditTerms;
 use crate::controls::actors::{by_officer_or, principal};
 use crate::controls::awaited::{Awaited, approval_of};
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{
     CashPot, Date, Instrument, ParameterName as Name, PositionPart, RestrictionScope, TradeStatus,
     beijing_days,
@@ -140,14 +142,14 @@ impl DefaultTerms {
         (before, mark): (TradeStatus, TradeStatus),
         books: &Books,
     ) -> CheckResult {
-        let what = format!("held trade {}", trade.number);
+        let what = label!("held trade {}", trade.number);
         let Some(short) = books.short_leg(trade) else {
             return Err(Violation::new(what, "delivery, because neither party is short", mark));
         };
         let cash = (books.shortfall(trade) > 0).then_some(TradeStatus::HeldForCash);
         let mut reasons = [before, short].into_iter().chain(cash);
         if !reasons.any(|held| held == mark || held.failed() == Some(mark)) {
-            return Err(Violation::new(what, format!("{short}, or failed for that reason"), mark));
+            return Err(Violation::new(what, text!("{short}, or failed for that reason"), mark));
         }
         match self.outcome(trade, books) {
             Outcome::Waits if mark.is_failed() => Err(Violation::new(what, "still held", mark)),
@@ -206,8 +208,8 @@ impl Auditor {
         day.must_be(&[State::Delivered])?;
         let trade = day.trade(number)?;
         let is_held = day.trades(TradeStatus::is_held).any(|held| held.number == number);
-        same(format!("whether trade {number} is held"), true, is_held)?;
-        let what = format!("cover for the shortfall of trade {number}");
+        same(label!("whether trade {number} is held"), true, is_held)?;
+        let what = label!("cover for the shortfall of trade {number}");
         match self
             .default_terms(event.ledger_time_ms)
             .map(|terms| terms.outcome(&trade, &self.books))
@@ -248,7 +250,7 @@ impl Auditor {
             }
             (Some(Awaited::Covered { trade }), [(_, mark), ..]) => {
                 same(
-                    format!("status of trade {trade} after its shortfall is covered"),
+                    label!("status of trade {trade} after its shortfall is covered"),
                     TradeStatus::Delivered,
                     *mark,
                 )?;
@@ -264,10 +266,10 @@ impl Auditor {
             return Ok(Vec::new());
         };
         let (trade, tonnes, _) = self.coverable(event, date, number)?;
-        same(format!("seller of trade {number}"), trade.seller, seller)?;
-        same(format!("instrument of trade {number}"), trade.instrument, instrument)?;
+        same(label!("seller of trade {number}"), trade.seller, seller)?;
+        same(label!("instrument of trade {number}"), trade.instrument, instrument)?;
         same(
-            format!("whether the seller of trade {number} is short of allowances"),
+            label!("whether the seller of trade {number} is short of allowances"),
             true,
             tonnes != Drawn::default(),
         )?;
@@ -284,7 +286,7 @@ impl Auditor {
         check_net_postings(event, drawn.as_flattened())?;
         let expected = self.dues.tonnes_owed(seller, instrument).saturating_add(tonnes.reserve);
         same(
-            format!("quantity of {instrument} that account {seller} owes the reserve"),
+            label!("quantity of {instrument} that account {seller} owes the reserve"),
             expected,
             owed,
         )?;
@@ -304,7 +306,7 @@ impl Auditor {
         };
         let is_in_default = just_held == Some(&JustHeld::of(event, number));
         same(
-            format!(
+            label!(
                 "whether the previous event held trade {number} because its buyer is short of money"
             ),
             true,
@@ -365,7 +367,7 @@ impl Auditor {
         self.books.must_not_be_frozen(account)?;
         let before = self.dues.tonnes_owed(account, instrument);
         between(
-            format!("quantity of {instrument} that account {account} still owes the reserve"),
+            label!("quantity of {instrument} that account {account} still owes the reserve"),
             (0, before - 1),
             owed,
         )?;

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::cluster::RULES_V9;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{Date, Instrument, TradeStatus, TradeWay};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::terms::EarlierTotals;
@@ -36,7 +38,7 @@ kept!(PastDays: first, finals, traders, listed, objections, unanswered);
 
 impl PastDays {
     pub(crate) fn open(&mut self, date: Date, is_first: bool) -> CheckResult {
-        let what = format!("number of unresolved objections when {date} opens");
+        let what = label!("number of unresolved objections when {date} opens");
         same(what, 0, self.unanswered.len())?;
         self.objections.clear();
         if is_first {
@@ -71,7 +73,7 @@ impl PastDays {
             None => Ok(()),
             Some(first) => Err(Violation::new(
                 "last day covered by the trading totals from before the registry started",
-                format!("a day before {first}"),
+                text!("a day before {first}"),
                 totals.through,
             )),
         }
@@ -82,12 +84,12 @@ impl Auditor {
     /// Audits an objection or its resolution.
     pub(crate) fn objection(&mut self, date: Date, account: u64, is_raised: bool) -> CheckResult {
         let goes_on = self.cluster.rules_version() >= RULES_V9;
-        let what = format!("objections of account {account}");
+        let what = label!("objections of account {account}");
         if goes_on && self.day.is_none() && self.last_date == Some(date) {
             let past = &mut self.past_days;
             if !is_raised {
                 return same(
-                    format!("whether one of the {what} is unresolved"),
+                    label!("whether one of the {what} is unresolved"),
                     true,
                     past.unanswered.remove(&account),
                 );
@@ -119,7 +121,7 @@ impl Auditor {
             && finals.first().is_none_or(|known| date < *known)
             && self.day.as_ref().is_none_or(|day| date < day.date);
         same(
-            format!("whether {date} is a finalized settlement day"),
+            label!("whether {date} is a finalized settlement day"),
             true,
             finals.contains(&date) || is_unknown,
         )
@@ -139,7 +141,7 @@ impl Auditor {
     /// add to the sales that a carry-over is based on.
     pub(crate) fn check_sold_days(&self, from: Date, to: Date) -> CheckResult {
         same(
-            format!("whether a settlement day on or before {to} can still be opened"),
+            label!("whether a settlement day on or before {to} can still be opened"),
             false,
             self.can_open_one_of(from, to),
         )
@@ -161,7 +163,7 @@ impl Auditor {
         day.must_be(&[State::Open])?;
         let is_traded = day.trades(|_| true).any(|trade| trade.instrument == instrument);
         same(
-            format!("whether {instrument} resumes trading after a gap"),
+            label!("whether {instrument} resumes trading after a gap"),
             true,
             has_gap && !is_traded,
         )?;

@@ -2,8 +2,10 @@
 
 use std::ops::RangeInclusive;
 
+use registry_wording::text;
+
 use super::day::Day;
-use crate::finding::{CheckResult, Violation};
+use crate::finding::{CheckResult, Violation, label};
 use crate::journal::code::{Instrument, TradeWay};
 use crate::journal::trade::TradeLine;
 use crate::parameters::{InclusiveSpan, Parameters, WHOLE_BP, within};
@@ -57,17 +59,17 @@ impl<'p> Limits<'p> {
 
     fn check(&self, trade: &TradeLine, midnight_ms: i64) -> CheckResult {
         let wrong = |what: &str, expected: String, found: i64| {
-            let what = format!("{what} of {} trade {}", trade.way, trade.number);
+            let what = label!("{what} of {} trade {}", trade.way, trade.number);
             Err(Violation::new(what, expected, found))
         };
         if !self.price_fen.contains(&trade.price_fen) {
-            let expected = format!("{} to {} fen", self.price_fen.start(), self.price_fen.end());
+            let expected = text!("{} to {} fen", self.price_fen.start(), self.price_fen.end());
             return wrong("price", expected, trade.price_fen);
         }
         if !self.tonnes.contains(&trade.tonnes) {
             let expected = match trade.way {
-                TradeWay::Listed => format!("1 to {}", self.tonnes.end()),
-                TradeWay::Block | TradeWay::Auction => format!("{} or more", self.tonnes.start()),
+                TradeWay::Listed => text!("1 to {}", self.tonnes.end()),
+                TradeWay::Block | TradeWay::Auction => text!("{} or more", self.tonnes.start()),
             };
             return wrong("quantity", expected, trade.tonnes);
         }

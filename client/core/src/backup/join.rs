@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use registry_proto::registry::BackupManifest;
+use registry_wording::text;
 
 use super::archive::{ArchiveReport, EntryId, verify_archive};
 use super::{BackupError, broken, cluster_name};
@@ -40,11 +41,11 @@ pub fn verify_join(
     let (index, term, leader_node_id) = (backup.log_index, backup.term, backup.leader_node_id);
     let last = EntryId { index, term, leader_node_id };
     if report.looked_up.is_some_and(|archived| archived != last) {
-        let why = format!("entry {index} of the archive differs from the backup's last entry");
+        let why = text!("entry {index} of the archive differs from the backup's last entry");
         return Err(broken(archive, why));
     }
     if report.first.is_some_and(|first| first.index == behind && first.term < term) {
-        let why = format!(
+        let why = text!(
             "entry {behind} of the archive is from an earlier Raft term than the backup's last \
              entry"
         );

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use prost::Message as _;
 use registry_proto::registry::{BackupFile, BackupManifest, SignedDocument};
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use super::{
@@ -67,7 +68,7 @@ pub fn decode_manifest(
         if !is_plain(&file.name) || !names.insert(file.name.as_str()) {
             return Err(broken(
                 path,
-                format!("the manifest lists an invalid or duplicate file name {:?}", file.name),
+                text!("the manifest lists an invalid or duplicate file name {:?}", file.name),
             ));
         }
     }
@@ -95,9 +96,10 @@ pub fn signer_of(
         if signer.node_id == manifest.node_id {
             return Ok(signer);
         }
-        let why = format!(
+        let why = text!(
             "the certificate belongs to node {}, not to node {}",
-            signer.node_id, manifest.node_id
+            signer.node_id,
+            manifest.node_id
         );
         Err(SignedError::Certificate(why))
     });
@@ -142,10 +144,8 @@ pub fn verify_file(
     let path = folder.join(&file.name);
     let (length_bytes, sha256) = hash(&path, on_bytes)?;
     if length_bytes != file.length_bytes {
-        let why = format!(
-            "the file has {length_bytes} bytes, but the manifest says {}",
-            file.length_bytes
-        );
+        let why =
+            text!("the file has {length_bytes} bytes, but the manifest says {}", file.length_bytes);
         return Err(broken(&path, why));
     }
     if sha256[..] != file.sha256[..] {

@@ -18,6 +18,8 @@ pub use manifest::{
 };
 pub use stray::is_stray;
 
+use registry_wording::{error_texts, text};
+
 use crate::error::ClientError;
 use crate::signed::SignedError;
 
@@ -38,6 +40,7 @@ const NOT_IN_MANIFEST: &str =
 const NOT_A_SEGMENT: &str = "an archive folder must contain only segments";
 
 /// Why a backup or an archive could not be created, read or verified.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// A node did not respond, or rejected the request.
@@ -190,7 +193,7 @@ pub fn broken(path: &Path, why: impl Into<String>) -> BackupError {
 
 /// Formats a cluster id and a recovery epoch for error messages.
 pub fn cluster_name(cluster_id: &str, recovery_epoch: u64) -> String {
-    format!("cluster {cluster_id}, recovery epoch {recovery_epoch}")
+    text!("cluster {cluster_id}, recovery epoch {recovery_epoch}")
 }
 
 /// Locks a folder exclusively until the returned handle is dropped.

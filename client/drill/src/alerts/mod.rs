@@ -20,6 +20,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
 use registry_client::hex;
+use registry_wording::text;
 use serde::Serialize;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -86,7 +87,7 @@ pub struct Recorder {
 impl AlertOptions {
     pub fn new(rules: Option<&Path>, promtool: Option<PathBuf>) -> Result<Self> {
         let read = |path: &Path| {
-            fs::read_to_string(path).with_context(|| format!("reading {}", path.display()))
+            fs::read_to_string(path).with_context(|| text!("reading {}", path.display()))
         };
         let rules = rules.map(read).transpose()?;
         Ok(Self { rules: rules.as_deref().unwrap_or(SHIPPED_RULES).into(), promtool })
@@ -123,9 +124,9 @@ impl AlertOptions {
     ) -> Result<Vec<Check>> {
         let folder = reports.join(FOLDER).join(run_id);
         fs::create_dir_all(&folder)
-            .with_context(|| format!("creating the folder {}", folder.display()))?;
+            .with_context(|| text!("creating the folder {}", folder.display()))?;
         let write = |path: PathBuf, bytes: &[u8]| {
-            fs::write(&path, bytes).with_context(|| format!("writing {}", path.display()))
+            fs::write(&path, bytes).with_context(|| text!("writing {}", path.display()))
         };
         write(folder.join(RULES_FILE), self.rules.as_bytes())?;
         let mut checks = Vec::new();
@@ -153,12 +154,12 @@ impl AlertOptions {
         for check in checks {
             let complaint = promtool::run(program, &reports.join(&check.file)).await;
             let complaint = complaint.with_context(|| {
-                format!("cannot run {}, a tool that is shipped with Prometheus", program.display())
+                text!("cannot run {}, a tool that is shipped with Prometheus", program.display())
             })?;
             check.passed = Some(complaint.is_none());
             let situation = check.expected.situation;
             failures.extend(complaint.map(|output| {
-                format!("the alerts are not as expected in the check {situation}: {output}")
+                text!("the alerts are not as expected in the check {situation}: {output}")
             }));
         }
         Ok(())
@@ -169,7 +170,7 @@ impl AlertReport {
     /// Returns a warning for the reader if the alerts were not evaluated.
     pub fn warning(&self) -> Option<String> {
         let why = self.not_evaluated_because.as_ref()?;
-        Some(format!("the alerts were not evaluated: {why}"))
+        Some(text!("the alerts were not evaluated: {why}"))
     }
 }
 
@@ -249,7 +250,7 @@ impl Recorder {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         let seconds = SITUATION_TIMEOUT.as_secs();
-        bail!("the nodes' metrics did not show the situation {situation} within {seconds} s")
+        bail!(text!("the nodes' metrics did not show the situation {situation} within {seconds} s"))
     }
 
     async fn finish(mut self, failures: &mut Vec<String>) -> Result<Vec<(Expectation, Value)>> {

@@ -12,6 +12,7 @@ use hyper::body::Bytes;
 use hyper::header::HOST;
 use hyper_util::rt::TokioIo;
 use registry_support::clock::now_ms;
+use registry_wording::text;
 use tokio::net::TcpStream;
 
 use crate::target::Target;
@@ -50,12 +51,15 @@ impl Scraper {
             let address = node
                 .metrics_address
                 .as_ref()
-                .with_context(|| format!("the target file has no metrics_address for {name}"))?;
+                .with_context(|| text!("the target file has no metrics_address for {name}"))?;
             let text = fetch(address)
                 .await
-                .with_context(|| format!("cannot read the metrics of {name} at {address}"))?;
+                .with_context(|| text!("cannot read the metrics of {name} at {address}"))?;
             let label = format!(r#"node="{name}""#);
-            ensure!(text.contains(&label), "the metrics at {address} are not those of {name}");
+            ensure!(
+                text.contains(&label),
+                text!("the metrics at {address} are not those of {name}")
+            );
         }
         let nodes = target.present().into_iter();
         let nodes = nodes.filter_map(|node| Some((node.name, node.metrics_address?)));

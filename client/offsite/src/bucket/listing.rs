@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use registry_support::errors::Coded;
+use registry_wording::text;
 use serde::Deserialize;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -90,7 +91,7 @@ pub(super) async fn read(
 ) -> Result<BTreeMap<String, i64>> {
     let incomplete = || Coded {
         reason: STORE_FAILED,
-        text: format!("the object store returned an incomplete or invalid listing of {prefix}"),
+        text: text!("the object store returned an incomplete or invalid listing of {prefix}"),
         hint: "run the command again. If it fails again, check `endpoint` and `virtual_hosted` in \
                the store file, and set `list_version = 1`",
     };

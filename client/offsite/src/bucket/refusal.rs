@@ -4,6 +4,7 @@ use std::error::Error;
 
 use object_store::RetryError;
 use registry_support::errors::Coded;
+use registry_wording::text;
 use serde::Deserialize;
 
 use super::STORE_FAILED;
@@ -74,7 +75,7 @@ pub(super) fn describe(error: &anyhow::Error) -> anyhow::Error {
              valid and has the necessary permissions"
         }
     };
-    let text = format!("a request to the object store failed: {cause}");
+    let text = text!("a request to the object store failed: {cause}");
     Coded { reason: STORE_FAILED, text, hint }.into()
 }
 

@@ -6,28 +6,34 @@ use std::sync::LazyLock;
 
 use polib::catalog::Catalog;
 use polib::po_file::{self, POParseError, POParseOptions};
+use registry_wording::SEPARATORS;
 
 use super::index::Index;
-use super::template::{ENDS, Template};
+use super::template::Template;
 use super::{Language, messages, system};
 
 /// The Chinese catalogues of sentences. There is one each for help, the commands, the libraries,
-/// the nodes and the exceptions report.
+/// the nodes, the ledger and the exceptions report.
 ///
-/// The last two catalogues are edited by hand. One has the sentences that only nodes of older
-/// releases send, and the other has the sentences that are composed from single words.
+/// The last catalogue is edited by hand. It has the sentences that older releases send or have
+/// stored, without their templates.
 pub const SENTENCES: [(&str, &str); 7] = [
     ("help.po", include_str!("../../zh/help.po")),
     (COMMANDS, include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
+    (LEDGER, include_str!("../../zh/ledger.po")),
     ("exceptions.po", include_str!("../../zh/exceptions.po")),
     (OLDER_NODES, include_str!("../../zh/older-nodes.po")),
-    ("composed.po", include_str!("../../zh/composed.po")),
 ];
-/// The catalogue whose templates are looked up by `say!` and `sentence!`, and are never matched.
+/// The catalogue of the templates of `say!` and `sentence!`.
 pub const COMMANDS: &str = "registryctl.po";
+const LEDGER: &str = "ledger.po";
 pub const OLDER_NODES: &str = "older-nodes.po";
+/// The only catalogues against whose templates a finished sentence is matched.
+pub const MATCHED: [&str; 2] = [LEDGER, OLDER_NODES];
+/// Codes, and the single words that are translated only as an argument of a template.
+const WORDS: &str = include_str!("../../zh/words.po");
 /// The titles of fields by key, and the names of enum values by wire name.
 pub const FIELDS: &str = include_str!("../../zh/fields.po");
 /// The catalogue for the console's pages. The pages substitute the arguments themselves, in the
@@ -45,16 +51,18 @@ pub const VERIFIER: &str = include_str!("../../zh/verifier.po");
 const DEPTH: usize = 6;
 
 static CHINESE: LazyLock<Catalogue> = LazyLock::new(|| {
-    let (commands, others): (Vec<_>, _) =
-        SENTENCES.into_iter().partition(|(name, _)| *name == COMMANDS);
-    let all = |files: Vec<(&'static str, &'static str)>| {
-        files.into_iter().flat_map(|(_, file)| entries(file))
+    let of = |is_matched: bool| {
+        let files =
+            SENTENCES.into_iter().filter(move |(name, _)| MATCHED.contains(name) == is_matched);
+        files.flat_map(|(_, file)| entries(file))
     };
+    let (codes, words): (Vec<_>, Vec<_>) =
+        entries(WORDS).into_iter().partition(|(word, _)| *word == word.to_uppercase());
     Catalogue {
         fields: entries(FIELDS).into_iter().collect(),
         translates_system_errors: true,
-        words: messages::chinese_words(),
-        ..Catalogue::load(all(commands), all(others).chain(messages::chinese_by_sentence()))
+        words: words.into_iter().chain(messages::chinese_words()).collect(),
+        ..Catalogue::load(of(false).chain(codes), of(true).chain(messages::chinese_by_sentence()))
     }
 });
 static PLAIN_ENGLISH: LazyLock<Catalogue> =
@@ -64,7 +72,7 @@ static PLAIN_ENGLISH: LazyLock<Catalogue> =
 struct Catalogue {
     /// The texts without arguments.
     whole: HashMap<String, String>,
-    /// The commands' templates, by their source text.
+    /// The templates of the current sources, by their English text.
     own: HashMap<String, String>,
     /// The templates against which finished texts are matched.
     templates: Index,
@@ -116,19 +124,12 @@ impl Catalogue {
     /// Splits a composed text at a separator and translates each part.
     fn parts(&self, text: &str, depth: usize) -> Option<String> {
         let depth = depth.checked_sub(1)?;
-        let end = ENDS.into_iter().find(|end| text.contains(end))?;
+        let end = SEPARATORS.into_iter().find(|end| text.contains(end))?;
         let (mut parts, mut is_known, mut rest) = (Vec::new(), false, Some(text));
         while let Some(text) = rest {
             // Try to translate the remaining text as a whole first, because one sentence can itself
             // contain the separator.
             let whole = (!parts.is_empty()).then(|| self.one(text, depth)).flatten();
-            if whole.is_none()
-                && let Some((zh, after)) = self.across_separator(text, end, depth)
-            {
-                parts.push(zh);
-                (is_known, rest) = (true, after);
-                continue;
-            }
             let split = text.split_once(end).filter(|_| whole.is_none());
             let part = split.map_or(text, |(part, _)| part);
             let zh = whole.or_else(|| self.sentence(part, depth));
@@ -139,37 +140,50 @@ impl Catalogue {
         is_known.then(|| parts.join(end))
     }
 
-    /// Translates the first two parts of a text together, if they end with a catalogue entry that
-    /// contains the separator between them. Also returns the remaining parts.
-    fn across_separator<'t>(
-        &self,
-        text: &'t str,
-        end: &str,
-        depth: usize,
-    ) -> Option<(String, Option<&'t str>)> {
-        let mut separators = text.match_indices(end).map(|(at, _)| at);
-        let (first, second) = (separators.next()?, separators.next());
-        let pair = &text[..second.unwrap_or(text.len())];
-        let labelled = |(at, colon): (usize, &str)| {
-            let (label, zh) = (&pair[..at], self.whole.get(&pair[at + colon.len()..])?);
-            Some(format!("{}: {zh}", self.sentence(label, depth).as_deref().unwrap_or(label)))
-        };
-        // A file's fault is followed by the quoted content of its cell.
-        let is_quoting = text[pair.len()..].starts_with(": \"");
-        let filled = || if is_quoting { self.by_template(pair, depth) } else { None };
-        let alone = self.whole.get(pair).cloned().or_else(filled);
-        let zh = alone.or_else(|| pair[..first].match_indices(": ").find_map(labelled))?;
-        Some((zh, second.map(|at| &text[at + end.len()..])))
+    fn sentence(&self, text: &str, depth: usize) -> Option<String> {
+        self.one(text, depth)
+            .or_else(|| self.joined(text, depth))
+            .or_else(|| self.parts(text, depth))
     }
 
-    fn sentence(&self, text: &str, depth: usize) -> Option<String> {
-        self.one(text, depth).or_else(|| self.parts(text, depth))
+    /// Translates a text that joins other texts with sentences that must not be split: remembered
+    /// sentences, and entries that contain a separator.
+    fn joined(&self, text: &str, depth: usize) -> Option<String> {
+        let depth = depth.checked_sub(1)?;
+        let pieces = registry_wording::pieces(text, |piece| {
+            let has_separator = SEPARATORS.iter().any(|separator| piece.contains(separator));
+            let entry = self.whole.get(piece).filter(|_| has_separator).cloned();
+            entry.or_else(|| self.by_origin(piece, depth))
+        });
+        pieces.iter().find(|piece| piece.found.is_some())?;
+        let translated = pieces.into_iter().map(|piece| {
+            let zh = piece.found.or_else(|| self.sentence(piece.text, depth));
+            format!("{}{}", zh.as_deref().unwrap_or(piece.text), piece.separator)
+        });
+        Some(translated.collect())
+    }
+
+    /// Fills a remembered sentence's arguments into the translation of its template.
+    fn by_origin(&self, text: &str, depth: usize) -> Option<String> {
+        let origin = registry_wording::origin(text)?;
+        let template = Template::parse(self.own.get(&origin.template)?)?;
+        let arguments = origin.arguments.iter().map(|(name, value)| (&**name, &**value));
+        Some(template.filled(&Vec::from_iter(arguments), |text| self.argument(text, depth)))
+    }
+
+    /// Translates an argument that its template marks as a phrase.
+    fn argument(&self, text: &str, depth: usize) -> String {
+        let sentence = depth.checked_sub(1).and_then(|depth| self.sentence(text, depth));
+        sentence.or_else(|| self.words.get(text).cloned()).unwrap_or_else(|| text.to_owned())
     }
 
     /// Translates a text that matches a single catalogue entry.
     fn one(&self, text: &str, depth: usize) -> Option<String> {
         if let Some(zh) = self.whole.get(text) {
             return Some(zh.clone());
+        }
+        if let Some(zh) = self.by_origin(text, depth) {
+            return Some(zh);
         }
         if let Some((reason, said)) = after_reason(text) {
             // This prefix is not a reason code, and can be part of a catalogue entry.
@@ -193,12 +207,7 @@ impl Catalogue {
         self.templates.candidates(text).find_map(|(en, zh)| {
             let arguments = en.matched(text)?;
             let is_meant = en.admits(zh, &arguments, |text| inner(text).is_some());
-            is_meant.then(|| {
-                zh.filled(&arguments, |text| {
-                    let word = || self.words.get(text).cloned();
-                    inner(text).or_else(word).unwrap_or_else(|| text.to_owned())
-                })
-            })
+            is_meant.then(|| zh.filled(&arguments, |text| self.argument(text, depth)))
         })
     }
 }

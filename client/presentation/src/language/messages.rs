@@ -66,9 +66,11 @@ fn say_phrase(
     let value = |name| {
         let key = format!("{prefix}arg_{name}");
         let value = metadata.get(&key)?;
+        let origins = metadata.get(&format!("{key}-origins"));
+        registry_wording::import(origins.map_or("", String::as_str));
         let translated = say_phrase(language, metadata, &format!("{key}-"))
             .or_else(|| pledge_state(language, id, name, value))
-            // A text from a library, such as the cause of a parsing error, has no id.
+            // A quoted cause has no id, and is translated by its origin.
             .or_else(|| template.translates(name).then(|| catalogue::sentence(value))?);
         Some((name, translated.unwrap_or_else(|| value.clone())))
     };
@@ -171,6 +173,21 @@ mod tests {
             ("arg_cause-arg_bank", "102"),
         ];
         assert_eq!(translate(&metadata).as_deref(), Some("成交 7：结算银行 102 不存在"));
+    }
+
+    #[test]
+    fn a_quoted_cause_is_translated_by_the_origin_that_the_node_sends() {
+        registry_wording::remember(1 << 20);
+        let template = "the node is configured for the city {}, not for {city}";
+        let chinese = translate(&[
+            ("message_id", "raft.admission_foreign"),
+            ("arg_node_id", "7"),
+            ("arg_why", "the node is configured for the city 甲; 乙, not for 丙: 丁"),
+            ("arg_why-origins", &format!("{template}\t0=甲; 乙\tcity=丙: 丁")),
+        ]);
+        let chinese = chinese.expect("a known id");
+        assert!(chinese.contains("甲; 乙") && chinese.contains("丙: 丁"), "{chinese}");
+        assert!(!chinese.contains(char::is_lowercase), "{chinese}");
     }
 
     #[test]

@@ -1,12 +1,13 @@
 //! Selects the user's language, and translates English texts into Chinese.
 //!
-//! A text is translated in one of three ways:
+//! A text is translated in one of four ways:
 //!
 //! - A node sends a message as an id with arguments, which [`messages`] translates.
 //! - The commands format their texts with `say!` and `sentence!`, which [`own`] translates.
-//! - Any other text is finished English when it arrives, and [`say`](say()) looks it up. A text
-//!   without arguments is a key of the catalogue. A text from an older node, a stored report or a
-//!   library is matched against templates.
+//! - A library's text is finished English when it arrives, and [`say`](say()) looks it up. A text
+//!   without arguments is a key of the catalogue, and any other text has a remembered
+//!   [origin](registry_wording::Origin).
+//! - A text that an older release has sent or stored is matched against templates.
 //!
 //! The catalogues are in `zh/*.po`. A text that they lack is shown in English. JSON output is always
 //! English. Some English sentences cannot change, because they are JSON or CSV values, so

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use registry_wording::SEPARATORS;
+
 /// The maximum length of a text to match, in bytes. No real sentence is longer.
 const LONGEST: usize = 16 << 10;
 
@@ -10,9 +12,6 @@ const LONGEST: usize = 16 << 10;
 const WEAK: usize = 12;
 /// The maximum length of a word that only joins two values, such as `or`, `to` or `and`.
 const JOINING: usize = 3;
-
-/// The separators that join sentences, in the order in which a text is split.
-pub(super) const ENDS: [&str; 2] = ["; ", ": "];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
@@ -124,7 +123,7 @@ impl Template {
     ) -> bool {
         // The text matched to a placeholder may contain "; " or ": " only if that text is itself
         // translated, or is a path. Otherwise the template has wrongly matched across two sentences.
-        let ends = |value: &str| ENDS.iter().any(|end| value.contains(end));
+        let ends = |value: &str| SEPARATORS.iter().any(|end| value.contains(end));
         let last = self.0.last().and_then(Part::name);
         let is_whole = |name: &str, value: &str| {
             let is_final_file = name == "file" && last == Some(name);
@@ -207,7 +206,7 @@ impl Part {
 /// only the last part has an extension.
 fn is_one_path(text: &str) -> bool {
     let has_extension = |part: &str| Path::new(part).extension().is_some();
-    let mut parts = text.rsplit(ENDS[0]).flat_map(|part| part.rsplit(ENDS[1]));
+    let mut parts = text.rsplit(SEPARATORS[0]).flat_map(|part| part.rsplit(SEPARATORS[1]));
     parts.next().is_some_and(has_extension) && !parts.any(has_extension)
 }
 

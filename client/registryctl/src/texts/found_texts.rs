@@ -54,15 +54,12 @@ pub(super) type Found = BTreeMap<String, String>;
 /// Collects the sentences in a folder's Rust sources, excluding tests and the files whose path
 /// contains one of `skipped`.
 pub(super) fn in_folder(root: &Path, folder: &str, skipped: &[&str], found: &mut Found) {
-    in_folder_except(root, folder, skipped, &[], found);
+    outside_macros(root, folder, skipped, &[], found);
 }
 
-/// Collects the sentences as [`in_folder`] does, except the templates of `say!` and `sentence!`.
-pub(super) fn outside_macros(root: &Path, folder: &str, skipped: &[&str], found: &mut Found) {
-    in_folder_except(root, folder, skipped, &["say", "sentence"], found);
-}
-
-fn in_folder_except(
+/// Collects the sentences as [`in_folder`] does, except the templates of `macros`. If that list is
+/// not empty, the messages of a type with `#[error_texts]` are skipped too.
+pub(super) fn outside_macros(
     root: &Path,
     folder: &str,
     skipped: &[&str],
@@ -75,10 +72,24 @@ fn in_folder_except(
         }
         // The arguments of a logging macro are skipped.
         let silence = |source: String, name: &&str| source.replace(&format!("{name}!("), "trace!(");
-        for text in in_source(&macros.iter().fold(source.to_owned(), silence)) {
+        let mut source = macros.iter().fold(source.to_owned(), silence);
+        if !macros.is_empty() {
+            source = without_remembered_errors(&source);
+        }
+        for text in in_source(&source) {
             found.entry(text).or_insert_with(|| path.to_owned());
         }
     });
+}
+
+/// Renames the `#[error]` attributes of each type that has the attribute `#[error_texts]`.
+fn without_remembered_errors(source: &str) -> String {
+    let mut is_remembered = false;
+    let types = source.split_inclusive("#[derive(").map(|part| {
+        let is_renamed = std::mem::replace(&mut is_remembered, part.contains("#[error_texts]"));
+        if is_renamed { part.replace("#[error(", "#[remembered(") } else { part.to_owned() }
+    });
+    types.collect()
 }
 
 /// Collects the field keys that a folder's sources add to records.

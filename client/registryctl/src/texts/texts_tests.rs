@@ -12,8 +12,9 @@ use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
 use registry_client::ClientError;
+use registry_client::audit::Finding;
 use registry_presentation::language::catalogue::{
-    self, COMMANDS, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER,
+    self, COMMANDS, FIELDS, FORMS, MATCHED, PAGES, SENTENCES, VERIFIER,
 };
 use registry_presentation::language::template::Template;
 use registry_presentation::language::{Language, messages};
@@ -32,7 +33,7 @@ const COMMAND_LINE: &[&str] = &[
     "client/bank-statements/src",
 ];
 /// The sources of each catalogue of sentences.
-const SOURCES: [(&str, &[&str]); 3] = [
+const SOURCES: [(&str, &[&str]); 4] = [
     (COMMANDS, COMMAND_LINE),
     (
         "client.po",
@@ -48,7 +49,8 @@ const SOURCES: [(&str, &[&str]); 3] = [
             "client/offsite/src",
         ],
     ),
-    ("node.po", &["node/ledger/src", "node/src"]),
+    ("node.po", &["node/src"]),
+    ("ledger.po", &["node/ledger/src"]),
 ];
 /// The sources whose texts reach only developers or a node's own log.
 const NOT_HEARD: &[&str] = &[
@@ -64,7 +66,7 @@ const NOT_HEARD: &[&str] = &[
     "/config",
     "/metrics",
     "/recent_log",
-    "node/src/main.rs",
+    "node/src/main",
     "/fake_node",
     "/language/",
     "/texts/",
@@ -131,8 +133,7 @@ fn told() -> Vec<(&'static str, Found)> {
         }
         told.push((name, found));
     }
-    // The exceptions report has its own file. The commands' texts stay together, because they are
-    // the only templates that are not matched.
+    // The exceptions report has its own file. The commands' texts stay together.
     let is_about = |_: &String, source: &mut String| source.contains("exceptions");
     let others = told.iter_mut().filter(|(file, _)| *file != COMMANDS);
     let found = others.flat_map(|(_, found)| found.extract_if(.., is_about)).collect();
@@ -210,41 +211,32 @@ fn whatever_is_told_has_a_chinese_text() {
     assert_translated(&files);
 }
 
-/// The commands' templates are not matched, so a template in `format!` would stay English.
+/// The templates of the current sources are not matched, so a template in `format!` would stay
+/// English.
 #[test]
-fn a_command_formats_its_sentences_with_the_translating_macros() {
-    let mut found = Found::new();
-    for folder in COMMAND_LINE {
-        found_texts::outside_macros(&root(), folder, NOT_HEARD, &mut found);
-    }
-    found.retain(|text, _| Template::parse(text).is_some_and(|it| !it.arguments().is_empty()));
-    assert_eq!(found, Found::new(), "use say! or sentence!");
-}
-
-/// A generated catalogue has exactly the texts of its sources, so the sources decide the matches.
-#[test]
-fn no_crate_that_can_translate_has_its_templates_matched() {
-    let can_translate = |sources: &Path| {
-        let manifest = std::fs::read_to_string(sources.with_file_name("Cargo.toml"));
-        let manifest = manifest.unwrap_or_default();
-        let mut lines = manifest.lines().take_while(|line| *line != "[dev-dependencies]");
-        lines.any(|line| line.starts_with("registry-presentation"))
-    };
-    for (name, folders) in SOURCES {
+fn every_sentence_with_arguments_is_formatted_by_a_macro_that_keeps_its_template() {
+    for (name, folders) in SOURCES.into_iter().filter(|(name, _)| !MATCHED.contains(name)) {
+        let macros: &[&str] =
+            if name == COMMANDS { &["say", "sentence"] } else { &["text", "label"] };
+        let mut found = Found::new();
         for folder in folders {
-            assert_eq!(can_translate(&root().join(folder)), name == COMMANDS, "{folder} in {name}");
+            found_texts::outside_macros(&root(), folder, NOT_HEARD, macros, &mut found);
         }
+        found.retain(|text, _| Template::parse(text).is_some_and(|it| !it.arguments().is_empty()));
+        assert_eq!(found, Found::new(), "use one of {macros:?}, or #[error_texts]");
     }
 }
 
 #[test]
-fn no_template_of_a_command_is_added_to_the_composed_sentences() {
-    let [commands, composed] = [COMMANDS, "composed.po"].map(|wanted| {
-        let (_, file) = SENTENCES.into_iter().find(|(name, _)| *name == wanted).expect(wanted);
-        let texts = catalogue::entries(file).into_iter().map(|(english, _)| english);
-        texts.filter(|text| text.contains('{')).collect::<BTreeSet<_>>()
-    });
-    assert_eq!(&commands & &composed, BTreeSet::new());
+fn a_librarys_sentence_is_translated_by_its_origin_and_is_never_matched() {
+    registry_wording::remember(1 << 20);
+    let sentence = |name: &str| format!("the voter {name} is missing from the target file");
+    assert_eq!(Language::Zh.say(&sentence("wh-9")), sentence("wh-9"));
+    let name = "wh-9: no pledge 3; {0}";
+    let formatted = registry_wording::text!("the voter {} is missing from the target file", name);
+    let chinese = Language::Zh.say(&format!("sh-1: {formatted}; serving")).into_owned();
+    assert!(chinese.contains(name) && !chinese.contains("voter"), "{chinese}");
+    assert!(chinese.starts_with("sh-1: ") && chinese.ends_with("; 正常服务"), "{chinese}");
 }
 
 /// An argument with one of these names is a sentence from a library or a node.
@@ -436,6 +428,7 @@ fn composed_texts_are_told_sentence_by_sentence() {
 
 #[test]
 fn an_audit_finding_with_a_one_word_label_is_told_in_chinese() {
+    registry_wording::remember(1 << 20);
     let mut labels = Vec::new();
     found_texts::each_source(&root(), "client/audit/src", ".rs", &mut |_, source| {
         let calls = source.split("Violation::new(").skip(1);
@@ -444,9 +437,11 @@ fn an_audit_finding_with_a_one_word_label_is_told_in_chinese() {
     });
     assert!(labels.iter().any(|label| label == "pledge"), "{labels:?}");
     labels.retain(|label| {
-        Language::Zh.say(&format!("event 7: {label}: expected 1, found 2")).contains(label.as_str())
+        let (expected, found) = ("1".to_owned(), "2".to_owned());
+        let finding = Finding { event: 7, kind: "", what: label.clone(), expected, found };
+        Language::Zh.say(&finding.to_string()).contains(label.as_str())
     });
-    assert_eq!(labels, [""; 0], "add them to composed.po");
+    assert_eq!(labels, [""; 0], "add them to words.po");
     assert_eq!(Language::Zh.say("platform"), "platform", "a value that users type");
 }
 
@@ -458,7 +453,7 @@ fn every_cluster_change_has_a_chinese_name() {
     let codes: Vec<&str> = quoted.filter(|code| *code == code.to_uppercase()).collect();
     assert!(codes.contains(&"RULES_ACTIVATED"), "{codes:?}");
     for code in codes {
-        assert!(!Language::Zh.say(code).is_ascii(), "add {code} to composed.po");
+        assert!(!Language::Zh.say(code).is_ascii(), "add {code} to words.po");
     }
 }
 
@@ -467,7 +462,7 @@ fn every_cluster_change_has_a_chinese_name() {
 fn every_text_is_found_again_with_long_arguments() {
     const LONG: &str = "/home/clerk/2021/december/books-of-2021-12-16.csv";
     let mut lost = Vec::new();
-    let matched = SENTENCES.into_iter().filter(|(name, _)| *name != COMMANDS);
+    let matched = SENTENCES.into_iter().filter(|(name, _)| MATCHED.contains(name));
     let matched = matched.flat_map(|(_, file)| catalogue::entries(file));
     for (en, _) in matched.chain(messages::chinese_by_sentence()) {
         let Some(template) = Template::parse(&en) else { continue };

@@ -6,6 +6,8 @@
 use std::cell::Cell;
 use std::io::{self, Read};
 
+use registry_wording::text;
+
 use crate::fault::{Fault, Problem};
 
 /// Maximum size of a workbook file.
@@ -59,7 +61,7 @@ impl Budget {
             return Err(Fault::of_file(Problem::LargeWorkbook));
         }
         if self.content.get() > CONTENT_MIB << 20 {
-            return Err(too_large(format!(
+            return Err(too_large(text!(
                 "the cells, texts and formats of this workbook exceed the limit of {CONTENT_MIB} MiB"
             )));
         }
@@ -85,7 +87,7 @@ fn check_text(bytes: usize) -> Result<(), Fault> {
     if bytes <= TEXT_MIB << 20 {
         return Ok(());
     }
-    Err(too_large(format!("a text in this workbook exceeds the limit of {TEXT_MIB} MiB")))
+    Err(too_large(text!("a text in this workbook exceeds the limit of {TEXT_MIB} MiB")))
 }
 
 fn too_large(why: String) -> Fault {

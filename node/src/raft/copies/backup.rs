@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use registry_ledger::LedgerTime;
 use registry_proto::registry::BackupFile;
 use registry_proto::storage::AppliedMark;
+use registry_wording::error_texts;
 use tokio::sync::watch;
 
 use crate::env::blocking;
@@ -16,6 +17,7 @@ use crate::security::signed::SignError;
 use crate::storage::{BackupStore, LogPage, StorageError};
 
 /// Why a backup or a log export failed.
+#[error_texts]
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ExportError {
     /// The node is stopping.

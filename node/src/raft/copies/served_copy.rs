@@ -7,6 +7,7 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use registry_ledger::Genesis;
 use registry_proto::registry::Counters;
+use registry_wording::text;
 use tokio::sync::{RwLock, watch};
 
 use crate::config::Config;
@@ -51,22 +52,24 @@ impl StoredCopy {
         despite_damage: bool,
     ) -> anyhow::Result<Self> {
         let copy = FolderCopy::open(folder, despite_damage)
-            .with_context(|| format!("the copy in {}", folder.display()))?;
+            .with_context(|| text!("the copy in {}", folder.display()))?;
         let (last_applied, membership) = read_mark(&copy.opened.mark)?;
         let (term, log_index) = position(last_applied.as_ref());
         let ledger = copy.opened.ledger;
         rules::check(&ledger, config.rules_known, Met::Ledger)
-            .with_context(|| format!("the copy in {}", folder.display()))?;
+            .with_context(|| text!("the copy in {}", folder.display()))?;
         let Some(genesis) = ledger.genesis() else {
-            anyhow::bail!("the copy in {} holds no ledger yet", folder.display());
+            anyhow::bail!(text!("the copy in {} holds no ledger yet", folder.display()));
         };
         anyhow::ensure!(
             genesis.cluster_id == config.cluster_id,
-            "the copy in {} belongs to cluster {}, but the configuration is for {}: use the \
+            text!(
+                "the copy in {} belongs to cluster {}, but the configuration is for {}: use the \
              configuration of the copy's cluster",
-            folder.display(),
-            genesis.cluster_id,
-            config.cluster_id
+                folder.display(),
+                genesis.cluster_id,
+                config.cluster_id
+            )
         );
         let node_id = copy.storage_id.and_then(|id| made_by(genesis, id));
         let node = node_id.and_then(|id| config.member(id)).map(|member| member.name.as_str());

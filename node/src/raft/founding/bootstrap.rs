@@ -24,6 +24,7 @@ use registry_ledger::next_voters;
 use registry_proto::peer::HelloReply;
 use registry_proto::storage::log_command::Command;
 use registry_proto::storage::{City, Genesis, LogCommand, Member};
+use registry_wording::text;
 use tokio::time::Instant;
 
 use crate::config::{Layout, MemberConfig};
@@ -154,7 +155,7 @@ impl Consensus {
                 return Err(self.already_bootstrapped());
             }
             return Err(self.cannot_take_part(match leader_id {
-                Some(id) => format!("node {id} is the leader: resume the bootstrap on that node"),
+                Some(id) => text!("node {id} is the leader: resume the bootstrap on that node"),
                 None => "the node already has a Raft log, and there is currently no leader".into(),
             }));
         }
@@ -204,7 +205,7 @@ impl Consensus {
                  version, and activate newer versions after the bootstrap"
                     .to_owned(),
             ),
-            asked if asked > known => refused(format!(
+            asked if asked > known => refused(text!(
                 "every member must support version {asked} of the rules, but one member \
                  supports only versions up to {known}: upgrade that member first, or start with \
                  the older version"
@@ -227,7 +228,7 @@ impl Consensus {
         };
         let unknown = || {
             let cities: Vec<&str> = cities.iter().map(|(city, _)| city.as_str()).collect();
-            self.cannot_take_part(format!(
+            self.cannot_take_part(text!(
                 "recovery_city must be a main city, not a witness site; the configured sites \
                  are {}",
                 cities.join(", ")
@@ -315,7 +316,7 @@ impl Consensus {
         let answer =
             hello::ask(self.inner.peers.client(member.id), promise_bootstrap, HELLO_TIMEOUT);
         let MemberConfig { name, peer_address, .. } = member;
-        answer.await.map_err(|why| format!("node {name} at {peer_address} ({why})"))
+        answer.await.map_err(|why| text!("node {name} at {peer_address} ({why})"))
     }
 
     fn check_hello(
@@ -327,7 +328,7 @@ impl Consensus {
         let foreign = |why| Err(BootstrapError::Foreign { node: member.name.clone(), why });
         let config = &self.inner.config;
         if hello.layout != config.layout.as_str() {
-            return foreign(format!(
+            return foreign(text!(
                 "that node is configured with the layout {}, but the bootstrapping node has the \
                  layout {}",
                 hello.layout,

@@ -8,6 +8,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use registry_ledger::Message;
 use registry_ledger::{ClusterMember, Standing, VoterSets};
 use registry_proto::peer::HelloReply;
+use registry_wording::text;
 use tokio::time::Instant;
 
 use crate::raft::consensus::{Consensus, Unavailable};
@@ -103,7 +104,7 @@ impl Consensus {
             // proof of that epoch from this leader, so it needs the leader's address.
             HelloError::Refused(status) if epoch_of(status).is_some() => {
                 let own = &self.inner.config.node.name;
-                unreachable(format!(
+                unreachable(text!(
                     "{why}; `members` in that node's configuration must list the leader, {own}"
                 ))
             }
@@ -152,7 +153,7 @@ impl Consensus {
                 let matched = matched.and_then(|(_, log_id)| log_id.as_ref());
                 let why = match matched {
                     _ if let Some(sickness) = self.fitness(node_id).sickness() => {
-                        format!("raises the alarm {}", sickness.code())
+                        text!("raises the alarm {}", sickness.code())
                     }
                     _ if self.inner.peer_health.forgetful().contains(&node_id) => {
                         "has restarted with a different data folder and cannot receive the log \
@@ -161,7 +162,7 @@ impl Consensus {
                             .to_owned()
                     }
                     None => "does not respond, or has no log entries yet".to_owned(),
-                    Some(log_id) => format!(
+                    Some(log_id) => text!(
                         "does not respond, or has replicated the log only up to entry {} of {}",
                         log_id.index,
                         metrics.last_log_index.unwrap_or(0)
@@ -210,20 +211,21 @@ impl Consensus {
     fn check_newcomer(&self, hello: &HelloReply, city: &str) -> Result<(), String> {
         let config = &self.inner.config;
         if hello.cluster_id != config.cluster_id {
-            return Err(format!(
+            return Err(text!(
                 "the node is configured for cluster {}, but this cluster is {}",
-                hello.cluster_id, config.cluster_id
+                hello.cluster_id,
+                config.cluster_id
             ));
         }
         if hello.layout != config.layout.as_str() {
             let own = config.layout.as_str();
-            return Err(format!(
+            return Err(text!(
                 "the node is configured with the layout {}, but this cluster has the layout {own}",
                 hello.layout
             ));
         }
         if hello.city != city {
-            return Err(format!(
+            return Err(text!(
                 "the node is configured for the city {}, not for {city}",
                 hello.city
             ));

@@ -10,6 +10,7 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use openraft::async_runtime::WatchReceiver as _;
 use registry_ledger::{ClusterMember, Standing, Topology};
+use registry_wording::error_texts;
 use tokio::sync::{SetOnce, watch};
 use tonic::Status;
 use tonic::metadata::{BinaryMetadataValue, MetadataMap, MetadataValue};
@@ -25,6 +26,7 @@ use crate::storage::recovery::epoch::RecoveryEpochRecord;
 pub(in crate::raft) const STORAGE_ID: &str = "storage-id-bin";
 
 /// Why a peer is rejected.
+#[error_texts]
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(in crate::raft) enum NotAMember {
     /// The node came back under its old id with a different data folder.

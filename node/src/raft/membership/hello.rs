@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use registry_proto::peer::{HelloReply, HelloRequest};
+use registry_wording::text;
 use tonic::{Code, Request, Status};
 
 use crate::raft::peers::network::PeerClient;
@@ -40,7 +41,7 @@ pub(in crate::raft) async fn ask(
     let mut request = Request::new(HelloRequest { promise_bootstrap, stopping: false });
     request.set_timeout(within);
     let unanswered =
-        || HelloError::Unreachable(format!("no response within {} ms", within.as_millis()));
+        || HelloError::Unreachable(text!("no response within {} ms", within.as_millis()));
     let reply = tokio::time::timeout(within, client.hello(request)).await;
     let refused = match reply.map_err(|_elapsed| unanswered())? {
         Ok(hello) => return Ok(hello.into_inner()),

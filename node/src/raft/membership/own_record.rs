@@ -2,6 +2,7 @@
 //! data folder is incomplete or belongs to another node.
 
 use registry_ledger::{Standing, Topology};
+use registry_wording::text;
 
 use crate::config::Config;
 use crate::raft::consensus::Consensus;
@@ -28,18 +29,22 @@ pub(in crate::raft) fn check_own_record(
     let Some(member) = topology.members.get(&config.node.id) else { return Ok(()) };
     anyhow::ensure!(
         member.storage_id == own,
-        "the file storage.id under {data} does not match the storage id that the cluster \
+        text!(
+            "the file storage.id under {data} does not match the storage id that the cluster \
          recorded for node {}: part of the folder is damaged or comes from another node; move \
          the folder away, and let the node rejoin with an empty data folder under a new node id",
-        config.node.id
+            config.node.id
+        )
     );
     anyhow::ensure!(
         member.city == config.node.city,
-        "the cluster has recorded node {} in the city {}, but the node is configured for {}: \
+        text!(
+            "the cluster has recorded node {} in the city {}, but the node is configured for {}: \
          correct node.city",
-        config.node.id,
-        member.city,
-        config.node.city
+            config.node.id,
+            member.city,
+            config.node.city
+        )
     );
     Ok(())
 }
@@ -62,15 +67,19 @@ pub(in crate::raft) fn check_own_epoch(
     let survived = begun.is_some_and(|begun| begun.names(id));
     anyhow::ensure!(
         recorded <= own,
-        "the ledger under {data} is in recovery epoch {recorded}, but the file recovery.epoch \
+        text!(
+            "the ledger under {data} is in recovery epoch {recorded}, but the file recovery.epoch \
          says {own}: that file is damaged or comes from another node; move the data folder \
          away, and let the node rejoin with an empty data folder under a new node id"
+        )
     );
     anyhow::ensure!(
         recorded == own || survived || !is_known,
-        "recovery.epoch under {data} says {own}, but the ledger is in epoch {recorded} and node \
+        text!(
+            "recovery.epoch under {data} says {own}, but the ledger is in epoch {recorded} and node \
          {id} is not a survivor of that recovery: the file comes from another node; remove it \
          to return the node to its ledger's epoch"
+        )
     );
     Ok(())
 }

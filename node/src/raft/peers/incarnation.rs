@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
+use registry_wording::error_texts;
 use tonic::metadata::{BinaryMetadataValue, MetadataMap, MetadataValue};
 use tonic::{Request, Status};
 
@@ -33,6 +34,7 @@ const BYTES: usize = 16;
 const REMEMBERED: usize = 64;
 
 /// The error for a node whose id is in use by a newer process.
+#[error_texts]
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 #[error(
     "a second process, which was started later, is also running as node {0}: this machine or \

@@ -24,6 +24,7 @@ use registry_core::dial::NodeConnector;
 use registry_core::revocation::Revoked;
 use registry_proto::peer;
 use registry_proto::peer::raft_service_client::RaftServiceClient;
+use registry_wording::text;
 use tokio::time::{Instant, timeout};
 use tonic::metadata::{BinaryMetadataValue, MetadataMap, MetadataValue};
 use tonic::service::Interceptor;
@@ -353,7 +354,7 @@ impl Peers {
     /// entries runs.
     fn takes_part(&self) -> Result<(), Unreachable<TypeConfig>> {
         if let Some(epoch) = self.directory.later_epoch() {
-            return Err(unreachable(format!(
+            return Err(unreachable(text!(
                 "other nodes are already in the newer recovery epoch {epoch}"
             )));
         }
@@ -484,7 +485,7 @@ impl Peer {
     }
 
     fn nowhere(&self) -> Unreachable<TypeConfig> {
-        unreachable(format!("this node has no address for node {}", self.target))
+        unreachable(text!("this node has no address for node {}", self.target))
     }
 
     /// Unwraps a response, after checking that the peer is a member with its recorded storage id.

@@ -10,6 +10,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::{AppendError, AppendResult, VoteRequest};
 use registry_proto::peer;
 use registry_proto::peer::raft_service_server::RaftService;
+use registry_wording::text;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -127,14 +128,14 @@ impl PeerService {
             request.metadata().get(key).and_then(|value| value.to_str().ok()).unwrap_or_default()
         };
         if text(header::CLUSTER_ID) != self.config.cluster_id {
-            return Err(Status::permission_denied(format!(
+            return Err(Status::permission_denied(text!(
                 "this node belongs to cluster {}, but the caller belongs to {:?}",
                 self.config.cluster_id,
                 text(header::CLUSTER_ID)
             )));
         }
         if text(header::NODE_ID) != certified.to_string() {
-            return Err(Status::permission_denied(format!(
+            return Err(Status::permission_denied(text!(
                 "the caller's TLS certificate belongs to node {certified}, but the caller \
                  claims to be node {:?}",
                 text(header::NODE_ID)
@@ -158,7 +159,7 @@ impl PeerService {
         }
         let own = epochs.own_id();
         let message =
-            format!("this node is in recovery epoch {own}, but the caller is in {callers:?}");
+            text!("this node is in recovery epoch {own}, but the caller is in {callers:?}");
         Err(self.of_epoch(Status::permission_denied(message), own))
     }
 
@@ -167,8 +168,7 @@ impl PeerService {
     /// runs.
     fn takes_part(&self) -> Result<(), Status> {
         if let Some(later) = self.directory().epochs().later() {
-            let message =
-                format!("other nodes are already in the newer recovery epoch {}", later.id);
+            let message = text!("other nodes are already in the newer recovery epoch {}", later.id);
             return Err(self.of_epoch(Status::permission_denied(message), later.id));
         }
         match self.consensus.inner.durability.no_part() {

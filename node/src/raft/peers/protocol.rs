@@ -6,6 +6,7 @@
 
 use std::ops::RangeInclusive;
 
+use registry_wording::{error_texts, text};
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 
 /// The protocol versions that this release supports.
@@ -16,6 +17,7 @@ const SUPPORTED_VERSIONS_HEADER: &str = "1-1";
 pub(in crate::raft) const HEADER: &str = "peer-protocol";
 
 /// The error for a caller with no protocol version in common with this node.
+#[error_texts]
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 #[error(
     "this node supports versions {} to {} of the peer protocol, but node {node_id} {theirs}: \
@@ -49,7 +51,7 @@ fn check_against(
         Some(theirs) if theirs.start() <= own.end() && own.start() <= theirs.end() => {
             return Ok(());
         }
-        Some(theirs) => format!("supports versions {} to {}", theirs.start(), theirs.end()),
+        Some(theirs) => text!("supports versions {} to {}", theirs.start(), theirs.end()),
         None => "does not state which versions it supports".to_owned(),
     };
     Err(Incompatible { node_id, own, theirs })

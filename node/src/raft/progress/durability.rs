@@ -25,6 +25,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use parking_lot::Mutex;
 use registry_proto::registry::{Evidence, HeldLog};
 use registry_proto::{LogPosition, peer};
+use registry_wording::error_texts;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -46,6 +47,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const STARTUP_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why this node neither votes nor acknowledges entries.
+#[error_texts]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NonVotingReason {
     /// The node has just started, and is asking its peers which entries it had acknowledged.

@@ -13,6 +13,7 @@ use openraft::EntryPayload;
 use prost::Message as _;
 use registry_ledger::{ClusterCommand, Command, Topology};
 use registry_proto::storage::LogBatch;
+use registry_wording::text;
 
 use crate::consensus_types::Entry;
 use crate::operations::decode_command;
@@ -31,10 +32,10 @@ impl Consensus {
         let own = RecoveringCity { city: own_city, topology: topology.as_deref() };
         let tail = match self.inner.log.entries_after_index(applied) {
             Ok(tail) => tail.iter().filter_map(|entry| own.changed_by(entry)).collect(),
-            Err(error) => vec![format!("cannot read the log after entry {applied}: {error}")],
+            Err(error) => vec![text!("cannot read the log after entry {applied}: {error}")],
         };
         let unknown = |what: String| {
-            format!("{what}, and this node does not know whether that entry was committed")
+            text!("{what}, and this node does not know whether that entry was committed")
         };
         out.into_iter().chain(tail.into_iter().map(unknown)).collect()
     }
@@ -46,7 +47,7 @@ impl Consensus {
 fn out_of_quorum(topology: &Topology, city: &str) -> Option<String> {
     let one = topology.one_city.as_ref().filter(|one| one.city_out == city)?;
     let (since_ms, document) = (one.since.0, &one.document);
-    Some(format!(
+    Some(text!(
         "{city} was taken out of the quorum ({document}, at {since_ms} ms), so the other nodes \
          commit without it"
     ))
@@ -79,17 +80,17 @@ impl RecoveringCity<'_> {
             EntryPayload::Blank => return None,
             EntryPayload::Membership(membership) => {
                 let sets = membership.get_joint_config();
-                let told = || format!("log entry {index} changes the voters to {sets:?}");
+                let told = || text!("log entry {index} changes the voters to {sets:?}");
                 return (!self.is_needed_by(sets)).then(told);
             }
             EntryPayload::Normal(payload) => payload,
         };
-        let unreadable = || Some(format!("log entry {index} cannot be read"));
+        let unreadable = || Some(text!("log entry {index} cannot be read"));
         let Ok(batch) = LogBatch::decode(payload.0.clone()) else { return unreadable() };
         for command in &batch.commands {
             match decode_command(command) {
                 Ok((_, command)) if self.may_be_changed(&command) => {
-                    return Some(format!(
+                    return Some(text!(
                         "log entry {index} contains a command that changes the cluster topology"
                     ));
                 }

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use registry_ledger::Ledger;
 use registry_proof::merkle::Hash;
 use registry_proof::{Checkpoint, KeyKind, NoteSignature, Policy, TiledTree, Tiles};
+use registry_wording::error_texts;
 
 use super::conflict::ConflictRecord;
 use crate::env::{blocking, now_ms, simulation};
@@ -25,6 +26,7 @@ use crate::security::signing_keys;
 pub(super) const APPLIED_WITHIN: Duration = Duration::from_secs(1);
 
 /// Why a node refuses to sign a log checkpoint.
+#[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::raft) enum NotSigned {
     #[error("the node has not yet applied all events that the log checkpoint covers")]

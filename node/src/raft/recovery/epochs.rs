@@ -36,6 +36,7 @@ use prost::Message as _;
 use registry_core::signed::{PeerAuthority, verify_statement};
 use registry_proto::peer::{EpochProofReply, EpochProofRequest};
 use registry_proto::registry::{EpochStatement, Evidence, RecoveryPlan, SignedDocument};
+use registry_wording::text;
 use tokio::sync::mpsc;
 use tonic::Request;
 
@@ -184,16 +185,14 @@ impl Epochs {
     pub(in crate::raft) fn check_proof(&self) -> Result<(), String> {
         let (config, Some(own)) = (&self.config, self.own()) else { return Ok(()) };
         let Err(why) = check(own.document.clone(), config) else { return Ok(()) };
-        let needed = |why: String| format!("the proof of recovery epoch {}: {why}", own.id.number);
+        let needed = |why: String| text!("the proof of recovery epoch {}: {why}", own.id.number);
         if !own.names(config.node.id) {
             for survivor in &own.plan.survivors {
                 // If the queue is full, the next call of this function requests the proof of the
                 // recovery epoch again.
                 let _ = self.told.try_send(survivor.node_id);
             }
-            return Err(needed(format!(
-                "{why}; requesting a newly signed proof from the survivors"
-            )));
+            return Err(needed(text!("{why}; requesting a newly signed proof from the survivors")));
         }
         let (plan, evidence) = (own.plan.encode_to_vec(), own.evidence.clone());
         let anew = state(config, plan, own.approved_by.clone(), evidence, own.recorded);
@@ -270,10 +269,12 @@ impl Epochs {
         };
         anyhow::ensure!(
             begun.recorded || !old_epoch_continued(&begun.plan, self.config.node.id, &log),
-            "node {} began a recovery (epoch {epoch}) that was never completed, and the cluster \
+            text!(
+                "node {} began a recovery (epoch {epoch}) that was never completed, and the cluster \
              has continued in the old epoch since then: replace that node (`registryctl runbook \
              node-replaced`)",
-            begun.said_by
+                begun.said_by
+            )
         );
         epoch::write_later(data, &begun)?;
         match epoch == own.number + 1 && begun.names(self.config.node.id) {
@@ -351,26 +352,30 @@ fn check_own(begun: &RecoveryEpochRecord, config: &Config) -> anyhow::Result<()>
     let data = config.node.data_dir.display();
     anyhow::ensure!(
         begun.plan.cluster_id == config.cluster_id,
-        "the file recovery.epoch under {data} belongs to cluster {}, but this node is \
+        text!(
+            "the file recovery.epoch under {data} belongs to cluster {}, but this node is \
          configured for {}: start the node with its own data folder",
-        begun.plan.cluster_id,
-        config.cluster_id
+            begun.plan.cluster_id,
+            config.cluster_id
+        )
     );
     anyhow::ensure!(
         !begun.names(config.node.id) || begun.said_by == config.node.id,
-        "the file recovery.epoch under {data} was written by node {}, but node {} survived that \
+        text!(
+            "the file recovery.epoch under {data} was written by node {}, but node {} survived that \
          recovery too and must have its own file: move the data folder away, and let the node \
          rejoin with an empty data folder under a new node id",
-        begun.said_by,
-        config.node.id
+            begun.said_by,
+            config.node.id
+        )
     );
     check(begun.document.clone(), config).map(drop).map_err(|why| {
-        anyhow::anyhow!(
+        anyhow::anyhow!(text!(
             "the file recovery.epoch under {data} cannot be verified ({why}). If the peer CA \
              was replaced, keep both the old and the new CA in tls.peer_ca. Otherwise the file \
              was modified or belongs to another data folder, and you must restore this node's \
              own file"
-        )
+        ))
     })
 }
 

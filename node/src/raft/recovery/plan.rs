@@ -7,6 +7,7 @@ use registry_ledger::Message;
 use registry_ledger::{Standing, Topology, VoterSets};
 use registry_proto::LogPosition;
 use registry_proto::registry::{RecoveryPlan, Survivor};
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use crate::raft::messages;
@@ -294,9 +295,7 @@ pub(in crate::raft) fn check_signers(
     let cities: BTreeSet<&str> = signed_by.iter().filter_map(city_of).collect();
     let mut leading = topology.seats.keys().filter(|city| !topology.is_witness(city));
     match leading.find(|city| !cities.contains(city.as_str())) {
-        Some(city) => {
-            Err(RecoveryError::NotSealed(format!("no node in {city} signed the override")))
-        }
+        Some(city) => Err(RecoveryError::NotSealed(text!("no node in {city} signed the override"))),
         None => Ok(()),
     }
 }

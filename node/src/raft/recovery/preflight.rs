@@ -7,6 +7,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use registry_wording::text;
+
 use crate::config::Config;
 use crate::env::blocking;
 use crate::raft::consensus::Consensus;
@@ -22,12 +24,12 @@ impl Consensus {
     pub(crate) async fn recovery_obstacles(&self) -> Vec<String> {
         let config = &self.inner.config;
         if let Some(sickness) = self.fitness(config.node.id).sickness() {
-            return vec![format!("the node has raised the alarm {}", sickness.code())];
+            return vec![text!("the node has raised the alarm {}", sickness.code())];
         }
         let rehearsed = tokio::time::timeout(REHEARSAL_TIMEOUT, rehearse(config)).await;
         rehearsed.unwrap_or_else(|_elapsed| {
             let seconds = REHEARSAL_TIMEOUT.as_secs();
-            vec![format!("the node's disk did not complete a test write within {seconds} s")]
+            vec![text!("the node's disk did not complete a test write within {seconds} s")]
         })
     }
 }
@@ -36,10 +38,10 @@ async fn rehearse(config: &Arc<Config>) -> Vec<String> {
     let config = config.clone();
     let checked = blocking(move || {
         let copy = safety_copy::rehearse(&config.node.data_dir).err();
-        let copy = copy.map(|error| format!("the node cannot copy its data directory: {error}"));
+        let copy = copy.map(|error| text!("the node cannot copy its data directory: {error}"));
         let restart = Certificates::load(&config).err();
         let restart = restart.map(|error| {
-            format!(
+            text!(
                 "the node would not be able to restart with its current certificate files: \
                  {error}"
             )

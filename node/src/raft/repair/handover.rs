@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use registry_proto::peer::replica_state::Condition;
+use registry_wording::error_texts;
 use tokio::time::{sleep, timeout};
 
 use super::open::has_peers;
@@ -20,6 +21,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Why a running node does not begin its repair yet.
+#[error_texts]
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Delay {
     #[error(transparent)]

@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use registry_proof::Checkpoint;
 use registry_proto::peer::replica_state::Condition;
+use registry_wording::error_texts;
 
 use crate::consensus_types::{LeaderId, LogId};
 use crate::raft::quorum::is_quorum;
@@ -91,6 +92,7 @@ pub(super) struct Plan {
 }
 
 /// Why a repair is not safe now.
+#[error_texts]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Obstacle {
     #[error("too few nodes with intact data and a current release respond")]

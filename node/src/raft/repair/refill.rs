@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use registry_proto::peer::{DescribeSnapshotRequest, FetchEntriesRequest, FetchSnapshotRequest};
+use registry_wording::text;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::plan::{Obstacle, Plan, Round, plan};
@@ -60,7 +61,7 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
                     return consensus.close_for(Closed::Refilled);
                 };
                 let why = format!("{error:#}");
-                repair.set_obstacle(Some(format!("the copy from node {donor} failed: {why}")));
+                repair.set_obstacle(Some(text!("the copy from node {donor} failed: {why}")));
                 failures += 1;
             }
         }

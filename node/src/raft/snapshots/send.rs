@@ -13,6 +13,7 @@ use registry_proto::peer::{
     FileStart, SnapshotHeader, SnapshotHeld, SnapshotOffer, SnapshotPart, SnapshotReply,
 };
 use registry_proto::storage::SnapshotFile;
+use registry_wording::text;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::client::GrpcService;
@@ -198,7 +199,7 @@ fn open_missing(
         }
         let path = folder.path.join(&name);
         let file = File::open(&path).map_err(|error| {
-            std::io::Error::other(format!("cannot open {}: {error}", path.display()))
+            std::io::Error::other(text!("cannot open {}: {error}", path.display()))
         })?;
         missing.push((FileStart { name, length_bytes, sha256, offset_bytes }, file));
     }

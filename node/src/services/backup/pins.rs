@@ -8,6 +8,7 @@ use futures::Stream;
 use prost::Message as _;
 use registry_ledger::{Reason, Rejection};
 use registry_proto::registry::{BackupFile, BackupManifest, FetchBackupReply, SignedDocument};
+use registry_wording::text;
 use tokio::fs::File;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _};
 use tokio::sync::Mutex;
@@ -56,10 +57,7 @@ struct RetainedCheckpoint {
 impl RetainedCheckpoint {
     fn of(id: String, document: SignedDocument) -> Result<Self, StorageError> {
         let manifest = BackupManifest::decode(document.content.clone()).map_err(|e| {
-            StorageError::Corrupt {
-                what: format!("the manifest of backup {id}"),
-                why: e.to_string(),
-            }
+            StorageError::Corrupt { what: text!("the manifest of backup {id}"), why: e.to_string() }
         })?;
         let (files, asked_at) = (manifest.files, Instant::now());
         Ok(Self { id, document, files, asked_at, was_fetched: false })
@@ -145,13 +143,12 @@ impl Pins {
         };
         let file = opened
             .await
-            .map_err(|e| status::fault(&format!("cannot open backup file {name}: {e}")))?;
+            .map_err(|e| status::fault(&text!("cannot open backup file {name}: {e}")))?;
         let from = (self.clone(), id.to_owned(), file);
         Ok(futures::stream::try_unfold(from, |(pins, id, mut file)| async move {
             let mut chunk = vec![0; CHUNK_BYTES];
             let read = file.read(&mut chunk).await;
-            let read =
-                read.map_err(|e| status::fault(&format!("cannot read a backup file: {e}")))?;
+            let read = read.map_err(|e| status::fault(&text!("cannot read a backup file: {e}")))?;
             if read == 0 {
                 return Ok(None);
             }

@@ -50,6 +50,8 @@ impl RecoveryService for Recovery {
         let recovery_report = self.report(consensus, request.get_ref().at_log_index).await?;
         let stated = consensus.override_statement(&request.get_ref().override_secret_sha256);
         let override_statement = stated.map(|stated| self.sign(OVERRIDE_PURPOSE, &stated));
+        let uncertain = consensus.uncertain();
+        let origins = registry_wording::export(&[&obstacles[..], &uncertain].concat().join("; "));
         Ok(Response::new(InspectReply {
             cluster_id: config.cluster_id.clone(),
             node_id: config.node.id,
@@ -69,7 +71,8 @@ impl RecoveryService for Recovery {
             kept_plan: consensus.survived().map(|begun| encoded(&begun)).unwrap_or_default(),
             later_plan: consensus.later().map(|begun| encoded(&begun)).unwrap_or_default(),
             recovery_report,
-            uncertain: consensus.uncertain(),
+            uncertain,
+            origins,
             override_statement: override_statement.transpose()?,
             evidence: Some(consensus.evidence()),
             kept_evidence: consensus.survived().and_then(|begun| begun.evidence.clone()),

@@ -124,11 +124,13 @@ impl Diagnoser {
         let authorities = peer_port.iter().flat_map(|port| port.authority_certificates());
         let peer_authorities = authorities.map(|der| Bytes::copy_from_slice(der)).collect();
         let (requests, started_at_ms) = (&self.requests, self.started_at_ms);
+        let obstacles = consensus.recovery_obstacles().await;
         Ok(DiagnoseReply {
             findings,
             settings: settings::in_use(config),
             links: consensus.links().await,
-            obstacles: consensus.recovery_obstacles().await,
+            origins: registry_wording::export(&obstacles.join("; ")),
+            obstacles,
             peer_authorities,
             metrics: metrics::text::of(
                 config,

@@ -2,6 +2,7 @@
 //! disk nor for a long computation.
 
 use registry_ledger::{CorruptRecord, EntryPage, PledgePage, PledgeView};
+use registry_wording::text;
 use tonic::Status;
 
 use super::source::{HistoryError, LiveHistory};
@@ -42,7 +43,7 @@ impl Gateway {
 }
 
 fn unreadable(corrupt: CorruptRecord) -> Status {
-    status::fault(&format!(
+    status::fault(&text!(
         "this node cannot read an ended pledge, repo or voucher from its spill file ({corrupt}); \
          use another node, and ask an operator to restart this node"
     ))

@@ -8,6 +8,7 @@ use std::task::{Context, Poll};
 
 use futures::future::BoxFuture;
 use registry_proof::request::HEADER as SIGNATURE;
+use registry_wording::text;
 use tonic::body::Body;
 use tonic::codegen::{Service, http};
 use tonic::metadata::MetadataMap;
@@ -161,7 +162,7 @@ impl<S> Gate<S> {
                 Err(AccessError::NotAuthorised {
                     role: principal.role,
                     rpc: rpc.to_owned(),
-                    what: format!("call {rpc}"),
+                    what: text!("call {rpc}"),
                 })
             }
         }

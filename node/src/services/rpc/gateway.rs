@@ -8,6 +8,7 @@ use registry_ledger::{Answer, Reason, Receipt, Rejection};
 use registry_proto::registry::Stamp;
 use registry_proto::storage::log_command::Command;
 use registry_proto::storage::{LogCommand, Signature};
+use registry_wording::text;
 use tokio::sync::watch;
 use tonic::Status;
 
@@ -129,7 +130,7 @@ pub(in crate::services) fn milliseconds(age: Option<Duration>) -> i64 {
 
 /// Returns the fault for a receipt whose type does not match the command.
 pub(in crate::services) fn unexpected(receipt: &Receipt) -> Status {
-    status::fault(&format!("the ledger returned an unexpected type of receipt: {receipt:?}"))
+    status::fault(&text!("the ledger returned an unexpected type of receipt: {receipt:?}"))
 }
 
 /// Validates a page size of 1 to 1,000. Zero selects the default of 100.

@@ -6,6 +6,7 @@ use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll};
 
 use futures::future::Either;
+use registry_wording::text;
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::{Request, Response};
@@ -65,7 +66,7 @@ where
         match &**self.0 {
             Ok(service) => Either::Left(service.clone().oneshot(request)),
             Err(error) => {
-                let status = Status::internal(format!("cannot serve reflection: {error}"));
+                let status = Status::internal(text!("cannot serve reflection: {error}"));
                 Either::Right(ready(Ok(status.into_http())))
             }
         }

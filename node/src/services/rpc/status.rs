@@ -233,13 +233,20 @@ pub(in crate::services) fn message_parts(message: &Message) -> Vec<MessagePart> 
 }
 
 /// Adds a message's id and arguments to the metadata. The id and the arguments of a phrase follow
-/// the phrase's own key and a hyphen.
+/// the phrase's own key and a hyphen, and so do the templates of a cause that the message quotes.
 fn describe(message: &Message, prefix: &str, metadata: &mut BTreeMap<String, String>) {
     metadata.extend(message.id().map(|id| (format!("{prefix}message_id"), id.to_owned())));
     for (name, argument) in message.arguments() {
         let key = format!("{prefix}arg_{name}");
-        if let Argument::Phrase(phrase) = argument {
-            describe(phrase, &format!("{key}-"), metadata);
+        match argument {
+            Argument::Phrase(phrase) => describe(phrase, &format!("{key}-"), metadata),
+            Argument::Text(text) => {
+                let origins = registry_wording::export(text);
+                if (1..=ARGUMENTS_LIMIT).contains(&origins.len()) {
+                    metadata.insert(format!("{key}-origins"), origins);
+                }
+            }
+            _ => {}
         }
         metadata.insert(key, argument.to_string());
     }

@@ -11,6 +11,7 @@ use registry_ledger::Receipt;
 use registry_proto::registry::{DeliverDayReply, DeliverDayRequest, Stamp};
 use registry_proto::storage::DeliverTrades;
 use registry_proto::storage::log_command::Command;
+use registry_wording::text;
 use tonic::Status;
 
 use crate::security::Caller;
@@ -101,7 +102,7 @@ impl Delivery {
         let through = from_sequence.saturating_add(results.len() as u64).saturating_sub(1);
         let step_end = from_sequence.saturating_add(u64::from(TRADES_PER_STEP)).saturating_sub(1);
         if through < trade_count.min(step_end) {
-            return Err(status::fault(&format!(
+            return Err(status::fault(&text!(
                 "the delivery step from sequence {from_sequence} returned only {} results, and \
                  the day has {trade_count} trades",
                 results.len()

@@ -1,10 +1,12 @@
 //! Audits the events that change a firm's entitlement, against the figures from before the event.
 
+use registry_wording::text;
+
 use super::{Key, OverAllocation, figure, movements};
 use crate::auditor::Auditor;
 use crate::controls::awaited::{Awaited, without_cause};
 use crate::controls::documents::compared_text;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{AllocationKind, HolderKind, Instrument, PositionPart, TransferCause};
 use crate::journal::event::{Event, EventKind as E};
 
@@ -13,7 +15,7 @@ pub(super) const ENTITLEMENTS: u32 = 16;
 const CARRIED_TONNES_LIMIT: i64 = 1_000_000_000_000;
 
 fn remaining_of(account: u64) -> String {
-    format!("deductions that remain for account {account}, in tonnes")
+    text!("deductions that remain for account {account}, in tonnes")
 }
 
 impl Auditor {
@@ -79,7 +81,7 @@ impl Auditor {
     fn check_receipt(&self, event: &Event, key: Key, tonnes: i64) -> CheckResult {
         let (books, (account, instrument)) = (&self.compliance.entitlements, key);
         let firm = books.of(key);
-        let what = format!("quantity of {instrument} given to account {account}");
+        let what = label!("quantity of {instrument} given to account {account}");
         let open = firm.finalized.map_or(i64::MAX, |due| due.saturating_sub(firm.given()).max(0));
         match &event.what {
             // The row of a file sets a new target, and its effects are compared with that target.
@@ -134,7 +136,7 @@ impl Auditor {
             (due.unwrap_or(0), 0),
         ];
         figures.into_iter().try_for_each(|(tonnes, cancellable)| {
-            let what = format!("quantity of {instrument} carried for account {account}");
+            let what = label!("quantity of {instrument} carried for account {account}");
             between(what, (cancellable.saturating_neg(), CARRIED_TONNES_LIMIT), tonnes)
         })
     }

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use registry_wording::text;
+
 use crate::auditor::Auditor;
 use crate::compliance::InForce;
 use crate::compliance::entitlements::Entitlement;
@@ -10,7 +12,7 @@ use crate::compliance::surrender::{Application, Stage};
 use crate::controls::actors::is_of_firm;
 use crate::controls::documents::compared_text;
 use crate::emissions::find_installation;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{
     AllocationKind, ComplianceStep as Step, Date, HolderKind, InstructionKind, Instrument,
     PositionPart, Sector,
@@ -183,7 +185,7 @@ impl Firm {
             if pair[0] != pair[1] {
                 let [expected, found] =
                     pair.map(|effect| effect.map_or("nothing".to_owned(), |it| format!("{it:?}")));
-                let what = format!("effect of line {} of the file", row.line);
+                let what = label!("effect of line {} of the file", row.line);
                 return Err(Violation::new(what, expected, found));
             }
             if pair[0].is_none() {
@@ -202,13 +204,13 @@ impl Firm {
     fn demanded(&self, header: &FileHeader, row: &FirmRow) -> CheckResult<Vec<Effect>> {
         let account = self.account;
         let kind = self.kind.unwrap_or(HolderKind::Emitter);
-        same(format!("kind of account {account}"), HolderKind::Emitter, kind)?;
+        same(label!("kind of account {account}"), HolderKind::Emitter, kind)?;
         let province = match (header.step, self.surrender) {
             (Step::SurrenderDecisions, Some((application, _))) => application.province,
             (Step::Emitters, _) => self.province.unwrap_or(header.province),
             _ => self.province.unwrap_or_default(),
         };
-        same(format!("province of account {account}"), header.province, province)?;
+        same(label!("province of account {account}"), header.province, province)?;
         if header.step != Step::Deductions {
             between(quantity_in(row), (0, i64::MAX), row.tonnes)?;
         }
@@ -227,7 +229,7 @@ impl Firm {
         let (account, document) = (self.account, || header.document.clone());
         let mut events = Vec::new();
         if let Some(name) = &self.name {
-            let what = format!("holder of account {account}");
+            let what = label!("holder of account {account}");
             same(what, compared_text(name), compared_text(&row.name))?;
         }
         if !self.exists {
@@ -266,7 +268,7 @@ impl Firm {
     }
 
     fn pre_allocation(&self, header: &FileHeader, row: &FirmRow) -> CheckResult<Vec<Effect>> {
-        let what = format!("whether account {} has its final allocation", self.account);
+        let what = label!("whether account {} has its final allocation", self.account);
         same(what, false, self.entitlement.finalized.is_some())?;
         // The limit applies to the allocation before deductions.
         let given = self.entitlement.given();
@@ -409,7 +411,7 @@ impl Firm {
 
     fn decision(&self, header: &FileHeader, row: &FirmRow) -> CheckResult<Vec<Effect>> {
         let Some((application, is_declined)) = self.surrender else { return Ok(Vec::new()) };
-        same(format!("year of surrender {}", row.surrender), header.year, application.year)?;
+        same(label!("year of surrender {}", row.surrender), header.year, application.year)?;
         same(quantity_in(row), application.tonnes, row.tonnes)?;
         let approved = row.reason.is_empty();
         let is_decided = matches!(application.stage, Stage::Confirming | Stage::Decided);
@@ -422,11 +424,11 @@ impl Firm {
     fn emissions_record(&self, header: &FileHeader) -> CheckResult<EmissionsRecord> {
         let (account, year) = (self.account, header.year);
         self.emissions.ok_or_else(|| {
-            Violation::new(format!("emissions of account {account} in {year}"), "verified", "none")
+            Violation::new(text!("emissions of account {account} in {year}"), "verified", "none")
         })
     }
 }
 
 fn quantity_in(row: &FirmRow) -> String {
-    format!("quantity in line {} of the file", row.line)
+    text!("quantity in line {} of the file", row.line)
 }

@@ -10,7 +10,7 @@ use crate::auditor::Auditor;
 use crate::cluster::COMPLIANCE_FILES;
 use crate::compliance::in_force;
 use crate::controls::actors::by_role;
-use crate::finding::{CheckResult, Violation, between, same};
+use crate::finding::{CheckResult, Violation, between, label, same};
 use crate::journal::code::{AllocationKind, ComplianceStep};
 use crate::journal::compliance_file::{FileHeader, FirmRow};
 use crate::journal::event::{Event, EventKind};
@@ -199,13 +199,13 @@ impl Auditor {
                 // The row may be about an imported account whose books already match it.
                 (None, None) if has_unknown_codes && row.surrender == 0 => is_ambiguous = true,
                 (None, None) => {
-                    let what = format!("account for line {} of the file", row.line);
+                    let what = label!("account for line {} of the file", row.line);
                     return Err(Violation::new(what, &row.uscc, "none"));
                 }
             }
         }
         if let Some(Group { firm, effects, .. }) = groups.front() {
-            let what = format!("row that causes the events of account {}", firm.account);
+            let what = label!("row that causes the events of account {}", firm.account);
             return Err(Violation::new(what, format!("{effects:?}"), "none"));
         }
         self.compliance.files.prune_overtaking_rows();

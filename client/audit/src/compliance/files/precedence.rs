@@ -5,7 +5,7 @@ use super::effects::Effect;
 use crate::auditor::Auditor;
 use crate::cluster::FIGURES_FOLLOW_THEIR_SOURCE;
 use crate::controls::documents::compared_text;
-use crate::finding::{CheckResult, Violation};
+use crate::finding::{CheckResult, Violation, label};
 use crate::journal::code::ComplianceStep as Step;
 use crate::journal::compliance_file::{FileHeader, FirmRow};
 use crate::journal::event::{Event, EventKind};
@@ -93,7 +93,7 @@ impl Auditor {
             || (corrects && decided > file)
             || (header.step == Step::FinalAllocation && booked > file)
         {
-            let what = format!("effect of line {} of the file", row.line);
+            let what = label!("effect of line {} of the file", row.line);
             return Err(Violation::new(what, "a row that no newer decision supersedes", &row.uscc));
         }
         if corrects && let Some(key) = key {

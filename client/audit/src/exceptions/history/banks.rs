@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use registry_wording::text;
+
 use crate::cluster::INSTRUCTED_PAYMENTS;
 use crate::controls::actors::bank_of;
 use crate::exceptions::line::Origin;
@@ -58,7 +60,7 @@ impl Banks {
             self.add(bank, day, 0);
         }
         if let E::ClusterChanged { change: ClusterChange::RulesActivated, note, .. } = &event.what
-            && note.starts_with(&format!("version {INSTRUCTED_PAYMENTS}:"))
+            && note.starts_with(&text!("version {INSTRUCTED_PAYMENTS}:"))
         {
             self.uninstructed_fen = Some(BTreeMap::new());
         }

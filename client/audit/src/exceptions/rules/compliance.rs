@@ -1,5 +1,7 @@
 //! Exceptions about emissions, allocations, surrenders, carry-over and the closure of accounts.
 
+use registry_wording::text;
+
 use crate::exceptions::history::History;
 use crate::exceptions::{Exception, Kind};
 use crate::journal::code::{Date, Instrument, beijing_days};
@@ -19,21 +21,21 @@ pub(super) fn correction(
         history.obligations.by_entry(account, corrected_entry).unwrap_or_default();
     let (before, submitted) = (obligation.verified_tonnes, obligation.submitted_tonnes);
     let change = tonnes.saturating_sub(before);
-    let text = format!("the emissions of {year} were corrected from {before} t to {tonnes} t");
+    let text = text!("the emissions of {year} were corrected from {before} t to {tonnes} t");
     let mut lines = vec![line(Kind::Reversal, text, change)];
     let today = beijing_days(event.ledger_time_ms);
     if change > 0 && history.calendar.parameters.is_in_arrears(year, today) {
-        let text = format!("the emissions of {year} were raised after the deadline for surrender");
+        let text = text!("the emissions of {year} were raised after the deadline for surrender");
         lines.push(line(Kind::LateCorrection, text, change));
     }
     let due = history.entitlements.of((account, Instrument::of_vintage(year))).finalized;
     if change != 0 && due.is_some() {
-        let text = format!("the final allocation of {year} was made before this correction");
+        let text = text!("the final allocation of {year} was made before this correction");
         lines.push(line(Kind::OutdatedAllocation, text, change));
     }
     if submitted > tonnes {
         let text =
-            format!("the firm submitted {submitted} t for {year}, but now owes only {tonnes} t");
+            text!("the firm submitted {submitted} t for {year}, but now owes only {tonnes} t");
         lines.push(line(Kind::ExcessSurrender, text, submitted - tonnes));
     }
     lines
@@ -56,7 +58,7 @@ pub(super) fn closure(event: &Event, history: &History, account: u64) -> Vec<Exc
             "the emitter was closed before any emissions were entered".to_owned()
         }
         Some((year, _)) if year < this_year => {
-            format!("the emitter was closed, and its emissions are entered only through {year}")
+            text!("the emitter was closed, and its emissions are entered only through {year}")
         }
         _ => return lines,
     };
@@ -73,7 +75,7 @@ pub(super) fn carry_over_limit(
     let cut_off = limit.cut_off;
     for (repo, terms) in history.contracts.repos_held(limit.account, cut_off) {
         if terms.instrument.vintage().is_some_and(|year| Some(year) < limit.instrument.vintage()) {
-            let text = format!(
+            let text = text!(
                 "the carry-over limit counts allowances that were held under repo {repo} on {cut_off}"
             );
             let line = Exception::new(Kind::RepoAcrossCutOff, event, text);
@@ -98,7 +100,7 @@ pub(super) fn deadline_purchases(event: &Event, history: &History, date: Date) -
             let short = obligation.verified_tonnes.saturating_sub(obligation.submitted_tonnes);
             let deadline = history.calendar.parameters.surrender_deadline(year, today);
             if short > 0 && deadline == Some(date.days()) {
-                let text = format!(
+                let text = text!(
                     "the firm bought on the day of the surrender deadline for {year}, and has \
                      not yet applied to surrender {short} t"
                 );
@@ -115,8 +117,8 @@ pub(crate) fn over_allocations(history: &History) -> impl Iterator<Item = Except
     history.entitlements.over_allocations().map(|firm| {
         let due = firm.due_tonnes;
         let text = match firm.unexplained_tonnes {
-            0 => format!("the firm was given more than its final allocation of {due} t"),
-            unexplained => format!(
+            0 => text!("the firm was given more than its final allocation of {due} t"),
+            unexplained => text!(
                 "the firm was given more than its final allocation of {due} t, if its \
                  unexplained opening balance of {unexplained} t was an allocation"
             ),
@@ -137,7 +139,7 @@ pub(super) fn refused_rows(
     let files = &history.files;
     let lines = refused.iter().filter_map(|index| {
         let (line, code, tonnes) = files.rows.get(&(file, part))?.get(*index as usize)?;
-        let text = format!("line {line} of file {file} was not applied to the firm {code}");
+        let text = text!("line {line} of file {file} was not applied to the firm {code}");
         let document = files.documents.get(&file).cloned().unwrap_or_default();
         Some(Exception {
             document,

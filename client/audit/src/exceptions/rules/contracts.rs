@@ -1,6 +1,7 @@
 //! Exceptions about pledges and repos.
 
 use registry_core::amount::format_fen;
+use registry_wording::text;
 
 use super::{FAR_FROM_CLOSE_BP, differs};
 use crate::exceptions::history::History;
@@ -28,7 +29,7 @@ pub(super) fn pledge_offer(
     let value_fen = history.settlement.closes_fen.get(&instrument)?.saturating_mul(tonnes);
     (scaled(terms.principal_fen, WHOLE_BP) < scaled(value_fen, NOMINAL_LOAN_BP)).then(|| {
         let value = format_fen(value_fen);
-        let text = format!("pledge {pledge} offers allowances worth {value} yuan for a small loan");
+        let text = text!("pledge {pledge} offers allowances worth {value} yuan for a small loan");
         Exception::new(Kind::ExcessiveCollateral, event, text).fen(terms.principal_fen)
     })
 }
@@ -48,11 +49,11 @@ pub(super) fn pledge_default(
     };
     let (claim, principal) = (format_fen(claim_fen), format_fen(principal_fen));
     let text = match history.contracts.claims_fen.get(&pledge).copied().map(format_fen) {
-        Some(previous) => format!(
+        Some(previous) => text!(
             "the bank corrected its claim under pledge {pledge} from {previous} to {claim} \
              yuan, and the principal is {principal} yuan"
         ),
-        None => format!(
+        None => text!(
             "the bank claims {claim} yuan under pledge {pledge}, whose principal is {principal} yuan"
         ),
     };
@@ -67,7 +68,7 @@ pub(super) fn repo_step(event: &Event, history: &History, repo: u64) -> Vec<Exce
         line.goods(terms.instrument, terms.tonnes).fen(price_fen.saturating_mul(terms.tonnes))
     };
     let payment = |payer: u64, payee: u64, price_fen| {
-        let text = format!(
+        let text = text!(
             "repo {repo} moves money from bank {payer} to bank {payee} outside the day's trades"
         );
         (payer != payee).then(|| line(Kind::RepoBetweenBanks, text, price_fen))
@@ -87,7 +88,7 @@ pub(super) fn repo_step(event: &Event, history: &History, repo: u64) -> Vec<Exce
         }
         _ => {
             let buyer = terms.buyer;
-            let text = format!("repo {repo} failed, so account {buyer} keeps the allowances");
+            let text = text!("repo {repo} failed, so account {buyer} keeps the allowances");
             vec![line(Kind::FailedRepo, text, terms.return_price_fen)]
         }
     }
@@ -108,7 +109,7 @@ fn unusual_terms(
         && !term.is_empty()
         && history.calendar.parameters.has_cut_off_in(&term)
     {
-        let text = format!(
+        let text = text!(
             "account {buyer} holds the allowances of repo {repo} across a carry-over cut-off, \
              until {due}"
         );
@@ -116,7 +117,7 @@ fn unusual_terms(
     }
     let last_ms = due.midnight_ms().saturating_add(terms.grace_ms.max(1) - 1);
     if history.calendar.trading_days(due.days()..beijing_days(last_ms) + 1).next().is_none() {
-        let text = format!("repo {repo} is due on {due}, and its grace period has no trading day");
+        let text = text!("repo {repo} is due on {due}, and its grace period has no trading day");
         found.push((Kind::RepoDueOnClosedDay, text));
     }
     found
@@ -129,7 +130,7 @@ fn far_prices(history: &History, repo: u64, terms: &RepoTerms, prices: &[i64]) -
         let [opening, back, close] =
             [terms.opening_price_fen, terms.return_price_fen, close_fen].map(format_fen);
         let buyer = terms.buyer;
-        format!(
+        text!(
             "repo {repo} with account {buyer} opens at {opening} yuan and returns at {back} yuan, \
              and the close is {close} yuan"
         )

@@ -10,6 +10,8 @@ pub(super) use compliance::over_allocations;
 pub(super) use money::{overdue_deposits, reserve_debts};
 pub(super) use trading::check_trade;
 
+use registry_wording::text;
+
 use super::history::History;
 use super::kind::Kind;
 use super::line::Exception;
@@ -47,13 +49,13 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
                 .any(|id| accounts.is_frozen(id)) =>
         {
             let text =
-                format!("withdrawal {withdrawal} was confirmed after a court froze the account");
+                text!("withdrawal {withdrawal} was confirmed after a court froze the account");
             one(Kind::FrozenWithdrawal, &text)
         }
         E::ReserveUsed { trade, .. } => money::reserve_payment(event, history, *trade),
         E::ReserveToppedUp { trade, .. } => one(
             Kind::ReserveDraw,
-            &format!("fees were moved into the reserve, which could not pay for trade {trade}"),
+            &text!("fees were moved into the reserve, which could not pay for trade {trade}"),
         ),
         E::TonnesCovered { trade, seller, .. } => money::tonnes_cover(event, *trade, *seller),
         E::SecurityTaken { account, bank, claim_fen, .. } => {
@@ -67,13 +69,13 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
 
         // Freezes.
         E::FreezeExpirySet { freeze, expires_on, document, .. } if !document.is_empty() => {
-            one(Kind::Override, &format!("the last day of freeze {freeze} is now {expires_on}"))
+            one(Kind::Override, &text!("the last day of freeze {freeze} is now {expires_on}"))
         }
         E::FreezeExpired { freeze, .. } => {
-            one(Kind::Override, &format!("freeze {freeze} expired after its last day"))
+            one(Kind::Override, &text!("freeze {freeze} expired after its last day"))
         }
         E::FrozenMoneyPaid { freeze, .. } => {
-            one(Kind::Override, &format!("money under freeze {freeze} was paid out of the market"))
+            one(Kind::Override, &text!("money under freeze {freeze} was paid out of the market"))
         }
 
         // Reversals.
@@ -86,10 +88,10 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
             vec![line(kind, text).goods(*instrument, *tonnes)]
         }
         E::Reversed { reversed, .. } => {
-            one(Kind::Reversal, &format!("event {reversed} was reversed"))
+            one(Kind::Reversal, &text!("event {reversed} was reversed"))
         }
         E::ExcessReturned { surrender, account, .. } => {
-            let text = format!("allowances of surrender {surrender} were returned as an excess");
+            let text = text!("allowances of surrender {surrender} were returned as an excess");
             vec![line(Kind::Reversal, &text).account(*account)]
         }
         E::SuspenseReturned { .. } => {
@@ -134,19 +136,19 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::Issued { .. } => match accounts.earlier_issuance(event) {
             Some(earlier) => one(
                 Kind::DuplicateIssuance,
-                &format!("event {earlier} already issued to this account under the same document"),
+                &text!("event {earlier} already issued to this account under the same document"),
             ),
             None => Vec::new(),
         },
         E::ProvinceAssigned { account, province, .. } => match accounts.provinces.get(account) {
             Some(former) if former != province => one(
                 Kind::ProvinceReassigned,
-                &format!("the account was moved from province {former} to province {province}"),
+                &text!("the account was moved from province {former} to province {province}"),
             ),
             _ => Vec::new(),
         },
         E::EmissionsRecorded { year, tonnes, .. } if is_officer(&event.actor) => {
-            let text = format!("an officer, and not the province, entered the emissions of {year}");
+            let text = text!("an officer, and not the province, entered the emissions of {year}");
             vec![line(Kind::EmissionsByOfficer, &text).tonnes(*tonnes)]
         }
         E::AccountClosed { account, .. } => compliance::closure(event, history, *account),
@@ -163,13 +165,11 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::ParameterSet { name, instrument, year, value, valid_from, .. } => {
             let scope = instrument.map(|code| code.to_string()).or(year.map(|y| y.to_string()));
             let text = match scope {
-                Some(scope) => format!(
+                Some(scope) => text!(
                     "the parameter {name} for {scope} was set to {value}, with effect from {valid_from}"
                 ),
                 None => {
-                    format!(
-                        "the parameter {name} was set to {value}, with effect from {valid_from}"
-                    )
+                    text!("the parameter {name} was set to {value}, with effect from {valid_from}")
                 }
             };
             match history.calendar.relaxes_controls(*name, value, *valid_from) {
@@ -179,7 +179,7 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         }
         E::HolidaysSet { .. } => one(Kind::ParameterChange, "the list of holidays was replaced"),
         E::UsableUntilSet { instrument, .. } => {
-            one(Kind::ParameterChange, &format!("the last usable day of {instrument} was changed"))
+            one(Kind::ParameterChange, &text!("the last usable day of {instrument} was changed"))
         }
         E::LimitsSet { .. } => one(
             Kind::ParameterChange,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use registry_core::amount::format_fen;
+use registry_wording::text;
 
 use crate::controls::lent_tonnes;
 use crate::exceptions::history::{Banks, Controls, History, deposits};
@@ -38,7 +39,7 @@ pub(crate) fn overdue_deposits(history: &History, day: i64) -> impl Iterator<Ite
         }
     }
     banks.into_iter().map(|(bank, (origin, count, fen))| {
-        let text = format!("deposits of earlier days are still unconfirmed ({count} in total)");
+        let text = text!("deposits of earlier days are still unconfirmed ({count} in total)");
         Exception::summary(Kind::OverdueDeposits, origin, text).bank(bank).fen(fen)
     })
 }
@@ -52,14 +53,14 @@ pub(super) fn balance_report(
 ) -> Vec<Exception> {
     let mut lines = Vec::new();
     if !Banks::is_actor(event, bank) {
-        let text = format!("an officer, and not the bank, reported the balance of {as_of}");
+        let text = text!("an officer, and not the bank, reported the balance of {as_of}");
         lines
             .push(Exception::new(Kind::BalanceByOfficer, event, text).bank(bank).fen(reported_fen));
     }
     let (_, books_fen) = history.banks.books_for(event, bank, as_of);
     if reported_fen != books_fen {
         let (reported, books) = (format_fen(reported_fen), format_fen(books_fen));
-        let text = format!(
+        let text = text!(
             "the reported balance of {as_of} is {reported} yuan, but the books show {books} yuan"
         );
         let difference = reported_fen.saturating_sub(books_fen);
@@ -76,11 +77,11 @@ pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> 
     let close_fen = history.settlement.previous_closes_fen.get(&trade.instrument);
     let value = format_fen(close_fen.unwrap_or(&0).saturating_mul(trade.tonnes));
     let text = match history.calendar.controls(beijing_days(event.ledger_time_ms)) {
-        Controls::Basic => format!(
+        Controls::Basic => text!(
             "the reserve paid for trade {number} without security, and the allowances are worth \
              {value} yuan at the previous close"
         ),
-        Controls::Strict => format!(
+        Controls::Strict => text!(
             "the reserve paid for trade {number}, and the allowances that secure the debt are \
              worth {value} yuan at the previous close"
         ),
@@ -91,9 +92,9 @@ pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> 
 /// Lists the allowances that were provided to deliver a seller's trade: one line for those from its
 /// own `registered` position, and one for those from the reserve.
 pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Exception> {
-    let text = format!("the seller's registered allowances were taken to deliver trade {trade}");
+    let text = text!("the seller's registered allowances were taken to deliver trade {trade}");
     let own = Exception::new(Kind::DefaultCover, event, text).account(seller);
-    let text = format!("the reserve delivered allowances for trade {trade}");
+    let text = text!("the reserve delivered allowances for trade {trade}");
     let lent = Exception::new(Kind::ReserveDraw, event, text).account(seller);
     let lent_tonnes = lent_tonnes(event, seller);
     let own_tonnes = own.tonnes.unwrap_or(0).saturating_sub(lent_tonnes);
@@ -121,7 +122,7 @@ pub(crate) fn reserve_debts(history: &History) -> impl Iterator<Item = Exception
     let line = |origin, account, secured_until: Option<&Date>| {
         let text = match secured_until {
             Some(date) => {
-                format!("the account has given security, and must repay the reserve by {date}")
+                text!("the account has given security, and must repay the reserve by {date}")
             }
             None => {
                 "the account still owes the reserve the amount shown, and has given no security"

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use registry_core::amount::format_fen;
+use registry_wording::text;
 
 use super::{FAR_FROM_CLOSE_BP, differs};
 use crate::controls::ReversedTrade;
@@ -31,7 +32,7 @@ pub(super) fn opening(
     let mut skipped = calendar.trading_days(after_last..date.days());
     if let Some(first) = skipped.next() {
         let count = 1 + skipped.count();
-        let text = format!(
+        let text = text!(
             "when {date} was opened, trading days from {first} on were skipped ({count} in \
                  total)"
         );
@@ -39,7 +40,7 @@ pub(super) fn opening(
     }
     if topup_window_ms > LONG_TOPUP_WINDOW_MS {
         let minutes = topup_window_ms.unsigned_abs().div_ceil(MINUTE_MS.unsigned_abs());
-        let text = format!(
+        let text = text!(
             "the top-up window of {date} is long, so one held trade can delay the next day by \
              {minutes} minutes"
         );
@@ -56,14 +57,14 @@ pub(crate) fn check_trade(event: &Event, trade: &TradeLine, history: &History) -
         && differs(trade.price_fen, close_fen, FAR_FROM_CLOSE_BP)
     {
         let (price, close) = (format_fen(trade.price_fen), format_fen(close_fen));
-        let text = format!(
+        let text = text!(
             "account {seller} sold at {price} yuan in trade {number}, and the previous close is \
              {close} yuan"
         );
         lines.push(Exception::new(Kind::TradeFarFromClose, event, text).trade(trade));
     }
     if trade.way != TradeWay::Auction && history.accounts.is_provincial(seller) {
-        let text = format!("a provincial account sold outside an auction in trade {number}");
+        let text = text!("a provincial account sold outside an auction in trade {number}");
         let line = Exception::new(Kind::ProvinceSale, event, text).trade(trade);
         lines.push(line.account(seller).bank(trade.seller_bank.into()));
     }
@@ -78,10 +79,10 @@ pub(super) fn amendment(
 ) -> Exception {
     let number = before.number;
     let text = match after {
-        None => format!("trade {number} of {date} was voided during a dispute"),
+        None => text!("trade {number} of {date} was voided during a dispute"),
         Some(after) => {
             let (tonnes, price) = (after.tonnes, format_fen(after.price_fen));
-            format!("trade {number} of {date} was amended, and is now {tonnes} t at {price} yuan")
+            text!("trade {number} of {date} was amended, and is now {tonnes} t at {price} yuan")
         }
     };
     Exception::new(Kind::Reversal, event, text).trade(before)
@@ -90,11 +91,11 @@ pub(super) fn amendment(
 pub(super) fn reversal(event: &Event, date: Date, number: u64) -> Exception {
     let trade = ReversedTrade::of(&event.postings);
     let text = match trade.filter(|trade| trade.buyer_bank != trade.seller_bank) {
-        Some(ReversedTrade { seller_bank, buyer_bank, .. }) => format!(
+        Some(ReversedTrade { seller_bank, buyer_bank, .. }) => text!(
             "trade {number} of {date} was reversed, and bank {seller_bank} must pay the refund to \
              bank {buyer_bank}"
         ),
-        None => format!("trade {number} of {date} was reversed"),
+        None => text!("trade {number} of {date} was reversed"),
     };
     Exception { bank: trade.map(|it| it.buyer_bank), ..Exception::new(Kind::Reversal, event, text) }
 }
@@ -111,7 +112,7 @@ pub(super) fn failures(
     let failed = results.iter().filter(|(_, status)| status.is_failed());
     for trade in failed.filter_map(|(number, _)| settlement.held_trade(*number)) {
         let TradeLine { number, seller, .. } = *trade;
-        let text = format!("trade {number} with the seller {seller} failed and was not delivered");
+        let text = text!("trade {number} with the seller {seller} failed and was not delivered");
         lines.push(Exception::new(Kind::FailedTrade, event, text).trade(trade));
         if trade.way == TradeWay::Listed {
             listed.entry(trade.instrument).or_default().push(trade);
@@ -123,9 +124,8 @@ pub(super) fn failures(
             && differs(close_fen, sound_fen, CLOSE_DISTORTION_BP)
         {
             let (close, sound) = (format_fen(close_fen), format_fen(sound_fen));
-            let text = format!(
-                "the close is {close} yuan, but would be {sound} yuan without failed trades"
-            );
+            let text =
+                text!("the close is {close} yuan, but would be {sound} yuan without failed trades");
             let tonnes = trades.iter().map(|trade| trade.tonnes).fold(0, i64::saturating_add);
             let line = Exception::new(Kind::CloseOnFailedTrades, event, text);
             lines.push(line.goods(instrument, tonnes));

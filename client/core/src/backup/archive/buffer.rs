@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use registry_wording::text;
+
 use super::segment::{self, Head};
 use crate::backup::{BackupError, broken};
 
@@ -37,9 +39,11 @@ impl SegmentBuffer {
         let name = Self::file_name(self.head.first_index);
         let id = segment::entry_id(entry, Path::new(&name))?;
         if id.index != self.next_index {
-            let why = format!(
+            let why = text!(
                 "received entry {} of term {} where entry {} was expected",
-                id.index, id.term, self.next_index
+                id.index,
+                id.term,
+                self.next_index
             );
             return Err(broken(Path::new(&name), why));
         }

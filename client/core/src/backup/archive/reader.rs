@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::BufReader;
 use std::path::Path;
 
+use registry_wording::text;
+
 use super::segment::{self, Head, Next};
 use crate::backup::{BackupError, broken, cluster_name, failed};
 
@@ -140,7 +142,7 @@ fn read(
         if head.first_index != *named_index {
             return Err(broken(
                 path,
-                format!(
+                text!(
                     "the segment begins with entry {}, which does not match its file name",
                     head.first_index
                 ),
@@ -167,7 +169,7 @@ fn read(
                     break;
                 }
                 Next::Cut => {
-                    let why = format!("the record of entry {} is truncated", report.next_index);
+                    let why = text!("the record of entry {} is truncated", report.next_index);
                     return Err(broken(path, why));
                 }
             }
@@ -214,7 +216,7 @@ fn follows(report: &ArchiveReport, head: &Head, path: &Path) -> Result<(), Backu
         return Err(BackupError::Gap {
             from_index: report.next_index,
             begins_at: head.first_index,
-            why: format!("the next segment, {}, begins after the missing entries", path.display()),
+            why: text!("the next segment, {}, begins after the missing entries", path.display()),
         });
     }
     if head.first_index < report.next_index || head.chain != report.chain_sha256 {
@@ -236,9 +238,11 @@ impl ArchiveReport {
     ) -> Result<(), BackupError> {
         let id = segment::entry_id(entry, path)?;
         if id.index != self.next_index || self.last.is_some_and(|last| id.term < last.term) {
-            let why = format!(
+            let why = text!(
                 "found entry {} of term {} where entry {} was expected",
-                id.index, id.term, self.next_index
+                id.index,
+                id.term,
+                self.next_index
             );
             return Err(broken(path, why));
         }

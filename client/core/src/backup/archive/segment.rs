@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use prost::Message as _;
 use registry_proto::peer;
+use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 
 use super::reader::EntryId;
@@ -74,7 +75,7 @@ impl Head {
         }
         let name_bytes = u32::from_be_bytes(array(from).map_err(head)?);
         if name_bytes > LONGEST_NAME_BYTES {
-            return Err(broken(path, format!("invalid cluster id length of {name_bytes} bytes")));
+            return Err(broken(path, text!("invalid cluster id length of {name_bytes} bytes")));
         }
         let mut name = vec![0; name_bytes as usize];
         from.read_exact(&mut name).map_err(head)?;
@@ -150,7 +151,7 @@ pub(super) fn next(
     let (length, chain) = head.split_at(4);
     let length = u32::from_be_bytes(length.try_into().unwrap_or_default());
     if length > LONGEST_ENTRY_BYTES {
-        return Err(broken(path, format!("invalid record length of {length} bytes")));
+        return Err(broken(path, text!("invalid record length of {length} bytes")));
     }
     let mut entry = vec![0; length as usize];
     let read = fill(from, &mut entry).map_err(failed("read", path))?;
@@ -194,7 +195,7 @@ pub fn ends_unwritten(record: [&[u8]; 2], rest: &mut impl Read) -> io::Result<bo
 }
 
 pub(super) fn changed(path: &Path, index: u64) -> BackupError {
-    broken(path, format!("the record of entry {index} does not match its hash"))
+    broken(path, text!("the record of entry {index} does not match its hash"))
 }
 
 /// Decodes an entry and returns its index, term and leader.
@@ -270,7 +271,7 @@ fn fill(from: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
 fn short(path: &Path, what: &str, error: io::Error) -> BackupError {
     match error.kind() {
         io::ErrorKind::UnexpectedEof => {
-            broken(path, format!("the file ends in the middle of {what}"))
+            broken(path, text!("the file ends in the middle of {what}"))
         }
         _ => failed("read", path)(error),
     }

@@ -5,6 +5,8 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{BufReader, Write as _};
 use std::path::{Path, PathBuf};
 
+use registry_wording::text;
+
 use super::reader::EntryId;
 use super::segment::{self, Head, Listing, Next, RECORD_HEAD_BYTES, SUFFIX, UNFINISHED, path_of};
 use crate::backup::{
@@ -53,7 +55,7 @@ impl ArchiveWriter {
         if head.first_index != named_index {
             return Err(broken(
                 &path,
-                format!(
+                text!(
                     "the segment begins with entry {}, which does not match its file name",
                     head.first_index
                 ),
@@ -197,9 +199,11 @@ impl ArchiveWriter {
         if id.index == self.next_index && self.last.is_none_or(|last| id.term >= last.term) {
             return Ok(());
         }
-        let why = format!(
+        let why = text!(
             "received entry {} of term {} where entry {} was expected",
-            id.index, id.term, self.next_index
+            id.index,
+            id.term,
+            self.next_index
         );
         Err(broken(&self.segment_path, why))
     }

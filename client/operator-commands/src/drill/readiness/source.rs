@@ -30,6 +30,8 @@ pub(super) struct Report {
     pub(super) rtt_ms: Option<u64>,
     passed: bool,
     pub(super) failures: Vec<String>,
+    #[serde(default)]
+    failure_origins: String,
     pub(super) measures: Vec<Measure>,
     pub(super) acknowledged: u64,
     pub(super) acknowledged_lost: u64,
@@ -99,6 +101,7 @@ impl Source {
 
     /// Returns the reasons why the drill failed. A failed drill has at least one reason.
     pub(super) fn failures(&self) -> Vec<String> {
+        registry_wording::import(&self.report.failure_origins);
         match self.passed() || !self.report.failures.is_empty() {
             true => self.report.failures.iter().map(|why| why.trim_end().to_owned()).collect(),
             false => vec!["the report's result contradicts its figures".to_owned()],
