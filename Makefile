@@ -178,8 +178,8 @@ compare: setup ## Settles the same trades in PostgreSQL and etcd if they are ins
 		$(BIN)/compare $(if $(TIGERBEETLE),--tigerbeetle-server "$(TIGERBEETLE)") "$$@" $(ARGS)
 
 alerts: ## Tests the alert rules for Prometheus
-	@promtool=$$(.ci/setup-promtool) && $$promtool check rules deploy/prometheus/registry.rules.yml && \
-	  $$promtool test rules deploy/prometheus/registry.test.yml
+	@promtool=$$(.ci/setup-promtool) && $$promtool check rules deploy/prometheus/*.rules.yml && \
+	  $$promtool test rules deploy/prometheus/*.test.yml
 
 dashboards: ## Generates the Grafana dashboards from deploy/grafana/source
 	@deploy/grafana/run generate

@@ -25,6 +25,8 @@ const PROTOS: &[&str] = &[
     "registry/v1/encumbrance.proto",
     "registry/v1/pledge_search.proto",
     "registry/v1/control.proto",
+    "registry/v1/preview.proto",
+    "registry/v1/roster.proto",
     "registry/v1/correction.proto",
     "registry/v1/emissions.proto",
     "registry/v1/event.proto",

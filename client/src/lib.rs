@@ -114,12 +114,14 @@ pub use roles::province::ProvinceClient;
 pub use roles::reads::ReadClient;
 pub use roles::registry::RegistryClient;
 pub use roles::repo::RepoClient;
+pub use roles::roster::RosterClient;
 pub use roles::two_officers::{MAX_SHARED_ID_BYTES, TwoOfficers};
 pub use settlement::deliver::DeliveryReport;
 pub use settlement::instructions::PaymentInstructions;
 pub use settlement::submit::{SubmitOptions, SubmitReport};
 pub use transport::call_log::record_calls;
 pub use transport::connect::{Cluster, Connector, SERVER_NAME};
+pub use transport::preview::{Preview, preview};
 #[doc(hidden)]
 pub use transport::tls_fault::ENDED as CERTIFICATE_ENDED;
 pub use transport::write_tracker::{WriteSummary, WriteTracker};

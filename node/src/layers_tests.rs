@@ -90,13 +90,16 @@ const TOPIC_FOLDERS: [(&str, &str); 4] = [
     // `green_finance` implements a public gRPC service whose calls belong to two topics.
     (
         "node/src/services",
-        "alarms backup diagnosis encode green_finance http2 messages metrics quota rpc",
+        "alarms backup diagnosis encode green_finance http2 messages metrics preview quota rpc",
     ),
     (
         "client/audit/src",
         "auditor books exceptions finding journal lists live postings refusals state",
     ),
-    ("client/market-commands/src", "command dry_run green_finance inbox released row template"),
+    (
+        "client/market-commands/src",
+        "command dry_run green_finance inbox notify released row template",
+    ),
 ];
 
 #[test]

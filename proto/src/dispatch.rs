@@ -34,6 +34,21 @@ type UnaryStart<'a> = Result<ResponseFuture<'a, Bytes>, Status>;
 pub struct Route {
     path: &'static str,
     handler: Handler,
+    unary: Option<UnaryCall>,
+}
+
+/// A unary method that can be called inside the process.
+#[derive(Clone)]
+pub struct UnaryCall(Arc<dyn UnaryMethod>);
+
+impl UnaryCall {
+    /// Serves an encoded request.
+    ///
+    /// # Errors
+    /// Returns the method's own error, or the reason why the request cannot be decoded.
+    pub async fn run(&self, request: Request<Bytes>) -> Result<Response<Bytes>, Status> {
+        self.0.start(request)?.await
+    }
 }
 
 /// A service with one of its unary methods.
@@ -53,7 +68,14 @@ impl Route {
         service: &Arc<S>,
         method: fn(&S, Request<Bytes>) -> UnaryStart<'_>,
     ) -> Self {
-        Self { path, handler: unary_handler(Arc::new((Arc::clone(service), method))) }
+        let method: Arc<dyn UnaryMethod> = Arc::new((Arc::clone(service), method));
+        Self { path, handler: unary_handler(Arc::clone(&method)), unary: Some(UnaryCall(method)) }
+    }
+
+    /// Returns the route's path and its method, unless the method is a stream.
+    #[must_use]
+    pub fn unary_call(&self) -> Option<(&'static str, UnaryCall)> {
+        Some((self.path, self.unary.clone()?))
     }
 
     pub(crate) fn server_streaming<S, Q, R, T>(
@@ -72,7 +94,7 @@ impl Route {
             let method = service_fn(|request| method(&service, request));
             Ok(grpc.server_streaming(method, request).await)
         });
-        Self { path, handler }
+        Self { path, handler, unary: None }
     }
 
     pub(crate) fn streaming<S, Q, R, T>(
@@ -91,7 +113,7 @@ impl Route {
             let method = service_fn(|request| method(&service, request));
             Ok(grpc.streaming(method, request).await)
         });
-        Self { path, handler }
+        Self { path, handler, unary: None }
     }
 }
 

@@ -429,6 +429,7 @@ impl Model {
             Command::Offset(command) => self.decide_offset(command),
             Command::CarryOver(command) => self.decide_carry_over(command),
             Command::Lock(command) => self.decide_lock(command),
+            Command::Roster(_) => unreachable!("no workload changes a participant's persons"),
             Command::Proof(command) => self.decide_proof(actor, command),
             Command::Controls(command) => self.decide_controls(actor, command),
             Command::PreTrade(command) => self.decide_pre_trade(command),

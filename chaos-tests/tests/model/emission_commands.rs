@@ -91,7 +91,7 @@ fn a_few_emission_commands_are_refused_as_the_model_expects() {
             proposed_at: LedgerTime(0),
             salt: [7; 32],
             actor: format!("firm/{}", account.0),
-            request: Some(Request { id, fingerprint, canonical: None, signed: None }),
+            request: Some(Request::new(id, fingerprint)),
             command: Command::Emissions(command),
         };
         let found = without_sentence(ledger.apply(&entry));

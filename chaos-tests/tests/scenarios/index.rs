@@ -161,8 +161,10 @@ topic! { locks:
 }
 
 topic! { maker_checker:
+    a_dry_run_shows_the_rejection_and_books_nothing
     a_proposal_states_its_effects
     a_wrong_decision_changes_nothing
+    the_maker_sees_each_outcome
 }
 
 topic! { offsets:
@@ -233,6 +235,12 @@ topic! { repos:
     a_wrong_offer_changes_nothing
     a_wrong_response_changes_nothing
     both_legs_are_delivered_or_neither
+}
+
+topic! { roster:
+    a_colleague_suspends_a_person_on_every_node
+    a_revoked_makers_order_cannot_be_approved
+    two_officers_accept_an_application
 }
 
 topic! { settlement:

@@ -46,6 +46,7 @@ use super::pledge::{Pledges, is_undertaken_offer};
 use super::postings;
 use super::proof::{Cancellations, Policies, Signatures};
 use super::repo::Repos;
+use super::roster::Part;
 use super::settlement::auctions::Auctions;
 use super::settlement::day::Day;
 use super::settlement::day_trades::hashed;
@@ -343,6 +344,7 @@ impl Auditor {
         postings::check(event)?;
         self.holders.check_none_closed(event)?;
         let rules_version = self.cluster.rules_version();
+        let part_of_application = self.controls.roster.admit(event)?;
         let awaited = self.following.take(event, trades)?;
         let just_held = self.just_held.take();
         self.pass_days(event.ledger_time_ms);
@@ -384,7 +386,10 @@ impl Auditor {
         // those effects need no approval of their own.
         let is_determined =
             self.compliance.files.applying_for().is_some() || is_undertaken_offer(event, awaited);
-        if !is_determined {
+        if part_of_application == Some(Part::Last) {
+            self.following
+                .add(event, vec![Awaited::Approval { province: None, by_operators: false }]);
+        } else if !is_determined && part_of_application.is_none() {
             if rules_version >= ACCOUNT_LIFECYCLE {
                 follows.extend(self.holders.commit(event, waiver, &self.parameters));
             }
@@ -423,6 +428,7 @@ impl Auditor {
                 let banks = &self.books.banks;
                 self.persons.take(event, |bank| banks.contains_key(&bank))?;
             }
+            Topic::Roster => self.controls.roster.take(event)?,
             Topic::Lock => self.locks.take(event, &self.books)?,
             Topic::Disclosure => self.take_disclosure(event)?,
             Topic::Certificate => self.check_certificate(event)?,

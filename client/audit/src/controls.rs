@@ -69,6 +69,7 @@ pub(crate) struct Controls {
     pub(crate) allowances: allowance_bookings::AllowanceBookings,
     /// The banks that require a second person.
     second_person_banks: BTreeSet<u64>,
+    pub(crate) roster: crate::roster::Roster,
 }
 
 kept!(
@@ -76,7 +77,7 @@ kept!(
     added trade_reversals, locked_proceeds;
     then reservations;
     lastly bookings, loans, delivered_prices_fen;
-    newest allowances, second_person_banks
+    newest allowances, second_person_banks, roster
 );
 
 impl Auditor {

@@ -39,6 +39,7 @@ mod pre_trade;
 mod proof;
 mod refusals;
 mod repo;
+mod roster;
 mod settlement;
 mod state;
 

@@ -39,7 +39,7 @@ export function guards() {
     assert.deepEqual([status, headers['set-cookie']], [200, undefined]);
 
     const page = await look(t, site);
-    await sees(page, '.day', 'Settlement day');
+    await sees(page, '.for_me', 'Waiting for you');
     assert.equal(page.url(), `${site.origin}/`);
     const stranger = await look(t, { ...site, link: site.origin }, null, { expected: /status of 401/ });
     await sees(stranger, '.band', 'no valid access key');

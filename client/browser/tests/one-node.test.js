@@ -1,4 +1,4 @@
-// The tests that need no cluster. Each suite has its own node, because both suites of forms settle the only free day.
+// The tests that need no cluster. Each suite has its own node, because each suite of forms settles the only free day.
 import { after, before, describe } from 'node:test';
 import * as browser from './browser.js';
 import * as cluster from './cluster.js';
@@ -6,8 +6,10 @@ import { bookedOnce } from './forms/booked-once.js';
 import { everyForm } from './forms/every-form.js';
 import { journeys } from './forms/journeys.js';
 import { prepare } from './forms/market.js';
+import { newcomer } from './forms/newcomer.js';
 import { operations } from './forms/operations/all.js';
 import { writeGuards } from './forms/write-guards.js';
+import { notifier } from './notifier.js';
 import { verifier } from './verifier.js';
 
 describe('the console on one node', () => {
@@ -26,6 +28,11 @@ describe('the console on one node', () => {
   describe('operations', () => {
     before(() => cluster.startOneNode());
     operations();
+  });
+  describe('a new firm', () => {
+    before(() => cluster.startOneNode());
+    newcomer();
+    notifier();
   });
   describe('offline verifier', () => {
     before(() => cluster.startOneNode('--skip', 'policy'));

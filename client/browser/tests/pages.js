@@ -28,12 +28,12 @@ const shown = () => ({
 });
 
 const menus = () => [
-  ['registry-officer-1', 'settlement', 'inbox forms requests prices settlement pledges account compliance emissions approvals events exceptions cluster drills'],
-  ['auditor-1', 'settlement', 'inbox forms requests prices settlement pledges account compliance emissions approvals events exceptions cluster drills'],
-  ['exchange-sh', 'settlement', 'inbox forms requests prices settlement approvals cluster drills'],
-  ['bank-102', 'pledges', 'inbox forms requests prices bank pledges portfolio account approvals events'],
-  [`firm-${market.SELLER}`, 'account', 'inbox forms requests prices pledges account compliance emissions approvals events'],
-  [`province-${market.PROVINCE}`, 'compliance', 'inbox forms requests prices compliance emissions approvals'],
+  ['registry-officer-1', 'inbox', 'inbox forms requests prices settlement pledges account compliance emissions approvals persons events exceptions cluster drills'],
+  ['auditor-1', 'inbox', 'inbox forms requests prices settlement pledges account compliance emissions approvals persons events exceptions cluster drills'],
+  ['exchange-sh', 'inbox', 'inbox forms requests prices settlement approvals cluster drills'],
+  ['bank-102', 'inbox', 'inbox forms requests prices bank pledges portfolio account approvals persons events'],
+  [`firm-${market.SELLER}`, 'account', 'inbox forms requests prices pledges account compliance emissions approvals persons events'],
+  [`province-${market.PROVINCE}`, 'compliance', 'inbox forms requests prices compliance emissions approvals persons'],
   ['operator-1', 'cluster', 'inbox approvals cluster drills'],
 ];
 

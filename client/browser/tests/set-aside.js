@@ -36,7 +36,7 @@ export function setAside() {
     const way = `${INSTRUMENT} → CEA-2025`;
     const tabs = [];
     for (const [locale, colorScheme, pending, declined, done] of [['en', 'light', 'pending', 'declined', 'done'], ['zh', 'dark', '待办理', '已拒绝', '已结转']]) {
-      const page = await look(t, site, null, { locale, colorScheme });
+      const page = await look(t, site, 'account', { locale, colorScheme });
       await seesRow(page, '.carry-overs', [second, pending, way, '4,321', MOMENT, '']);
       await seesRow(page, '.carry-overs', [first, declined, way, '1,500', MOMENT, MARKUP]);
       await seesRow(page, '.overview', [INSTRUMENT, '9,000', '4,679', 0, 0, 0, 0, '4,321', /./, /./]);

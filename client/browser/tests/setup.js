@@ -17,7 +17,7 @@ const userFile = (name) => join(WORK, 'pki/users', name);
 const CA = join(WORK, 'pki/client-ca.pem');
 
 /** Returns a user's folder without contexts. The browser is a program that does nothing. @returns {Home} */
-function newHome() {
+export function newHome() {
   const folder = mkdtempSync(join(WORK, 'home-'));
   return { folder, env: { ...env, REGISTRYCTL_CONFIG: join(folder, 'contexts.toml'), BROWSER: 'true' } };
 }
@@ -33,7 +33,7 @@ const jsonIn = (home, ...args) => JSON.parse(runIn(home, args).stdout);
  * @param {import('node:test').TestContext} t @param {Home} home @param {string[]} flags @param {string} [locale]
  * @returns {Promise<{ page: Page, origin: string, key: string }>}
  */
-async function open(t, home, flags, locale = 'en') {
+export async function open(t, home, flags, locale = 'en') {
   const child = spawn(program('registryctl'), ['console', '--port', '0', ...flags], { env: home.env, stdio: ['ignore', 'pipe', 'ignore'] });
   try {
     const [link] = await Promise.race([once(createInterface(child.stdout), 'line'), once(child, 'close')]);

@@ -3,18 +3,19 @@ import { html, render, useEffect, useState } from './vendor/ui.js';
 import settings from './settings.js';
 import { Bands } from './bands.js';
 import { Header, titles } from './header.js';
-import { load, present, start, useLine } from './line.js';
+import { ask, load, present, start, useLine } from './line.js';
+import { useRead } from './read.js';
 import { useRoute } from './route.js';
 import { language, t } from './words.js';
 
 /** @import { Now } from './line.js' */
 
-/** The start page of each role. @type {Record<string, string>} */
-const START = { firm: 'account', bank: 'pledges', province: 'compliance', operator: 'cluster' };
+/** The inbox is read at least this often, for the count in the menu. */
+const INBOX_INTERVAL_MS = 30_000;
 
 /** @param {Now} now @param {string} named the page in the URL */
 function pageOf({ pages, role }, named) {
-  return [named, START[role], 'settlement'].find((page) => pages.includes(page)) ?? pages[0];
+  return [named, role === 'operator' ? 'cluster' : 'inbox'].find((page) => pages.includes(page)) ?? pages[0];
 }
 
 /** Loads a page's module when the page is first opened. @param {string | undefined} page */
@@ -38,15 +39,19 @@ function App() {
   const { now } = present();
   const page = now ? pageOf(now, route.page) : undefined;
   const Page = usePage(page);
+  const key = `${who} ${language()}`;
+  // Only the inbox's own page reads it after every change of the ledger, because one reading makes many calls.
+  const when = { version: page === 'inbox' ? undefined : page, everyMs: INBOX_INTERVAL_MS, isLong: true };
+  const inbox = useRead(now?.pages.includes('inbox') ? key : null, async (signal) => (await ask('inbox', {}, signal)).json(), when);
   const title = page ? titles()[page] : '';
   document.title = [title, t('National carbon registry')].filter(Boolean).join(' · ');
   document.body.classList.toggle('shows-prices', page === 'prices');
   return html`
-    <${Header} page=${page} onChoice=${() => redraw({})} />
+    <${Header} page=${page} inbox=${inbox.data} onChoice=${() => redraw({})} />
     <${Bands} />
     <main class=${page}>
       <h1 class="unseen">${document.title}</h1>
-      ${Page && html`<${Page} key=${`${who} ${language()}`} chosen=${route.chosen} now=${now} />`}
+      ${Page && html`<${Page} key=${key} chosen=${route.chosen} now=${now} inbox=${inbox} />`}
     </main>`;
 }
 

@@ -22,6 +22,7 @@ export const titles = () => ({
   compliance: t('Compliance'),
   emissions: t('Emissions'),
   approvals: t('Approvals'),
+  persons: t('Persons'),
   events: t('Events'),
   exceptions: t('Exceptions'),
   cluster: t('Cluster'),
@@ -87,14 +88,23 @@ export function Choices({ onChoice }) {
   </p>`;
 }
 
-/** @param {{ page?: string, onChoice: () => void }} props */
-export function Header({ page, onChoice }) {
+/** The number of items that wait for the person. @param {{ inbox?: Row }} props */
+function Waiting({ inbox }) {
+  /** @type {Row[]} */
+  const more = inbox?.more.filter((/** @type {Row} */ of) => of.list === 'for_me') ?? [];
+  const count = more.reduce((sum, of) => sum + Number(of.count), inbox?.for_me.length ?? 0);
+  return count > 0 && html`<b class="waiting-count"><span class="unseen">${t('Waiting for you')} </span>${count}</b>`;
+}
+
+/** @param {{ page?: string, inbox?: Row, onChoice: () => void }} props */
+export function Header({ page, inbox, onChoice }) {
   const pages = useLine(({ now }) => now?.pages.join() ?? '').split(',').filter(Boolean);
   const who = useLine(({ now }) => now && `${now.role}/${now.name}`);
   return html`<header>
     <p class="name">${t('National carbon registry')}${!settings.isWall && html`<small>${who}</small>`}</p>
     <nav>${pages.map((name) => html`
-      <a href=${link(name)} aria-current=${name === page ? 'page' : undefined}>${titles()[name]}</a>`)}
+      <a href=${link(name)} aria-current=${name === page ? 'page' : undefined}>${titles()[name]}</a>
+      ${name === 'inbox' && html`<${Waiting} inbox=${inbox} />`}`)}
     </nav>
     <${Cities} />
     <${Choices} onChoice=${onChoice} />

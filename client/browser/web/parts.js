@@ -19,11 +19,13 @@ export function Stamp({ stamp }) {
     : html`<span class="stamp">${t('confirmed as of {time}, log index {index}', values)}</span>`;
 }
 
+/** Returns an error's message without the reason code and the field path that begin it. @param {Row} fault @returns {string} */
+export const messageOf = (fault) => fault.message?.replace(/^[A-Z_]+( \([\w.[\]]+\))?: /, '') ?? t('The data could not be loaded.');
+
 /** Shows an error with its remedy and reason code, and the further errors of the same file. @param {{ fault?: Row }} props @returns {unknown} */
 export function Fault({ fault }) {
   if (!fault) return null;
-  const message = fault.message?.replace(/^[A-Z_]+( \(\w+\))?: /, '') ?? t('The data could not be loaded.');
-  return html`<p class="fault"><strong>${message}</strong> ${fault.where && `${fault.where}. `}${fault.hint} <small>${fault.reason}</small></p>
+  return html`<p class="fault"><strong>${messageOf(fault)}</strong> ${fault.where && `${fault.where}. `}${fault.hint} <small>${fault.reason}</small></p>
     ${fault.further_errors?.map((/** @type {Row} */ further) => html`<${Fault} fault=${further} />`)}`;
 }
 

@@ -2,7 +2,7 @@
 import { useEffect, useState } from './vendor/ui.js';
 
 /** @typedef {{ page: string, chosen: Record<string, string | undefined> }} Route */
-/** @typedef {{ chosen: Route['chosen'], now: import('./line.js').Now }} PageProps */
+/** @typedef {{ chosen: Route['chosen'], now: import('./line.js').Now, inbox: import('./read.js').Got }} PageProps */
 
 /** @returns {Route} */
 function here() {

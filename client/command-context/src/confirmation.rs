@@ -19,7 +19,7 @@ pub fn is_asked(global: &Global) -> bool {
         return preview::is_wanted(global);
     }
     let is_there = io::stdin().is_terminal() && io::stderr().is_terminal();
-    is_there && !global.yes && global.output == Format::Table
+    is_there && !global.yes && !global.dry_run && global.output == Format::Table
 }
 
 /// Prints the effects and fails unless the user types `word`. Does not ask if there are no effects,

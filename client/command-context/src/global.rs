@@ -33,6 +33,10 @@ pub struct Global {
     /// operation.
     #[arg(long, global = true, value_parser = request_id)]
     pub request_id: Option<String>,
+    /// Ask the registry whether it would accept a write, and send nothing. For a proposal, this also
+    /// tries its approval.
+    #[arg(long, global = true)]
+    pub dry_run: bool,
     /// Allow a node to respond from its local state, even if it cannot reach a quorum.
     ///
     /// The response says how stale it may be.

@@ -9,6 +9,7 @@ pub mod awaited;
 pub mod confirmation;
 pub mod context;
 pub mod day_arg;
+pub mod dry_run;
 pub mod duration;
 pub mod exit;
 pub mod files;

@@ -59,8 +59,11 @@ impl Task {
         )
     }
 
-    /// Rejects `--request-id` for commands that would ignore it.
+    /// Rejects `--dry-run` and `--request-id` for commands that would ignore them.
     pub fn check(self, global: &Global) -> Result<(), Usage> {
+        if global.dry_run && !self.is_single_write() {
+            return Err(Usage("this command has no dry run, so nothing was done".to_owned()));
+        }
         if global.request_id.is_none() {
             return Ok(());
         }

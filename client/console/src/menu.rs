@@ -80,6 +80,11 @@ pub(super) const PAGES: &[Entry] = &[
         roles: &["registry", "auditor", "operator", "province", "firm", "exchange", "bank"],
         views: &["proposals"],
     },
+    Entry {
+        name: "persons",
+        roles: &["registry", "auditor", "province", "firm", "bank"],
+        views: &["persons", "signing-keys"],
+    },
     Entry { name: "events", roles: HOLDERS, views: &["events"] },
     Entry { name: "exceptions", roles: &["registry", "auditor"], views: &["exceptions"] },
     Entry { name: "cluster", roles: STAFF, views: &["cluster", "runbook"] },
@@ -89,7 +94,7 @@ pub(super) const PAGES: &[Entry] = &[
 /// The pages of a console that can write. The catalogue of forms decides which roles have them.
 pub(super) const FORM_PAGES: &[Entry] = &[
     Entry { name: "forms", roles: &[], views: &["accounts"] },
-    Entry { name: "requests", roles: &[], views: &[] },
+    Entry { name: "requests", roles: &[], views: &["outcomes"] },
 ];
 
 /// The settlement page for a wall display. It omits delivered trades, holdings and bank balances.

@@ -8,7 +8,6 @@ use std::io::{self, Write as _};
 use std::path::Path;
 
 use data_encoding::BASE64_MIME;
-use registry_wording::text;
 
 use crate::backup::private_file;
 
@@ -48,7 +47,7 @@ pub fn unprotect(text: String) -> io::Result<String> {
 fn protect(pem: &str) -> io::Result<String> {
     let encrypted = windows_dpapi::encrypt_data(pem.as_bytes(), windows_dpapi::Scope::User, None)
         .map_err(|error| {
-        io::Error::other(text!("Windows cannot encrypt the key: {error:#}"))
+        io::Error::other(registry_wording::text!("Windows cannot encrypt the key: {error:#}"))
     })?;
     Ok([BEGIN, "\r\n", &BASE64_MIME.encode(&encrypted), END, "\r\n"].concat())
 }

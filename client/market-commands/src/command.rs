@@ -25,6 +25,7 @@ use crate::inbox::Inbox;
 use crate::inclusive::InclusiveCommand;
 use crate::instrument::InstrumentCommand;
 use crate::lock::LockCommand;
+use crate::notify::Notify;
 use crate::parameters::ParameterCommand;
 use crate::pledge::insurer::InsurerCommand;
 use crate::pledge::search_consent::SearchConsentCommand;
@@ -40,6 +41,8 @@ use crate::query::journal::JournalCommand;
 use crate::query::price::PriceCommand;
 use crate::query::publish::PublishCommand;
 use crate::repo::RepoCommand;
+use crate::roster::PersonCommand;
+use crate::roster::application::ApplicationCommand;
 use crate::settlement::auction::AuctionCommand;
 use crate::settlement::day::DayCommand;
 use crate::settlement::generate::{GenerateDay, GeneratePopulation};
@@ -224,6 +227,13 @@ pub enum MarketCommand {
     /// Lock allowances as margin, and release or seize them (firm, clearing house).
     #[command(subcommand)]
     Lock(LockCommand),
+    /// Apply for an account, a person or daily limits, and decide applications.
+    #[command(subcommand)]
+    Application(ApplicationCommand),
+    /// List, suspend and reinstate the persons of a firm, a bank or a province.
+    #[command(subcommand)]
+    Person(PersonCommand),
+    Notify(Notify),
     /// Let a bank see a firm's emissions and shortfall (firm, bank).
     #[command(subcommand)]
     Consent(ConsentCommand),
@@ -351,6 +361,9 @@ impl MarketCommand {
             Self::Offset(command) => Box::pin(command.run(global)).await,
             Self::CarryOver(command) => Box::pin(command.run(global)).await,
             Self::Lock(command) => Box::pin(command.run(global)).await,
+            Self::Application(command) => Box::pin(command.run(global)).await,
+            Self::Person(command) => Box::pin(command.run(global)).await,
+            Self::Notify(command) => Box::pin(command.run(global)).await,
             Self::Consent(command) => Box::pin(command.run(global)).await,
             Self::SearchConsent(command) => Box::pin(command.run(global)).await,
             Self::IntensityConsent(command) => Box::pin(command.run(global)).await,
@@ -422,7 +435,13 @@ impl MarketCommand {
             Self::Emissions(_) => Task::Write,
             Self::Parameter(ParameterCommand::List(_)) => Task::Read,
             Self::Parameter(ParameterCommand::Set(_)) => Task::Write,
-            Self::Control(ControlCommand::List(_) | ControlCommand::Show(_)) => Task::Read,
+            Self::Application(ApplicationCommand::Accept(_)) => Task::Write,
+            Self::Control(
+                ControlCommand::List(_) | ControlCommand::Show(_) | ControlCommand::Outcomes(_),
+            )
+            | Self::Application(_)
+            | Self::Person(PersonCommand::List(_))
+            | Self::Notify(_) => Task::Read,
             Self::Account(_)
             | Self::Bank(_)
             | Self::Cash(_)
@@ -433,6 +452,7 @@ impl MarketCommand {
             | Self::Offset(_)
             | Self::CarryOver(_)
             | Self::Lock(_)
+            | Self::Person(_)
             | Self::PreTrade(_)
             | Self::Consent(_)
             | Self::IntensityConsent(_)
@@ -478,6 +498,8 @@ impl MarketCommand {
     pub fn only_looks(&self) -> bool {
         let writes_files = match self {
             Self::Bridge(_)
+            | Self::Application(_)
+            | Self::Notify(_)
             | Self::Compliance(ComplianceCommand::Notice(_) | ComplianceCommand::Certificate(_))
             | Self::Journal(
                 JournalCommand::Export(_)

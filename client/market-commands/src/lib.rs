@@ -16,6 +16,7 @@ mod inbox;
 mod inclusive;
 mod instrument;
 mod lock;
+mod notify;
 #[cfg(test)]
 mod office_tests;
 mod parameters;
@@ -24,6 +25,7 @@ mod pre_trade;
 pub mod proof;
 pub mod query;
 mod repo;
+pub mod roster;
 mod row;
 mod settlement;
 #[cfg(test)]

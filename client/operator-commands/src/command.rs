@@ -53,7 +53,7 @@ impl OperatorCommand {
             bail!(Usage(text.to_owned()));
         }
         match self {
-            Self::Pki(command) => command.run(global),
+            Self::Pki(command) => Box::pin(command.run(global)).await,
             Self::Deploy(command) => Box::pin(command.run(global)).await,
             Self::Cluster(command) => Box::pin(command.run(global)).await,
             Self::Failover(command) => Box::pin(command.run(global)).await,

@@ -5,7 +5,7 @@ use std::path::Path;
 /// The layers from the lowest to the highest. The libraries of one layer do not use each other.
 const LAYERS: [&[&str]; 7] = [
     &["support"],
-    &["drill", "offsite"],
+    &["drill", "notifier", "offsite"],
     &["presentation"],
     &["bank-statements", "command-context"],
     &["market-commands", "operator-commands"],
@@ -13,7 +13,7 @@ const LAYERS: [&[&str]; 7] = [
     &["registryctl"],
 ];
 /// The libraries that neither parse a command line nor print.
-const PLAIN_LIBRARIES: [&str; 4] = ["support", "drill", "offsite", "bank-statements"];
+const PLAIN_LIBRARIES: [&str; 5] = ["support", "drill", "notifier", "offsite", "bank-statements"];
 
 /// Returns a library's manifest without the dependencies of its tests.
 fn manifest(library: &str) -> String {

@@ -100,6 +100,14 @@ fn run(cli: &Cli, asked: &AdviceContext, writes: &WriteTracker) -> anyhow::Resul
     let (options, only_looks) = (cli.global.output_options(), cli.command.only_looks());
     registry_presentation::output::check(options, only_looks)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
+    if cli.global.dry_run {
+        let previewed = registry_command_context::dry_run::run(cli.command.run(&cli.global));
+        return registry_presentation::output::answer(
+            runtime.block_on(previewed)?,
+            options,
+            only_looks,
+        );
+    }
     if !cli.command.changes_cluster() {
         return registry_presentation::output::answer(
             runtime.block_on(cli.command.run(&cli.global))?,

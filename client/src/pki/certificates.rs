@@ -159,7 +159,10 @@ impl Certificates {
     }
 
     /// Verifies the chain as TLS would now, for a client and optionally also for a server.
-    pub(super) fn verify(&self, authorities: &Self, is_server: bool) -> Result<(), String> {
+    ///
+    /// # Errors
+    /// Returns the reason for which TLS would refuse the chain.
+    pub fn verify(&self, authorities: &Self, is_server: bool) -> Result<(), String> {
         let failed = |error: webpki::Error| match error {
             webpki::Error::UnknownIssuer | webpki::Error::InvalidSignatureForPublicKey => {
                 "the expected CA did not issue the certificate: check that the CA file has the \

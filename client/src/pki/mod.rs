@@ -43,7 +43,7 @@ pub use renew::{
 };
 pub use revoke::{revoke_node, revoke_user};
 pub use signing_keys::{add_signing_keys, new_signing_key};
-pub use signing_request::{SigningRequest, new_tls_key, public_key_of};
+pub use signing_request::{SigningRequest, new_tls_key, public_key_of, request_without_names};
 
 /// The banks for which [`Layout::dual_city`] creates users: the interbank codes of the sample day's
 /// settlement banks.

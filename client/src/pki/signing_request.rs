@@ -40,6 +40,16 @@ pub fn public_key_of(key_pem: &str) -> Result<Vec<u8>, PkiError> {
     Ok(KeyPair::from_pem(key_pem)?.subject_public_key_info())
 }
 
+/// Creates a signing request in PEM that asks for no names. An applicant needs it, because the name in
+/// a firm's certificate contains an account number that does not exist yet.
+///
+/// # Errors
+/// `Certificate` if the key is not an unencrypted PKCS #8 key.
+pub fn request_without_names(key_pem: &str) -> Result<String, PkiError> {
+    let key = KeyPair::from_pem(key_pem)?;
+    Ok(rcgen::CertificateParams::default().serialize_request(&key)?.pem()?)
+}
+
 fn damaged() -> String {
     "the signing request is missing or damaged: use the file that `registryctl pki request` wrote"
         .to_owned()

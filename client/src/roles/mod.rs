@@ -17,4 +17,5 @@ pub(crate) mod province;
 pub(crate) mod reads;
 pub(crate) mod registry;
 pub(crate) mod repo;
+pub(crate) mod roster;
 pub(crate) mod two_officers;

@@ -21,13 +21,13 @@ use registry_proto::registry::{
     ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentTotalsReply,
     ListInstrumentTotalsRequest, ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply,
     ListLocksRequest, ListOffsetInstructionsReply, ListOffsetInstructionsRequest, ListOffsetsReply,
-    ListOffsetsRequest, ListOrdersReply, ListOrdersRequest, ListParametersReply,
-    ListParametersRequest, ListPlatformsReply, ListPlatformsRequest, ListPledgesReply,
-    ListPledgesRequest, ListProposalsReply, ListProposalsRequest, ListReposReply, ListReposRequest,
-    ListSurrenderStatusReply, ListSurrenderStatusRequest, ListTradesReply, ListTradesRequest,
-    ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest, Stamp,
-    TradeRecord, TradeStatus, VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply,
-    WatchPreTradeReply, Withdrawal, verify_pledges_reply,
+    ListOffsetsRequest, ListOrdersReply, ListOrdersRequest, ListOutcomesReply, ListOutcomesRequest,
+    ListParametersReply, ListParametersRequest, ListPlatformsReply, ListPlatformsRequest,
+    ListPledgesReply, ListPledgesRequest, ListProposalsReply, ListProposalsRequest, ListReposReply,
+    ListReposRequest, ListSurrenderStatusReply, ListSurrenderStatusRequest, ListTradesReply,
+    ListTradesRequest, ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply,
+    ListWithdrawalsRequest, Stamp, TradeRecord, TradeStatus, VerifyPledgeReply,
+    VerifyPledgeRequest, WatchEventsReply, WatchPreTradeReply, Withdrawal, verify_pledges_reply,
 };
 
 use crate::error::ClientError;
@@ -106,6 +106,8 @@ impl ReadClient {
     read_calls! { control_service:
         /// Returns one page of the proposals that are waiting for a checker.
         list_proposals(ListProposalsRequest) -> ListProposalsReply;
+        /// Returns how one maker's recent proposals ended, and who decided them.
+        list_outcomes(ListOutcomesRequest) -> ListOutcomesReply;
     }
 
     read_calls! { parameter_service:

@@ -39,6 +39,11 @@ pub(crate) struct Call {
 }
 
 impl Call {
+    /// Returns whether the call is a write with a request id.
+    pub(crate) fn has_request_id(&self) -> bool {
+        self.request_id.as_ref().is_some_and(|id| !id.is_empty())
+    }
+
     pub(crate) fn read(name: &'static str) -> Self {
         Self { name, request_id: None, once: false, is_idempotent: false }
     }

@@ -12,6 +12,7 @@ pub(crate) mod hedge;
 pub(crate) mod leader;
 #[cfg(test)]
 mod leader_tests;
+pub(crate) mod preview;
 pub(crate) mod request_ids;
 pub(crate) mod retry;
 pub(crate) mod shared_stream;

@@ -17,10 +17,10 @@ use tonic::{Response, Status};
 
 use crate::error::ClientError;
 use crate::identity::signer::{Signer, with_header};
-use crate::transport::call_log;
 use crate::transport::connect::{Connector, Route};
 use crate::transport::leader::{Attempt, Call};
 use crate::transport::ticket::AttemptChannel;
+use crate::transport::{call_log, preview};
 
 /// A unary request whose response is an `R`.
 pub(crate) struct Unary<R> {
@@ -79,7 +79,9 @@ impl EncodedRequest {
     ) -> BoxFuture<'a, Result<(), ClientError>> {
         Box::pin(async move {
             let Self { path, body, signed_as, map_status } = self;
-            let signature = match signed_as {
+            let is_previewed =
+                call.has_request_id() && preview::before_write(connector, path, &body).await?;
+            let signature = match signed_as.filter(|_| !is_previewed) {
                 Some(operation) => Signer::header(connector, operation, &body).await?,
                 None => None,
             };

@@ -3,6 +3,7 @@
 
 #![warn(clippy::print_stderr, reason = "only the commands print")]
 
+pub mod application;
 pub mod clock;
 pub mod date;
 pub mod errors;

@@ -41,13 +41,16 @@ pub struct Request {
     pub canonical: Option<Box<[u8; 32]>>,
     /// The participant's signature, if the request was signed.
     pub signed: Option<Box<crate::proof::Signed>>,
+    /// For a proposal, the maker's TLS certificate in DER. The ledger only stores it, so that a node
+    /// can refuse the approval if the certificate has been revoked.
+    pub certificate: Option<Box<[u8]>>,
 }
 
 impl Request {
     /// Creates an unsigned request that was sent in its canonical form.
     #[must_use]
     pub fn new(id: impl Into<String>, fingerprint: [u8; 32]) -> Self {
-        Self { id: id.into(), fingerprint, canonical: None, signed: None }
+        Self { id: id.into(), fingerprint, canonical: None, signed: None, certificate: None }
     }
 }
 

@@ -13,7 +13,7 @@ const BASE: &str = "amount calendar collections correction encoding formats mess
 const FOUNDATION: &str = "balances cluster holder instrument parameters";
 /// The modules that combine all topics or serve all of them. They may use every module, and every
 /// topic may use them.
-const COMBINING: &str = "claims command entry facts faults history invariants journal ledger lib \
+const COMBINING: &str = "claims command entry facts faults fork history invariants journal ledger lib \
     market_receipt outflow planted receipt records requests rules spill";
 
 /// Each topic, with the other topics that it may use besides the foundation.
@@ -35,6 +35,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("proof", "compliance emissions freeze lock pledge query repo"),
     ("query", "cash compliance settlement"),
     ("repo", "cash"),
+    ("roster", "cash compliance controls proof"),
     ("settlement", "cash compliance freeze pledge pre_trade query"),
 ];
 

@@ -6,6 +6,7 @@ use crate::balances::BalancesTables;
 use crate::cash::CashTables;
 use crate::claims::{ClaimCheck, Claimant as _};
 use crate::cluster::ClusterTables;
+use crate::collections::shared::Share as _;
 use crate::compliance::ComplianceTables;
 use crate::controls::ControlsTables;
 use crate::emissions::EmissionsTables;
@@ -28,6 +29,7 @@ use crate::rejection::Rejection;
 use crate::repo::RepoTables;
 use crate::requests::index::RequestKey;
 use crate::requests::{Answers, record};
+use crate::roster::RosterTables;
 use crate::settlement::SettlementTables;
 use crate::spill::SpillFile;
 use crate::types::LedgerTime;
@@ -59,6 +61,21 @@ macro_rules! topics {
         impl Ledger {
             /// The claims that each topic can have on an account.
             pub(crate) const CLAIM_CHECKS: &[&[ClaimCheck]] = &[$(<$tables>::CLAIMS,)+];
+
+            /// Returns a copy that shares all tables with this ledger, and has no stored responses.
+            pub(crate) fn shared_copy(&mut self) -> Self {
+                self.balances.share_segments();
+                $(self.$topic.share();)+
+                Self {
+                    $($topic: self.$topic.clone(),)+
+                    now: self.now.clone(),
+                    answers: Recorded::default(),
+                    journal: self.journal.clone(),
+                    spill_file: self.spill_file.clone(),
+                    digests: self.digests.for_fork(),
+                    faults: Faults::default(),
+                }
+            }
         }
     };
 }
@@ -83,6 +100,7 @@ topics! {
     controls: ControlsTables,
     proof: ProofTables,
     query: QueryTables,
+    roster: RosterTables,
 }
 
 impl Ledger {
@@ -122,9 +140,7 @@ impl Ledger {
                 // Compute the request's fingerprint before executing the command. The fingerprint
                 // depends on the rules version, which the command may change.
                 let asked = request.map(|(key, of)| (key, &*of.id, self.fingerprint_of(of)));
-                let outcome = self
-                    .check_procedure(&entry.actor, &entry.command)
-                    .and_then(|()| self.execute_signed_command(entry));
+                let outcome = self.execute_request(entry);
                 self.note_inconsistency(&outcome);
                 let answer = self.answer(entry, outcome);
                 // No response is stored before the cluster is bootstrapped, so that a request that
@@ -137,6 +153,18 @@ impl Ledger {
                 answer
             }
         }
+    }
+
+    /// Executes a new request whose signature, if it needs one, has been checked.
+    pub(crate) fn execute_request(&mut self, entry: &Entry) -> Result<Receipt, Rejection> {
+        self.check_not_suspended(&entry.actor)?;
+        self.check_procedure(&entry.actor, &entry.command)?;
+        let first_event = self.next_event();
+        let receipt = self.execute_signed_command(entry)?;
+        if self.next_event() > first_event {
+            self.list_actor(&entry.actor);
+        }
+        Ok(receipt)
     }
 
     /// Returns ledger time. It decreases only when two officers set it back.

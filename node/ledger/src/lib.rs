@@ -41,6 +41,7 @@ mod encoding;
 mod entry;
 mod facts;
 mod faults;
+mod fork;
 pub mod formats;
 mod freeze;
 pub mod history;
@@ -68,6 +69,7 @@ mod records;
 mod rejection;
 mod repo;
 mod requests;
+mod roster;
 mod rules;
 mod settlement;
 mod spill;
@@ -109,6 +111,9 @@ pub use controls::maker_checker::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,
     PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, Proposal,
 };
+pub use controls::outcomes::{
+    Decision, MAKERS_OUTCOMES_LIMIT, OUTCOME_CONTENT_LIMIT, OUTCOME_RETENTION_MS, ProposalOutcome,
+};
 pub use controls::{
     AllowanceBooking, AllowanceBookingKind, AllowanceRecords, BookingDetails, ControlsCommand,
     IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
@@ -124,6 +129,7 @@ pub use emissions::{
 };
 pub use encoding::codec::CorruptRecord;
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
+pub use fork::Fork;
 pub use formats::BankClearing;
 pub use freeze::{FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, FreezeTerms};
 pub use holder::consent::CONSENT_LIMIT_DAYS;
@@ -182,10 +188,14 @@ pub use repo::{
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
 };
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
+pub use roster::{
+    Applicant, Application, ApprovedKey, NewPerson, ROSTER_LIMIT, RosterCommand, RosterEntry,
+    Suspension, participant_of,
+};
 pub use rules::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZES_HAVE_TERMS, NAMED_STAFF, ORDERS_CAN_RESERVE, PROOFS, REVERSALS_ARE_COMPLETE,
-    RULES_KNOWN, RULES_V9, TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
+    FREEZES_HAVE_TERMS, NAMED_STAFF, ORDERS_CAN_RESERVE, PERSONS_ARE_LISTED, PROOFS,
+    REVERSALS_ARE_COMPLETE, RULES_KNOWN, RULES_V9, TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayStore, DayVersion, EvictedDay, FetchedDay, StoredRecords};

@@ -501,6 +501,12 @@ reasons! {
     BankShort = 324, "BANK_SHORT";
     /// The account already has a reservation for an order with this id.
     OrderExists = 325, "ORDER_EXISTS";
+    /// The person is suspended.
+    PersonSuspended = 326, "PERSON_SUSPENDED";
+    /// The person is not suspended, and so cannot be reinstated.
+    NotSuspended = 327, "NOT_SUSPENDED";
+    /// The TLS certificate with which the proposal was made has been revoked.
+    MakerRevoked = 328, "MAKER_REVOKED";
 }
 
 pub(crate) mod messages {

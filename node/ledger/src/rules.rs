@@ -355,6 +355,13 @@ pub(crate) const FIGURES_FOLLOW_THEIR_SOURCE: u32 = 16;
 /// Since version 16, a word for "none" is not a reason for an exemption.
 pub(crate) const EXEMPTIONS_NEED_A_REASON: u32 = 16;
 
+/// Since version 16, the ledger keeps the outcomes of closed proposals.
+pub(crate) const OUTCOMES_ARE_KEPT: u32 = 16;
+
+/// Since version 16, the ledger lists the persons of each participant, can suspend a person, and
+/// stores the TLS certificate with which a proposal was made.
+pub const PERSONS_ARE_LISTED: u32 = 16;
+
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.
     ///

@@ -19,6 +19,7 @@ pub(crate) mod pledge;
 pub(crate) mod pre_trade;
 pub(crate) mod proof;
 pub(crate) mod repo;
+pub(crate) mod roster;
 pub(crate) mod settlement;
 pub(crate) mod wire;
 

@@ -95,6 +95,18 @@ const OTHER_CALLS: &[Rule] = &[
         "registry.v1.ControlService/ListProposals",
         &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN, FIRM_OWN, BANK_OWN, EXCHANGE_OWN],
     ),
+    client(
+        "registry.v1.ControlService/ListOutcomes",
+        &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN, FIRM_OWN, BANK_OWN, EXCHANGE_OWN],
+    ),
+    client(
+        "registry.v1.PreviewService/Preview",
+        &[REGISTRY, EXCHANGE, BANK, FIRM, OPERATOR, PROVINCE, PLATFORM, BRIDGE, CLEARING],
+    ),
+    client(
+        "registry.v1.RosterService/ListPersons",
+        &[REGISTRY, AUDITOR, OPERATOR, PROVINCE_OWN, FIRM_OWN, BANK_OWN],
+    ),
     client("registry.v1.ComplianceService/GetProvince", &[REGISTRY, AUDITOR, PROVINCE_OWN]),
     client("registry.v1.ComplianceService/GetObligation", COMPLIANCE_READERS),
     client("registry.v1.ComplianceService/GetEntitlement", COMPLIANCE_READERS),
@@ -237,6 +249,11 @@ static PLACES: LazyLock<HashMap<(Port, &str), usize>> = LazyLock::new(|| {
 pub(crate) fn row(port: Port, rpc: &str) -> Option<(usize, &'static Rule)> {
     let place = *PLACES.get(&(port, rpc))?;
     Some((place, &RULES[place]))
+}
+
+/// Returns whether the RPC has a row in the table of operations.
+pub(crate) fn is_write(rpc: &str) -> bool {
+    has_rule(table::CALLS, rpc)
 }
 
 /// Returns the RPCs of the client port, which come first in the table.

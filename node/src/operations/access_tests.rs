@@ -129,6 +129,7 @@ fn separation_of_duties() {
             .iter()
             .filter(|r| r.port == Port::Client && r.allowed.iter().any(|(a, _)| *a == role))
             .map(|r| r.rpc.rsplit('/').next().unwrap())
+            .filter(|m| *m != "Preview")
             .filter(|m| {
                 !["Get", "List", "Find", "Check", "Watch", "Verify", "ServerReflection"]
                     .iter()
@@ -171,6 +172,7 @@ fn separation_of_duties() {
             "SetInsurer",
             "SearchEncumbrances",
             "IssueVerificationCode",
+            "SuspendPerson",
         ]
     );
     for rpc in ["/ConfirmWithdrawal", "/RejectWithdrawal", "/RedeemVoucher"] {
@@ -271,6 +273,7 @@ fn separation_of_duties() {
             "SetSearchConsent",
             "SearchEncumbrances",
             "IssueVerificationCode",
+            "SuspendPerson",
             "PreviewDeclarations",
         ]
     );
@@ -285,7 +288,8 @@ fn separation_of_duties() {
             "DeclineSurrender",
             "BeginFile",
             "UploadFilePart",
-            "DiscardFile"
+            "DiscardFile",
+            "SuspendPerson"
         ]
     );
     assert!(!allowed("/Approve", Role::Province) && !allowed("/GiveHelp", Role::Registry));

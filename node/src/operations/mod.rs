@@ -65,6 +65,10 @@ pub(crate) fn decode_command(
         ((Some(request), decoded), Some(signature)) => {
             Ok((Some(signature::add(wire, signature, request)?), decoded))
         }
+        ((Some(request), decoded), None) if !command.maker_certificate.is_empty() => {
+            let certificate = Some(command.maker_certificate[..].into());
+            Ok((Some(Request { certificate, ..request }), decoded))
+        }
         (unsigned, _) => Ok(unsigned),
     }
 }

@@ -78,6 +78,7 @@ const LATER: &[Later] = &[
         since: 16,
     },
     Later { of: "storage.v1.Approve", numbers: &[3], since: 16 },
+    Later { of: "storage.v1.LogCommand", numbers: &[3], since: 16 },
     // The order's id.
     Later { of: "registry.v1.ReserveRequest", numbers: &[8], since: 16 },
     Later { of: "registry.v1.ReleaseReservationsRequest", numbers: &[9], since: 16 },

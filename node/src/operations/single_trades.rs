@@ -88,8 +88,8 @@ mod tests {
         let request = SettleTradeRequest { request_id, date, trade: Some(trade) };
         LogCommand {
             actor: "exchange/sh".to_owned(),
-            signature: None,
             command: Some(Wire::SettleTrade(request)),
+            ..Default::default()
         }
     }
 

@@ -16,11 +16,11 @@ use crate::decode::pledge::{self, bank_order, products, search};
 use crate::decode::settlement::{self, trading};
 use crate::decode::{
     cash, cluster, controls, emissions, freeze, inclusive, instrument, lock, parameters, pre_trade,
-    proof, repo,
+    proof, repo, roster,
 };
 use crate::security::policy::{
     BANK, BANK_OWN, BRIDGE, CLEARING_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR,
-    PLATFORM_OWN, PROVINCE_OWN, REGISTRY, Rule, client,
+    PLATFORM_OWN, PROVINCE, PROVINCE_OWN, REGISTRY, Rule, client,
 };
 use crate::security::{AccessError, Caller, Party};
 
@@ -242,6 +242,10 @@ operations! {
             of account |asked| asked.account_id, since 16;
         182 IssueVerificationCode: search::issue_code, by &[BANK, FIRM], since 16;
     }
+    // The ledger checks that a participant suspends only its own persons.
+    RosterService {
+        190 SuspendPerson: roster::suspend, by &[REGISTRY, BANK, FIRM, PROVINCE], since 16;
+    }
     ClusterService {
         140 AdmitNode: asked::newcomer, by &[OPERATOR], with request;
         141 SeatNode: cluster::promote_to_voter, by &[OPERATOR];
@@ -316,4 +320,6 @@ controlled! {
     85 CarriedEntitlements: controls::carried_entitlements, since 16;
     86 BankOrder: bank_order::order, of bank |order| order.bank_id, since 16;
     87 BankSecondPerson: bank_order::second_person, of bank |order| order.bank_id, since 16;
+    88 PersonReinstatement: roster::reinstatement, since 16;
+    89 ApplicationApproval: roster::application, since 16;
 }

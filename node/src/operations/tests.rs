@@ -24,7 +24,7 @@ use super::decode_command;
 const CODE: &str = "91110000802100433B";
 
 fn logged(command: Wire) -> LogCommand {
-    LogCommand { actor: "exchange/sh".into(), signature: None, command: Some(command) }
+    LogCommand { actor: "exchange/sh".into(), command: Some(command), ..Default::default() }
 }
 
 fn command(wire: Wire) -> Command {
@@ -171,6 +171,6 @@ fn the_fingerprint_follows_the_content_and_the_kind_of_command() {
 
 #[test]
 fn an_empty_log_command_is_refused() {
-    let empty = LogCommand { actor: "exchange/sh".into(), signature: None, command: None };
+    let empty = LogCommand { actor: "exchange/sh".into(), command: None, ..Default::default() };
     assert_eq!(decode_command(&empty).unwrap_err().field, "command");
 }

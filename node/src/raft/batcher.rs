@@ -290,7 +290,7 @@ mod tests {
     use super::*;
 
     fn command(number: usize) -> LogCommand {
-        LogCommand { actor: format!("firm/{number}"), signature: None, command: None }
+        LogCommand { actor: format!("firm/{number}"), command: None, ..Default::default() }
     }
 
     /// Queues one submission for each element of `counts`, with that many commands. The commands

@@ -192,8 +192,8 @@ async fn decided(leader: &Consensus, proposal_id: u64, command: Controlled) {
     for (operator, command) in [(1, Command::Propose(propose)), (2, Command::Approve(approve))] {
         let command = LogCommand {
             actor: format!("operator/{operator}"),
-            signature: None,
             command: Some(command),
+            ..Default::default()
         };
         within(answer(leader, command)).await.expect("an answer").outcome.expect("accepted");
     }
@@ -240,8 +240,8 @@ pub(super) fn open_bank(bank_id: u32) -> LogCommand {
         OpenBankRequest { request_id: format!("bank-{bank_id}"), bank_id, name: "A bank".into() };
     LogCommand {
         actor: "registry/officer-1".into(),
-        signature: None,
         command: Some(Command::OpenBank(request)),
+        ..Default::default()
     }
 }
 
@@ -494,8 +494,8 @@ async fn what_a_member_could_not_read_does_not_reach_the_log() {
     let refused = |command| {
         let command = LogCommand {
             actor: "registry/officer-1".into(),
-            signature: None,
             command: Some(command),
+            ..Default::default()
         };
         let rejection = leader.propose(command).err().expect("refused at once");
         (rejection.reason, rejection.field)

@@ -179,7 +179,7 @@ impl Consensus {
         command: Command,
         patience: Duration,
     ) -> anyhow::Result<Answer> {
-        let command = LogCommand { actor, signature: None, command: Some(command) };
+        let command = LogCommand { actor, command: Some(command), ..Default::default() };
         let begun = Instant::now();
         loop {
             match self.propose(command.clone())?.await {

@@ -102,6 +102,18 @@ impl Replica {
         consensus.freshness().quorum_age().is_none_or(|age| age >= CUT_OFF)
     }
 
+    /// Returns whether this node has applied a suspension of the identity. It never waits.
+    pub(crate) fn is_suspended(&self, identity: &str) -> bool {
+        match self {
+            Self::Member(consensus) => consensus.inner.applied.suspended.read().contains(identity),
+            // Nothing locks a copy's ledger for writing.
+            Self::Copy(copy) => {
+                let view = copy.ledger().try_read();
+                view.map_or(true, |view| view.ledger.suspended_identities().contains(identity))
+            }
+        }
+    }
+
     /// Returns whether trades were applied recently.
     pub(crate) fn is_trading(&self) -> bool {
         let Self::Member(consensus) = self else { return false };

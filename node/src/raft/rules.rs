@@ -243,8 +243,11 @@ mod tests {
         let mut outcomes = Vec::new();
         for (index, (day, actor, command)) in (1..).zip(log) {
             let log_id = LogId { leader_id: LeaderId::new(1, 11), index };
-            let command =
-                LogCommand { actor: actor.to_owned(), signature: None, command: Some(command) };
+            let command = LogCommand {
+                actor: actor.to_owned(),
+                command: Some(command),
+                ..Default::default()
+            };
             let batch = LogBatch {
                 format: BATCH_FORMAT,
                 proposed_at_ms: day * DAY_MS,
@@ -263,7 +266,7 @@ mod tests {
 
     fn batch(command: Option<Command>, salt: &[u8]) -> LogBatch {
         let command =
-            LogCommand { actor: "registry/officer-1".to_owned(), signature: None, command };
+            LogCommand { actor: "registry/officer-1".to_owned(), command, ..Default::default() };
         let (commands, salt) = (vec![command], Bytes::copy_from_slice(salt));
         LogBatch { format: BATCH_FORMAT, proposed_at_ms: 7, commands, salt }
     }

@@ -1,5 +1,6 @@
 //! Applies committed entries to the ledger and persists its records. It contains no business rules.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
@@ -56,6 +57,8 @@ pub(crate) struct Applied {
     pub(crate) genesis: OnceLock<Genesis>,
     /// The cluster topology. `None` before the genesis.
     pub(crate) topology: watch::Sender<Option<Arc<Topology>>>,
+    /// The identities of the suspended persons.
+    pub(crate) suspended: parking_lot::RwLock<Arc<BTreeSet<String>>>,
     /// The journal of all applied events.
     pub(crate) journal: Journal,
     /// Last applied log index.
@@ -86,10 +89,13 @@ impl Applied {
         })
     }
 
-    /// Publishes the ledger's genesis and topology to the rest of the node.
+    /// Publishes the ledger's genesis, topology and suspensions to the rest of the node.
     fn note_cluster(&self, ledger: &Ledger) {
         if let Some(genesis) = ledger.genesis() {
             self.genesis.get_or_init(|| genesis.clone());
+        }
+        if !Arc::ptr_eq(&self.suspended.read(), ledger.suspended_identities()) {
+            *self.suspended.write() = Arc::clone(ledger.suspended_identities());
         }
         self.topology.send_if_modified(|known| {
             let same = match (&*known, ledger.topology()) {
@@ -131,6 +137,7 @@ impl StateMachine {
         let applied = Arc::new(Applied {
             genesis: opened.ledger.genesis().cloned().map_or_else(OnceLock::new, OnceLock::from),
             topology: watch::Sender::new(opened.ledger.topology().cloned()),
+            suspended: Arc::clone(opened.ledger.suspended_identities()).into(),
             journal: store.journal().clone(),
             view: RwLock::new(LedgerView::new(opened.ledger, term, log_index)),
             index: watch::Sender::new(log_index),

@@ -60,7 +60,7 @@ async fn until<T>(attempt: impl AsyncFn() -> Option<T>) -> T {
 /// Returns the log index of the accepted command.
 async fn accepted(leader: &Consensus, command: Command) -> u64 {
     let command =
-        LogCommand { actor: "exchange/1".into(), signature: None, command: Some(command) };
+        LogCommand { actor: "exchange/1".into(), command: Some(command), ..Default::default() };
     let answer = within(answer(leader, command)).await.expect("the cluster responds");
     answer.outcome.expect("the command is accepted");
     answer.log_index

@@ -55,7 +55,7 @@ fn command(index: u64) -> LogCommand {
         }),
     };
     let actor = if index == 1 { "operator/1" } else { "registry/officer-1" };
-    LogCommand { actor: actor.to_owned(), signature: None, command: Some(command) }
+    LogCommand { actor: actor.to_owned(), command: Some(command), ..Default::default() }
 }
 
 fn entry_of_format(index: u64, format: u32) -> Entry {

@@ -140,6 +140,11 @@ registry_ledger::messages! {
     wipe_of_split_ledger(name: Text) =
         "node {name} has bookings of a split ledger: save them with `registryctl failover \
          compare`, and then repeat this command with --discard-split-ledger";
+    not_previewable(method: Quoted) =
+        "method = {method}: must be a unary write that does not change the cluster's nodes";
+    maker_revoked(proposal: Integer, maker: Text) =
+        "proposal {proposal} was made with a TLS certificate of {maker} that has been revoked: \
+         decline it, and propose it again if it is still wanted";
     not_authorised(role: Text, what: Text) = "{role} may not {what}";
     no_identity(cause: Text) = "{cause}";
 }

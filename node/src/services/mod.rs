@@ -24,10 +24,12 @@ pub(crate) mod metrics;
 pub(crate) mod parameters;
 mod pledge;
 mod pre_trade;
+mod preview;
 mod proof;
 mod query;
 pub(crate) mod quota;
 mod repo;
+mod roster;
 pub(crate) mod rpc;
 mod settlement;
 
@@ -88,6 +90,8 @@ const SERVICES: &[&str] = &[
     "registry.v1.EmissionsService",
     "registry.v1.GreenFinanceService",
     "registry.v1.PledgeSearchService",
+    "registry.v1.PreviewService",
+    "registry.v1.RosterService",
 ];
 
 /// HTTP/2 flow-control windows, per stream and per connection, for the exchange, officers, auditors
@@ -162,6 +166,7 @@ pub(crate) async fn serve_client_port(
     let gate = Gate::new(Port::Client, routes)
         .of_cluster(replica.directory().clone())
         .refusing_revoked(Arc::clone(&certificates))
+        .refusing_suspended(replica.clone())
         .pacing(paces)
         .within(Arc::clone(&quotas))
         .counting(requests);
@@ -258,10 +263,15 @@ fn dispatcher(
         methods::emissions_service::routes(emissions::Emissions(gateway.clone())),
         methods::green_finance_service::routes(green_finance::GreenFinance(gateway.clone())),
         methods::pledge_search_service::routes(pledge::search::Searches(gateway.clone())),
+        methods::roster_service::routes(roster::Roster(gateway.clone())),
     ];
     let control =
         methods::control_service::routes(controls::maker_checker::Control(gateway.clone()));
     let limit = gateway.config.limits.max_message_bytes;
-    let dispatcher = Dispatcher::new(standard_services).with(control, limit + PROPOSAL_FRAME_BYTES);
+    let previews =
+        preview::Previews::new(gateway.clone(), services.iter().flatten().chain(&control));
+    let dispatcher = Dispatcher::new(standard_services)
+        .with(control, limit + PROPOSAL_FRAME_BYTES)
+        .with(methods::preview_service::routes(previews), limit + 2 * PROPOSAL_FRAME_BYTES);
     services.into_iter().fold(dispatcher, |dispatcher, routes| dispatcher.with(routes, limit))
 }

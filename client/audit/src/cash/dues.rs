@@ -140,7 +140,7 @@ impl Dues {
         let before = self.claims.remove(&who).unwrap_or_default();
         let owed = before.saturating_add(more_fen);
         let what = label!("debt of account {} to the reserve of bank {}, in fen", who.0, who.1);
-        same(what.clone(), owed, claim_fen)?;
+        same(&what, owed, claim_fen)?;
         if owed > 0 {
             self.claims.insert(who, owed);
         }

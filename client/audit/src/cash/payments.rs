@@ -85,7 +85,7 @@ impl Payments {
         suspense_fen: i64,
     ) -> CheckResult {
         let what = label!("payment {reference} of bank {bank}");
-        let waiting = self.waiting_fen.remove(&(bank, reference)).unwrap_or_default();
+        let waiting = self.waiting_fen.remove(&(bank, reference.clone())).unwrap_or_default();
         same(label!("amount of {what} that is in suspense, in fen"), suspense_fen, waiting)
     }
 

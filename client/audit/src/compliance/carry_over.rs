@@ -105,7 +105,7 @@ impl Auditor {
 
         let (held, sold) = (i128::from(limit.held_tonnes), i128::from(limit.net_sold_tonnes));
         let what = label!("holding of account {account} at the carry-over cut-off, in tonnes");
-        between(what.clone(), (0, i64::MAX), limit.held_tonnes)?;
+        between(&what, (0, i64::MAX), limit.held_tonnes)?;
         if limit.taken_over {
             let began_later = self.past_days.first.is_none_or(|first| first > sold_from);
             same(

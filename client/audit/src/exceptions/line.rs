@@ -196,6 +196,8 @@ fn document(what: &EventKind) -> &str {
         | E::PledgeCeilingSet { document, .. }
         | E::SectorsSet { document, .. }
         | E::PersonRegistered { document, .. }
+        | E::PersonReinstated { document, .. }
+        | E::ApplicationAccepted { document, .. }
         | E::BankSecondPersonSet { document, .. }
         | E::TimeSetBack { document, .. }
         | E::FreezeExpirySet { document, .. }

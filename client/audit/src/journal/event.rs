@@ -123,6 +123,7 @@ pub(crate) enum Topic {
     Recall,
     Repo,
     ReserveUse,
+    Roster,
     Trades,
     Undertaking,
 }
@@ -277,6 +278,7 @@ join_topics! {
         inclusive,
         instrument,
         lock,
+        roster,
         parameters::events,
         pledge::events,
         pre_trade,

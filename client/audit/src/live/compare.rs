@@ -172,7 +172,7 @@ impl Auditor {
             ];
             for (pot, yuan) in pots {
                 let what = label!("balance of the control account `{pot}` of bank {id}, in fen");
-                same(what.clone(), books.pot(pot), fen(&what, yuan)?)?;
+                same(&what, books.pot(pot), fen(&what, yuan)?)?;
             }
             let (as_of, yuan, at_ms) =
                 books.reported.map_or_else(Default::default, |(date, balance_fen, at_ms)| {
@@ -253,6 +253,6 @@ fn parts_of(holding: &Holding) -> [i64; 6] {
     ]
 }
 
-fn fen(what: &str, text: &str) -> CheckResult<i64> {
+fn fen(what: impl std::fmt::Display, text: &str) -> CheckResult<i64> {
     parse_signed_fen(text).map_err(|error| Violation::new(what, "a valid amount", error))
 }

@@ -11,10 +11,10 @@ import { confirm, confirmButton, ends, field, file, fill, fromInbox, inWuhan, me
 
 const representative = (t, letter) => person(t, `firm-${market.FIRM}-${letter}`);
 
-/** Fails if a Chinese page shows a command, a flag or an English sentence. */
-async function isPlainChinese(page) {
+/** Fails if a Chinese page shows a command, a flag, a field path or an English sentence. */
+export async function isPlainChinese(page) {
   const text = (await page.locator('main').innerText()).replace(/<img.*?<b>/g, '').replace(/[\w ]*(Bank[\w ]*|No\. \d+)/g, '');
-  assert.doesNotMatch(text, /registryctl|`|--[a-z]|[a-z]{2,} [a-z]{2,}|\b(REGISTERED|TRADING)\b|毫秒|基点/);
+  assert.doesNotMatch(text, /registryctl|`|--[a-z]|[a-z]_[a-z]|[a-z]{2,} [a-z]{2,}|\b(REGISTERED|TRADING)\b|毫秒|基点/);
 }
 
 async function checked(page, name) {
@@ -123,6 +123,21 @@ export function journeys() {
     await confirm(province);
     const obligation = await officer(`compliance obligation --account ${market.FIRM} --year 2021`);
     assert.deepEqual([obligation.surrendered_allowances_tco2e, obligation.shortfall_tco2e], ['2000', '0']);
+  });
+
+  it('shows the maker why a proposal was declined, and lets the maker resubmit it', async (t) => {
+    const [maker, checker] = await Promise.all([representative(t, 'a'), representative(t, 'b')]);
+    await submit(maker, '申请出金', { 金额: '4,321' });
+    await fromInbox(checker, '4,321', '驳回');
+    await fill(checker, { 原因: '月份有误' });
+    await review(checker);
+    await confirm(checker);
+    await menu(maker, '待办');
+    await maker.locator('.for_information li', { hasText: '月份有误' }).getByRole('link').click();
+    await sees(maker, '.verdict[data-decision="DECLINED"]', new RegExp(`firm/${market.FIRM}-b.*月份有误`, 's'));
+    await checked(maker, 'declined');
+    await maker.getByRole('link', { name: '修改后重新提交' }).click();
+    assert.equal(await field(maker, '金额').inputValue(), '4,321');
   });
 
   it('settles a day from an uploaded file', async (t) => {

@@ -2,10 +2,11 @@
 import { html, useEffect, useRef, useState } from '../vendor/ui.js';
 import { Download, openRequest, post } from '../actions.js';
 import { ask, useLine } from '../line.js';
-import { Empty, Fault, Section } from '../parts.js';
+import { Empty, Fault, Filter, Section, messageOf } from '../parts.js';
 import { useView } from '../read.js';
 import { Result } from '../result.js';
 import { link } from '../route.js';
+import { matching } from '../table.js';
 import { t } from '../words.js';
 import { Field } from './forms/field.js';
 import { encoded } from './forms/uploads.js';
@@ -19,13 +20,25 @@ export function Page({ chosen }) {
   return command ? html`<${Form} key=${JSON.stringify(chosen)} command=${command} again=${again} given=${given} />` : html`<${List} />`;
 }
 
+/** @param {{ forms: Row[] }} props */
+const Links = ({ forms }) => html`<ul>${forms.map((of) => html`<li><a href=${link('forms', { do: of.command })}>${of.title}</a></li>`)}</ul>`;
+
 function List() {
+  const [typed, setTyped] = useState('');
   /** @param {Row} list */
-  const show = ({ groups }) => html`<div class="groups">${groups.map((/** @type {Row} */ group) => html`<div>
-    <h3>${group.title}</h3>
-    <ul>${group.operations.map((/** @type {Row} */ of) => html`<li><a href=${link('forms', { do: of.command })}>${of.title}</a></li>`)}</ul>
-  </div>`)}</div>`;
-  return html`<${Section} title=${t('What do you want to do?')} got=${useView('operations', {}, { version: 0, everyMs: 3_600_000 })} show=${show} />`;
+  const show = ({ groups, usual }) => {
+    /** @param {Row} group */
+    const narrowed = ({ title, operations }) => (
+      { title, forms: matching(operations.map((/** @type {Row} */ of) => ({ ...of, group: title })), typed, ['title', 'group']) });
+    /** @type {Row[]} */
+    const found = groups.map(narrowed).filter((/** @type {Row} */ group) => group.forms.length > 0);
+    return html`
+      ${!typed.trim() && usual.length > 0 && html`<div class="usual"><h3>${t('Usual tasks')}</h3><${Links} forms=${usual} /></div>`}
+      ${found.length === 0 && html`<${Empty}>${t('No form has these words in its title.')}<//>`}
+      <div class="groups">${found.map(({ title, forms }) => html`<div><h3>${title}</h3><${Links} forms=${forms} /></div>`)}</div>`;
+  };
+  return html`<${Section} title=${t('What do you want to do?')} got=${useView('operations', {}, { version: 0, everyMs: 3_600_000 })} show=${show}
+    tools=${html`<${Filter} label=${t('Find a form')} onTyped=${setTyped} />`} />`;
 }
 
 /**
@@ -57,6 +70,9 @@ function useForm(command, again, given) {
   const values = { ...Object.fromEntries(suggested), ...entered };
   return { form, values, enter, refresh: () => setVersion((last) => last + 1) };
 }
+
+/** Moves a rejection of the registry to the field that caused it. @param {Row} refusal @returns {Row} */
+const besideField = ({ error, ...rest }) => (error?.form_field ? { fields: { [error.form_field]: messageOf(error) } } : { error, ...rest });
 
 /** The field with which a person confirms the doubts about a file. */
 const confirmationField = () => ({
@@ -92,7 +108,7 @@ function Form({ command, again, given }) {
     if (!reply.is_earlier) history.replaceState(null, '', link('forms', { do: command, again: reply.id }));
     openRequest(reply);
   };
-  const { fields: problems, error, problem } = isBusy ? /** @type {Row} */ ({}) : refusal;
+  const { fields: problems, error, problem } = isBusy ? /** @type {Row} */ ({}) : besideField(refusal);
   const action = form.is_read ? t('Continue') : t('Review');
   return html`<section ref=${section} class="entry">
     <p class="note"><a href=${link('forms')}>${t('All forms')}</a></p>

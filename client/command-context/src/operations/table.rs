@@ -106,6 +106,7 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("registry.v1.PledgeSearchService/SetSearchConsent", &["firm"]),
     ("registry.v1.PledgeSearchService/SearchEncumbrances", &["registry", "bank", "firm"]),
     ("registry.v1.PledgeSearchService/IssueVerificationCode", &["bank", "firm"]),
+    ("registry.v1.RosterService/SuspendPerson", &["registry", "bank", "firm", "province"]),
     ("registry.v1.ClusterService/AdmitNode", &["operator"]),
     ("registry.v1.ClusterService/SeatNode", &["operator"]),
     ("registry.v1.ClusterService/RetireNode", &["operator"]),
@@ -145,6 +146,9 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("registry.v1.EventService/WatchEvents", &["registry", "bank", "firm", "auditor"]),
     ("registry.v1.EventService/GetJournal", &["registry", "exchange", "bank", "firm", "auditor", "province", "platform"]),
     ("registry.v1.ControlService/ListProposals", &["registry", "exchange", "bank", "firm", "operator", "auditor", "province"]),
+    ("registry.v1.ControlService/ListOutcomes", &["registry", "exchange", "bank", "firm", "operator", "auditor", "province"]),
+    ("registry.v1.PreviewService/Preview", &["registry", "exchange", "bank", "firm", "operator", "province", "platform", "bridge", "clearing"]),
+    ("registry.v1.RosterService/ListPersons", &["registry", "bank", "firm", "operator", "auditor", "province"]),
     ("registry.v1.ComplianceService/GetProvince", &["registry", "auditor", "province"]),
     ("registry.v1.ComplianceService/GetObligation", &["registry", "firm", "auditor", "province"]),
     ("registry.v1.ComplianceService/GetEntitlement", &["registry", "firm", "auditor", "province"]),
@@ -274,6 +278,8 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("CarriedEntitlements", &["registry"]),
     ("BankOrder", &["registry", "bank"]),
     ("BankSecondPerson", &["registry", "bank"]),
+    ("PersonReinstatement", &["registry"]),
+    ("ApplicationApproval", &["registry"]),
 ];
 
 /// The roles to which a read returns only their own records.
@@ -297,6 +303,8 @@ pub(super) const OWN_READS: &[(&str, &[&str])] = &[
     ("registry.v1.EventService/ListEvents", &["bank", "firm"]),
     ("registry.v1.EventService/WatchEvents", &["bank", "firm"]),
     ("registry.v1.ControlService/ListProposals", &["exchange", "bank", "firm", "province"]),
+    ("registry.v1.ControlService/ListOutcomes", &["exchange", "bank", "firm", "province"]),
+    ("registry.v1.RosterService/ListPersons", &["bank", "firm", "province"]),
     ("registry.v1.ComplianceService/GetProvince", &["province"]),
     ("registry.v1.ComplianceService/GetObligation", &["firm", "province"]),
     ("registry.v1.ComplianceService/GetEntitlement", &["firm", "province"]),

@@ -19,7 +19,7 @@ use registry_support::errors::{Advice, Usage};
 use sha2::{Digest as _, Sha256};
 
 use crate::global::{Global, Origin};
-use crate::{interrupt, preview};
+use crate::{dry_run, interrupt, preview};
 
 /// Number of proposals that one request reads during a search.
 pub const PAGE_SIZE: u32 = 100;
@@ -87,6 +87,10 @@ pub async fn propose_described(
         };
         return preview::end_with(with_effects(page).await);
     }
+    // The proposal is sent despite a warning, because the obstacle may be gone before its approval.
+    let content = command.encode_to_vec().into();
+    let trial = ProposeRequest { request_id: request_id.clone(), content, ..Default::default() };
+    let warning = dry_run::approval_warning(global.registry()?.propose(trial)).await;
     let (reply, record) = send(global, &command, open, request_id).await?;
     let headline = match has_representatives {
         true => sentence!(
@@ -98,6 +102,7 @@ pub async fn propose_described(
         }
     };
     let page = Page::default().with_headline(headline).one(record);
+    let page = warning.into_iter().fold(page, Page::with_warning);
     Ok(with_effects(page).await.stamp(stamp(reply.stamp)))
 }
 

@@ -10,11 +10,13 @@
 //! 4. `sending` runs the command under the stored request id until its outcome is known. `store`
 //!    keeps each step on disk, so a restarted console continues with the same id.
 
+mod capitals;
 mod catalogue;
 mod fields;
 mod filling;
 mod lookups;
 mod outcome;
+mod rejection;
 mod request;
 mod review;
 mod routes;

@@ -72,6 +72,9 @@ pub(super) struct Request {
     pub state: State,
     /// The result of the last attempt, formatted for the page.
     pub(super) result: Value,
+    /// The proposal that the request created.
+    #[serde(default)]
+    pub(super) proposal_id: Option<u64>,
     /// The error of the last attempt.
     pub(super) fault: Value,
 }

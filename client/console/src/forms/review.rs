@@ -27,7 +27,7 @@ use super::fields::{self, Kind};
 use super::filling::{Entered, Filled, Filler};
 use super::lookups::{self, Lookups};
 use super::request::{DAY_MS, FORMAT, Request, State, Upload, sha256};
-use super::{Forms, sending, wording};
+use super::{Forms, rejection, sending, values, wording};
 use crate::{Site, parser};
 
 /// A form as the page submits it.
@@ -98,7 +98,8 @@ pub(super) async fn of(
     let global = Global { confirm_file, ..site.global.clone() };
     let mut review = Review { site, global: &global, operation, folder, request };
     let refusal = review.prepare(&form, &recent).await.unwrap_or_else(|error| {
-        let fault = wording::fault(&error, operation, Task::Read, &site.holder.role);
+        let mut fault = wording::fault(&error, operation, Task::Read, &site.holder.role);
+        rejection::place(&mut fault, &error, operation, &site.holder.role);
         let mut refusal = json!({ "error": fault });
         if needs_confirmation(&error) {
             refusal["confirmation"] = form.fingerprint().into();
@@ -182,8 +183,8 @@ impl Review<'_> {
                 let files = form.files.get(filled.field.input.flag).map_or(&[][..], Vec::as_slice);
                 let most = if filled.field.kind == Kind::Files { usize::MAX } else { 1 };
                 let first = self.request.uploads.len();
-                // A verification report is assigned to its firm by the file's name.
-                let keeps_name = filled.field.input.flag == "reports";
+                // A report is assigned to its firm by its name, and an application lists its documents.
+                let keeps_name = ["reports", "attach"].contains(&filled.field.input.flag);
                 files.iter().take(most).try_for_each(|file| self.store_upload(file, keeps_name))?;
                 let uploads = &self.request.uploads[first..];
                 names.extend(uploads.iter().map(|upload| upload.stored.clone()));
@@ -269,12 +270,18 @@ impl Review<'_> {
             return Ok(None);
         }
         let request_id = Some(self.request.id.clone());
-        let global = Global { origin: Origin::FormPreview, request_id, ..self.global.clone() };
+        let sending = Global { request_id, ..self.global.clone() };
+        let describing = Global { origin: Origin::FormPreview, ..sending.clone() };
         let command = parser::parse(line)?;
-        match WriteTracker::until_first_write(Box::pin(command.run(&global))).await {
-            Some(Err(error)) => error.downcast::<Previewed>().map(|previewed| Some(previewed.0)),
-            ended => ended.transpose(),
+        let page = match WriteTracker::until_first_write(Box::pin(command.run(&describing))).await {
+            Some(Err(error)) => Some(error.downcast::<Previewed>()?.0),
+            Some(Ok(page)) => return Ok(Some(page)),
+            None => None,
+        };
+        if page.as_ref().is_none_or(|page| page.alarm().is_none()) {
+            rejection::check(line, &sending).await?;
         }
+        Ok(page)
     }
 
     /// Formats a page for the person. A proposal or a verified certificate quotes another person's
@@ -303,8 +310,11 @@ impl Review<'_> {
             all.iter().find(|of| of.field.input.flag == flag).map(|of| of.name.clone())
         };
         let shown = all.iter().filter(|of| of.is_visible() && !of.arguments.is_empty());
-        let facts: Vec<_> =
-            shown.map(|of| (wording::text(of.field.input.label), &of.label)).collect();
+        let fact = |of: &Filled| {
+            let capitals = values::in_capitals(of.field.input.unit, &of.arguments);
+            (wording::text(of.field.input.label), of.label.clone() + &capitals.unwrap_or_default())
+        };
+        let facts: Vec<_> = shown.map(fact).collect();
         self.request.review = json!({
             "effect": wording::filled(wording::text(self.operation.effect), name),
             "facts": facts,

@@ -123,14 +123,15 @@ impl Call {
 
     fn operations(&self) -> Result<Response> {
         let role = self.site.holder.role.as_str();
+        let entry =
+            |of: &Operation| json!({ "command": of.command, "title": wording::text(of.title) });
         let groups = GROUPS.iter().filter_map(|(title, operations)| {
             let own = operations.iter().filter(|operation| operation.is_for(role));
-            let own: Vec<Value> = own
-                .map(|of| json!({ "command": of.command, "title": wording::text(of.title) }))
-                .collect();
+            let own: Vec<Value> = own.map(entry).collect();
             (!own.is_empty()).then(|| json!({ "title": wording::text(title), "operations": own }))
         });
-        Ok(json(json!({ "groups": groups.collect::<Value>() })))
+        let usual: Value = catalogue::usual(role).map(entry).collect();
+        Ok(json(json!({ "groups": groups.collect::<Value>(), "usual": usual })))
     }
 
     fn template(&self) -> Result<Response> {
@@ -183,6 +184,7 @@ impl Call {
             "state": request.state,
             "effect": request.review["effect"],
             "is_proposal": request.result["is_proposal"],
+            "proposal_id": request.proposal_id,
             "created_at_ms": request.created_at_ms,
             "confirmed_at_ms": request.confirmed_at_ms,
         })

@@ -166,6 +166,8 @@ fn attempt(store: &Store, site: &Site, id: &str, runtime: &Handle) -> Result<Sta
         let folder = store.folder_of(id)?;
         request.result = review::with_own_file_names(shown, &request.uploads, &folder);
         request.fault = review::with_own_file_names(fault, &request.uploads, &folder);
+        let proposed = result.ok().filter(|_| request.result["is_proposal"] == true);
+        request.proposal_id = proposed.and_then(|page| page.number("proposal_id"));
         request.state = state;
         store.write(&request)?;
     }

@@ -72,6 +72,13 @@ pub(super) fn shown(kind: Kind, unit: Unit, value: &str) -> String {
     }
 }
 
+/// Repeats an amount of money in Chinese capitals, in brackets, for a user who reads Chinese.
+pub(super) fn in_capitals(unit: Unit, arguments: &[String]) -> Option<String> {
+    let is_wanted = unit == Unit::Yuan && language::chosen() == language::Language::Zh;
+    let fen = parse_fen(arguments.first().filter(|_| is_wanted)?).ok()?;
+    Some(format!("（{}）", super::capitals::of_fen(fen.try_into().ok()?)))
+}
+
 /// Names a sector in the user's language.
 pub(super) fn sector(value: &str) -> String {
     let name = format!("SECTOR_{}", value.to_uppercase());

@@ -5,10 +5,11 @@ use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use registry_client::proto::{Consistency, ListInstrumentTotalsRequest};
 use registry_client::{Cluster, Holder, Identity, ReadClient, folder, key_file};
 use registry_command_context::context::{Connection, Contexts, Settings, command};
+use registry_market_commands::roster::reply::Reply;
 use registry_presentation::say;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -37,15 +38,24 @@ pub(super) async fn run(form: &Form, makes_current: bool) -> Result<String> {
     let name = Field::Name.check(|| command::name(form.name.trim()).map_err(|why| anyhow!(why)))?;
     let replaced = Connection::of_context(&name);
     let previous_files = replaced.caller().and_then(|(_, caller)| caller.files()).ok();
-    let files = Files::read(form, previous_files.as_ref())?;
-    let endpoints = Field::Endpoints.check(|| upload::endpoints(&form.endpoints))?;
+    let (files, reply) = match &form.fingerprint {
+        Some(fingerprint) => Files::of_reply(form, fingerprint).map(|(it, of)| (it, Some(of)))?,
+        None => (Files::read(form, previous_files.as_ref())?, None),
+    };
+    let (listed, cluster_id) = reply.map(|it| (it.endpoints, it.cluster_id)).unwrap_or_default();
+    let endpoints = match form.endpoints.trim() {
+        "" => listed.join(","),
+        typed => typed.to_owned(),
+    };
+    let endpoints = Field::Endpoints.check(|| upload::endpoints(&endpoints))?;
     let folder = files.store()?;
     let [ca, cert, key] = [CA, CERT, KEY].map(|file| folder.path().join(file));
     let identity = Identity::from_files(&ca, &cert, &key)?;
     // A replaced context keeps its other settings, such as the expected cluster id.
     let previous = replaced.contexts()?.named(&name).ok().cloned().unwrap_or_default();
     let (ca, cert, key) = (Some(ca), Some(cert), Some(key));
-    let settings = Settings { endpoints, identity: None, ca, cert, key, ..previous };
+    let cluster_id = cluster_id.or_else(|| previous.cluster_id.clone());
+    let settings = Settings { endpoints, identity: None, ca, cert, key, cluster_id, ..previous };
     try_on_node(&settings, identity).await?;
     Contexts::change(|_, document| {
         command::write(document, &name, &settings)?;
@@ -59,12 +69,35 @@ pub(super) async fn run(form: &Form, makes_current: bool) -> Result<String> {
 }
 
 impl Files {
+    /// Combines the registry's reply with the private keys that this computer has for it.
+    fn of_reply(form: &Form, fingerprint: &str) -> Result<(Self, Reply)> {
+        let (files, reply) = Field::Reply.check(|| {
+            let reply = Reply::parse(upload::text(form.reply.as_deref(), None)?.as_bytes())?;
+            let cert = upload::certificates(&reply.client_certificate)?;
+            Menu::of_role(&holder(&cert)?.role, true)?;
+            let (key, signing_key) = reply.find_keys()?;
+            let read = |path: PathBuf| upload::text(None, Some(&path));
+            let (key, signing_key) = (read(key)?, signing_key.map(read).transpose()?);
+            Ok((
+                Self { ca: upload::certificates(&reply.client_ca)?, cert, key, signing_key },
+                reply,
+            ))
+        })?;
+        Field::Fingerprint.check(|| reply.check_authority(fingerprint))?;
+        Ok((files, reply))
+    }
+
     /// Reads and checks the form's files. `previous` has the CA certificate, the TLS certificate
     /// and the key of the replaced context, which stand in for files that were not chosen.
     fn read(form: &Form, previous: Option<&[PathBuf; 3]>) -> Result<Self> {
         let [old_ca, old_cert, old_key] = [0, 1, 2].map(|index| Some(previous?[index].as_path()));
         let (cert, holder) = Field::Cert.check(|| {
-            let cert = upload::certificates(&upload::text(form.cert.as_deref(), old_cert)?)?;
+            let text = upload::text(form.cert.as_deref(), old_cert)?;
+            ensure!(
+                Reply::parse(text.as_bytes()).is_err(),
+                "this file is a reply from the registry: choose “Open the registry's reply” above"
+            );
+            let cert = upload::certificates(&text)?;
             let holder = holder(&cert)?;
             Menu::of_role(&holder.role, true)?;
             Ok((cert, holder))
@@ -164,6 +197,8 @@ mod tests {
                 cert: None,
                 key: None,
                 ca: None,
+                reply: None,
+                fingerprint: None,
                 signing_key: Some(data_encoding::BASE64.encode(text.as_bytes())),
             };
             Files::read(&form, Some(&previous)).map(|files| files.signing_key)

@@ -1,6 +1,7 @@
-//! The console's first page, which imports the user's TLS certificate and the registry's addresses.
-//! When they are saved as a context, the console takes over the page's port and access key.
+//! The console's first page, which writes an application, and imports the registry's reply or the
+//! user's TLS certificate. When a context is saved, the console takes over the page's port and key.
 
+mod apply;
 mod import;
 mod upload;
 
@@ -9,11 +10,11 @@ use std::sync::Arc;
 use anyhow::Result;
 use axum::Router;
 use axum::body::Bytes;
-use axum::extract::{Request, State};
+use axum::extract::{DefaultBodyLimit, Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Redirect, Response};
-use axum::routing::get;
+use axum::routing::{get, post};
 use registry_command_context::advice::AdviceContext;
 use registry_command_context::context::{Connection, Contexts};
 use registry_command_context::exit;
@@ -30,6 +31,9 @@ use tokio::sync::{Mutex, watch};
 use self::upload::{Field, Form};
 use crate::guard::{self, Guard};
 use crate::{Console, assets, browser, listen, told};
+
+/// The largest application. Base64 makes its documents a third larger.
+const APPLICATION_BYTES_LIMIT: usize = 48 << 20;
 
 /// The state that all requests share.
 struct Setup {
@@ -97,8 +101,14 @@ fn defaults(connection: &Connection) -> Result<Value> {
 }
 
 fn router(setup: Arc<Setup>, language: Option<Language>, guard: Guard) -> Router {
-    let defaults = async |State(setup): State<Arc<Setup>>| json_response(&setup.defaults);
-    let mut router = Router::new().route("/api/setup", get(defaults).post(submit));
+    let defaults = async |State(setup): State<Arc<Setup>>| {
+        let mut defaults = setup.defaults.clone();
+        defaults["application"] = json!(apply::last_entries());
+        json_response(&defaults)
+    };
+    let apply = post(submit_application).layer(DefaultBodyLimit::max(APPLICATION_BYTES_LIMIT));
+    let mut router =
+        Router::new().route("/api/setup", get(defaults).post(submit)).route("/api/apply", apply);
     for (path, kind, bytes) in assets::of_setup(language) {
         let file = move || std::future::ready(([(header::CONTENT_TYPE, kind)], bytes.clone()));
         router = router.route(&path, get(file));
@@ -139,6 +149,14 @@ async fn submit(State(setup): State<Arc<Setup>>, body: Bytes) -> Response {
         }
     }
     json_response(&json!({ "saved": *setup.saved.borrow() }))
+}
+
+async fn submit_application(body: Bytes) -> Response {
+    let Ok(form) = serde_json::from_slice::<apply::Form>(&body) else {
+        return StatusCode::BAD_REQUEST.into_response();
+    };
+    let language = Language::of_locale(&form.language);
+    json_response(&language::reading(language, || apply::run(form).unwrap_or_else(describe)))
 }
 
 /// Describes an error, and names the form's field that caused it. The usual remedy is left out,

@@ -21,9 +21,13 @@ pub(super) struct Form {
     pub key: Option<String>,
     pub(super) ca: Option<String>,
     pub(super) signing_key: Option<String>,
+    /// The registry's reply, which replaces the four files.
+    pub(super) reply: Option<String>,
+    /// The fingerprint of the CA. It is set exactly if the user opens a reply.
+    pub(super) fingerprint: Option<String>,
 }
 
-/// A field of the form.
+/// A field of the setup page's forms.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Field {
@@ -33,6 +37,16 @@ pub(super) enum Field {
     Key,
     Ca,
     SigningKey,
+    Reply,
+    Fingerprint,
+    Number,
+    LegalName,
+    Uscc,
+    Province,
+    FullName,
+    ShortName,
+    Email,
+    Documents,
 }
 
 /// An error that the page shows next to one field.

@@ -19,7 +19,7 @@ use registry_command_context::global::Global;
 use registry_command_context::proposals::{
     OpenProposals, PAGE_SIZE, display, once_approved, propose_described,
 };
-use registry_command_context::{interrupt, preview};
+use registry_command_context::{dry_run, interrupt, preview};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
@@ -28,6 +28,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::approval_view::approved;
 use super::effect::{present_name, with_effects};
+use super::outcomes::Outcomes;
 use super::{correction, proposal_view, proposal_words};
 use crate::compliance::{carry_over, entitlement};
 use crate::holder::order_view;
@@ -48,6 +49,10 @@ pub enum ControlCommand {
     List(List),
     /// Show a proposal's full content and its hash.
     Show(ProposalRef),
+    /// Show how your recent proposals ended: who approved or declined them, and why.
+    ///
+    /// The registry keeps a person's last 200 outcomes for at least 30 days.
+    Outcomes(Outcomes),
     /// Approve another person's proposal, which executes it immediately.
     ///
     /// Review it with `control show` first. A registry officer approves proposals from another
@@ -200,11 +205,35 @@ async fn shown(global: &Global, found: &Proposal) -> Result<Page> {
     Ok(with_effects_of(page, global, &command).await)
 }
 
+/// Returns a warning if the caller could be the proposal's checker, and the approval would be refused.
+async fn checkers_warning(global: &Global, found: &Proposal) -> Result<Option<String>> {
+    let caller = global.holder()?.map(|of| format!("{}/{}", of.role, of.name)).unwrap_or_default();
+    let approver =
+        display::command(found).and_then(|it| proposal_view::approver(&it, &found.maker));
+    if global.stale_ok || caller == found.maker || approver != caller.split('/').next() {
+        return Ok(None);
+    }
+    let request = ApproveRequest {
+        request_id: String::new(),
+        proposal_id: found.proposal_id,
+        content_sha256: Sha256::digest(&found.content).to_vec().into(),
+    };
+    Ok(dry_run::approval_warning(global.registry()?.approve(request)).await)
+}
+
 impl ControlCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::List(list) => list.run(global).await,
-            Self::Show(which) => shown(global, &find(global, which.proposal).await?).await,
+            Self::Show(which) => {
+                let found = find(global, which.proposal).await?;
+                let page = shown(global, &found).await?;
+                Ok(checkers_warning(global, &found)
+                    .await?
+                    .into_iter()
+                    .fold(page, Page::with_warning))
+            }
+            Self::Outcomes(outcomes) => outcomes.run(global).await,
             Self::Person(person) => person.propose(global).await,
             Self::Approve(approve) => approve.run(global).await,
             Self::Decline(decline) => {

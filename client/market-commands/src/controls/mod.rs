@@ -9,5 +9,6 @@ pub(super) mod effect;
 pub(crate) mod exceptions;
 pub(crate) mod exceptions_view;
 pub(super) mod officer_order;
+pub(crate) mod outcomes;
 pub(crate) mod proposal_view;
 pub(crate) mod proposal_words;

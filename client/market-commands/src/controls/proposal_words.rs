@@ -98,6 +98,8 @@ pub(crate) fn does(command: &Command) -> String {
         Command::TopupShortening(of) => correction_view::topup_shortening(of),
         Command::MaxSecuredAmount(of) => correction_view::max_secured_amount(of),
         Command::AccountSectors(of) => correction_view::sectors(of),
+        Command::PersonReinstatement(of) => crate::roster::view::reinstatement(of),
+        Command::ApplicationApproval(of) => crate::roster::view::approval(of),
         Command::PersonRegistration(of) => correction_view::person(of),
         Command::CityLeave(_)
         | Command::CityReturn(_)

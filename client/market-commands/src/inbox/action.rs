@@ -39,6 +39,14 @@ impl Action {
         self
     }
 
+    /// Returns the values that name the command's subject, without those that change over time.
+    pub(super) fn subject(&self) -> Option<String> {
+        let is_stable = |flag: &str| !["version", "quantity", "amount", "trades"].contains(&flag);
+        let values = self.values.iter().filter(|(flag, _)| is_stable(flag));
+        let values: Vec<&str> = values.map(|(_, value)| value.as_str()).collect();
+        (!values.is_empty()).then(|| values.join("/"))
+    }
+
     pub(super) fn json(&self) -> Value {
         let values = self.values.iter().map(|(flag, value)| ((*flag).to_owned(), json!(value)));
         let values = values.chain(self.switches.iter().map(|flag| ((*flag).to_owned(), json!(ON))));

@@ -86,5 +86,7 @@ pub(super) fn of_firm(held: AccountTrade, own: u64) -> Item {
         "your trade {number} of {date}, {tonnes} t of {instrument} for {yuan} yuan, is held \
          because {cause}"
     );
-    Item::new(List::by_turn(is_my_turn), "held_trade", what).with_actions(action)
+    Item::new(List::by_turn(is_my_turn), "held_trade", what)
+        .about(format!("{date}/{number}"))
+        .with_actions(action)
 }

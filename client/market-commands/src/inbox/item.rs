@@ -54,6 +54,8 @@ pub(super) struct Item {
     /// The sentence is written last, so that names are looked up only for the items that are shown.
     sentence: Sentence,
     actions: Vec<Action>,
+    /// Identifies the matter within its kind, if neither the deadline nor the actions do.
+    subject: Option<String>,
 }
 
 impl Item {
@@ -69,6 +71,7 @@ impl Item {
             is_about_pledge: false,
             sentence: Box::new(|_, _| what),
             actions: Vec::new(),
+            subject: None,
         }
     }
 
@@ -111,17 +114,38 @@ impl Item {
         Self { is_about_pledge, ..self }
     }
 
-    pub(super) fn into_record(self, names: &Names) -> Record {
+    pub(super) fn about(self, subject: impl ToString) -> Self {
+        Self { subject: Some(subject.to_string()), ..self }
+    }
+
+    pub(super) fn has_subject(&self) -> bool {
+        self.subject.is_some()
+    }
+
+    /// Returns a text that identifies the matter and stays the same while its figures change, or
+    /// `None` if only the sentence identifies it.
+    pub(super) fn key(&self) -> Option<String> {
+        let subject = self.subject.clone().or_else(|| self.actions.first()?.subject())?;
+        Some(format!("{subject}@{}", self.due_at_ms.unwrap_or_default()))
+    }
+
+    pub(super) fn into_sentence(self, names: &Names) -> String {
         let firm = self.party.map(|party| names.firm(party)).unwrap_or_default();
         let bank = self.bank.map(|bank| names.bank(bank)).unwrap_or_default();
-        let what = (self.sentence)(&firm, &bank);
+        (self.sentence)(&firm, &bank)
+    }
+
+    pub(super) fn into_record(mut self, names: &Names) -> Record {
+        let (kind, due_at_ms, actions) =
+            (self.kind, self.due_at_ms, std::mem::take(&mut self.actions));
+        let what = self.into_sentence(names);
         let record = Record::default()
-            .with("kind", self.kind)
+            .with("kind", kind)
             .with("what", what.as_str())
-            .with("due_at_ms", self.due_at_ms)
-            .with_detail("actions", self.actions.iter().map(Action::json).collect::<Vec<_>>())
+            .with("due_at_ms", due_at_ms)
+            .with_detail("actions", actions.iter().map(Action::json).collect::<Vec<_>>())
             .with_text(what);
-        self.actions.iter().map(Action::line).fold(record, Record::with_text)
+        actions.iter().map(Action::line).fold(record, Record::with_text)
     }
 }
 

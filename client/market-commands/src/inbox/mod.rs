@@ -16,7 +16,9 @@ mod locks;
 mod names;
 mod objections;
 mod obligations;
+mod outcomes;
 mod overview;
+mod persons;
 mod pledges;
 mod proposals;
 mod reader;
@@ -27,6 +29,7 @@ mod surrenders;
 #[cfg(test)]
 mod tests;
 mod undertakings;
+pub(crate) mod urgent;
 mod withdrawals;
 
 use anyhow::Result;
@@ -59,7 +62,7 @@ pub struct Inbox {
 impl Inbox {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let holder = global.own_identity()?.holder()?;
-        let reader = Reader::new(global, &holder, self.days)?;
+        let reader = Reader::of(global, format!("{}/{}", holder.role, holder.name), self.days)?;
         let sources = Source::of(reader.role);
         let results = join_all(sources.iter().map(|source| source.read(&reader))).await;
         let mut report = Report::new(sources.iter().copied().zip(results).collect())?;
@@ -89,6 +92,8 @@ enum Source {
     Locks,
     Day,
     Objections,
+    Outcomes,
+    Persons,
 }
 
 impl Source {
@@ -106,6 +111,8 @@ impl Source {
                 Self::Withdrawals,
                 Self::CarryOver,
                 Self::Locks,
+                Self::Outcomes,
+                Self::Persons,
             ],
             Role::Bank(_) => &[
                 Self::Proposals,
@@ -113,15 +120,27 @@ impl Source {
                 Self::Undertakings,
                 Self::Withdrawals,
                 Self::Balance,
+                Self::Outcomes,
+                Self::Persons,
             ],
-            Role::Province(_) => {
-                &[Self::Proposals, Self::Surrenders, Self::Obligations, Self::ComplianceFiles]
-            }
-            Role::Registry => {
-                &[Self::Proposals, Self::Day, Self::Objections, Self::Pledges, Self::CarryOver]
-            }
-            Role::Exchange => &[Self::Proposals, Self::Day],
-            Role::Operator => &[Self::Proposals],
+            Role::Province(_) => &[
+                Self::Proposals,
+                Self::Surrenders,
+                Self::Obligations,
+                Self::ComplianceFiles,
+                Self::Outcomes,
+                Self::Persons,
+            ],
+            Role::Registry => &[
+                Self::Proposals,
+                Self::Day,
+                Self::Objections,
+                Self::Pledges,
+                Self::CarryOver,
+                Self::Outcomes,
+            ],
+            Role::Exchange => &[Self::Proposals, Self::Day, Self::Outcomes],
+            Role::Operator => &[Self::Proposals, Self::Outcomes],
             Role::Auditor => &[Self::Proposals, Self::Day, Self::Objections],
             Role::ClearingHouse(_) => &[Self::Locks],
             Role::Other => &[],
@@ -146,6 +165,8 @@ impl Source {
             Self::Locks => Box::pin(locks::read(reader)),
             Self::Day => Box::pin(day::read(reader)),
             Self::Objections => Box::pin(objections::read(reader)),
+            Self::Outcomes => Box::pin(outcomes::read(reader)),
+            Self::Persons => Box::pin(persons::read(reader)),
         }
     }
 
@@ -170,6 +191,8 @@ impl Source {
             Self::Locks => ("locks", "the list of locks"),
             Self::Day => ("day", "the current settlement day"),
             Self::Objections => ("objections", "the open objections"),
+            Self::Outcomes => ("outcomes", "the recent outcomes"),
+            Self::Persons => ("persons", "the list of persons"),
         }
     }
 }

@@ -108,7 +108,7 @@ impl OpenPledge {
         sentence: impl FnOnce(&str, &str) -> String + Send + 'static,
     ) -> Item {
         let parties = (self.pledge.pledgor_account, self.pledge.pledgee_bank);
-        Item::of_firm_and_bank(list, kind, parties, sentence)
+        Item::of_firm_and_bank(list, kind, parties, sentence).about(self.pledge.pledge_id)
     }
 
     fn action(&self, verb: &str) -> Action {
@@ -196,11 +196,13 @@ impl OpenPledge {
         let warning_fen = parse_fen(&self.terms.warning_price_yuan).unwrap_or_default();
         let required_fen = self.pledge.contract_quantity_tco2e.saturating_mul(warning_fen);
         let (required, time) = (grouped(format_fen(required_fen)), moment(due));
+        let worth_fen = parse_fen(&self.value.value_yuan).unwrap_or_default();
+        let missing = grouped(format_fen(required_fen.saturating_sub(worth_fen).max(0)));
         let item = self.item(list, "margin_call", move |firm, bank| {
             sentence!(
                 "{firm} must meet the margin call on pledge {id} to {bank} by {time}, because the \
                  {tonnes} t of {instrument} are worth {worth} yuan and must be worth {required} \
-                 yuan"
+                 yuan, so {missing} yuan are missing"
             )
         });
         let action = match self.is_bank() {

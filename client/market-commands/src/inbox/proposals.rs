@@ -20,6 +20,7 @@ use super::reader::{Entries, Reader, Role};
 use crate::compliance::files::checker;
 use crate::controls::{proposal_view, proposal_words};
 use crate::pledge;
+use crate::roster::participant_of;
 
 /// The largest page of proposals.
 const PAGE_SIZE: u32 = 100;
@@ -35,7 +36,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         let consistency = reader.consistency;
         let request = ListProposalsRequest { after_proposal_id, page_size: PAGE_SIZE, consistency };
         let mut page = reader.reads.list_proposals(request).await?;
-        page.proposals.retain(|proposal| !proposal.expired);
+        page.proposals.retain(|proposal| !proposal.expired && is_visible(reader, proposal));
         Ok((page.proposals, page.next_after_proposal_id, page.stamp))
     });
     let (proposals, mut proposed) = (proposals.await?, Vec::new());
@@ -46,6 +47,19 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         items(reader, &proposal, command.as_ref(), totals.remove(&proposal.proposal_id))
     });
     Ok(Findings { proposed, ..findings })
+}
+
+/// Returns whether a participant may see a proposal. The node already checks this for the caller, but
+/// the notifier reads a participant's inbox as an auditor.
+fn is_visible(reader: &Reader, proposal: &Proposal) -> bool {
+    let is_own = participant_of(&proposal.maker) == participant_of(&reader.caller);
+    match (reader.role, display::command(proposal)) {
+        (Role::Firm(own), Some(Command::FirmOrder(order))) => is_own || order.account_id == own,
+        (Role::Bank(own), Some(Command::BankOrder(order))) => is_own || order.bank_id == own,
+        (Role::Firm(_) | Role::Bank(_) | Role::Province(_), _) => is_own,
+        (Role::Exchange, _) => proposal.maker.starts_with("exchange/"),
+        _ => true,
+    }
 }
 
 /// Returns the totals of the compliance files that the caller may approve, by proposal.

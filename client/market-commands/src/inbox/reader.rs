@@ -3,8 +3,7 @@
 use anyhow::{Context as _, Result};
 use registry_client::proto::Stamp;
 use registry_client::sample::BEIJING;
-use registry_client::{ClientError, Holder, ReadClient};
-use registry_command_context::account_arg::own_account;
+use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
 use registry_command_context::operations::is_unknown_call;
 use registry_presentation::say;
@@ -19,6 +18,8 @@ pub(super) const PAGE_SIZE: u32 = 1_000;
 /// The maximum number of pages that are read from one list.
 const MAX_PAGES: usize = 100;
 pub(super) const DAY_MS: i64 = 86_400_000;
+/// How long an outcome stays in the inbox.
+const RECENT_MS: i64 = 7 * DAY_MS;
 
 /// The caller's role, with the account, bank or province that its TLS certificate names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,12 +37,14 @@ pub(super) enum Role {
 }
 
 impl Role {
-    fn of(holder: &Holder) -> Option<Self> {
-        Some(match holder.role.as_str() {
-            "firm" => Self::Firm(own_account(holder)?),
-            "clearing" => Self::ClearingHouse(own_account(holder)?),
-            "bank" => Self::Bank(holder.number().parse().ok()?),
-            "province" => Self::Province(holder.number().parse().ok()?),
+    fn of(identity: &str) -> Option<Self> {
+        let (role, name) = identity.split_once('/')?;
+        let number = name.split('-').next()?;
+        Some(match role {
+            "firm" => Self::Firm(number.parse().ok()?),
+            "clearing" => Self::ClearingHouse(number.parse().ok()?),
+            "bank" => Self::Bank(number.parse().ok()?),
+            "province" => Self::Province(number.parse().ok()?),
             "registry" => Self::Registry,
             "exchange" => Self::Exchange,
             "operator" => Self::Operator,
@@ -79,12 +82,14 @@ pub(super) struct Reader {
     pub(super) now_ms: i64,
     /// The latest deadline that counts as near.
     pub(super) horizon_ms: i64,
+    /// The earliest outcome that counts as recent.
+    pub(super) since_ms: i64,
 }
 
 impl Reader {
-    pub(super) fn new(global: &Global, holder: &Holder, days: u16) -> Result<Self> {
-        let caller = format!("{}/{}", holder.role, holder.name);
-        let role = Role::of(holder).with_context(|| {
+    /// Prepares to read the inbox of `caller`, with the identity in `global`.
+    pub(super) fn of(global: &Global, caller: String, days: u16) -> Result<Self> {
+        let role = Role::of(&caller).with_context(|| {
             say!(
                 "the TLS certificate of {caller} names no account, bank or province by its \
                  number; ask the registry for a new certificate"
@@ -98,6 +103,7 @@ impl Reader {
             caller,
             now_ms,
             horizon_ms: now_ms + i64::from(days) * DAY_MS,
+            since_ms: now_ms - RECENT_MS,
         })
     }
 }

@@ -74,6 +74,14 @@ impl Report {
         self.limit = limit;
     }
 
+    pub(super) fn retain(&mut self, is_kept: impl Fn(&Item) -> bool) {
+        self.items.retain(is_kept);
+    }
+
+    pub(super) fn into_items(self) -> Vec<Item> {
+        self.items
+    }
+
     pub(super) fn parties(&self) -> Parties {
         Parties {
             firms: self.items.iter().filter_map(|item| item.party).collect(),

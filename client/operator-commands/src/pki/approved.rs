@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use registry_client::pki::{self, Applicant, AuthorityOf, Certificates, SigningRequest};
 use registry_presentation::say;
+use registry_support::application::{ApplicationFile, Person};
 use registry_support::errors::Place;
 
 use super::holders::Approval;
@@ -43,6 +44,18 @@ pub(super) fn read(
     Ok((all, approvals.into_iter().map(|it| it.holder).collect()))
 }
 
+/// Returns the hash and the person of an application, or `None` if the file is not an application.
+pub(super) fn person_of_application(path: &Path) -> Result<Option<([u8; 32], Person)>> {
+    if path.extension().is_none_or(|extension| extension != "apply") {
+        return Ok(None);
+    }
+    let ApplicationFile { application, sha256 } = ApplicationFile::read(path)?;
+    let person = application
+        .person
+        .context("this application names no person, so it needs no certificate")?;
+    Ok(Some((sha256, person)))
+}
+
 fn request_files(source: &Path) -> Result<Vec<PathBuf>> {
     if !source.is_dir() {
         return Ok(vec![source.to_owned()]);
@@ -64,7 +77,10 @@ fn request_files(source: &Path) -> Result<Vec<PathBuf>> {
 
 impl Approved {
     fn read(path: &Path, Approval { holder, fingerprint }: Approval) -> Result<Self> {
-        let requests = SigningRequest::parse_file(&files::read_bytes(path)?);
+        let requests = match person_of_application(path)? {
+            Some((_, person)) => SigningRequest::parse_file(person.tls_request.as_bytes()),
+            None => SigningRequest::parse_file(&files::read_bytes(path)?),
+        };
         let requests = requests.map_err(|why| anyhow!(why))?;
         for (&port, request) in holder.ports().iter().zip(&requests) {
             holder.check_request(port, request).map_err(|why| anyhow!(why))?;

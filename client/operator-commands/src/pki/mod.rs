@@ -240,7 +240,7 @@ fn node(text: &str) -> Result<(u64, String), String> {
 }
 
 impl PkiCommand {
-    pub(crate) fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         self.check_keys_are_here()?;
         if cfg!(windows) && matches!(self, Self::Init(_) | Self::Issue(_)) {
             registry_presentation::output::note(
@@ -250,7 +250,7 @@ impl PkiCommand {
         }
         match self {
             Self::Request(request) => request.run(),
-            Self::Sign(sign) => sign.run(global),
+            Self::Sign(sign) => sign.run(global).await,
             Self::Accept(accept) => accept.run(global),
             Self::Inventory(inventory) => inventory.run(),
             Self::Init(init) => init.run(),

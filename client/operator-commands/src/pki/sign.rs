@@ -6,8 +6,10 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::{ArgGroup, Args};
 use registry_client::pki::{self, Applicant, AuthorityOf, Certificates, Layout};
+use registry_client::proto::ListPersonsRequest;
 use registry_command_context::context::Source;
 use registry_command_context::global::Global;
+use registry_notifier::Contact;
 use registry_presentation::language::worded;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
@@ -22,12 +24,12 @@ use super::trust::{PORTS, Trust};
 use super::{IssueRole, request};
 
 #[derive(Debug, Args)]
-#[command(group(ArgGroup::new("approval").required(true).args(["holders", "role"])))]
+#[command(group(ArgGroup::new("approval").required(true).args(["holders", "role", "accepted"])))]
 #[command(group(
     ArgGroup::new("organisation").multiple(true).args(["openssl_client", "openssl_peer", "external"])
 ))]
 pub struct Sign {
-    /// A request file, or a folder of files named ROLE-NAME.request.
+    /// A request file, an application file, or a folder of files named ROLE-NAME.request.
     requests: PathBuf,
     /// PKI folder, which has the CA certificates and records every signed certificate.
     #[arg(long)]
@@ -39,6 +41,13 @@ pub struct Sign {
     /// A line may end with the request's fingerprint.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "id", "fingerprint"])]
     holders: Option<PathBuf>,
+    /// Sign the application only if two officers have accepted it. This asks the registry, with an
+    /// operator's or an auditor's identity.
+    #[arg(long, conflicts_with_all = ["name", "id", "fingerprint"])]
+    accepted: bool,
+    /// The notifier's contacts file, to which an application's contact details are added.
+    #[arg(long, value_name = "FILE")]
+    contacts: Option<PathBuf>,
     /// Role of the single holder that you approve.
     #[arg(long, value_enum, requires = "name")]
     role: Option<IssueRole>,
@@ -112,8 +121,12 @@ struct Common {
 }
 
 impl Sign {
-    pub(super) fn run(&self, global: &Global) -> Result<Page> {
-        let (all, missing) = approved::read(&self.requests, self.approvals()?)?;
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let approvals = match self.accepted {
+            true => vec![self.accepted_person(global).await?],
+            false => self.approvals()?,
+        };
+        let (all, missing) = approved::read(&self.requests, approvals)?;
         let (endpoints, cluster_id) = given_cluster(global)?;
         let _lock = files::lock(&self.dir)?;
         let trust = self.check(&all)?;
@@ -137,6 +150,7 @@ impl Sign {
         for (approved, signed) in all.iter().zip(signed.iter().flatten()) {
             self.record(approved, signed)?;
             rows.push(self.reply(approved, signed, &common)?);
+            self.add_contact(approved)?;
         }
         let newest = common.log_key.as_deref().map(reply::public_keys).transpose()?;
         let summary = Record::default()
@@ -145,6 +159,35 @@ impl Sign {
             .with("log_public_key", newest.and_then(|keys| keys.into_iter().next()))
             .with("without_request", missing.iter().map(Applicant::stem).collect::<Vec<_>>());
         Ok(Page::default().many("replies", rows).one(summary))
+    }
+
+    /// Returns the person and the key that the officers accepted with this application.
+    async fn accepted_person(&self, global: &Global) -> Result<Approval> {
+        let Some((sha256, _)) = approved::person_of_application(&self.requests)? else {
+            bail!(Usage("--accepted needs a file that ends in .apply".to_owned()));
+        };
+        let request =
+            ListPersonsRequest { application_sha256: sha256.to_vec().into(), ..Default::default() };
+        let persons = global.reads()?.list_persons(request).await?.persons;
+        let person = persons.iter().find(|person| person.suspended_by.is_empty()).context(
+            "two officers have not accepted this application, or its person is suspended or has a \
+             later application: ask the officers",
+        )?;
+        let (role, name) = person.identity.split_once('/').unwrap_or_default();
+        let fingerprint = Some(registry_client::hex(&person.tls_key_sha256));
+        Ok(Approval { holder: holders::named(role, name, None)?, fingerprint })
+    }
+
+    fn add_contact(&self, Approved { holder, file, .. }: &Approved) -> Result<()> {
+        let Some(path) = &self.contacts else { return Ok(()) };
+        let Some((_, person)) = approved::person_of_application(file)? else { return Ok(()) };
+        let contact = Contact {
+            identity: format!("{}/{}", holder.role(), holder.name()),
+            email: person.email,
+            phone: person.phone,
+            is_english: person.language == "en",
+        };
+        registry_notifier::append_contact(path, &contact)
     }
 
     fn approvals(&self) -> Result<Vec<Approval>> {
@@ -162,7 +205,9 @@ impl Sign {
     /// Checks all requests and the CAs before the first certificate is issued.
     fn check(&self, all: &[Approved]) -> Result<Trust> {
         for approved in all {
-            approved.check_history(&self.dir, self.new_key).with_context(|| approved.place())?;
+            approved
+                .check_history(&self.dir, self.new_key || self.accepted)
+                .with_context(|| approved.place())?;
             if self.gets_log_key(approved) {
                 approved.recipient().with_context(|| approved.place())?;
             }
@@ -189,7 +234,9 @@ impl Sign {
                 holder.check_certificate(port, chain, trust.of(port)).map_err(|why| anyhow!(why))
             };
             let current = Certificates::read(&holder.file_in(&self.dir, port)).ok();
-            if let Some(current) = current.filter(|it| !self.renew && check(it).is_ok()) {
+            // An application for the present key is a renewal.
+            let renews = self.renew || self.accepted;
+            if let Some(current) = current.filter(|it| !renews && check(it).is_ok()) {
                 chains.push(current);
             } else if let Some(chain) = self.issue(&Order { holder, port, request })? {
                 check(&chain)?;

@@ -79,7 +79,8 @@ impl Scene {
         }
         let (Line { command }, global) =
             registry_command_context::global::parse_with(self.words(line))?;
-        Ok(command.run(&global)?.json())
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        Ok(runtime.block_on(command.run(&global))?.json())
     }
 
     #[track_caller]

@@ -236,20 +236,27 @@ mod tests {
 
     #[test]
     fn a_sentence_with_a_colon_is_translated_before_a_quoted_cell() {
-        let english = "the header is missing columns: 配额量: \"代码, 名称\"";
-        assert_eq!(Language::Zh.say(english), "表头缺少列：配额量: \"代码, 名称\"");
+        registry_wording::remember(1 << 20);
+        let missing =
+            registry_wording::text!("the header is missing columns: {missing}", missing = "配额量");
+        let english = format!("{missing}: \"代码, 名称\"");
+        assert_eq!(Language::Zh.say(&english), "表头缺少列：配额量: \"代码, 名称\"");
     }
 
     #[test]
     fn a_path_with_a_separator_stays_as_typed() {
+        use registry_wording::text;
+        registry_wording::remember(1 << 20);
+        let (line, heading) = (2, "credit");
+        let cell = |file: &str| text!("line {line}, column {heading} of {file}");
         let cases = [
-            ("cannot read a: b.csv", "无法读取 a: b.csv"),
-            ("line 2 of a: b.csv", "a: b.csv 第 2 行"),
-            ("line 2, column credit of a: b; c.csv", "a: b; c.csv 第 2 行“credit”列"),
-            ("line 2, column credit of a.csv: 1.5", "a.csv 第 2 行“credit”列: 1.5"),
+            (text!("cannot read {}", "a: b.csv"), "无法读取 a: b.csv"),
+            (text!("line {line} of {file}", file = "a: b.csv"), "a: b.csv 第 2 行"),
+            (cell("a: b; c.csv"), "a: b; c.csv 第 2 行“credit”列"),
+            (cell("a.csv") + ": 1.5", "a.csv 第 2 行“credit”列: 1.5"),
         ];
         for (english, chinese) in cases {
-            assert_eq!(Language::Zh.say(english), chinese);
+            assert_eq!(Language::Zh.say(&english), chinese);
         }
     }
 

@@ -174,6 +174,11 @@ impl Page {
         self.records().any(|record| record.get(key).is_some())
     }
 
+    /// Returns the number that the top level of the result has under this key.
+    pub fn number(&self, key: &str) -> Option<u64> {
+        self.records().find_map(|record| record.value(key)?.as_u64())
+    }
+
     /// Returns whether there is nothing to print, as after a command that streamed its output.
     pub fn is_empty(&self) -> bool {
         self.sections.is_empty() && self.headline.is_none() && self.alarms.is_empty()

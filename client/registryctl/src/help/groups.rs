@@ -10,7 +10,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Start here", &["console", "inbox", "whoami", "context", "template", "explain"]),
     (
         "Accounts and money (firms, banks, officers)",
-        &["account", "query", "events", "cash", "bank", "instrument"],
+        &["account", "application", "person", "query", "events", "cash", "bank", "instrument"],
     ),
     (
         "Trading and settlement (the exchange, officers)",
@@ -51,6 +51,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "deploy",
             "pki",
             "bridge",
+            "notify",
             "support-bundle",
         ],
     ),

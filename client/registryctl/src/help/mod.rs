@@ -135,8 +135,17 @@ fn as_shown(typed: &[OsString]) -> Option<Cli> {
     read(tree(Scope::Named(&line), None), &line).ok()
 }
 
-fn read(command: Command, line: &[OsString]) -> Result<Cli, clap::Error> {
-    Cli::from_arg_matches(&command.try_get_matches_from(line)?)
+fn read(mut command: Command, line: &[OsString]) -> Result<Cli, clap::Error> {
+    let matches = command.try_get_matches_from_mut(line)?;
+    let mut cli = Cli::from_arg_matches(&matches)?;
+    // Some commands have a dry run of their own, which shows more than the global flag does.
+    let (mut named, mut matches) = (Some(&command), &matches);
+    while let Some((name, inner)) = matches.subcommand() {
+        (named, matches) = (named.and_then(|group| group.find_subcommand(name)), inner);
+    }
+    let mut flags = named.into_iter().flat_map(Command::get_arguments);
+    cli.global.dry_run &= !flags.any(|flag| flag.get_id() == "dry_run" && !flag.is_global_set());
+    Ok(cli)
 }
 
 /// Completes a command and its subcommands in `scope`. `path` leads from the root to the command.

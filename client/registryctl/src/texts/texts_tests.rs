@@ -12,7 +12,7 @@ use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
 use registry_client::ClientError;
-use registry_client::audit::Finding;
+use registry_client::journal::Finding;
 use registry_presentation::language::catalogue::{
     self, COMMANDS, FIELDS, FORMS, MATCHED, PAGES, SENTENCES, VERIFIER,
 };
@@ -47,6 +47,7 @@ const SOURCES: [(&str, &[&str]); 4] = [
             "client/support/src",
             "client/drill/src",
             "client/offsite/src",
+            "client/notifier/src",
         ],
     ),
     ("node.po", &["node/src"]),
@@ -393,6 +394,16 @@ fn every_field_and_state_has_a_chinese_title() {
 /// Most messages are composed of several sentences.
 #[test]
 fn composed_texts_are_told_sentence_by_sentence() {
+    use registry_wording::text;
+    registry_wording::remember(1 << 20);
+    // The libraries format these parts of the cases, which records their origins.
+    let (account_id, line, file) = (17, 6, "/home/clerk/the books of last year/books-total.csv");
+    let (voters, needed) = (3, 2);
+    let left = |cities: &str, left: u32| {
+        text!("{cities}: {left} of {voters} voters would be left, and {needed} are needed")
+    };
+    let _ = [text!("deposit to account {account_id}"), text!("line {line} of {file}")];
+    let _ = [left("shanghai", 1), left("wuhan", 3)];
     let cases = [
         ("UNKNOWN_PLEDGE (pledge_id): no pledge 3", "UNKNOWN_PLEDGE (pledge_id): 质押 3 不存在"),
         (
@@ -419,7 +430,6 @@ fn composed_texts_are_told_sentence_by_sentence() {
             "line 6 of /home/clerk/the books of last year/books-total.csv",
             "/home/clerk/the books of last year/books-total.csv 第 6 行",
         ),
-        ("17 or 18", "17 或 18"),
     ];
     for (en, zh) in cases {
         assert_eq!(Language::Zh.say(en), zh);

@@ -186,7 +186,7 @@ impl Ledger {
     /// Makes the allowances that were bought on earlier days tradable. Called when a settlement day
     /// opens.
     pub(crate) fn release_pending_in(&mut self) {
-        for id in std::mem::take(&mut self.balances.pending_in) {
+        for id in std::mem::take(&mut *self.balances.pending_in) {
             let stored = place(id).and_then(|at| self.balances.accounts.get(at));
             if stored.is_some_and(Balances::needs_release_on_opening)
                 && let Some(balances) = self.balances_mut(id)

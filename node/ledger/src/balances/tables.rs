@@ -3,8 +3,9 @@
 use super::Balances;
 use crate::claims::{ClaimCheck, Claimant};
 use crate::collections::segmented::Segmented;
+use crate::collections::shared::{Share as _, Shared};
 use crate::query::totals::PositionTotals;
-use crate::records::{Opens, Recorded, tables};
+use crate::records::{Marked, Opens, Recorded, tables};
 use crate::types::AccountId;
 
 tables! {
@@ -19,9 +20,9 @@ tables! {
         accounts: Recorded<Segmented<Balances>>,
         /// Index of the accounts whose balances must be rewritten when the next day opens. It may
         /// contain duplicates.
-        pending_in: Vec<AccountId>,
+        pending_in: Shared<Vec<AccountId>>,
         /// Index of the total holdings of all accounts, by instrument and position.
-        totals: PositionTotals,
+        totals: Shared<PositionTotals>,
     }
 }
 
@@ -31,3 +32,10 @@ impl Claimant for BalancesTables {
 
 // A trade updates two entries in place, and each entry caches its hash.
 impl Opens<Segmented<Balances>> for record::Balances {}
+
+impl BalancesTables {
+    /// Lets a fork that changes a few balances copy only their segments.
+    pub(crate) fn share_segments(&mut self) {
+        self.accounts.open(&Marked::NOTHING).share();
+    }
+}

@@ -4,4 +4,5 @@ pub(crate) mod dense_set;
 pub(crate) mod digest;
 pub(crate) mod number_index;
 pub(crate) mod segmented;
+pub(crate) mod shared;
 pub(crate) mod shared_log;

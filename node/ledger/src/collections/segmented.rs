@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use super::shared::{Share, Shared};
+
 /// Items per segment.
 const SEGMENT: usize = 4_096;
 
@@ -9,7 +11,7 @@ const SEGMENT: usize = 4_096;
 /// segment.
 #[derive(Clone, Debug)]
 pub(crate) struct Segmented<T> {
-    segments: Vec<Vec<T>>,
+    segments: Vec<Shared<Vec<T>>>,
     length: usize,
 }
 
@@ -19,7 +21,13 @@ impl<T> Default for Segmented<T> {
     }
 }
 
-impl<T> Segmented<T> {
+impl<T> Share for Segmented<T> {
+    fn share(&mut self) {
+        self.segments.iter_mut().for_each(Share::share);
+    }
+}
+
+impl<T: Clone> Segmented<T> {
     pub(crate) fn len(&self) -> usize {
         self.length
     }
@@ -30,7 +38,7 @@ impl<T> Segmented<T> {
             _ => {
                 let mut segment = Vec::with_capacity(SEGMENT);
                 segment.push(item);
-                self.segments.push(segment);
+                self.segments.push(Shared::new(segment));
             }
         }
         self.length = self.length.saturating_add(1);
@@ -45,7 +53,7 @@ impl<T> Segmented<T> {
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &T> + Clone {
-        self.segments.iter().flatten()
+        self.segments.iter().flat_map(|segment| segment.iter())
     }
 
     /// Iterates over the items in an index range, stopping at the end of the list.

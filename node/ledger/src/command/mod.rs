@@ -25,6 +25,7 @@ use crate::query::publication::EarlierTotals;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoCommand;
+use crate::roster::RosterCommand;
 use crate::settlement::auction::AuctionNotice;
 use crate::types::{
     AccountId, AccountKind, BankId, Date, Fen, FreePosition, InstrumentCode, Price, ProposalId,
@@ -375,6 +376,8 @@ pub enum Command {
     PledgeProduct(PledgeProductCommand),
     /// A command that lets a bank read a firm's encumbrances or a pledge.
     Disclosure(DisclosureCommand),
+    /// A command about the persons who act for a participant.
+    Roster(RosterCommand),
 }
 
 impl Ledger {
@@ -456,7 +459,7 @@ impl Ledger {
                 self.settle_trade(*date, trade, entry.log_index)
             }
             Command::Propose { content, time_to_live_ms } => {
-                self.propose(&entry.actor, content, *time_to_live_ms)
+                self.propose(entry, content, *time_to_live_ms)
             }
             Command::Approve(approval) => self.approve(entry, approval),
             Command::Decline { proposal, reason } => self.decline(&entry.actor, *proposal, reason),
@@ -514,6 +517,7 @@ impl Ledger {
             Command::File(command) => self.execute_file_command(&entry.actor, command),
             Command::Emissions(command) => self.execute_emissions_command(command),
             Command::Disclosure(command) => self.execute_disclosure_command(&entry.actor, command),
+            Command::Roster(command) => self.execute_roster_command(&entry.actor, command),
             Command::PledgeProduct(command) => {
                 self.execute_pledge_product_command(&entry.actor, command)
             }

@@ -10,7 +10,7 @@ use crate::types::{AccountId, AccountKind};
 use crate::validation::text;
 
 impl Ledger {
-    pub(super) fn assign_province(
+    pub(crate) fn assign_province(
         &mut self,
         account: AccountId,
         province: ProvinceCode,

@@ -20,7 +20,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::Table as _;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ACCOUNT_LIFECYCLE, PER_MAKER_PROPOSAL_LIMITS};
+use crate::rules::{ACCOUNT_LIFECYCLE, PER_MAKER_PROPOSAL_LIMITS, PERSONS_ARE_LISTED};
 use crate::types::{LedgerTime, ProposalId};
 use crate::validation::{span, text};
 
@@ -74,11 +74,12 @@ pub(crate) struct Counters {
 impl Ledger {
     pub(crate) fn propose(
         &mut self,
-        maker: &str,
+        entry: &Entry,
         content: &[u8],
         time_to_live_ms: i64,
     ) -> Result<Receipt, Rejection> {
         const FIELD: &str = "content";
+        let maker = &entry.actor;
         if content.is_empty() {
             return Err(Rejection::new(Reason::FieldMissing, FIELD, messages::content_empty()));
         }
@@ -112,6 +113,11 @@ impl Ledger {
             content_sha256,
         };
         self.put(record::Proposal(id), proposal);
+        if let Some(certificate) = entry.request.as_ref().and_then(|it| it.certificate.as_deref())
+            && self.rules_version() >= PERSONS_ARE_LISTED
+        {
+            self.put(record::MakerCertificate(id), certificate.to_vec());
+        }
         self.record(
             ControlsEvent::Proposed { proposal: id, content_sha256, expires_at },
             Vec::new(),
@@ -146,7 +152,7 @@ impl Ledger {
         let (id, maker) = (proposal.id, proposal.maker.clone());
         let receipt = self.execute_command(entry, command)?;
 
-        self.close_proposal(id, ControlsEvent::Approved { proposal: id, maker });
+        self.close_proposal(id, &entry.actor, ControlsEvent::Approved { proposal: id, maker });
         Ok(receipt)
     }
 
@@ -212,6 +218,7 @@ impl Ledger {
         }
         self.close_proposal(
             id,
+            actor,
             ControlsEvent::Declined { proposal: id, reason: reason.to_owned() },
         );
         Ok(Receipt::Done)
@@ -235,7 +242,7 @@ impl Ledger {
             };
             return Err(Rejection::new(Reason::NotMaker, "proposal_id", message));
         }
-        self.close_proposal(id, ControlsEvent::ProposalWithdrawn { proposal: id });
+        self.close_proposal(id, actor, ControlsEvent::ProposalWithdrawn { proposal: id });
         Ok(Receipt::Done)
     }
 
@@ -251,7 +258,24 @@ impl Ledger {
         }
     }
 
-    fn close_proposal(&mut self, id: ProposalId, what: ControlsEvent) {
+    /// Closes all proposals of `maker` that can still be approved, in the name of `actor`.
+    pub(crate) fn close_proposals_of(&mut self, maker: &str, actor: &str, reason: &str) {
+        let open = self.proposals_for(maker, ProposalId(0));
+        let now = self.now();
+        for open in open.iter().filter(|open| open.maker == maker && now < open.expires_at) {
+            let what = match actor == maker {
+                true => ControlsEvent::ProposalWithdrawn { proposal: open.id },
+                false => ControlsEvent::Declined { proposal: open.id, reason: reason.to_owned() },
+            };
+            self.close_proposal(open.id, actor, what);
+        }
+    }
+
+    fn close_proposal(&mut self, id: ProposalId, actor: &str, what: ControlsEvent) {
+        self.keep_outcome(id, actor, &what);
+        if self.maker_certificate(id).is_some() {
+            self.remove(record::MakerCertificate(id));
+        }
         self.remove(record::Proposal(id));
         self.record(what, Vec::new());
     }
@@ -260,7 +284,7 @@ impl Ledger {
     /// is due.
     pub(crate) fn expire_due(&mut self) -> Result<Receipt, Rejection> {
         for id in self.controls.proposals.ended_by(self.now(), EXPIRED_PER_ENTRY) {
-            self.close_proposal(id, ControlsEvent::ProposalExpired { proposal: id });
+            self.close_proposal(id, "", ControlsEvent::ProposalExpired { proposal: id });
         }
         self.expire_offers(EXPIRED_PER_ENTRY);
         self.expire_vouchers();
@@ -291,6 +315,13 @@ impl Ledger {
     #[must_use]
     pub fn proposals_for(&self, actor: &str, after: ProposalId) -> Vec<Arc<Proposal>> {
         self.controls.proposals.except_of_other_firms(actor, after)
+    }
+
+    /// Returns the TLS certificate with which an open proposal was made, in DER. A proposal from
+    /// before version 16 of the rules has none.
+    #[must_use]
+    pub fn maker_certificate(&self, id: ProposalId) -> Option<&[u8]> {
+        self.controls.maker_certificates.get(&id).map(Vec::as_slice)
     }
 
     /// Returns whether this id was ever assigned to a proposal.

@@ -7,6 +7,7 @@ mod booking;
 mod events;
 pub(crate) mod maker_checker;
 pub(crate) mod messages;
+pub(crate) mod outcomes;
 mod persons;
 mod procedure;
 pub(crate) mod proposals;

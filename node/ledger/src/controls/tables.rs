@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::maker_checker::Counters;
+use super::outcomes::Outcomes;
 use super::proposals::Proposals;
 use super::{PersonOf, ReversedTrade};
 use crate::claims::{ClaimCheck, Claimant};
@@ -31,6 +32,10 @@ tables! {
     TimeSetback(event: u64) in time_setbacks: BTreeMap<u64, LedgerTime>;
     /// For a bank that requires a second person, the event that set the requirement.
     BankSecondPerson(bank: BankId) in bank_second_persons: BTreeMap<BankId, u64>;
+    /// The outcome of a recently closed proposal.
+    Outcome(id: ProposalId) in outcomes: Outcomes;
+    /// The TLS certificate with which an open proposal was made.
+    MakerCertificate(id: ProposalId) in maker_certificates: BTreeMap<ProposalId, Vec<u8>>;
 }
 
 impl Claimant for ControlsTables {

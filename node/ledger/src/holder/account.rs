@@ -104,16 +104,26 @@ impl Ledger {
         name: &str,
         kind: AccountKind,
     ) -> Result<Receipt, Rejection> {
+        let (id, account) = self.check_new_account(uscc, name, kind)?;
+
+        self.add_account(id, account, Balances::default());
+        let (uscc, name) = (uscc.to_owned(), name.to_owned());
+        self.record(HolderEvent::AccountOpened { account: id, uscc, name, kind }, Vec::new());
+        Ok(Receipt::Account(id))
+    }
+
+    /// Validates a new account, and returns it with the number that it will get.
+    pub(crate) fn check_new_account(
+        &self,
+        uscc: &str,
+        name: &str,
+        kind: AccountKind,
+    ) -> Result<(AccountId, Account), Rejection> {
         let code = uscc::check(uscc)?;
         text::check_line(name, "name")?;
         self.require_admitted(kind)?;
         self.check_code_is_free(&code, None)?;
-        let id = self.next_account(1)?;
-
-        self.add_account(id, Account { uscc: code, name: name.into(), kind }, Balances::default());
-        let (uscc, name) = (uscc.to_owned(), name.to_owned());
-        self.record(HolderEvent::AccountOpened { account: id, uscc, name, kind }, Vec::new());
-        Ok(Receipt::Account(id))
+        Ok((self.next_account(1)?, Account { uscc: code, name: name.into(), kind }))
     }
 
     pub(crate) fn change_account(

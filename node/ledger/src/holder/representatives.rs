@@ -62,6 +62,21 @@ fn is_open_to_officers(command: &Command) -> bool {
         || matches!(command, Command::RequestWithdrawal { .. })
 }
 
+impl DailyTotals {
+    /// Checks that these totals can be daily limits.
+    pub(crate) fn check(self) -> Result<(), Rejection> {
+        let DailyTotals { quantity, amount } = self;
+        for (limit, field) in [(quantity.0, "limits.daily_tco2e"), (amount.0, "limits.daily_yuan")]
+        {
+            if limit < 0 {
+                let message = messages::limit_negative();
+                return Err(Rejection::new(Reason::OutOfRange, field, message));
+            }
+        }
+        Ok(())
+    }
+}
+
 impl Ledger {
     /// Executes a command that one person submitted, subject to the daily limits of its account.
     pub(crate) fn execute_within_limits(
@@ -160,21 +175,14 @@ impl Ledger {
         Err(Rejection::new(Reason::WrongDeciders, "proposal_id", message))
     }
 
-    pub(super) fn set_limits(
+    pub(crate) fn set_limits(
         &mut self,
         account: AccountId,
         limits: Option<DailyTotals>,
         document: &str,
     ) -> Result<Receipt, Rejection> {
         self.known_balances(account, ACCOUNT)?;
-        let DailyTotals { quantity, amount } = limits.unwrap_or_default();
-        for (limit, field) in [(quantity.0, "limits.daily_tco2e"), (amount.0, "limits.daily_yuan")]
-        {
-            if limit < 0 {
-                let message = messages::limit_negative();
-                return Err(Rejection::new(Reason::OutOfRange, field, message));
-            }
-        }
+        limits.unwrap_or_default().check()?;
         text::check_line(document, "document")?;
 
         self.change_holder(account, |holder| {

@@ -7,6 +7,7 @@ use super::code_index::CodeIndex;
 use super::{Holders, Reorganisation};
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::collections::segmented::Segmented;
+use crate::collections::shared::Shared;
 use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::{Opens, Recorded, tables};
 use crate::types::{AccountId, BankId, Date};
@@ -28,10 +29,10 @@ tables! {
         /// The accounts. An account's index is its number minus one.
         accounts: Recorded<Segmented<Account>>,
         /// Index from a legal entity's credit code to its account.
-        by_uscc: CodeIndex,
+        by_uscc: Shared<CodeIndex>,
         /// Index of the accounts of provincial authorities. The seller of every trade is looked up in
         /// it, because a province may sell only by auction.
-        provincial_accounts: BTreeSet<AccountId>,
+        provincial_accounts: Shared<BTreeSet<AccountId>>,
     }
 }
 

@@ -7,7 +7,7 @@ use super::salt::SALT_BYTES;
 use super::{
     CashEvent, ClusterEvent, ComplianceEvent, ControlsEvent, EmissionsEvent, FreezeEvent,
     HolderEvent, InclusiveEvent, InstrumentEvent, LockEvent, ParametersEvent, PledgeEvent,
-    PreTradeEvent, ProofEvent, QueryEvent, RepoEvent, SettlementEvent, Subject,
+    PreTradeEvent, ProofEvent, QueryEvent, RepoEvent, RosterEvent, SettlementEvent, Subject,
 };
 use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
@@ -157,6 +157,7 @@ event_kinds! {
     Inclusive(InclusiveEvent),
     Repo(RepoEvent),
     Lock(LockEvent),
+    Roster(RosterEvent),
     Proof(ProofEvent),
     PreTrade(PreTradeEvent),
     Emissions(EmissionsEvent),

@@ -32,6 +32,7 @@ pub use crate::proof::ProofEvent;
 pub use crate::query::QueryEvent;
 use crate::records::{FORMAT, Marked, Opens, Record, Recorded, record_keys};
 pub use crate::repo::RepoEvent;
+pub use crate::roster::RosterEvent;
 use crate::rules::SALTED_EVENTS;
 pub use crate::settlement::SettlementEvent;
 use crate::types::Date;

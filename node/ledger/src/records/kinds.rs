@@ -139,6 +139,9 @@ kinds! {
     115 compliance::LastCorrection;
     117 compliance::FormerDelays;
     118 compliance::FormerProvince;
+    119 controls::Outcome;
+    120 controls::MakerCertificate;
+    121 roster::Roster;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

@@ -27,6 +27,7 @@ pub fn templates() -> impl Iterator<Item = &'static Template> {
         crate::inclusive::messages::ALL,
         crate::instrument::messages::ALL,
         crate::lock::messages::ALL,
+        crate::roster::messages::ALL,
         crate::outflow::messages::ALL,
         crate::parameters::messages::ALL,
         crate::pledge::messages::ALL,

@@ -62,7 +62,8 @@ parts! {
 /// - `unless default` means that a default value has no record.
 /// - `by hand` means that the kind has its own implementation of `Record`.
 ///
-/// The block `+ { … }` adds the fields that no row declares, such as indexes.
+/// The block `+ { … }` adds the fields that no row declares, such as indexes. Each of them is
+/// `Recorded` or `Shared`, so that a fork of the ledger need not copy it.
 macro_rules! tables {
     (
         $tables:ident in $topic:ident;
@@ -82,6 +83,13 @@ macro_rules! tables {
         pub(crate) struct $tables {
             $($(pub(in crate::$topic) $field: $crate::records::Recorded<$table>,)?)+
             $($($(#[$other_doc])* pub(in crate::$topic) $other: $other_type,)+)?
+        }
+
+        impl $crate::collections::shared::Share for $tables {
+            fn share(&mut self) {
+                $($(self.$field.share();)?)+
+                $($(self.$other.share();)+)?
+            }
         }
 
         $crate::records::record_keys!($($(#[$doc])* $name($($part: $type),*);)+);

@@ -37,6 +37,14 @@ pub(crate) struct Digests {
     sealed: Sums,
 }
 
+impl Digests {
+    /// Returns a copy for a fork, without the changes that wait to be persisted.
+    pub(crate) fn for_fork(&self) -> Self {
+        let (dirty, dirty_balances) = (self.dirty.clone(), self.dirty_balances.clone());
+        Self { dirty, dirty_balances, sums: self.sums, sealed: self.sealed, ..Self::default() }
+    }
+}
+
 /// The two sums of record hashes: one for the state, and one for the stored responses and ledger
 /// time.
 #[derive(Clone, Copy, Debug, Default)]

@@ -16,6 +16,7 @@ use std::marker::PhantomData;
 use std::ops::Deref;
 
 use super::kinds::RecordKey;
+use crate::collections::shared::{Share, Shared};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::ledger::Ledger;
 
@@ -25,7 +26,13 @@ pub(crate) const TYPICAL_RECORD_BYTES: usize = 80;
 /// State that is stored as records. Changing it requires a `Marked` token.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Recorded<T> {
-    state: T,
+    state: Shared<T>,
+}
+
+impl<T: Default> Share for Recorded<T> {
+    fn share(&mut self) {
+        self.state.share();
+    }
 }
 
 /// A zero-sized token which proves that a record of kind `K` was marked dirty.
@@ -58,7 +65,7 @@ impl Marked<NoRecord> {
     pub(crate) const NOTHING: Self = Self(PhantomData);
 }
 
-impl<T> Recorded<T> {
+impl<T: Clone> Recorded<T> {
     pub(crate) fn open<K: Opens<T>>(&mut self, _: &Marked<K>) -> &mut T {
         &mut self.state
     }
@@ -99,7 +106,7 @@ pub(crate) trait Record: Copy + Into<RecordKey> {
 
 /// A kind of record whose values are stored in one `Table` of the ledger.
 pub(crate) trait TableRecord: Record {
-    type Table: Table<Self>;
+    type Table: Table<Self> + Clone;
 
     fn table(ledger: &Ledger) -> &Self::Table;
     fn table_mut(ledger: &mut Ledger) -> &mut Recorded<Self::Table>;

@@ -51,6 +51,7 @@ mod rejections;
 mod repo;
 mod requests;
 mod restoration;
+mod roster;
 mod rules;
 mod rules_v9_golden;
 mod rules_v9_mixed;

@@ -300,6 +300,30 @@ proptest! {
     }
 
     #[test]
+    fn a_preview_equals_the_real_result_and_changes_nothing(
+        steps in prop::collection::vec((any_step(), any::<bool>()), 1..60),
+    ) {
+        let mut world = World::open();
+        let mut never_previewed = Ledger::load(world.ledger.records()).unwrap();
+        for (step, second_officer) in &steps {
+            let Some((party, command)) = asked(&mut world, step) else { continue };
+            let officer = if *second_officer { CHECKER } else { OFFICER };
+            let mut entry = world.entry(party.as_deref().unwrap_or(officer), command);
+            entry.request = Some(Request::new(format!("p{}", entry.log_index), [1; 32]));
+            let before = (world.ledger.state_digest(), world.ledger.answers_digest());
+            let mut fork = world.ledger.fork();
+            let previewed = fork.evaluate(&entry);
+            prop_assert_eq!(world.ledger.recompute_digests(), before);
+
+            let answer = world.ledger.apply(&entry);
+            prop_assert_eq!(&previewed, &answer.outcome, "{:?}", entry);
+            prop_assert_eq!(world.ledger.known_outcome(&entry), Some(previewed));
+            prop_assert_eq!(never_previewed.apply(&entry), answer);
+            prop_assert_eq!(never_previewed.seal(), world.ledger.seal());
+        }
+    }
+
+    #[test]
     fn sealed_changes_rebuild_the_state(steps in prop::collection::vec(any_step(), 1..60)) {
         let mut world = World::open();
         let mut store: std::collections::BTreeMap<_, _> = world.ledger.records().into_iter().collect();

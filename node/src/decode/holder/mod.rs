@@ -57,7 +57,7 @@ pub(crate) fn limits(message: &AccountLimits) -> Decoded {
     }))
 }
 
-fn allowance(message: &proto::DailyLimits) -> Result<DailyTotals, Rejection> {
+pub(super) fn allowance(message: &proto::DailyLimits) -> Result<DailyTotals, Rejection> {
     let amount = amount::parse_yuan(&message.daily_yuan, "daily_yuan")?;
     for (limit, field) in [(message.daily_tco2e, "daily_tco2e"), (amount.0, "daily_yuan")] {
         if limit < 0 {

@@ -104,7 +104,7 @@ fn schema(of: &'static str, numbers: &'static [u32]) -> Schema {
 
 fn refused(schema: &Schema, command: Command) -> Option<String> {
     let command =
-        LogCommand { actor: "registry/1".to_owned(), signature: None, command: Some(command) };
+        LogCommand { actor: "registry/1".to_owned(), command: Some(command), ..Default::default() };
     let bytes = command.encode_to_vec();
     let checked = |in_force| schema.check(schema.command, &bytes, Some(in_force));
     assert_eq!(checked(7), Ok(()), "its version is in force");
@@ -136,7 +136,7 @@ fn a_representative_waits_for_version_8() {
     let by = |actor: &str, in_force| {
         let command = Some(Command::MoveHolding(MoveHoldingRequest::default()));
         super::check_in_force(
-            &LogCommand { actor: actor.to_owned(), signature: None, command },
+            &LogCommand { actor: actor.to_owned(), command, ..Default::default() },
             in_force,
         )
         .is_ok()

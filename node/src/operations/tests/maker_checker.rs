@@ -39,6 +39,7 @@ impl Messages {
         // A parameter's scope is an instrument or a year, and an offset is of CCER only.
         // A reversal or a reservation is of money or of allowances.
         let left_out = [
+            (".ApplicationApproval", "participant"),
             (".ParameterChange", "year"),
             (".ApplySurrenderRequest", "offset_id"),
             (".Reversal", "instrument"),

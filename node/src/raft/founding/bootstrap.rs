@@ -404,12 +404,12 @@ impl Consensus {
         cities.sort_by_key(|city| city.name != recovery_city);
         LogCommand {
             actor,
-            signature: None,
             command: Some(Command::Genesis(Genesis {
                 cluster_id: config.cluster_id.clone(),
                 layout: config.layout.as_str().to_owned(),
                 cities,
             })),
+            ..Default::default()
         }
     }
 }

@@ -157,7 +157,7 @@ mod tests {
 
     fn of_command(command: Wire) -> Entry {
         let actor = "operator/1".to_owned();
-        let command = LogCommand { actor, signature: None, command: Some(command) };
+        let command = LogCommand { actor, command: Some(command), ..Default::default() };
         let batch = LogBatch { commands: vec![command], ..LogBatch::default() };
         entry(EntryPayload::Normal(Payload(batch.encode_to_vec().into())))
     }

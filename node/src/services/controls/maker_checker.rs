@@ -1,29 +1,33 @@
 //! The maker-checker service: propose, approve, decline, withdraw and list proposals.
 
+use bytes::Bytes;
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
-    ComplianceReceipt, InclusiveReceipt, Ledger, LedgerTime, MarketReceipt, Proposal, ProposalId,
-    Quantity, Reason, Receipt, Rejection, institution,
+    ComplianceReceipt, InclusiveReceipt, Ledger, LedgerTime, MarketReceipt, PERSONS_ARE_LISTED,
+    Proposal, ProposalId, Quantity, Reason, Receipt, Rejection, institution,
 };
 use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::control_service_server::ControlService;
 use registry_proto::registry::controlled_command::Command as Content;
 use registry_proto::registry::{
     AccountsOpened, ApproveReply, ApproveRequest, CarryOverLimitsFixed, CarryOversProcessed,
-    Consistency, ControlReply, DeclineRequest, EntrustedDone, ListProposalsReply,
-    ListProposalsRequest, ProposeReply, ProposeRequest, Topology, TradeCovered, WithdrawRequest,
+    Consistency, ControlReply, DeclineRequest, EntrustedDone, ListOutcomesReply,
+    ListOutcomesRequest, ListProposalsReply, ListProposalsRequest, ProposeReply, ProposeRequest,
+    Topology, TradeCovered, WithdrawRequest,
 };
 use registry_proto::storage::Approve;
 use registry_proto::storage::log_command::Command;
+use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 use tonic::{Request, Response, Status};
 
 use crate::operations::{self, ProposalAuthority};
-use crate::security::{AccessError, Caller, Role, Scope};
+use crate::security::{AccessError, Caller, Port, Role, Scope};
 use crate::services::compliance::{carry_over, files};
-use crate::services::controls::reversal;
+use crate::services::controls::{outcomes, reversal};
 use crate::services::encode::{self, obligations, pledges, topology};
 use crate::services::query::publication;
 use crate::services::rpc::gateway::{Gateway, page_size_of, unexpected};
+use crate::services::rpc::status;
 use crate::services::rpc::writes::Reply as _;
 use crate::services::settlement::auction;
 use crate::services::{holder, inclusive, lock, messages, parameters, repo};
@@ -46,8 +50,9 @@ impl ControlService for Control {
     ) -> Result<Response<ProposeReply>, Status> {
         let caller = Caller::of_party(request.extensions())?;
         require_own_matter(&caller, ProposalAuthority::of_bytes(&request.get_ref().content))?;
+        let certificate = self.maker_certificate(&request);
         let command = Command::Propose(request.into_inner());
-        let (stamp, receipt) = self.0.write(&caller, command).await?;
+        let (stamp, receipt) = self.0.propose_certified(&caller, command, certificate)?.await?;
         Ok(Response::new(ProposeReply::of(stamp, receipt)?))
     }
 
@@ -60,29 +65,22 @@ impl ControlService for Control {
         let id = ProposalId(message.proposal_id);
         // If the proposal is no longer open, `content` is empty. The approval still goes into the
         // log, so that a retry gets its stored response.
-        let (_, content) = self
-            .0
-            .read(Consistency::Linearizable.into(), |ledger| {
-                Ok(ledger.proposal(id).map(|open| open.content.clone()).unwrap_or_default())
-            })
-            .await?;
+        let look = |ledger: &Ledger| {
+            let certificate = ledger.maker_certificate(id).map(<[u8]>::to_vec);
+            Ok(ledger.proposal(id).map(|it| (it.content.clone(), it.maker.clone(), certificate)))
+        };
+        let (_, open) = self.0.read(Consistency::Linearizable.into(), look).await?;
+        let (content, maker, certificate) = open.unwrap_or_default();
         let decoded = operations::content(&content);
         if !content.is_empty() {
             require_own_matter(&caller, ProposalAuthority::of(decoded.as_ref()))?;
         }
-        let mut reversed_events = Vec::new();
-        match decoded {
-            Some(Content::CarryOverLimits(order)) => {
-                carry_over::check_holdings(&self.0, order).await?
-            }
-            Some(Content::FileApproval(order)) => {
-                files::check_before_approval(&self.0, &order).await?
-            }
-            Some(Content::Reversal(order)) => {
-                reversed_events = reversal::check_original(&self.0, order).await?
-            }
-            _ => {}
+        if certificate.is_some_and(|certificate| self.is_revoked(certificate)) {
+            let message = messages::maker_revoked(id.0, maker);
+            let rejection = Rejection::new(Reason::MakerRevoked, "proposal_id", message);
+            return Err(status::rejected(&rejection));
         }
+        let reversed_events = check_before_approval(&self.0, decoded).await?;
         let approve = Approve { request: Some(message), content: content.into(), reversed_events };
         let (stamp, receipt) = self.0.write(&caller, Command::Approve(approve)).await?;
         let result = match receipt {
@@ -172,6 +170,14 @@ impl ControlService for Control {
         self.done(&caller, Command::WithdrawProposal(request.into_inner())).await
     }
 
+    async fn list_outcomes(
+        &self,
+        request: Request<ListOutcomesRequest>,
+    ) -> Result<Response<ListOutcomesReply>, Status> {
+        let caller = Caller::of_party(request.extensions())?;
+        outcomes::list(&self.0, &caller, request.into_inner()).await.map(Response::new)
+    }
+
     async fn list_proposals(
         &self,
         request: Request<ListProposalsRequest>,
@@ -207,6 +213,21 @@ impl ControlService for Control {
             next_after_proposal_id: if more { last } else { 0 },
         }))
     }
+}
+
+/// Checks the parts of a proposal that the ledger cannot check, because they need the journal or a
+/// long read. Returns the events of a booking that the proposal reverses.
+pub(in crate::services) async fn check_before_approval(
+    gateway: &Gateway,
+    content: Option<Content>,
+) -> Result<Vec<Bytes>, Status> {
+    match content {
+        Some(Content::CarryOverLimits(order)) => carry_over::check_holdings(gateway, order).await?,
+        Some(Content::FileApproval(order)) => files::check_before_approval(gateway, &order).await?,
+        Some(Content::Reversal(order)) => return reversal::check_original(gateway, order).await,
+        _ => {}
+    }
+    Ok(Vec::new())
 }
 
 /// Returns whether the caller, whose name in the ledger is `actor`, may see an open proposal.
@@ -271,6 +292,20 @@ fn approved_of_market(receipt: MarketReceipt) -> Result<Approved, Status> {
 }
 
 impl Control {
+    /// Returns the caller's TLS certificate, or nothing if the rules in force cannot store it.
+    fn maker_certificate<T>(&self, request: &Request<T>) -> Bytes {
+        let topology = self.0.replica.directory().topology();
+        let is_stored = topology.is_some_and(|it| it.rules_version >= PERSONS_ARE_LISTED);
+        let connection = request.extensions().get::<TlsConnectInfo<TcpConnectInfo>>();
+        let chain = connection.and_then(TlsConnectInfo::peer_certs).filter(|_| is_stored);
+        chain.and_then(|chain| Some(Bytes::copy_from_slice(chain.first()?))).unwrap_or_default()
+    }
+
+    fn is_revoked(&self, certificate: Vec<u8>) -> bool {
+        let in_use = self.0.certificates.of(Port::Client);
+        in_use.is_some_and(|in_use| in_use.revoked.has(&[certificate.into()]))
+    }
+
     /// Converts the receipt of an approved compliance command.
     async fn approved(&self, receipt: ComplianceReceipt) -> Approved {
         match receipt {

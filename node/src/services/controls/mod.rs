@@ -2,4 +2,5 @@
 
 mod events;
 pub(super) mod maker_checker;
+mod outcomes;
 pub(super) mod reversal;

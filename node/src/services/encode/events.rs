@@ -72,6 +72,7 @@ fn what(what: &EventKind) -> What {
         EventKind::Inclusive(event) => event.on_wire(),
         EventKind::Repo(event) => event.on_wire(),
         EventKind::Lock(event) => event.on_wire(),
+        EventKind::Roster(event) => event.on_wire(),
         EventKind::Proof(event) => event.on_wire(),
         EventKind::PreTrade(event) => event.on_wire(),
         EventKind::Emissions(event) => event.on_wire(),

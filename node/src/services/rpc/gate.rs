@@ -18,10 +18,11 @@ use super::pace::{LONGEST_WAIT, RateLimiter, RateLimits, Turn};
 use super::requests::{Call, Counted, Requests};
 use super::scheduler::on_behalf_of;
 use super::status;
+use super::suspended::{SUSPENDED, UntilSuspended};
 use crate::operations::access;
-use crate::raft::{Directory, Unavailable};
+use crate::raft::{Directory, Replica, Unavailable};
 use crate::security::Certificates;
-use crate::security::identity::{AccessError, Caller, Principal};
+use crate::security::identity::{AccessError, Caller, Principal, Role};
 use crate::security::policy::Port;
 use crate::services::quota::{CallQuota, Identity, LimitReached, Quotas};
 
@@ -47,6 +48,8 @@ pub(crate) struct Gate<S> {
     requests: Option<Arc<Requests>>,
     /// The source of revocation lists, if this port checks them.
     certificates: Option<Arc<Certificates>>,
+    /// The source of suspensions, if this port checks them.
+    replica: Option<Replica>,
     paces: Option<Arc<RateLimits>>,
     quotas: Option<Arc<Quotas>>,
 }
@@ -60,6 +63,7 @@ impl<S> Gate<S> {
             directory: None,
             requests: None,
             certificates: None,
+            replica: None,
             paces: None,
             quotas: None,
         }
@@ -78,6 +82,17 @@ impl<S> Gate<S> {
     /// Makes the gate refuse revoked TLS certificates.
     pub(crate) fn refusing_revoked(self, certificates: Arc<Certificates>) -> Self {
         Self { certificates: Some(certificates), ..self }
+    }
+
+    /// Makes the gate refuse suspended persons.
+    pub(in crate::services) fn refusing_suspended(self, replica: Replica) -> Self {
+        Self { replica: Some(replica), ..self }
+    }
+
+    /// Returns the source of suspensions and the caller's name, if the caller can be suspended.
+    fn suspendable(&self, principal: &Principal) -> Option<(&Replica, String)> {
+        let is_person = matches!(principal.role, Role::Firm | Role::Bank | Role::Province);
+        self.replica.as_ref().filter(|_| is_person).map(|replica| (replica, principal.actor()))
     }
 
     /// Makes the gate apply rate limits to participants.
@@ -147,6 +162,10 @@ impl<S> Gate<S> {
         let chain = connection.and_then(TlsConnectInfo::peer_certs);
         if in_use.zip(chain).is_some_and(|(in_use, chain)| in_use.revoked.has(chain.iter())) {
             return Err(AccessError::NoIdentity("the client certificate was revoked"));
+        }
+        if self.suspendable(&principal).is_some_and(|(replica, actor)| replica.is_suspended(&actor))
+        {
+            return Err(SUSPENDED);
         }
         let rpc = request.uri().path().trim_start_matches('/');
         let row = access::row(self.port, rpc);
@@ -221,6 +240,9 @@ where
             Ok(admitted) => admitted,
             Err(refused) => return Box::pin(ready(Ok(refused.into_http()))),
         };
+        let is_stream = self.requests.as_ref().is_some_and(|requests| requests.is_stream(place));
+        let watched = is_stream.then(|| self.suspendable(&caller.principal)).flatten();
+        let watched = watched.map(|(replica, actor)| (replica.clone(), actor));
         request.extensions_mut().insert(caller);
         if let Some(quota) = &quota {
             request = request.map(|body| quota.request(body));
@@ -243,6 +265,12 @@ where
             // Wrap the body in the quota first and in the rate limiter second, so that bytes which
             // the rate limiter delays still count against the quota.
             Ok(response.map(|body| {
+                let body = match watched {
+                    Some((replica, actor)) => {
+                        Body::new(UntilSuspended { body: Some(body), replica, actor })
+                    }
+                    None => body,
+                };
                 let body = match quota {
                     Some(quota) => quota.response(body),
                     None => body,

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use registry_ledger::{Answer, Reason, Receipt, Rejection};
 use registry_proto::registry::Stamp;
 use registry_proto::storage::log_command::Command;
@@ -15,10 +16,10 @@ use tonic::Status;
 use crate::config::Config;
 use crate::raft::{Replica, Unavailable, whole_ms};
 use crate::security::{Caller, Certificates};
-use crate::services::messages;
 use crate::services::quota::Quotas;
 use crate::services::rpc::scheduler::QueryScheduler;
 use crate::services::rpc::status;
+use crate::services::{messages, preview};
 use crate::storage::StatementIndex;
 
 /// The handles that every service shares.
@@ -60,11 +61,22 @@ impl Gateway {
         command: Command,
     ) -> Result<impl Future<Output = Result<(Stamp, Receipt), Status>> + Send + 'static, Status>
     {
+        self.propose_certified(caller, command, Bytes::new())
+    }
+
+    /// Works like [`Gateway::propose`], and logs the TLS certificate of a proposal's maker.
+    pub(in crate::services) fn propose_certified(
+        &self,
+        caller: &Caller,
+        command: Command,
+        maker_certificate: Bytes,
+    ) -> Result<impl Future<Output = Result<(Stamp, Receipt), Status>> + Send + use<>, Status> {
         let signature = caller.signature.clone().map(|key_and_signature| {
             Box::new(Signature { key_and_signature, cluster_id: self.config.cluster_id.clone() })
         });
         let actor = caller.principal.actor();
-        let command = LogCommand { actor, signature, command: Some(command) };
+        let command = LogCommand { actor, signature, maker_certificate, command: Some(command) };
+        preview::intercept(&command)?;
         let proposed = self.replica.proposal().of_one(&command);
         let answer = proposed.map_err(|rejection| status::rejected(&rejection))?;
         let gateway = self.clone();

@@ -13,4 +13,5 @@ pub(super) mod reflection;
 pub(crate) mod requests;
 pub(super) mod scheduler;
 pub(crate) mod status;
+mod suspended;
 pub(super) mod writes;

@@ -102,7 +102,8 @@ impl Gateway {
         Ok(Basis::Quorum)
     }
 
-    async fn barrier(&self) -> Result<(), Status> {
+    /// Waits until this node has applied everything that was committed before the call.
+    pub(in crate::services) async fn barrier(&self) -> Result<(), Status> {
         tokio::time::timeout(
             self.config.limits.request_timeout(),
             self.replica.read_barrier(self.scheduler.read_priority()),

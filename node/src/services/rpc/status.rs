@@ -109,6 +109,11 @@ pub(crate) fn rejected(rejection: &Rejection) -> Status {
     rejection_status(rejection, BTreeMap::new())
 }
 
+/// Converts a rejection that the approval of a previewed proposal would get.
+pub(crate) fn rejected_at_approval(rejection: &Rejection) -> Status {
+    rejection_status(rejection, BTreeMap::from([("at_approval".to_owned(), true.to_string())]))
+}
+
 /// Converts a rejection that was decided in the log. It is the stored response for this request id.
 pub(crate) fn rejected_in_log(rejection: &Rejection, answer: &Answer) -> Status {
     let metadata = BTreeMap::from([
@@ -404,6 +409,9 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::InconsistentState
         | Reason::NotReversible
         | Reason::WrongDeciders
+        | Reason::PersonSuspended
+        | Reason::NotSuspended
+        | Reason::MakerRevoked
         | Reason::OffsetNotEligible
         | Reason::NotIssuedHere
         | Reason::NoGap

@@ -100,8 +100,11 @@ impl Trades {
     /// Proposes a batch of trades, stopping at the first stream error.
     fn propose(&mut self, requests: Vec<Result<SettleTradeRequest, Status>>) {
         let mut proposal = self.gateway.replica.proposal();
-        let mut command =
-            LogCommand { actor: self.caller.principal.actor(), signature: None, command: None };
+        let mut command = LogCommand {
+            actor: self.caller.principal.actor(),
+            command: None,
+            ..Default::default()
+        };
         // A trade that is proposed has no outcome in its reply yet. `fill_in` adds the outcome
         // later.
         let mut replies = Vec::with_capacity(requests.len());

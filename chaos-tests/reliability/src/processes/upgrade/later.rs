@@ -11,7 +11,7 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
 use registry_client::{
     BankClient, BridgeClient, ClearingClient, ClientError, FirmClient, GreenFinanceClient,
-    PledgeSearchClient, proto,
+    PledgeSearchClient, RosterClient, proto,
 };
 
 use crate::message::message;
@@ -82,6 +82,7 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
     let pledgee = BankClient::new(cluster.connect_as("bank-102")?);
     let proofs = ProofClient::new(named("firm")?);
     let finance = GreenFinanceClient::new(named("firm")?);
+    let roster = RosterClient::new(named("firm")?);
     let searches = PledgeSearchClient::new(named("firm")?);
     let period = message!(IntensityPeriod { year: 2025_u32, first_month: 1_u32, last_month: 1_u32, base_year: 2024_u32 });
     let month = message!(MonthFigures { installation: why, month: 1_u32, activity: proto::Activity::default() });
@@ -145,6 +146,7 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
         16 "SetSearchConsent" searches.set_search_consent SetConsentRequest { account_id: NOBODY, bank_id: bank };
         16 "SearchEncumbrances" searches.search_encumbrances SearchEncumbrancesRequest { account_id: NOBODY };
         16 "IssueVerificationCode" searches.issue_verification_code IssueVerificationCodeRequest { pledge_id: NOBODY };
+        16 "SuspendPerson" roster.suspend_person SuspendPersonRequest { identity: "firm/0-nobody", reason: "a later operation" };
     })
 }
 
@@ -202,6 +204,8 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         16 CarriedEntitlements { lines: [message!(CarriedSteps { account_id: NOBODY, instrument: INSTRUMENT })], document: why };
         16 BankOrder { bank_id: 999_u32, order: proto::bank_order::Order::WholeRelease(message!(PledgeRequest { pledge_id: NOBODY, version: 1_u32 })) };
         16 BankSecondPerson { bank_id: 999_u32, document: why };
+        16 PersonReinstatement { identity: "firm/1-nobody", document: why };
+        16 ApplicationApproval { application_sha256: vec![7_u8; 32], participant: "firm/1", document: why };
     }
 }
 

@@ -190,6 +190,13 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::FactorSet { .. } => {
             one(Kind::ParameterChange, "an emission factor or a benchmark was set")
         }
+        E::PersonReinstated { .. } => {
+            one(Kind::ParameterChange, "a suspended person was reinstated")
+        }
+        E::ApplicationAccepted { .. } => one(
+            Kind::ParameterChange,
+            "an application for an account, a person or limits was accepted",
+        ),
         E::PersonRegistered { .. } => {
             one(Kind::ParameterChange, "the identities of a person were recorded")
         }

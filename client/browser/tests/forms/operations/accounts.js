@@ -21,6 +21,7 @@ export async function accounts(t) {
   const has = (values) => shows(`account get --account ${account}`, values);
   await alone(firm(account), 'account move', { instrument, from: 'registered', quantity: 100 }, holds(account, { trading_tco2e: '100' }));
   await alone(firm(account), 'consent give', { bank: 102, until: market.MATURITY }, booked('consent_set', { account_id: account, until_date: market.MATURITY }));
+  await alone(BANK, 'consent show', { account }, ({ request }) => assert.match(JSON.stringify(request.result), new RegExp(`${account}`)));
   await alone(firm(account), 'consent end', { bank: 102 }, shows(`consent list --account ${account}`, { consents: [] }));
   await approved(OFFICER, 'account change', { account, name: '江城能源有限公司', ...DOCUMENT }, has({ name: '江城能源有限公司' }));
   await approved(OFFICER, 'account sectors', { account, sectors: 'power,steel', ...DOCUMENT }, booked('sectors_set', { account_id: account }));

@@ -9,12 +9,14 @@ import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices, sk
 import { emissions } from './emissions.js';
 import { locks, pledges, repos } from './financing.js';
 import { intensity, undertakings } from './green-finance.js';
+import { persons } from './persons.js';
 import { searches } from './pledge-search.js';
 import { settlement } from './settlement.js';
 import { complianceFiles } from './year.js';
 
 export function operations() {
   it('manages accounts, proposals and parameters', accounts);
+  it('manages persons and applications', persons);
   it('books money', money);
   it('executes court orders', courtOrders);
   it('offers, changes and releases pledges', pledges);

@@ -101,6 +101,7 @@ export async function settlement(t) {
   await alone(OFFICER, 'day statements', { date }, dayHas({ statements_issued: true }));
   await alone(BANK, 'cash instructions', { date }, isWorkbook('payments.xlsx'));
   await alone(BANK, 'pledge portfolio', { fall: '12.5' }, isWorkbook('portfolio.xlsx'));
+  await alone(firm(late), 'day statement', { date }, ({ request }) => assert.ok(JSON.stringify(request.result).includes(`${10 * price}.00`)));
   await alone(firm(late), 'day objection raise', { date, text: '本单位未委托该笔交易' }, dayHas({ open_objections: 1 }));
   await approved(OFFICER, 'day reverse-trade', { date, trade: 2, ...DOCUMENT }, hasMoney(late, `${10 * price}.00`));
   await alone(OFFICER, 'day objection resolve', { account: late, date, text: '该笔交易已冲正' }, reviewed(/本单位未委托该笔交易/, dayHas({ open_objections: 0 })));

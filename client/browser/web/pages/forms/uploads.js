@@ -4,7 +4,7 @@ import { t } from '../../words.js';
 const MOST_MIB = 64;
 
 /** @param {File} file @returns {Promise<{ name: string, base64: string }>} */
-const read = (file) => new Promise((resolve, reject) => {
+export const read = (file) => new Promise((resolve, reject) => {
   const reader = new FileReader();
   reader.onload = () => resolve({ name: file.name, base64: String(reader.result).split(';base64,')[1] ?? '' });
   reader.onerror = reject;

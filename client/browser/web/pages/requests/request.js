@@ -9,6 +9,7 @@ import { useView } from '../../read.js';
 import { Particulars, Result } from '../../result.js';
 import { link } from '../../route.js';
 import { t } from '../../words.js';
+import { Decision, useOutcomes } from './decision.js';
 
 /** @import { Row } from '../../line.js' */
 
@@ -75,6 +76,8 @@ function Outcome(props) {
   const isReport = command === 'pledge search' && state === 'done';
   const shape = isReport ? 'report' : (SHAPES[state] ?? 'unknown');
   const hasHeadline = summary.is_read || isReport;
+  const decided = useOutcomes([summary])(summary);
+  if (decided) return html`<${Decision} outcome=${decided} summary=${summary} />`;
   return html`
     <div class="verdict" data-answer=${isFirstAttempt ? 'asking' : shape} data-state=${state}>
       <h2>${isFirstAttempt ? t('Sending…') : (hasHeadline && result.headline) || outcome(summary)}</h2>

@@ -1,7 +1,7 @@
 //! The forms that issue, save and verify documents.
 
 use super::compliance::{APPROVED_SURRENDER, YEAR_OWED};
-use super::input::{ACCOUNT, ANY_BANK, OWN_PROVINCE, YEAR, input, lookup};
+use super::input::{ACCOUNT, ANY_BANK, OWN_PROVINCE, YEAR, input, lookup, output};
 use super::pledges::PLEDGE;
 use super::settlement::DAY;
 use super::{
@@ -10,10 +10,6 @@ use super::{
 
 const FIRST_DAY: Input = input("from-date", "First day");
 const LAST_DAY: Input = input("to-date", "Last day");
-
-const fn output(flag: &'static str, name: &'static str) -> Input {
-    input(flag, "").from(Source::Output(name))
-}
 
 pub(super) const PROOF: Input = output("out", "certificate.tlog-proof");
 pub(super) const PRINTED: Input = output("html", PRINTABLE);
@@ -54,6 +50,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("journal policy page", "ListPolicies", "Save the offline verifier").except(&[CLEARING_HOUSE]).inputs(&[output("out", "verifier.html")]),
     form("query statement", "GetPeriodStatement", "Save an account statement")
         .inputs(&[ACCOUNT.required(), ANY_BANK.only_for(&[BANK]), FIRST_DAY, LAST_DAY, output("out", "statement.xlsx")]),
+    form("day statement", "GetStatement", "Read a day's settlement statement").inputs(&[ACCOUNT.required(), DAY]),
+    form("consent show", "GetConsentedObligations", "Read a customer's compliance figures").inputs(&[ACCOUNT, ANY_BANK]),
     form("pledge portfolio", "ListPledges", "Save the loan portfolio").except(&[AUDITOR, super::FIRM])
         .inputs(&[ANY_BANK, input("fall", "Price fall, %"), output("out", "portfolio.xlsx")]),
     form("cash instructions", "GetPaymentInstructions", "Save a day's payment instructions").except(&[AUDITOR])

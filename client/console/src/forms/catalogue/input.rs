@@ -87,6 +87,11 @@ pub(super) const fn input(flag: &'static str, label: &'static str) -> Input {
     }
 }
 
+/// A file that the command writes, and that the person then saves.
+pub(super) const fn output(flag: &'static str, name: &'static str) -> Input {
+    input(flag, "").from(Source::Output(name))
+}
+
 pub(super) const fn lookup(command: &'static str, list: &'static str, key: &'static str) -> Lookup {
     Lookup { command, list, key, name: "", names: None, details: &[], only: None, account_in: None }
 }

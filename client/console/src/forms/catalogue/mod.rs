@@ -13,11 +13,13 @@ mod emissions;
 mod green_finance;
 mod input;
 mod money;
+mod persons;
 mod pledge_search;
 mod pledges;
 mod settlement;
 #[cfg(test)]
 mod tests;
+mod usual;
 mod year;
 
 use std::collections::BTreeSet;
@@ -25,6 +27,7 @@ use std::collections::BTreeSet;
 use registry_command_context::operations;
 
 pub(super) use self::input::{Input, Lookup, Source, Unit};
+pub(super) use self::usual::usual;
 
 const FIRM: &str = "firm";
 const BANK: &str = "bank";
@@ -140,8 +143,9 @@ impl Operation {
 }
 
 /// The operations under their headings, in the order of the console's list.
-pub(super) const GROUPS: [(&str, &[Operation]); 14] = [
+pub(super) const GROUPS: [(&str, &[Operation]); 15] = [
     ("Accounts and allowances", accounts::OPERATIONS),
+    ("Persons and applications", persons::OPERATIONS),
     ("Money", money::OPERATIONS),
     ("Pledges", pledges::PLEDGES),
     ("Searches for encumbrances", pledge_search::OPERATIONS),
@@ -158,7 +162,7 @@ pub(super) const GROUPS: [(&str, &[Operation]); 14] = [
 ];
 
 /// The console's pages, each with the read-only commands whose results it shows.
-pub(super) const PAGES: [(&str, &[&str]); 9] = [
+pub(super) const PAGES: [(&str, &[&str]); 11] = [
     ("the Settlement page", &["day show", "day list", "day held", "day trades", "day clearing"]),
     ("the Bank page", &["cash reconciliation", "cash withdrawals", "bank list"]),
     ("the Pledges page", &["pledge list", "pledge show", "pledge verify"]),
@@ -166,6 +170,8 @@ pub(super) const PAGES: [(&str, &[&str]); 9] = [
     ("the Compliance page", &["compliance obligation", "compliance surrenders"]),
     ("the Emissions page", &["emissions forecast", "emissions declarations", "emissions factors"]),
     ("the Approvals page", &["control list", "control show"]),
+    ("the Persons page", &["person list", "signing list"]),
+    ("the page My requests", &["control outcomes"]),
     ("the Events page", &["events list"]),
     ("the Prices page", &["query instruments"]),
 ];

@@ -107,6 +107,14 @@ impl EffectLookup<'_> {
             | Command::TimeSetback(_) => cluster::effects(self.global, command).await,
             Command::OfficerOrder(order) => self.officer_order(order).await,
             Command::Reversal(Reversal { account_id: 0, .. }) => Ok(Vec::new()),
+            Command::ApplicationApproval(order) => {
+                let account =
+                    order.participant.strip_prefix("firm/").and_then(|it| it.parse().ok());
+                match account {
+                    Some(account) => self.concerns(account).await,
+                    None => Ok(Vec::new()),
+                }
+            }
             Command::Reversal(order) => self.reversal(order).await,
             Command::SecurityTaking(SecurityTaking { account_id, .. })
             | Command::PendingRecall(PendingRecall { account_id, .. })
@@ -123,6 +131,7 @@ impl EffectLookup<'_> {
             | Command::TopupShortening(_)
             | Command::MaxSecuredAmount(_)
             | Command::PersonRegistration(_)
+            | Command::PersonReinstatement(_)
             | Command::InclusiveQuota(_)
             | Command::PolicyChange(_)
             | Command::SigningKeyRegistration(_)

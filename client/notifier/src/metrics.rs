@@ -1,0 +1,40 @@
+//! The notifier's metrics, as a file for the textfile collector of Prometheus's node exporter.
+
+use std::path::Path;
+
+use anyhow::Result;
+use registry_support::output_file::{self, Audience};
+
+use crate::outbox::Outbox;
+
+/// The figures from which the alerts are computed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Health {
+    pub waiting: usize,
+    /// The creation time of the oldest waiting notice, or 0.
+    pub oldest_at_ms: i64,
+    /// When every inbox that may have changed was last read.
+    pub read_at_ms: i64,
+}
+
+impl Health {
+    pub fn of(outbox: &Outbox, read_at_ms: i64) -> Self {
+        let oldest_at_ms = outbox.waiting().map(|(_, notice, _)| notice.created_at_ms).min();
+        Self {
+            waiting: outbox.waiting().count(),
+            oldest_at_ms: oldest_at_ms.unwrap_or(0),
+            read_at_ms,
+        }
+    }
+
+    pub fn write(self, path: &Path) -> Result<()> {
+        let gauges = [
+            ("registry_notices_waiting", i64::try_from(self.waiting)?),
+            ("registry_oldest_notice_timestamp_seconds", self.oldest_at_ms / 1_000),
+            ("registry_notifier_read_timestamp_seconds", self.read_at_ms / 1_000),
+        ];
+        let lines =
+            gauges.map(|(name, value)| format!(r"# TYPE {name} gauge{0}{name} {value}{0}", '\n'));
+        output_file::replace(path, lines.concat().as_bytes(), Audience::Public)
+    }
+}
