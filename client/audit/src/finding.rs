@@ -15,6 +15,12 @@ macro_rules! label {
 }
 pub(crate) use label;
 
+/// Joins the values of which a check expects one.
+pub(crate) fn one_of(values: impl IntoIterator<Item = impl fmt::Display>) -> String {
+    let values = values.into_iter().map(|value| value.to_string());
+    values.reduce(|one, other| text!("{one} or {other}")).unwrap_or_default()
+}
+
 /// The first violation that an audit found.
 #[error_texts]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -398,7 +398,7 @@ fn by_firm(principal: &str, firms: &[u64]) -> CheckResult {
     let allowed: Vec<String> = firms.iter().map(|firm| format!("firm/{firm}")).collect();
     match allowed.iter().any(|firm| firm == principal) {
         true => Ok(()),
-        false => Err(Violation::new("actor", allowed.join(" or "), principal)),
+        false => Err(Violation::new("actor", crate::finding::one_of(&allowed), principal)),
     }
 }
 

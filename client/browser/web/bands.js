@@ -28,6 +28,9 @@ function ofLine({ now, state }) {
     return { kind: 'stopped', says: `${t('The console is not responding.')} ${asOf(now)}`, more };
   }
   if (!now || now.is_current) return undefined;
+  if (now.error?.reason === 'NO_IDENTITY') {
+    return { kind: 'identity', says: `${t('The registry refuses your TLS certificate.')} ${asOf(now)}`, more: now.error.message ?? now.error.hint };
+  }
   if (now.error) {
     const more = `${now.error.hint} (${now.error.reason})`;
     return { kind: 'unreachable', says: `${t('No node is responding.')} ${asOf(now)}`, more };

@@ -113,6 +113,10 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
             };
             for_reason(&rejected.reason, refused, asked).to_owned()
         }
+        ClientError::Denied { reason, .. } if reason == "NO_IDENTITY" => {
+            "the registry does not accept this TLS certificate: ask the registry's officers"
+                .to_owned()
+        }
         ClientError::Denied { .. } => {
             if let Some(roles) = operations::roles_of_denied_call(error) {
                 let roles = roles.join(", ");

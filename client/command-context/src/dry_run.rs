@@ -21,8 +21,8 @@ pub async fn run(command: impl Future<Output = Result<Page>>) -> Result<Page> {
         }
         Preview::Ended(result) => return result,
         Preview::Unsupported => bail!(Usage(
-            "this write has no dry run, because it changes the cluster or the leader runs an older \
-             release; nothing was sent"
+            "this write has no dry run, because it is a stream or changes the cluster, your role may \
+             not write, or the leader runs an older release; nothing was sent"
                 .to_owned()
         )),
     };
@@ -32,7 +32,7 @@ pub async fn run(command: impl Future<Output = Result<Page>>) -> Result<Page> {
         _ => "dry run: the registry would accept this request now",
     };
     let record = Record::default()
-        .with("dry_run", true)
+        .with_detail("dry_run", true)
         .with_detail("is_repeated", reply.is_repeated)
         .with_detail("includes_approval", reply.includes_approval);
     Ok(Page::default().with_headline(headline.to_owned()).one(record).stamp(stamp(reply.stamp)))

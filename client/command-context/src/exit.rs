@@ -147,7 +147,7 @@ pub fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
     if let Some(ClientError::Rejected(rejected)) = client_error(error) {
         for (key, value) in &rejected.metadata {
             // The first line of the error already shows the field and the message.
-            if key != "field" && !messages::is_message_key(key) {
+            if !["field", "at_approval"].contains(&key.as_str()) && !messages::is_message_key(key) {
                 lines.push(format!("  {}", output::line(key, value)));
             }
         }

@@ -40,6 +40,9 @@ pub fn read_contacts(input: impl Read, options: Options) -> Result<Table<Contact
         if !email.is_empty() && !is_email_address(&email) {
             return Err(row.refuse("email", "write one e-mail address, such as li@example.cn"));
         }
+        if phone.contains("E+") {
+            return Err(row.refuse("phone", "format the column as text, and type the number again"));
+        }
         if !["", "zh", "en"].contains(&language.as_str()) {
             return Err(row.refuse("language", "write zh or en"));
         }
@@ -92,6 +95,7 @@ pub fn append_contact(path: &Path, contact: &Contact) -> Result<()> {
 }
 
 #[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 mod tests {
     use super::*;
 

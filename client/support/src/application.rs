@@ -8,11 +8,12 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use data_encoding::BASE64;
 use registry_client::hex;
 use registry_client::pki::SigningRequest;
+use registry_client::sample::uscc;
 use registry_wording::text;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::errors::Place;
+use crate::errors::{Place, Usage};
 
 pub const FORMAT: u32 = 1;
 /// Maximum total size of an application's documents, in MiB.
@@ -85,6 +86,16 @@ pub struct ApplicationFile {
     pub sha256: [u8; 32],
 }
 
+/// Checks that a text is the name of a firm, a bank or a province.
+pub fn check_participant(name: &str) -> Result<()> {
+    let (role, number) = name.split_once('/').unwrap_or_default();
+    let is_number = number.parse::<u32>().is_ok_and(|it| it > 0 && it.to_string() == number);
+    if is_number && ["firm", "bank", "province"].contains(&role) {
+        return Ok(());
+    }
+    bail!(Usage(text!("{name:?} is not a participant: write firm/17, bank/102 or province/42")))
+}
+
 impl Document {
     pub fn new(name: String, content: &[u8]) -> Self {
         Self { name, base64: BASE64.encode(content) }
@@ -114,6 +125,20 @@ impl Application {
         Ok(serde_json::to_vec_pretty(self)?)
     }
 
+    /// Finds the mistakes for which an officer would have to return the application.
+    fn check_applicant(&self) -> Result<()> {
+        match &self.new_account {
+            Some(account) => ensure!(
+                uscc::validate(&account.uscc).is_ok(),
+                "this is not a valid credit code: copy its 18 characters from the business licence"
+            ),
+            None => check_participant(&self.participant)?,
+        }
+        let is_firm = self.new_account.is_some() || self.participant.starts_with("firm/");
+        ensure!(is_firm || self.limits.is_none(), "only a firm can apply for daily limits");
+        Ok(())
+    }
+
     fn check(&self) -> Result<()> {
         ensure!(
             self.application_format == FORMAT,
@@ -123,7 +148,12 @@ impl Application {
             self.new_account.is_some() == self.participant.is_empty(),
             "an application must name either a new account or an existing participant"
         );
-        let sizes = self.documents.iter().map(|document| Ok(document.content()?.len()));
+        self.check_applicant()?;
+        let sizes = self.documents.iter().map(|document| {
+            let size = document.content()?.len();
+            ensure!(size > 0, text!("the document {:?} is empty", document.name));
+            Ok(size)
+        });
         let bytes = sizes.sum::<Result<usize>>()?;
         ensure!(
             self.documents.len() <= DOCUMENTS_LIMIT && bytes <= DOCUMENTS_LIMIT_MIB << 20,
@@ -149,6 +179,11 @@ impl ApplicationFile {
     pub fn parse(bytes: &[u8]) -> Result<Self> {
         // The hash covers the content, so a mail program that changes line ends does no harm.
         let text = registry_client::pem::decode(bytes);
+        ensure!(
+            !text.contains(char::REPLACEMENT_CHARACTER),
+            "this file is not an application in UTF-8: ask the applicant for the file that the \
+             console saved"
+        );
         let application: Application = serde_json::from_str(&text).map_err(|error| {
             anyhow!(text!(
                 "the file is not a complete application (line {}, column {}): ask the applicant for \
@@ -166,6 +201,7 @@ impl ApplicationFile {
 }
 
 #[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 mod tests {
     use registry_client::pki;
 

@@ -60,6 +60,7 @@ fn person(message: &ApplicationApproval) -> Result<NewPerson, Rejection> {
 }
 
 #[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 mod tests {
     use super::*;
 

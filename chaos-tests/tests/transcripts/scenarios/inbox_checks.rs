@@ -6,17 +6,14 @@ use serde_json::Value;
 use crate::call::Call;
 use crate::session::Session;
 
-const LISTS: [&str; 4] = ["for_me", "waiting", "deadlines", "for_information"];
+const LISTS: [&str; 3] = ["for_me", "waiting", "deadlines"];
 /// The lower-case words in the scenarios' names and identities, which are not translated.
 const NAMES: [&str; 7] = ["firm", "registry", "officer", "operator", "province", "bank", "wuhan"];
 
-/// Returns the items of all lists, each with the name of its list in the key `list`.
+/// Returns the open items, each with the name of its list in the key `list`.
 pub(super) fn items(inbox: &Value) -> anyhow::Result<Vec<Value>> {
     let mut items = Vec::new();
     for list in LISTS {
-        if list == "for_information" && inbox.get(list).is_none() {
-            continue;
-        }
         for mut item in inbox[list].as_array().context("the output is not an inbox")?.clone() {
             item["list"] = list.into();
             items.push(item);
@@ -29,7 +26,9 @@ pub(super) fn items(inbox: &Value) -> anyhow::Result<Vec<Value>> {
 pub(super) fn suggested_flags(inbox: &Value, arguments: &[String]) -> anyhow::Result<Vec<String>> {
     let words = arguments.iter().take_while(|word| !word.starts_with("--"));
     let (command, items) = (words.cloned().collect::<Vec<_>>().join(" "), items(inbox)?);
-    let mut actions = items.iter().filter_map(|item| item["actions"].as_array()).flatten();
+    let news = inbox["for_information"].as_array().into_iter().flatten();
+    let mut actions =
+        items.iter().chain(news).filter_map(|item| item["actions"].as_array()).flatten();
     let action = actions.find(|action| action["command"] == command);
     let action = action.with_context(|| format!("the inbox does not suggest `{command}`"))?;
     let mut flags = Vec::new();
@@ -43,7 +42,7 @@ pub(super) fn suggested_flags(inbox: &Value, arguments: &[String]) -> anyhow::Re
 /// Checks that an inbox has a log index, and that its Chinese form has no English left.
 pub(super) async fn check(session: &Session, user: &str, inbox: &Value) -> anyhow::Result<()> {
     ensure!(inbox["stamp"]["log_index"].as_u64() > Some(0), "the inbox has no log index");
-    if items(inbox)?.is_empty() {
+    if items(inbox)?.is_empty() && inbox.get("for_information").is_none() {
         return Ok(());
     }
     let call = Call::parse(&format!("{user} inbox --lang zh --output table"))?;
@@ -53,8 +52,12 @@ pub(super) async fn check(session: &Session, user: &str, inbox: &Value) -> anyho
         word.len() > 1 && word.chars().all(char::is_lowercase) && !NAMES.contains(&word)
     };
     for line in chinese.stdout.lines().filter(|it| !it.trim_start().starts_with("registryctl ")) {
-        // A command stands between backticks, and is the same in both languages.
-        let prose: String = line.split('`').step_by(2).collect();
+        // A command stands between backticks, and a user's text between quotation marks.
+        let prose: String = line.split(['`', '“', '”']).step_by(2).collect();
+        // A decided proposal is described with its document, which stands last and in brackets.
+        let is_outcome = prose.contains("其内容为") && prose.ends_with('）');
+        let prose =
+            prose.rsplit_once('（').filter(|_| is_outcome).map_or(&*prose, |(rest, _)| rest);
         let mut words = prose.split(|letter: char| !letter.is_ascii_alphabetic());
         ensure!(!words.any(is_english), "the Chinese inbox has English text: {line}");
     }

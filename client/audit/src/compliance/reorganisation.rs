@@ -3,8 +3,6 @@
 //! The entry names the approving province, and the account that becomes liable for the transferring
 //! firm's unmet obligations.
 
-use registry_wording::text;
-
 use super::{Compliance, next};
 use crate::books::Books;
 use crate::cluster::ACCOUNT_LIFECYCLE;
@@ -81,7 +79,7 @@ impl Compliance {
             true => Ok(()),
             false => Err(Violation::new(
                 "account that is liable for the open obligations",
-                text!("{giver} or {receiver}"),
+                crate::finding::one_of([giver, receiver]),
                 or_none(liable),
             )),
         }

@@ -45,6 +45,8 @@ struct Command {
     is_reversal: bool,
     /// Whether the last event declined an offer because an account is being closed.
     is_closing: bool,
+    /// The number of following events that execute an accepted application.
+    effects_left: u64,
     lines: Vec<Exception>,
     /// Lines that are listed only if no approval follows.
     unless_approved: Vec<Exception>,
@@ -89,7 +91,7 @@ impl Command {
             E::AccountClosed { .. } => self.is_closing,
             what => self.is_closing && declines_for_closure(what),
         };
-        (continues || self.is_reversal)
+        (continues || self.is_reversal || self.effects_left > 0)
             && previous != "Approved"
             && (self.log_index, &self.actor) == (event.log_index, &event.actor)
     }
@@ -192,7 +194,9 @@ impl Reporter {
         command.actor.clone_from(&event.actor);
         command.is_reversal |= matches!(event.what, E::Reversed { .. } | E::TradeReversed { .. });
         command.is_closing = declines_for_closure(&event.what);
+        command.effects_left = command.effects_left.saturating_sub(1);
         match &event.what {
+            E::ApplicationAccepted { effects, .. } => command.effects_left = *effects,
             E::Approved { maker, .. } => {
                 command.unless_approved.clear();
                 for line in &mut command.lines {

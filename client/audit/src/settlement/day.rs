@@ -176,7 +176,7 @@ impl Day {
     /// Checks that the day is not suspended and is in one of the `needed` states.
     pub(crate) fn must_be(&self, needed: &[State]) -> CheckResult {
         let what = label!("state of {}", self.date);
-        let named = || needed.iter().map(State::to_string).collect::<Vec<String>>().join(" or ");
+        let named = || crate::finding::one_of(needed);
         if self.suspended {
             return Err(Violation::new(what, named(), text!("{} but SUSPENDED", self.state)));
         }

@@ -81,6 +81,7 @@ fn balances(statement: &Statement) -> String {
 /// Checks a refusal's place and cause, and that cause and remedy are translated.
 #[track_caller]
 fn assert_refusal(refuse: impl Fn() -> Error, place: &str, cause: &str) {
+    registry_wording::remember(1 << 20);
     let (error, chinese) = (refuse(), reading(Language::Zh, refuse));
     let found = error.root_cause().to_string();
     assert!(found.contains(cause), "{found}");

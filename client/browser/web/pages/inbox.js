@@ -14,14 +14,17 @@ const URGENT = ['margin_call', 'pledge_default', 'held_trade', 'held_trades', 't
 /** The kinds of item after which a maker may want to send a proposal again. */
 const UNSUCCESSFUL = ['proposal_declined', 'proposal_expired'];
 
+/** Only an item on which the person must act is highlighted. @param {string} kind @param {string} list */
+const isUrgent = (kind, list) => list === 'for_me' && URGENT.includes(kind);
+
 /** @param {Row[]} items */
-const urgentFirst = (items) => [true, false].flatMap((isUrgent) => items.filter(({ kind }) => URGENT.includes(kind) === isUrgent));
+const urgentFirst = (items) => [true, false].flatMap((wanted) => items.filter(({ kind }) => URGENT.includes(kind) === wanted));
 
 /** @param {import('../route.js').PageProps} props */
 export function Page({ now, inbox: got }) {
-  /** @param {Row} item */
-  const entry = ({ what, kind, due_at_ms: due, actions }) => html`<li data-kind=${kind} class=${URGENT.includes(kind) ? 'urgent' : undefined}>
-    <p>${URGENT.includes(kind) && html`<strong class="tag">${t('Urgent')}</strong> `}${what}</p>
+  /** @param {Row} item @param {string} list */
+  const entry = ({ what, kind, due_at_ms: due, actions }, list) => html`<li data-kind=${kind} class=${isUrgent(kind, list) ? 'urgent' : undefined}>
+    <p>${isUrgent(kind, list) && html`<strong class="tag">${t('Urgent')}</strong> `}${what}</p>
     ${due && html`<p class="note">${t('Due by {time}', { time: moment(due) })}</p>`}
     <${Buttons} actions=${actions} />
     ${UNSUCCESSFUL.includes(kind) && hasForms() && html`<a href=${link('requests', actions[0].values)}>${t('Open the request')}</a>`}
@@ -29,7 +32,7 @@ export function Page({ now, inbox: got }) {
   /** @type {(name: string, title: string, empty: string) => unknown} */
   const section = (name, title, empty) => html`<${Section} name=${name} title=${title} got=${got} show=${(/** @type {Row} */ inbox) => html`
     ${name === 'for_me' && inbox.alarms?.map((/** @type {string} */ alarm) => html`<p class="fault"><strong>${alarm}</strong></p>`)}
-    ${inbox[name].length > 0 ? html`<ul class="items">${urgentFirst(inbox[name]).map(entry)}</ul>` : html`<${Empty}>${!inbox.alarms && empty}<//>`}
+    ${inbox[name].length > 0 ? html`<ul class="items">${urgentFirst(inbox[name]).map((item) => entry(item, name))}</ul>` : html`<${Empty}>${!inbox.alarms && empty}<//>`}
     ${inbox.more.filter((/** @type {Row} */ of) => (of.list ?? 'for_me') === name).map((/** @type {Row} */ of) => html`
       <p class="note attention">${of.count ? t('and {count} more', { count: of.count }) : of.what}</p>`)}`} />`;
   return html`

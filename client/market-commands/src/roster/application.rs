@@ -229,7 +229,9 @@ impl Create {
             person: Some(self.contact.person(&self.short_name)),
             ..self.papers.application()?
         };
-        self.papers.write(&applicant::with_new_keys(application)?)
+        let next = "when the reply arrives, run `registryctl console --setup` on this computer, and open \
+                    the reply there";
+        Ok(self.papers.write(&applicant::with_new_keys(application)?)?.note(next.to_owned()))
     }
 }
 

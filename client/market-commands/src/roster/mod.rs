@@ -5,7 +5,7 @@ pub(crate) mod application;
 pub mod reply;
 pub(crate) mod view;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::RosterClient;
 use registry_client::proto::controlled_command::Command;
@@ -16,6 +16,7 @@ use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
 use registry_presentation::{say, sentence};
+use registry_support::application::check_participant;
 use registry_support::errors::Usage;
 
 use crate::controls::control;
@@ -100,6 +101,7 @@ impl List {
         let missing = || Usage("name the participant, such as firm/17".to_owned());
         let participant = self.participant.as_deref().or(participant_of(&caller));
         let participant = participant.ok_or_else(missing)?.to_owned();
+        check_participant(&participant)?;
         let is_own = participant_of(&caller) == Some(&participant);
         let request = ListPersonsRequest {
             participant,
@@ -121,6 +123,15 @@ impl Suspend {
         let participant = participant_of(identity).unwrap_or_default().to_owned();
         let known = ListPersonsRequest { participant, ..Default::default() };
         let known = roster.reads().list_persons(known).await;
+        let names = || known.iter().flat_map(|known| &known.persons).map(|it| &it.identity);
+        let is_unknown = known.is_ok() && names().all(|name| name != identity);
+        if let Some(similar) =
+            names().find(|name| is_unknown && name.eq_ignore_ascii_case(identity))
+        {
+            bail!(Usage(say!(
+                "nobody was suspended: the registry knows {similar}, but not {identity}"
+            )));
+        }
         let request = SuspendPersonRequest {
             request_id: global.write_id(),
             identity: identity.clone(),
@@ -131,8 +142,7 @@ impl Suspend {
             "{identity} is suspended; ask the registry to revoke the TLS certificate too if it was \
              lost"
         ));
-        if known.is_ok_and(|known| known.persons.iter().all(|person| person.identity != *identity))
-        {
+        if is_unknown {
             page = page.with_warning(sentence!(
                 "{identity} has never booked anything, so check that this name is spelt correctly"
             ));

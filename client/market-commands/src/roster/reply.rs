@@ -79,6 +79,13 @@ impl Reply {
 
     /// Replaces the caller's TLS certificate with the reply's certificate for the same key.
     pub(super) fn install(&self, global: &Global) -> Result<Page> {
+        if global.connection.is_empty() {
+            bail!(Usage(
+                "this computer has no TLS certificate to replace: run `registryctl console --setup`, \
+                 and open the reply there"
+                    .to_owned()
+            ));
+        }
         let [ca, cert, key] = global.connection.caller()?.1.files()?;
         let (chain, present) =
             (certificates(&self.client_certificate)?, global.own_identity()?.holder()?);

@@ -149,8 +149,8 @@ impl Sign {
         let mut rows = Vec::new();
         for (approved, signed) in all.iter().zip(signed.iter().flatten()) {
             self.record(approved, signed)?;
-            rows.push(self.reply(approved, signed, &common)?);
             self.add_contact(approved)?;
+            rows.push(self.reply(approved, signed, &common)?);
         }
         let newest = common.log_key.as_deref().map(reply::public_keys).transpose()?;
         let summary = Record::default()

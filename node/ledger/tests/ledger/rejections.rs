@@ -378,6 +378,9 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::SignatureNeeded, // proofs/signatures.rs
         Reason::SignatureWrong,  // likewise
         Reason::NoConsent,       // consents.rs
+        Reason::PersonSuspended, // roster.rs
+        Reason::NotSuspended,    // likewise
+        Reason::MakerRevoked,    // the scenario a_revoked_makers_order_cannot_be_approved
         // Of the cluster: cluster.rs.
         Reason::UnknownCity,
         Reason::UnknownNode,

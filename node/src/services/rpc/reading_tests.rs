@@ -123,6 +123,7 @@ fn request(
         let tag = u32::try_from(field.number()).expect("a field's number");
         let content = match (field.r#type(), field.name()) {
             (Type::Message, _) => request(messages, &messages[field.type_name()], asked),
+            (Type::Bytes, "application_sha256") => vec![7; 32],
             (Type::Bytes, _) => vec![7; 16],
             (Type::String, "cursor" | "after_public_key") => continue,
             (Type::String, "instrument") => b"CEA-2031".to_vec(),

@@ -190,12 +190,14 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::FactorSet { .. } => {
             one(Kind::ParameterChange, "an emission factor or a benchmark was set")
         }
-        E::PersonReinstated { .. } => {
-            one(Kind::ParameterChange, "a suspended person was reinstated")
+        E::PersonReinstated { identity, .. } => {
+            one(Kind::ParameterChange, &text!("the suspended person {identity} was reinstated"))
         }
-        E::ApplicationAccepted { .. } => one(
+        E::ApplicationAccepted { participant, .. } => one(
             Kind::ParameterChange,
-            "an application for an account, a person or limits was accepted",
+            &text!(
+                "an application of {participant} for an account, a person or limits was accepted"
+            ),
         ),
         E::PersonRegistered { .. } => {
             one(Kind::ParameterChange, "the identities of a person were recorded")

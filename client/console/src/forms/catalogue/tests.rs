@@ -57,6 +57,7 @@ fn example(field: &Field) -> String {
                 _ => "file.csv",
             },
             (_, "sectors") => "power",
+            (_, "email") => "li@example.cn",
             (Kind::Text, "instrument" | "from" | "to") => "CEA-2020",
             _ => "2025",
         };

@@ -26,7 +26,7 @@ const USUAL: [(&str, &[&str]); 5] = [
             "person suspend",
         ],
     ),
-    (PROVINCE, &["compliance record-emissions", "compliance notice", "control approve"]),
+    (PROVINCE, &["compliance record-emissions", "compliance notice", "year submit"]),
     (
         OFFICER,
         &[

@@ -4,6 +4,7 @@
 //! allowances. The maker and the checker therefore see each holder's name, the assets that it would
 //! lose, and any reason why the command would be rejected.
 
+mod application;
 mod bank_order;
 mod day;
 mod entitlement;
@@ -107,14 +108,7 @@ impl EffectLookup<'_> {
             | Command::TimeSetback(_) => cluster::effects(self.global, command).await,
             Command::OfficerOrder(order) => self.officer_order(order).await,
             Command::Reversal(Reversal { account_id: 0, .. }) => Ok(Vec::new()),
-            Command::ApplicationApproval(order) => {
-                let account =
-                    order.participant.strip_prefix("firm/").and_then(|it| it.parse().ok());
-                match account {
-                    Some(account) => self.concerns(account).await,
-                    None => Ok(Vec::new()),
-                }
-            }
+            Command::ApplicationApproval(order) => self.application(order).await,
             Command::Reversal(order) => self.reversal(order).await,
             Command::SecurityTaking(SecurityTaking { account_id, .. })
             | Command::PendingRecall(PendingRecall { account_id, .. })
