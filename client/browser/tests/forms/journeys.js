@@ -128,7 +128,7 @@ export function journeys() {
   it('shows the maker why a proposal was declined, and lets the maker resubmit it', async (t) => {
     const [maker, checker] = await Promise.all([representative(t, 'a'), representative(t, 'b')]);
     await submit(maker, '申请出金', { 金额: '4,321' });
-    await fromInbox(checker, '4,321', '驳回');
+    await fromInbox(checker, '4,321', '复核驳回');
     await fill(checker, { 原因: '月份有误' });
     await review(checker);
     await confirm(checker);
