@@ -122,7 +122,7 @@ export function live() {
 
   it('lists ten thousand pledges, the nearest to its line first', async (t) => {
     const nearest = await offerMany(PLEDGES);
-    const page = await look(t, await serve(t, `bank-${BUSY_BANK}`));
+    const page = await look(t, await serve(t, `bank-${BUSY_BANK}`), 'pledges');
     await sees(page, '.list .count', '10,000 of 10,000');
     assert.equal(await page.locator('.list tbody td').first().innerText(), String(nearest));
     assert.deepEqual(await axe(page), []);
@@ -148,7 +148,7 @@ export function live() {
   });
 
   it('shows events as they commit, unless it is paused', async (t) => {
-    const page = await look(t, await serve(t, 'auditor-1'));
+    const page = await look(t, await serve(t, 'auditor-1'), 'settlement');
     await turn(page, 'events');
     const deposit = (yuan) => officer(`cash deposit --account ${market.BUYER} --bank 102 --amount ${yuan} --bank-reference test-${yuan.replace('.', '')}`);
     await deposit('71.01');

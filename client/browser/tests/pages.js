@@ -115,7 +115,7 @@ export function pages() {
   });
 
   it('verifies a pledge with keys alone, and offers commands that work if it is read-only', async (t) => {
-    const page = await look(t, await serve(t, 'bank-102', READ_ONLY));
+    const page = await look(t, await serve(t, 'bank-102', READ_ONLY), 'pledges');
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
     await page.locator('.asking input').waitFor();
     for (let tabs = 0; await page.evaluate(() => document.activeElement.tagName !== 'INPUT'); tabs += 1) {
@@ -134,25 +134,25 @@ export function pages() {
     await sees(page, '.verdict', /Not in force.*accepted/);
 
     const province = `province-${market.PROVINCE}`;
-    const compliance = await look(t, await serve(t, province, READ_ONLY));
+    const compliance = await look(t, await serve(t, province, READ_ONLY), 'compliance');
     await ctl(province, (await compliance.locator('.command code').first().innerText()).replace('registryctl ', ''));
     await compliance.locator('.command').first().waitFor({ state: 'detached' });
   });
 
   it('shows a representative its firm\'s account and what was decided of it, and says that an account is closed', async (t) => {
     await issue('firm', `${market.SELLER}-a`);
-    const firm = await look(t, await serve(t, `firm-${market.SELLER}-a`));
+    const firm = await look(t, await serve(t, `firm-${market.SELLER}-a`), 'account');
     await sees(firm, '.overview', 'used today');
     await turn(firm, 'events');
     await sees(firm, '.events tbody', /account restricted.*scope cash.*limits set.*7,000,000/s);
-    const page = await look(t, await serve(t, 'auditor-1'));
+    const page = await look(t, await serve(t, 'auditor-1'), 'settlement');
     await turn(page, `account?account=${market.CLOSED}`);
     await sees(page, '.overview', /Account closed.*Successor/s);
   });
 
   it('finds an account by name, credit code and number, and shows a firm its own events alone', async (t) => {
     const { uscc, name } = await officer(`account get --account ${market.BUYER}`);
-    const page = await look(t, await serve(t, `bank-${market.BUYER_BANK}`));
+    const page = await look(t, await serve(t, `bank-${market.BUYER_BANK}`), 'pledges');
     for (const typed of [name, uscc.toLowerCase(), market.BUYER]) {
       await turn(page, 'account');
       await page.locator('.overview').waitFor({ state: 'detached' });
@@ -160,7 +160,7 @@ export function pages() {
       await page.keyboard.press('Enter');
       await sees(page, '.overview, .found', uscc);
     }
-    const firm = await look(t, await serve(t, `firm-${market.SELLER}`));
+    const firm = await look(t, await serve(t, `firm-${market.SELLER}`), 'account');
     const [saved] = await Promise.all([firm.waitForEvent('download'), sees(firm, '.statement td', 'issued').then(() => firm.getByRole('button', { name: 'Save CSV' }).click())]);
     assert.match(readFileSync(await saved.path(), 'utf8'), /^\uFEFFevent,.*CEA-2020 REGISTERED 100000 t/s);
     await turn(firm, 'events');

@@ -14,7 +14,7 @@ export function setAside() {
     await byTwo(`instrument issue ${what} --document test`);
     await issue('firm', `${market.BUYER}-locks`);
     await ctl(`firm-${market.BUYER}-locks`, `lock offer ${what} --house ${house} --reference margin-7`);
-    const page = await look(t, await serve(t, `firm-${market.BUYER}-locks`));
+    const page = await look(t, await serve(t, `firm-${market.BUYER}-locks`), 'account');
     await sees(page, '.locks tbody', /offered.*1,234.*margin-7/s);
     await turn(page, 'events');
     await sees(page, '.events tbody', /lock offered.*margin-7/s);
