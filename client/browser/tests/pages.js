@@ -32,8 +32,8 @@ const menus = () => [
   ['auditor-1', 'inbox', 'inbox forms requests prices settlement pledges account compliance emissions approvals persons events exceptions cluster drills'],
   ['exchange-sh', 'inbox', 'inbox forms requests prices settlement approvals cluster drills'],
   ['bank-102', 'inbox', 'inbox forms requests prices bank pledges portfolio account approvals persons events'],
-  [`firm-${market.SELLER}`, 'account', 'inbox forms requests prices pledges account compliance emissions approvals persons events'],
-  [`province-${market.PROVINCE}`, 'compliance', 'inbox forms requests prices compliance emissions approvals persons'],
+  [`firm-${market.SELLER}`, 'inbox', 'inbox forms requests prices pledges account compliance emissions approvals persons events'],
+  [`province-${market.PROVINCE}`, 'inbox', 'inbox forms requests prices compliance emissions approvals persons'],
   ['operator-1', 'cluster', 'inbox approvals cluster drills'],
 ];
 
@@ -184,7 +184,7 @@ export function pages() {
     const files = readdirSync(web, { recursive: true }).filter((name) => statSync(join(web, name)).isFile() && !name.endsWith('.txt'));
     const settings = gzipSync(await (await fetch(`${site.origin}/settings.js`)).arrayBuffer()).length;
     // A page loads its own code, and at most all that belongs to no page.
-    const pageOf = (name) => /^(pages\/\w+|public)/.exec(name)?.[0];
+    const pageOf = (name) => /^(pages\/\w+|public|setup)/.exec(name)?.[0];
     const weight = (page) => files.filter((name) => pageOf(name) === page).reduce((sum, name) => sum + gzipSync(readFileSync(join(web, name))).length, 0);
     const bytes = settings + weight(undefined) + Math.max(...files.map(pageOf).filter(Boolean).map(weight));
     t.diagnostic(`the files of the largest page, gzipped, bytes: ${bytes}`);

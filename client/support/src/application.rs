@@ -234,7 +234,7 @@ mod tests {
             ("newer release", |it| it.application_format += 1),
             ("either a new account", |it| it.new_account = Some(NewAccount::default())),
             ("is damaged", |it| it.documents[0].base64.push('!')),
-            ("at most 20 documents", |it| it.documents = vec![Document::default(); 21]),
+            ("at most 20 documents", |it| it.documents = vec![it.documents[0].clone(); 21]),
             ("signing request", |it| it.person.as_mut().unwrap().tls_request.truncate(90)),
         ];
         for (cause, damage) in cases {
