@@ -115,7 +115,7 @@ impl Model {
         self.accounts_of(province, AccountKind::Province).first().copied()
     }
 
-    fn assign_province(
+    pub(super) fn assign_province(
         &mut self,
         account: AccountId,
         province: ProvinceCode,

@@ -3,7 +3,7 @@
 use registry_ledger::{
     Approval, CarryOverCommand, ClusterCommand, Command, ComplianceCommand, EmissionsCommand,
     FileCommand, InclusiveCommand, LedgerTime, PledgeCommand, ProofCommand, ProposalId, Reason,
-    Receipt,
+    Receipt, RosterCommand,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -114,6 +114,7 @@ impl Model {
                 )
                 | Command::File(FileCommand::Approve { .. })
                 | Command::Emissions(EmissionsCommand::SetFactor(_))
+                | Command::Roster(RosterCommand::Reinstate { .. } | RosterCommand::Accept(_))
                 | Command::Freeze(_)
                 | Command::Holder(_)
                 | Command::Controls(_)

@@ -62,6 +62,7 @@ mod registration;
 mod repo;
 mod restrictions;
 mod rng;
+mod roster;
 mod run;
 mod sale_proceeds;
 mod searches;
@@ -179,6 +180,7 @@ pub struct Model {
     search_consents: BTreeMap<(AccountId, BankId), SearchConsent>,
     proofs: ProofBook,
     controls: ControlsBook,
+    roster: roster::RosterBook,
     /// Every reservation of the last day, and with a minus every part that was released or used.
     reservations: Vec<(AccountId, Reservable, i128)>,
     /// The part of each reservation that belongs to an order, by account and order id.
@@ -285,6 +287,7 @@ impl Model {
     }
 
     fn decide_entry(&mut self, entry: &Entry) -> Outcome {
+        self.check_not_suspended(&entry.actor, "")?;
         self.check_sender(&entry.actor, &entry.command)?;
         let outcome = self.decide(&entry.actor, &entry.command);
         self.forget_repaid_loans();
@@ -429,7 +432,7 @@ impl Model {
             Command::Offset(command) => self.decide_offset(command),
             Command::CarryOver(command) => self.decide_carry_over(command),
             Command::Lock(command) => self.decide_lock(command),
-            Command::Roster(_) => unreachable!("no workload changes a participant's persons"),
+            Command::Roster(command) => self.decide_roster(actor, command),
             Command::Proof(command) => self.decide_proof(actor, command),
             Command::Controls(command) => self.decide_controls(actor, command),
             Command::PreTrade(command) => self.decide_pre_trade(command),

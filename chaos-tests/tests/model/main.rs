@@ -14,6 +14,7 @@ mod history;
 mod markets;
 mod mixed_allocations;
 mod pre_trade_feed;
+mod roster;
 mod searches;
 mod signing;
 mod staff;

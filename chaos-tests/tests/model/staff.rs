@@ -8,8 +8,13 @@ use crate::markets::{CHECK_EVERY, COMMANDS_PER_SEED};
 
 #[test]
 fn a_few_audited_markets_with_named_staff_agree_with_the_naive_model() {
-    play_until_covered(&["BankSecondPersonSet", "PledgeReleased"], |seed| {
-        let workload = Workload::with_staff(seed);
+    compare_and_audit(&["BankSecondPersonSet", "PledgeReleased"], Workload::with_staff);
+}
+
+/// Plays markets beside the naive model and the auditor, until each kind of event has occurred.
+pub(crate) fn compare_and_audit(kinds: &[&str], workload: fn(u64) -> Workload) {
+    play_until_covered(kinds, |seed| {
+        let workload = workload(seed);
         let mut run = Run::new(seed, Model::new(), CHECK_EVERY).with_workload(workload.clone());
         if let Err(failure) = run.play(COMMANDS_PER_SEED) {
             let Failure { command_number, entry, difference, .. } = *failure;

@@ -25,11 +25,13 @@ const MAX_EFFECTS: u64 = 4;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Roster {
     suspended: BTreeSet<String>,
+    /// The hashes of the accepted applications.
+    accepted: BTreeSet<[u8; 32]>,
     /// The application whose effects are being read.
     application: Option<Application>,
 }
 
-kept!(Roster: suspended; without application);
+kept!(Roster: suspended, accepted; without application);
 
 #[derive(Clone, Debug)]
 struct Application {
@@ -83,7 +85,8 @@ impl Roster {
             EventKind::PersonReinstated { identity, .. } => {
                 (identity, self.suspended.remove(identity), true)
             }
-            EventKind::ApplicationAccepted { identity, participant: applicant, .. } => {
+            EventKind::ApplicationAccepted { sha256, identity, participant: applicant, .. } => {
+                same("whether the application is new", true, self.accepted.insert(*sha256))?;
                 let of_identity = participant(identity).unwrap_or(applicant);
                 same("participant of the application's person", applicant.as_str(), of_identity)?;
                 (identity, self.suspended.contains(identity), false)

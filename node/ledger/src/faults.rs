@@ -22,52 +22,52 @@ use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 /// they do not affect how later commands are executed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Faults {
-    inconsistency: Option<String>,
-    corruption: Option<String>,
+    inconsistency: Option<Message>,
+    corruption: Option<Message>,
 }
 
 impl Ledger {
     /// Describes the first fault that did not stop the ledger, if there was one.
     #[must_use]
-    pub fn inconsistency(&self) -> Option<&str> {
-        self.faults.inconsistency.as_deref()
+    pub fn inconsistency(&self) -> Option<&Message> {
+        self.faults.inconsistency.as_ref()
     }
 
     /// Describes the fault that left an entry half applied. The ledger must then be discarded.
     #[must_use]
-    pub fn corruption(&self) -> Option<&str> {
-        self.faults.corruption.as_deref()
+    pub fn corruption(&self) -> Option<&Message> {
+        self.faults.corruption.as_ref()
     }
 
     /// Reports a fault that was found in the middle of a change.
     #[cold]
-    pub(crate) fn report_corruption(&mut self, what: fmt::Arguments<'_>) {
+    pub(crate) fn report_corruption(&mut self, what: Message) {
         let fault = match self.rules_version() >= FAULTS_ARE_REPORTED {
             true => &mut self.faults.corruption,
             false => &mut self.faults.inconsistency,
         };
-        fault.get_or_insert_with(|| what.to_string());
+        fault.get_or_insert(what);
     }
 
     /// Reports as corruption that an item is missing although it must exist, because the command
     /// has already validated it or an index refers to it.
     #[cold]
     pub(crate) fn report_missing<T: fmt::Debug>(&mut self, what: T) {
-        self.report_corruption(format_args!("{what:?} is missing"));
+        self.report_corruption(messages::missing(what));
     }
 
     /// Reports that a settlement day is missing although it must exist. See
     /// [`Ledger::report_missing`].
     #[cold]
     pub(crate) fn report_missing_day(&mut self, date: Date) {
-        self.report_corruption(format_args!("the settlement day {date} is missing"));
+        self.report_corruption(messages::day_missing(date));
     }
 
     /// Reports that the trade at `index` of a day is missing although it must exist. See
     /// [`Ledger::report_missing`].
     #[cold]
     pub(crate) fn report_missing_trade(&mut self, date: Date, index: usize) {
-        self.report_corruption(format_args!("the trade at index {index} of {date} is missing"));
+        self.report_corruption(messages::trade_missing(index, date));
     }
 
     /// If a command was rejected because of an inconsistent state, remembers that fault so that the
@@ -76,7 +76,7 @@ impl Ledger {
         if let Err(rejection) = outcome
             && rejection.reason == Reason::InconsistentState
         {
-            self.faults.inconsistency.get_or_insert_with(|| rejection.to_string());
+            self.faults.inconsistency.get_or_insert_with(|| rejection.message.clone());
         }
     }
 
@@ -120,5 +120,15 @@ pub(crate) mod messages {
         ) =
             "{claim} reserves {quantity} t of {instrument}, but account {account} has only {held} \
              t in that position";
+        missing(what: Quoted) = "{what} is missing";
+        day_missing(date: Day) = "the settlement day {date} is missing";
+        trade_missing(index: Integer, date: Day) = "the trade at index {index} of {date} is missing";
+        response_unreadable(ordinal: Integer) = "the stored response {ordinal} cannot be read";
+        negative_balance(account: Integer, bank: Integer) =
+            "account {account} would have a negative balance at bank {bank}";
+        negative_holding(account: Integer, instrument: Instrument) =
+            "account {account} would hold a negative quantity of {instrument}";
+        collateral_missing(account: Integer, quantity: Integer, instrument: Instrument) =
+            "account {account} does not hold the {quantity} t of {instrument} that it has pledged";
     }
 }

@@ -58,7 +58,7 @@ impl Ledger {
     /// Returns the first violated invariant.
     pub fn check_conservation(&self) -> Result<InvariantReport, BrokenInvariant> {
         if let Some(fault) = self.corruption().or(self.inconsistency()) {
-            return Err(BrokenInvariant(fault.to_owned()));
+            return Err(BrokenInvariant(fault.to_string()));
         }
         let mut report = InvariantReport::default();
         self.check_holdings(&mut report)?;

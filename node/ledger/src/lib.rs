@@ -150,6 +150,7 @@ pub use invariants::{BrokenInvariant, InvariantReport};
 pub use ledger::Ledger;
 pub use lock::{Lock, LockCommand, LockState};
 pub use market_receipt::MarketReceipt;
+use message::diagnostic;
 pub use message::{Argument, Message, Template, kinds};
 pub use parameters::{
     CarryOverTerms, Controls, Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent,

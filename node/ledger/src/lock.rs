@@ -443,7 +443,11 @@ impl Table<record::Lock> for Locks {
 
     fn load(&mut self, record::Lock(number): record::Lock, lock: Lock) -> Result<(), Problem> {
         if lock.number != number || self.book.next() != number {
-            return Err(format!("lock {} follows lock {}", lock.number, self.book.last()));
+            return Err(crate::diagnostic!(
+                "lock {} follows lock {}",
+                lock.number,
+                self.book.last()
+            ));
         }
         self.put(record::Lock(number), lock);
         Ok(())

@@ -507,6 +507,10 @@ reasons! {
     NotSuspended = 327, "NOT_SUSPENDED";
     /// The TLS certificate with which the proposal was made has been revoked.
     MakerRevoked = 328, "MAKER_REVOKED";
+    /// The application was accepted before, or its signing key cannot be registered.
+    ApplicationUsed = 329, "APPLICATION_USED";
+    /// Only a colleague or an officer may suspend this person.
+    NotColleague = 330, "NOT_COLLEAGUE";
 }
 
 pub(crate) mod messages {

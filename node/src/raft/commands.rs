@@ -68,7 +68,7 @@ impl<'a> Commands<'a> {
             Self::SingleTrades(trades) => trades.log_index,
             Self::Any(log_id, _) => log_id.index,
         };
-        Err(CorruptLedger { log_index, what: what.to_owned() }.into())
+        Err(CorruptLedger { log_index, what: what.to_string() }.into())
     }
 
     /// Applies each command, like [`apply_commands`]. Single trades skip the check of the rules

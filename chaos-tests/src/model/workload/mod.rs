@@ -52,6 +52,7 @@ mod remedies;
 mod repo;
 mod restrictions;
 mod reversals;
+mod roster;
 mod rules_v9;
 mod searches;
 mod staff;
@@ -104,6 +105,8 @@ pub struct Workload {
     carried_percent: Option<u64>,
     /// The percentage of the commands that are about searches for encumbrances.
     search_percent: u64,
+    /// The percentage of the commands that change a participant's persons.
+    roster_percent: u64,
     /// What each content proposed so far stands for.
     proposed: BTreeMap<Vec<u8>, Command>,
     /// What is asked next, whatever happens.
@@ -152,6 +155,7 @@ impl Workload {
             claim_percent: None,
             carried_percent: None,
             search_percent: 0,
+            roster_percent: 0,
             proposed: BTreeMap::new(),
             queued: Vec::new(),
             favourite: None,
@@ -251,7 +255,7 @@ impl Workload {
         if let Some(asked) = self.emissions_call(model) {
             return asked;
         }
-        if let Some(asked) = self.search_call(model) {
+        if let Some(asked) = self.search_call(model).or_else(|| self.roster_call(model)) {
             return asked;
         }
         if let Some(asked) = self.eighth_rules_call(model) {

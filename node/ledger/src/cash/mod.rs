@@ -120,10 +120,7 @@ impl Ledger {
 
     pub(crate) fn set_cash(&mut self, account: AccountId, bank: BankId, balance: CashBalance) {
         if balance.available.0 < 0 || balance.pending_out.0 < 0 {
-            self.report_corruption(format_args!(
-                "account {} would have a negative balance at bank {}",
-                account.0, bank.0
-            ));
+            self.report_corruption(crate::faults::messages::negative_balance(account.0, bank.0));
         }
         if let Some(holder) = self.balances_mut(account) {
             holder.set_cash(bank, balance);

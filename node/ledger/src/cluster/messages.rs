@@ -72,4 +72,15 @@ crate::messages! {
     id_of_retired_node(node: Integer, city: Text) =
         "node id {node} belongs to a retired node in {city}; a node id cannot be reused, so give \
          the node a new id";
+
+    // An event's note is a part of the journal's format, and programs parse it. Every version of the
+    // rules therefore stores the frozen sentence of these messages.
+    note_addresses(peer: Text, client: Text) = "peers at {peer}, clients at {client}";
+    note_epoch(epoch: Integer) = "recovery epoch {epoch}";
+    note_override(note: Phrase) = "{note}, with a sealed override";
+    note_possible_loss(note: Phrase) = "{note}, with possible loss";
+    note_replaces(node: Integer) = "replaces node {node}";
+    note_survivors(survivors: Quoted, index: Integer, approvers: Text) =
+        "survivors {survivors} at log index {index}, by {approvers}";
+    note_version(version: Integer, document: Text) = "version {version}: {document}";
 }

@@ -7,7 +7,18 @@ use crate::cluster::command::Recovery;
 use crate::cluster::rules::{ChangeDescription, TopologyUpdate, require_main_city};
 use crate::cluster::topology::{ClusterChange, OneCity, Standing, Topology};
 use crate::ledger::Ledger;
+use crate::message::Message;
 use crate::rejection::{Reason, Rejection};
+
+fn note(recovery: &Recovery) -> Message {
+    let approvers = recovery.approved_by.join(" and ");
+    let mut note =
+        messages::note_survivors(&recovery.survivors, recovery.last_log_index, approvers);
+    if recovery.with_override {
+        note = messages::note_override(note);
+    }
+    if recovery.with_possible_loss { messages::note_possible_loss(note) } else { note }
+}
 
 impl Ledger {
     /// Returns the topology after a failover, in which every node except the survivors is retired.
@@ -20,14 +31,7 @@ impl Ledger {
             change: ClusterChange::Recovered,
             node_id: 0,
             city: lost.clone(),
-            note: format!(
-                "survivors {:?} at log index {}, by {}{}{}",
-                recovery.survivors,
-                recovery.last_log_index,
-                recovery.approved_by.join(" and "),
-                if recovery.with_override { ", with a sealed override" } else { "" },
-                if recovery.with_possible_loss { ", with possible loss" } else { "" },
-            ),
+            note: note(recovery).to_string(),
         };
         if recovery.recovery_epoch == now.recovery_epoch && now.recovery_epoch > 0 {
             return Ok((now.clone(), told));
@@ -50,7 +54,7 @@ impl Ledger {
         after.one_city = Some(OneCity {
             city_out: lost.clone(),
             since: self.now(),
-            document: format!("recovery epoch {}", recovery.recovery_epoch),
+            document: messages::note_epoch(recovery.recovery_epoch).to_string(),
             returning: false,
         });
         if after.voters().iter().all(BTreeSet::is_empty) {

@@ -361,7 +361,8 @@ fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> TopologyUpdat
         node.standing = Standing::Voter;
     }
     let mut told = ChangeDescription::of_node(ClusterChange::NodeSeated, node);
-    told.note = replaces.map_or_else(String::new, |other| format!("replaces node {other}"));
+    told.note =
+        replaces.map_or_else(String::new, |other| messages::note_replaces(other).to_string());
     Ok((after, told))
 }
 
@@ -389,7 +390,7 @@ fn relocate(now: &Topology, node_id: u64, peer: &str, client: &str) -> TopologyU
     check_address(client, "client_address")?;
     check_free(now, node_id, peer, client)?;
     let mut told = ChangeDescription::of_node(ClusterChange::NodeMoved, node);
-    told.note = format!("peers at {peer}, clients at {client}");
+    told.note = messages::note_addresses(peer, client).to_string();
     let mut after = now.clone();
     if let Some(node) = after.members.get_mut(&node_id) {
         peer.clone_into(&mut node.peer_address);
@@ -470,7 +471,7 @@ fn activate(now: &Topology, rules_version: u32, document: &str) -> TopologyUpdat
     check_activation(now, rules_version, document)?;
     let mut after = now.clone();
     after.rules_version = rules_version;
-    let note = format!("version {rules_version}: {document}");
+    let note = messages::note_version(rules_version, document).to_string();
     Ok((after, ChangeDescription::of_city(ClusterChange::RulesActivated, "", note)))
 }
 

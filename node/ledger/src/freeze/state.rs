@@ -121,7 +121,7 @@ impl Table<record::Freeze> for Freezes {
 
     fn load(&mut self, key: record::Freeze, freeze: Freeze) -> Result<(), Problem> {
         if freeze.id != key.0 {
-            return Err(format!("is freeze {}", freeze.id.0));
+            return Err(crate::diagnostic!("is freeze {}", freeze.id.0));
         }
         self.put(key, freeze);
         Ok(())

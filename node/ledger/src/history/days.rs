@@ -45,8 +45,8 @@ impl<'a, S: Source> Days<'a, S> {
             return Ok(*opening);
         }
         let first = self.source.about(Subject::Day(date), 0, 1)?.first().copied();
-        let opening =
-            first.ok_or_else(|| self.source.damaged(format!("no event opened {date}")))?;
+        let opening = first
+            .ok_or_else(|| self.source.damaged(crate::diagnostic!("no event opened {date}")))?;
         self.openings.borrow_mut().insert(date, opening);
         Ok(opening)
     }
@@ -215,7 +215,8 @@ impl<'a, S: Source> SettlementEventFinder<'a, S> {
         };
         found.ok_or_else(|| {
             let Self { source, date, .. } = self;
-            source.damaged(format!("no event settled trade {} of {date}", trade.number.0))
+            source
+                .damaged(crate::diagnostic!("no event settled trade {} of {date}", trade.number.0))
         })
     }
 

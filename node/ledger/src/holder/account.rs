@@ -54,9 +54,8 @@ impl Ledger {
         let Holding { registered, trading, pending_in, pledged, frozen, pending_out } = holding;
         let parts = [registered, trading, pending_in, pledged, frozen, pending_out];
         if parts.iter().any(|part| part.0 < 0) {
-            self.report_corruption(format_args!(
-                "account {} would hold a negative quantity of {instrument}",
-                account.0
+            self.report_corruption(crate::faults::messages::negative_holding(
+                account.0, instrument,
             ));
         }
         if let Some(holder) = self.balances_mut(account) {

@@ -145,11 +145,14 @@ impl Ledger {
     /// Checks that no closed account has assets, debts or undelivered trades.
     pub(crate) fn check_closed(&self) -> Result<(), BrokenInvariant> {
         if let Some((date, id)) = self.waiting_parties().find(|(_, id)| self.is_closed(*id)) {
-            let what = format!("a trade of account {} on {date} is not delivered yet", id.0);
-            return Err(BrokenInvariant(format!("{what}, though closed")));
+            let what =
+                crate::diagnostic!("a trade of account {} on {date} is not delivered yet", id.0);
+            return Err(BrokenInvariant(crate::diagnostic!("{what}, though closed")));
         }
         let closed = self.holder.holders.iter().filter(|(_, holder)| holder.closure.is_some());
         let mut kept = closed.filter_map(|(account, _)| self.closure_obstacle(account));
-        kept.next().map_or(Ok(()), |what| Err(BrokenInvariant(format!("{what}, though closed"))))
+        kept.next().map_or(Ok(()), |what| {
+            Err(BrokenInvariant(crate::diagnostic!("{what}, though closed")))
+        })
     }
 }

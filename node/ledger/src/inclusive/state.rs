@@ -209,7 +209,7 @@ impl Table<record::InclusiveAccount> for Inclusive {
     ) -> Result<(), Problem> {
         follows(key.0.0, self.account_count(), "account")?;
         if let Some(other) = self.account_of(account.platform, account.owner) {
-            return Err(format!("its person already has account {}", other.0));
+            return Err(crate::diagnostic!("its person already has account {}", other.0));
         }
         self.put(key, account);
         Ok(())
@@ -246,7 +246,7 @@ impl Table<record::Voucher> for Inclusive {
     fn load(&mut self, key: record::Voucher, voucher: Voucher) -> Result<(), Problem> {
         follows(key.0.0, self.voucher_count(), "voucher")?;
         if voucher.id != key.0 {
-            return Err(format!("is voucher {}", voucher.id.0));
+            return Err(crate::diagnostic!("is voucher {}", voucher.id.0));
         }
         self.put(key, voucher);
         Ok(())
@@ -291,7 +291,7 @@ fn follows(number: u32, count: u32, what: &str) -> Result<(), Problem> {
     if count.checked_add(1) == Some(number) {
         return Ok(());
     }
-    Err(format!("follows {what} {count}"))
+    Err(crate::diagnostic!("follows {what} {count}"))
 }
 
 fn key_of(accounts: &Segmented<PersonAccount>, number: u32) -> Option<(PlatformId, OwnerId)> {

@@ -136,7 +136,7 @@ macro_rules! event_kinds {
                 $(if let Some(event) = $events::read(number, reader)? {
                     return Ok(Self::$topic(event));
                 })+
-                Err(format!("unknown event {number}"))
+                Err(crate::diagnostic!("unknown event {number}"))
             }
         }
     };
@@ -210,7 +210,9 @@ impl Event {
         let mut reader = Reader::new(bytes);
         let format = reader.u8()?;
         if ![PLAIN, SALTED].contains(&format) {
-            return Err(format!("format {format}, this version reads {PLAIN} and {SALTED}"));
+            return Err(crate::diagnostic!(
+                "format {format}, this version reads {PLAIN} and {SALTED}"
+            ));
         }
         let event = Self {
             ordinal: Stored::read(&mut reader)?,

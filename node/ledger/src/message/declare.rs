@@ -1,4 +1,4 @@
-//! The macro that declares a table of messages.
+//! The macros that declare the ledger's sentences.
 
 /// Declares the messages of one topic.
 ///
@@ -41,3 +41,10 @@ macro_rules! messages {
         )+
     };
 }
+
+/// Describes damaged bytes or a broken invariant, for the developer who analyses the damage. The
+/// text is never stored and never translated. Every other sentence with arguments must be a message.
+macro_rules! diagnostic {
+    ($($template:tt)+) => { format!($($template)+) };
+}
+pub(crate) use diagnostic;

@@ -14,6 +14,7 @@ mod frozen;
 use std::fmt;
 
 pub use argument::{Argument, kinds};
+pub(crate) use declare::diagnostic;
 
 /// The declaration of a message.
 #[derive(Debug, PartialEq, Eq)]

@@ -57,9 +57,9 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
         }
         Purpose::RepoPurchase => ["Opening a repo as the buyer", "作为买方开始回购"],
         Purpose::RepoReturn => ["Returning a repo (either party)", "回购返还（任一方）"],
-        Purpose::PledgeOffer => ["Offering or adding collateral", "提供或补充质押物"],
+        Purpose::PledgeOffer => ["Offering or adding collateral", "提供或补充质物"],
         Purpose::PledgeAcceptance => {
-            ["Accepting collateral, or activating a pledge", "接受质押物，或使质押生效"]
+            ["Accepting collateral, or activating a pledge", "接受质物，或使质押生效"]
         }
         Purpose::Undertaking => {
             ["Undertaking to pledge a future allocation", "承诺质押未来分配的配额"]

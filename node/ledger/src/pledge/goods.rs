@@ -51,9 +51,10 @@ impl Ledger {
         let held = self.balances_at(goods.account).map(|holder| holder.holding(goods.instrument));
         let after = held.and_then(|held| held.moved(Position::Pledged, to, goods.quantity));
         let Some(after) = after else {
-            self.report_corruption(format_args!(
-                "account {} does not hold the {} t of {} that it has pledged",
-                goods.account.0, goods.quantity.0, goods.instrument
+            self.report_corruption(crate::faults::messages::collateral_missing(
+                goods.account.0,
+                goods.quantity.0,
+                goods.instrument,
             ));
             return Vec::new();
         };

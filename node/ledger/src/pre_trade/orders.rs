@@ -45,7 +45,7 @@ impl Stored for Asset {
         match reader.u8()? {
             1 => Ok(Self::TradingAllowances(Stored::read(reader)?, Stored::read(reader)?)),
             2 => Ok(Self::Money(Stored::read(reader)?, Stored::read(reader)?)),
-            other => Err(format!("unknown asset {other}")),
+            other => Err(crate::diagnostic!("unknown asset {other}")),
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::cash::{OpenWithdrawal, WithdrawalFilter};
 use crate::ledger::Ledger;
 use crate::query::views::{AccountView, TradeRecord};
 use crate::settlement::day::Day;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price};
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Price};
 
 /// Maximum number of held trades that an overview lists.
 const HELD_TRADES: usize = 100;
@@ -25,6 +25,8 @@ pub struct AccountOverview {
     pub held_trades: Vec<(Date, TradeRecord)>,
     /// The total number of the account's held trades.
     pub held_count: u64,
+    /// The end of the time to top up, if the account has held trades.
+    pub topup_deadline: Option<LedgerTime>,
     /// The account's open withdrawals.
     pub withdrawals: Vec<OpenWithdrawal>,
     /// The day and text of each unresolved objection.
@@ -70,6 +72,7 @@ impl Ledger {
             claims: self.claims_of(account).collect(),
             held_count: u64::try_from(held_count).unwrap_or(u64::MAX),
             held_trades: day.map(|day| day.held_trades_of(account)).unwrap_or_default(),
+            topup_deadline: day.and_then(|day| day.topup_deadline).filter(|_| held_count > 0),
             withdrawals: self.withdrawals_after(filter, 0, usize::MAX),
             objections: day.map(|day| day.objections_of(account)).unwrap_or_default(),
             account: view,

@@ -142,6 +142,7 @@ kinds! {
     119 controls::Outcome;
     120 controls::MakerCertificate;
     121 roster::Roster;
+    122 roster::Application;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

@@ -178,7 +178,7 @@ impl Table<record::Repo> for Repos {
 
     fn load(&mut self, key: record::Repo, repo: Repo) -> Result<(), Problem> {
         if repo.id != key.0 || self.count().checked_add(1) != Some(key.0.0) {
-            return Err(format!("is repo {} and follows {}", repo.id.0, self.count()));
+            return Err(crate::diagnostic!("is repo {} and follows {}", repo.id.0, self.count()));
         }
         self.put(key, repo);
         Ok(())

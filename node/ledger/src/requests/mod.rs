@@ -234,7 +234,8 @@ impl Ledger {
             let ordinal = self.answers.first_ordinal();
             let stored = self.answers.record(ordinal).map(|record| StoredAnswer::decode(&record));
             let Some(Ok(stored)) = stored else {
-                return self.report_corruption(format_args!("answer {ordinal} cannot be read"));
+                return self
+                    .report_corruption(crate::faults::messages::response_unreadable(ordinal));
             };
             let marked = self.mark(record::Answer(ordinal));
             self.answers.open(&marked).pop(&stored);

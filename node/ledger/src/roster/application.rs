@@ -61,6 +61,11 @@ struct Admitted {
 impl Ledger {
     pub(super) fn accept_application(&mut self, of: &Application) -> Result<Receipt, Rejection> {
         text::check_line(&of.document, "document")?;
+        // An old application would otherwise restore limits or a key that a later one has replaced.
+        if self.roster.applications.contains_key(&of.sha256) {
+            let message = messages::accepted_before();
+            return Err(Rejection::new(Reason::ApplicationUsed, "application_sha256", message));
+        }
         let participant = self.applying_participant(of)?;
         let account = account_of(&participant);
         let person = of.person.as_ref().map(|it| self.check_person(&participant, it, of.sha256));
@@ -86,9 +91,10 @@ impl Ledger {
             document: of.document.clone(),
         };
         self.record(what, Vec::new());
+        self.put(record::Application(of.sha256), self.now());
         // Everything was validated above, so a rejection here would leave the entry half applied.
         if let Err(rejection) = self.apply_application(of, account, person) {
-            self.report_corruption(format_args!("{rejection}"));
+            self.report_corruption(rejection.message);
         }
         Ok(match account.filter(|_| opens) {
             Some(account) => Receipt::Account(account),
@@ -136,16 +142,12 @@ impl Ledger {
         if entry.suspension.is_some() {
             return Err(suspended(&identity, PERSON));
         }
-        if let Some(earlier) = self.person_of_application(&application) {
-            let message = messages::accepted_before(&earlier.identity);
-            return Err(Rejection::new(Reason::KeyUsed, "application_sha256", message));
-        }
         let signing_key = match person.signing_key.and_then(|key| self.registered_key(&key)) {
             None => person.signing_key,
             Some(known) if known.holder == identity && known.revoked_event.is_none() => None,
             Some(_) => {
                 let message = messages::signing_key_used();
-                return Err(Rejection::new(Reason::KeyUsed, "signing_key", message));
+                return Err(Rejection::new(Reason::ApplicationUsed, "signing_key", message));
             }
         };
         let (tls_key_sha256, at) = (person.tls_key_sha256, self.now());

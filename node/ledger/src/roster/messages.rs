@@ -19,7 +19,7 @@ crate::messages! {
     not_a_firm() = "only a firm has daily limits";
     province_of_emitter() = "an emitter must have a province, and no other applicant may have one";
     asks_for_nothing() = "the application names neither a person nor daily limits";
-    accepted_before(identity: Text) = "this application was already accepted for {identity}";
+    accepted_before() = "this application was already accepted";
     signing_key_used() =
         "the application's signing key is revoked or belongs to another person: return the \
          application, so that the applicant creates a new one";

@@ -41,7 +41,7 @@ impl Ledger {
         let key = check_identity(identity, IDENTITY)?;
         if !may_suspend(actor, identity) {
             let message = messages::not_a_colleague(actor, identity);
-            return Err(Rejection::new(Reason::NotCounterparty, IDENTITY, message));
+            return Err(Rejection::new(Reason::NotColleague, IDENTITY, message));
         }
         self.check_participant(identity, IDENTITY)?;
         text::check_line(reason, "reason")?;

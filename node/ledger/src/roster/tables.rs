@@ -6,12 +6,15 @@ use std::sync::Arc;
 use super::RosterEntry;
 use crate::claims::{ClaimCheck, Claimant};
 use crate::records::{Table, tables};
+use crate::types::LedgerTime;
 
 tables! {
     RosterTables in roster;
 
     /// A person of a participant. The key is the hash of each name.
     Roster(participant: [u8; 32], identity: [u8; 32]) in persons: Persons;
+    /// The time at which the application with this hash was accepted.
+    Application(sha256: [u8; 32]) in applications: BTreeMap<[u8; 32], LedgerTime>;
 }
 
 impl Claimant for RosterTables {

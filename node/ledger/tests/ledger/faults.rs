@@ -1,7 +1,7 @@
 //! States that the rules exclude, planted by replacing records.
 
 use registry_ledger::{
-    Command, FINANCIAL_CONTROLS, Fen, FreezeTarget, Ledger, PROOFS, Quantity, Reason,
+    Command, FINANCIAL_CONTROLS, Fen, FreezeTarget, Ledger, Message, PROOFS, Quantity, Reason,
 };
 
 use crate::fixture::*;
@@ -57,7 +57,7 @@ fn a_command_that_finds_its_reservation_missing_is_rejected_and_raises_the_alarm
         let rejection = world.apply_as(actor, command).outcome.unwrap_err();
         assert_eq!(rejection.reason, Reason::InconsistentState, "{claim}: {rejection}");
         assert_eq!(world.state_digest(), before, "{claim}");
-        assert!(world.ledger.inconsistency().unwrap().contains(claim), "{claim}");
+        assert!(world.ledger.inconsistency().unwrap().to_string().contains(claim), "{claim}");
         assert_eq!(world.ledger.corruption(), None, "{claim}");
     }
 }
@@ -71,10 +71,11 @@ fn a_fault_in_the_middle_of_a_change_marks_the_ledger_as_corrupt_from_version_12
         world.ok(Command::ExpireDue);
         world.ledger
     };
-    let fault = Some("account 1 does not hold the 1000 t of CEA-2020 that it has pledged");
+    let fault = Some("faults.collateral_missing");
+    let id = |fault: Option<&Message>| fault.and_then(Message::id);
     let (now, before) = (expired(FINANCIAL_CONTROLS), expired(PROOFS));
-    assert_eq!((now.corruption(), now.inconsistency()), (fault, None));
-    assert_eq!((before.corruption(), before.inconsistency()), (None, fault));
+    assert_eq!((id(now.corruption()), id(now.inconsistency())), (fault, None));
+    assert_eq!((id(before.corruption()), id(before.inconsistency())), (None, fault));
 }
 
 #[test]
@@ -86,7 +87,7 @@ fn a_withdrawal_without_its_money_is_confirmed_as_before_under_version_11() {
     world.ok(cash::confirm(ICBC, 1));
     assert_eq!(world.ledger.corruption(), None);
     assert_eq!(
-        world.ledger.inconsistency(),
+        world.ledger.inconsistency().map(Message::to_string).as_deref(),
         Some("account 2 would have a negative balance at bank 102")
     );
 }

@@ -380,6 +380,8 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::NoConsent,       // consents.rs
         Reason::PersonSuspended, // roster.rs
         Reason::NotSuspended,    // likewise
+        Reason::ApplicationUsed, // likewise
+        Reason::NotColleague,    // likewise
         Reason::MakerRevoked,    // the scenario a_revoked_makers_order_cannot_be_approved
         // Of the cluster: cluster.rs.
         Reason::UnknownCity,

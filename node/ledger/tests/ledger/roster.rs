@@ -1,8 +1,9 @@
 //! Suspensions, applications, and the outcomes of proposals.
 
 use registry_ledger::{
-    AccountId, AccountKind, Applicant, Application, Command, Decision, Fen, MAKERS_OUTCOMES_LIMIT,
-    NewPerson, OUTCOME_RETENTION_MS, ProposalId, Reason, Receipt, RosterCommand,
+    AccountId, AccountKind, Applicant, Application, Command, DailyTotals, Decision, Fen,
+    MAKERS_OUTCOMES_LIMIT, NewPerson, OUTCOME_RETENTION_MS, ProposalId, Reason, Receipt,
+    RosterCommand,
 };
 
 use crate::fixture::*;
@@ -62,7 +63,7 @@ fn a_suspension_stops_the_person_and_closes_the_persons_proposals_for_ever() {
 fn only_a_colleague_or_an_officer_suspends_and_nobody_suspends_an_officer() {
     let mut world = market();
     for (actor, identity) in [("firm/2-a", ANNA), ("firm/11-a", ANNA), ("bank/102-a", "bank/102")] {
-        assert_eq!(world.refused_as(actor, suspend(identity)).reason, Reason::NotCounterparty);
+        assert_eq!(world.refused_as(actor, suspend(identity)).reason, Reason::NotColleague);
     }
     for identity in [CHECKER, "exchange/sh", "firm/01-a", "firm/1-"] {
         assert_eq!(world.refused_as(OFFICER, suspend(identity)).reason, Reason::Malformed);
@@ -84,13 +85,32 @@ fn an_application_opens_the_account_and_admits_its_person_once() {
     let digest = world.state_digest();
     assert_eq!(
         world.refused_as(OFFICER, application(new_firm(91), "li", 1)).reason,
-        Reason::KeyUsed
+        Reason::ApplicationUsed
     );
     assert_eq!(
         world.refused_as(OFFICER, application(new_firm(91), "李", 2)).reason,
         Reason::Malformed
     );
     assert_eq!(world.state_digest(), digest, "a rejected application opened its account");
+}
+
+#[test]
+fn an_old_application_cannot_restore_the_limits_or_the_key_that_a_later_one_replaced() {
+    let firm = || Applicant::Known("firm/1".to_owned());
+    let limits = |seed| {
+        Command::Roster(RosterCommand::Accept(Box::new(Application {
+            sha256: [seed; 32],
+            applicant: firm(),
+            person: None,
+            limits: Some(DailyTotals::default()),
+            document: "d".to_owned(),
+        })))
+    };
+    let keys = |seed| application(firm(), "li", seed);
+    let mut world = restarted(&mut market().after([limits(1), limits(2), keys(3), keys(4)]));
+    for old in [limits(1), keys(3)] {
+        assert_eq!(world.refused_as(OFFICER, old).reason, Reason::ApplicationUsed);
+    }
 }
 
 #[test]
@@ -108,7 +128,7 @@ fn the_events_about_persons_are_golden() {
     assert_events(world, reinstate("firm/1-li"), &[&format!("f9 {li} {} 00", text("found"))]);
     let accepted = format!("fa {} {name} {li} 00 0164 00", hex(&[1; 32]));
     assert_events(world, application(Applicant::Known("firm/1".to_owned()), "li", 1), &[&accepted]);
-    assert_eq!(checked_records(world, 121..=121).len(), 1);
+    assert_eq!(checked_records(world, 121..=122).len(), 2);
 }
 
 #[test]

@@ -95,7 +95,7 @@ registry_ledger::messages! {
         "every node supports version {known} of the rules, but version {in_force} is in force: \
          have two registry officers activate the next version with `registryctl cluster rules \
          activate --to {next}` (`registryctl runbook rolling-upgrade`)";
-    ledger_inconsistent(cause: Text) = "the ledger's records contradict each other: {cause}";
+    ledger_inconsistent(cause: Phrase) = "the ledger's records contradict each other: {cause}";
     writes_interrupted(seconds: Integer, count: Integer) =
         "writes were impossible for {seconds} s of the last five minutes, in {count} outages, as \
          seen from this node: check the link between the cities (`registryctl runbook \

@@ -149,6 +149,7 @@ pub(super) fn overview(
     });
     reply.held_trades = held.collect();
     reply.held_trade_count = found.held_count;
+    reply.topup_deadline_ms = found.topup_deadline.map_or(0, |time| time.0);
     let objections = found
         .objections
         .iter()

@@ -412,6 +412,8 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::PersonSuspended
         | Reason::NotSuspended
         | Reason::MakerRevoked
+        | Reason::ApplicationUsed
+        | Reason::NotColleague
         | Reason::OffsetNotEligible
         | Reason::NotIssuedHere
         | Reason::NoGap
