@@ -20,3 +20,12 @@ groups:
         annotations:
           summary: "The notifier has not read the registry for 15 minutes, or reports no metrics"
           runbook: docs/operation/notifications.md
+
+      - alert: RegistryInboxUnreadable
+        expr: registry_notifier_unreadable_inboxes > 0
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The notifier cannot read a contact's inbox, so that person gets no notices"
+          runbook: docs/operation/notifications.md

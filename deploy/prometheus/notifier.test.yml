@@ -46,3 +46,19 @@ tests:
         exp_alerts:
           - exp_labels: { severity: page }
             exp_annotations: *silent
+
+  - name: a contact whose inbox cannot be read raises a ticket
+    interval: 1m
+    input_series:
+      - series: registry_notifier_unreadable_inboxes{instance="wrong"}
+        values: 1x10
+      - series: registry_notifier_unreadable_inboxes{instance="right"}
+        values: 0x10
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: RegistryInboxUnreadable
+        exp_alerts:
+          - exp_labels: { instance: wrong, severity: ticket }
+            exp_annotations:
+              summary: "The notifier cannot read a contact's inbox, so that person gets no notices"
+              runbook: docs/operation/notifications.md

@@ -122,9 +122,15 @@ export async function fits(page, name, fullPage = true) {
   assert.deepEqual(await axe(page), [], name);
 }
 
-/** Waits until a row has exactly these cells; a pattern stands for one that is not known to the letter. */
+/** Asserts that a page shows no command, flag or field path. */
+export async function hasNoJargon(page, where) {
+  const text = await page.locator('body').innerText();
+  assert.equal(/.*(registryctl|`|(?<![\w-])--[a-z]|\b[a-z]+_[a-z]+).*/.exec(text)?.[0], undefined, where);
+}
+
+/** Waits until a row has exactly these cells, apart from the parties' names. A pattern can stand for a cell. */
 export async function seesRow(page, where, cells) {
-  const read = () => page.locator(`${where} tr`).evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.innerText.trim())));
+  const read = () => page.locator(`${where} tr`).evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.innerText.replace(cell.querySelector('.party')?.innerText ?? '', '').trim())));
   const isIt = (row) => row.length === cells.length && cells.every((cell, place) => (cell instanceof RegExp ? cell.test(row[place]) : String(cell) === row[place]));
   await until('a row', async () => (await read()).some(isIt)).catch(async () => {
     assert.fail(`${where} has no row ${cells.join(' | ')}, but:\n${(await read()).map((row) => row.join(' | ')).join('\n')}`);

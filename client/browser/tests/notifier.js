@@ -1,9 +1,9 @@
-// The notifier keeps a notice through an outage and a crash.
+// The notifier keeps a notice through an outage, a crash and the loss of a city.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { it } from 'node:test';
-import { ctl, issue, until } from './cluster.js';
+import { WUHAN, ctl, issue, kill, market, revive, serving, until } from './cluster.js';
 import { openFirm } from './forms/operations/firms.js';
 import { postOffice } from './notices.js';
 
@@ -26,12 +26,39 @@ export function notifier() {
     const runOnce = async () => (await once(office.startNotifier('--once'), 'close'))[0];
     assert.equal(await runOnce(), 1);
 
+    // The contact without an account fails the run, but does not stop the other person's notice.
     office.isDown = false;
-    assert.deepEqual([await runOnce(), await runOnce(), waiting()], [0, 0, '0']);
+    assert.deepEqual([await runOnce(), waiting()], [1, '0']);
+    assert.match(readFileSync(office.metrics, 'utf8'), /^registry_notifier_unreadable_inboxes 1$/m);
+    writeFileSync(office.contacts, readFileSync(office.contacts, 'utf8').replace(/.*nobody.*\n/, ''));
+    assert.deepEqual([await runOnce(), waiting()], [0, '0']);
     assert.deepEqual([office.mails.length, office.webhooks.length], [1, 1]);
     const [[mail], [webhook]] = [office.mails, office.webhooks];
     assert.deepEqual([mail.recipients, mail.html, mail.messageId], [['maker@firm.example'], undefined, office.refused[0].messageId]);
     assert.ok(mail.text.includes(reason) && !JSON.stringify(mail.headers).includes('thief'), mail.text);
     assert.deepEqual([webhook.kind, webhook.phone, webhook.isSigned, `<${webhook.id}@registry.example>`], ['proposal_declined', '13800000000', true, mail.messageId]);
+  });
+}
+
+export function notifierAcrossCities() {
+  it('sends each notice once although the nodes of Wuhan are lost between the decisions', async (t) => {
+    const [maker, checker] = ['a', 'b'].map((letter) => `firm-${market.FIRM}-${letter}`);
+    const office = await postOffice(t);
+    appendFileSync(office.contacts, `firm/${market.FIRM}-a,maker@firm.example,,en\n`);
+    const decline = async (reason) => {
+      const { proposal_id: id } = await ctl(maker, 'cash withdraw --bank 102 --amount 1 --propose');
+      await ctl(checker, `control decline --proposal ${id} --reason`, reason);
+    };
+    const count = (reason) => office.mails.filter(({ text }) => text.includes(reason)).length;
+    office.startNotifier();
+    await decline('first-decision');
+    await until('the first notice', () => count('first-decision'));
+    await decline('second-decision');
+    await kill(WUHAN);
+    revive(WUHAN);
+    await serving();
+    await decline('third-decision');
+    await until('the last notice', () => count('third-decision'));
+    assert.deepEqual(['first', 'second', 'third'].map((word) => count(`${word}-decision`)), [1, 1, 1]);
   });
 }

@@ -4,8 +4,9 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { DESK, PHONE, READ_ONLY, axe, isRead, look, measured, overflows, picture, sees, serve, turn } from './browser.js';
+import { DESK, PHONE, READ_ONLY, axe, hasNoJargon, isRead, look, measured, overflows, picture, sees, serve, turn } from './browser.js';
 import { ROOT, ctl, issue, market, officer } from './cluster.js';
+import { ask, keyOf } from './guards.js';
 import { INSTRUMENT, offer } from './market.js';
 
 const RECORD_DAY = '2021-12-16';
@@ -47,6 +48,7 @@ export function pages() {
           await turn(page, row[0]);
           await sees(page, `main.${name}`, row[column]);
           await isRead(page);
+          await hasNoJargon(page, name);
           for (const viewport of [PHONE, DESK]) {
             await page.setViewportSize(viewport);
             await picture(page, `${name}-${language}-${viewport.width}`);
@@ -60,7 +62,7 @@ export function pages() {
     });
   }
 
-  it('gives each role its pages and its start, and the nodes refuse none of them', async (t) => {
+  it('gives each role its pages and its start, which the nodes serve and which show office staff no command', async (t) => {
     for (const [who, start, menu] of menus()) {
       const page = await look(t, await serve(t, who));
       await page.locator(`main.${start} section`).first().waitFor();
@@ -71,6 +73,7 @@ export function pages() {
         await page.locator(`main.${name} section`).first().waitFor();
         await isRead(page);
         assert.deepEqual(await page.locator('.fault').allInnerTexts(), [], `${who}, ${name}`);
+        if (who !== 'operator-1') await hasNoJargon(page, `${who}, ${name}`);
       }
       await page.close();
     }
@@ -111,7 +114,7 @@ export function pages() {
     await sees(page, '.fault', 'from 0 to 100');
     await turn(page, 'pledges');
     await sees(page, '.list .scope', 'pledges to other banks');
-    await sees(page, '.list .scope code', 'pledge search');
+    await sees(page, '.list .scope', /“Search[^”]*”/);
   });
 
   it('verifies a pledge with keys alone, and offers commands that work if it is read-only', async (t) => {
@@ -166,6 +169,23 @@ export function pages() {
     await turn(firm, 'events');
     await sees(firm, '.events tbody', `Account ${market.SELLER}: CEA-2020 registered 100,000 t`);
     assert.doesNotMatch(await firm.locator('tbody').innerText(), new RegExp(`Account ${market.BUYER}:`));
+  });
+
+  it('shows the names that the user may read beside the numbers of accounts and banks', async (t) => {
+    const { name: firm } = await officer(`account get --account ${market.SELLER}`);
+    const { name: bank } = (await officer('bank list')).banks.find((of) => of.bank_id === 102);
+    const page = await look(t, await serve(t, 'registry-officer-2'));
+    const expected = [['pledges', firm], ['pledges', bank], [`settlement?date=${RECORD_DAY}`, bank], ['compliance', /./], ['approvals', /./], ['events', firm]];
+    for (const [path, name] of expected) {
+      await turn(page, path);
+      await sees(page, `main.${path.split('?')[0]} .party`, name);
+    }
+    await sees(await look(t, await serve(t, 'bank-102'), 'pledges'), '.party', firm);
+    await sees(await look(t, await serve(t, `province-${market.PROVINCE}`), 'compliance'), '.obligations .party', /./);
+
+    const other = await serve(t, `firm-${market.BUYER}`);
+    const { names } = JSON.parse((await ask(other, `/api/names?parties=account:${market.SELLER},bank:102`, keyOf(other))).body);
+    assert.deepEqual(names, [{ party: 'bank:102', name: bank }]);
   });
 
   it('saves the file that the command line prints', async (t) => {

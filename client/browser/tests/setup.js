@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, readdirSync, statSync, writeFile
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { it } from 'node:test';
-import { fits, look, sees } from './browser.js';
+import { fits, look, sees, turn } from './browser.js';
 import { WORK, env, officer, program } from './cluster.js';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -131,6 +131,56 @@ export function setup() {
     await importFiles({ cert: userFile('operator-1.pem'), key: userFile('operator-1.key') }, 'operator/1');
     assert.ok(!existsSync(storedSigningKey()));
     assert.equal(jsonIn(home, 'context', 'list').contexts.length, 1);
+  });
+
+  it('protects a key and its earlier copies with a passphrase, and asks for it at the next start', async (t) => {
+    const [home, passphrase] = [newHome(), '长江 黄鹤楼 2027'];
+    const start = async (...flags) => (await open(t, home, flags)).page;
+    const storedKeys = () => readdirSync(join(home.folder, 'identities')).map((name) => readFileSync(join(home.folder, 'identities', name, 'user.key'), 'utf8'));
+    const save = async (page, entries) => {
+      await turn(page, 'persons');
+      for (const [name, value] of Object.entries(entries)) await page.fill(`.passphrase [name=${name}]`, value);
+      await page.getByRole('button', { name: 'Save the passphrase' }).click();
+    };
+    let page;
+    for (const files of [filesOf('bank-102'), { cert: userFile('bank-102.pem') }]) {
+      await page?.close();
+      page = await start('--setup');
+      await page.fill('#field-endpoints', (await endpoints()).join());
+      await submit(page, files);
+      await sees(page, 'header small', 'bank/102');
+    }
+    await save(page, { first: passphrase, second: 'another one' });
+    await sees(page, '.passphrase .fault', 'differ');
+    await save(page, { second: passphrase });
+    await sees(page, '.passphrase', 'Saved.');
+    await fits(page, 'passphrase');
+    await page.close();
+    assert.deepEqual(storedKeys().map((key) => key.includes('ENCRYPTED PRIVATE KEY')), [true, true]);
+
+    page = await start();
+    await page.fill('#field-passphrase', 'a wrong guess');
+    await page.press('#field-passphrase', 'Enter');
+    await sees(page, '#about-passphrase [role=alert]', 'wrong');
+    await fits(page, 'setup-unlock');
+    await page.fill('#field-passphrase', passphrase);
+    await page.press('#field-passphrase', 'Enter');
+    await sees(page, 'main.inbox', 'Waiting for you');
+
+    // Another computer imports the protected key.
+    const { page: other } = await open(t, newHome(), ['--setup']);
+    await other.fill('#field-endpoints', (await endpoints()).join());
+    await submit(other, { ...filesOf('bank-102'), key: jsonIn(home, 'context', 'show').key });
+    await sees(other, '#about-passphrase [role=alert]', 'has a passphrase');
+    await other.fill('#field-passphrase', passphrase);
+    await submit(other, {});
+    await sees(other, 'header small', 'bank/102');
+
+    await save(page, { present: 'a wrong guess' });
+    await sees(page, '.passphrase .fault', 'wrong');
+    await save(page, { present: passphrase });
+    await sees(page, '.passphrase', 'Your keys have no passphrase');
+    assert.equal(jsonIn(home, 'whoami').name, '102');
   });
 
   it('accepts a form only with the key and from its own page', async (t) => {

@@ -12,6 +12,7 @@ import { prepare } from './forms/market.js';
 import { guards } from './guards.js';
 import { live } from './live.js';
 import { furnish } from './market.js';
+import { notifierAcrossCities } from './notifier.js';
 import { otherBrowsers } from './other-browsers.js';
 import { pages } from './pages.js';
 import { publicWall } from './public.js';
@@ -39,6 +40,7 @@ describe('the console on six nodes', () => {
     journeyAcrossCities();
     borrowerSearch();
     bookedOnceAfterElection();
+    notifierAcrossCities();
   });
   // From here on, an officer's lists have 20,000 trades and 10,000 pledges, and take seconds to load.
   describe('live', live);

@@ -1,7 +1,7 @@
 // Calls to the routes of the forms, and the buttons with which other pages lead to a form.
 import { html, useEffect, useState } from './vendor/ui.js';
 import { ask, present } from './line.js';
-import { Command, Fault, saveAs } from './parts.js';
+import { Command, Fault, hasForms, saveAs } from './parts.js';
 import { go } from './route.js';
 import { language, t } from './words.js';
 
@@ -12,8 +12,6 @@ import { language, t } from './words.js';
  * @property {Record<string, string>} values
  * @property {string} [rest] further flags that the command line needs, which a form fills in itself
  */
-
-export const hasForms = () => present().now?.pages.includes('forms') ?? false;
 
 /**
  * Sends a POST request. A failed connection gives an error with `is_lost` set.

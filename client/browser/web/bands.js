@@ -20,11 +20,11 @@ function asOf(now) {
 /** Returns the banner that explains why the figures are not current. @param {Line} line @returns {Band | undefined} */
 function ofLine({ now, state }) {
   if (state === 'refused') {
-    const more = t('Open the link that registryctl console printed when it started.');
+    const more = t('Open the link that the console showed when it started.');
     return { kind: 'refused', says: `${t('This browser has no valid access key.')} ${asOf(now)}`, more };
   }
   if (state === 'stopped') {
-    const more = t('Start registryctl console again.');
+    const more = t('Start the console again.');
     return { kind: 'stopped', says: `${t('The console is not responding.')} ${asOf(now)}`, more };
   }
   if (!now || now.is_current) return undefined;

@@ -2,7 +2,6 @@
 import { html, useState } from './vendor/ui.js';
 import { clock, dateOf, grouped, moment } from './format.js';
 import { ask, present, today, useLine } from './line.js';
-import { link } from './route.js';
 import { t } from './words.js';
 
 /** @import { Asked, Row } from './line.js' */
@@ -67,9 +66,12 @@ export function Facts({ facts, large }) {
 export const State = ({ word, needsPerson }) =>
   html`<span class="state ${needsPerson ? 'attention' : ''}">${word}</span>`;
 
-/** Shows a command to copy. @param {{ line: string }} props */
+export const hasForms = () => present().now?.pages.includes('forms') ?? false;
+
+/** Shows a command to copy, unless the console has forms. @param {{ line: string }} props */
 export function Command({ line }) {
   const [copied, setCopied] = useState('');
+  if (hasForms()) return null;
   const copy = () => navigator.clipboard.writeText(line).then(() => setCopied(line), () => setCopied(''));
   return html`<p class="command"><code>${line}</code>
     <button onClick=${copy} aria-live="polite">${copied === line ? t('Copied') : t('Copy')}</button></p>`;
@@ -81,13 +83,6 @@ export function Command({ line }) {
  */
 export const Told = ({ told }) =>
   told.map((text) => (text.startsWith('registryctl ') ? html`<${Command} line=${text} />` : html`<p>${text}</p>`));
-
-/** Returns a link to the account, or only its number if the user cannot open other accounts. @param {number} id */
-export function accountLink(id) {
-  const { now } = present();
-  const mayLook = now?.pages.includes('account') && now.role !== 'firm';
-  return mayLook ? html`<a href=${link('account', { account: id })}>${id}</a>` : id;
-}
 
 /**
  * A form with one text field and a submit button.

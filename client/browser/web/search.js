@@ -1,9 +1,9 @@
 // The field in which a bank searches a borrower's encumbrances. A search moves no value, so the field sends the form
 // `pledge search` without showing its review.
 import { html, useState } from './vendor/ui.js';
-import { hasForms, openRequest, post } from './actions.js';
+import { openRequest, post } from './actions.js';
 import { ask } from './line.js';
-import { Ask, Fault } from './parts.js';
+import { Ask, Fault, hasForms } from './parts.js';
 import { t } from './words.js';
 
 /** @import { Now, Row } from './line.js' */

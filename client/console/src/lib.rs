@@ -21,6 +21,7 @@
 
 #![warn(clippy::print_stderr, reason = "it panics on a closed pipe; use output::note")]
 
+mod advice;
 mod assets;
 mod browser;
 mod drill_reports;
@@ -140,8 +141,9 @@ impl Frontend {
 
 impl Console {
     pub async fn run(&self, global: &Global) -> Result<Page> {
-        match setup::is_wanted(self, global) {
-            true => Box::pin(setup::run(self, global)).await,
+        let locked_key = setup::locked_key(self, global);
+        match locked_key.is_some() || setup::is_wanted(self, global) {
+            true => Box::pin(setup::run(self, global, locked_key)).await,
             false => Box::pin(self.serve(global, None)).await,
         }
     }

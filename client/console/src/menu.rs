@@ -36,7 +36,7 @@ pub(super) const PAGES: &[Entry] = &[
         roles: &[
             "registry", "exchange", "auditor", "operator", "bank", "firm", "province", "clearing",
         ],
-        views: &["inbox"],
+        views: &["inbox", "names"],
     },
     PRICES,
     Entry {

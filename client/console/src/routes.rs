@@ -97,7 +97,9 @@ pub(super) async fn on_blocking_thread(
 
 async fn answer(view: &View, site: &Site, mut asked: QueryParams) -> Result<Response> {
     let list = if site.menu.is_wall { None } else { asked.remove("csv") };
-    let Some(list) = list else { return Ok(json(view.json(site, &asked).await?)) };
+    let Some(list) = list else {
+        return Ok(json(told::with_forms(view.json(site, &asked).await?, site)));
+    };
     // A CSV file cannot say that its data is stale, so a quorum must confirm the data.
     let reader = Reader::Spreadsheet(language::chosen());
     let page = language::awaited_by(reader, view.confirmed(site, &asked)).await?;

@@ -9,7 +9,7 @@ use registry_presentation::output;
 use registry_presentation::words::with_readable_times;
 use serde_json::{Value, json};
 
-use crate::Site;
+use crate::{Site, advice};
 
 /// The JSON keys whose values the console translates, because they are sentences from registryctl
 /// or a node. Values under other keys may be user input, and are not translated.
@@ -34,6 +34,36 @@ pub(super) fn for_people(mut answer: Value) -> Value {
     answer
 }
 
+/// Names forms and pages instead of commands in a view's advice, if the console has forms. No value
+/// that a user wrote is changed.
+pub(super) fn with_forms(mut answer: Value, site: &Site) -> Value {
+    if site.forms.is_some() {
+        reword(&mut answer, None);
+    }
+    answer
+}
+
+fn reword(value: &mut Value, key: Option<&str>) {
+    match (value, key) {
+        (Value::String(text), Some("hint" | "scope_note")) => {
+            *text = advice::remedy(&say(text), None)
+        }
+        (Value::String(text), Some("alarms" | "price_warnings" | "message" | "shortages"))
+            if !text.starts_with(advice::PROGRAM) =>
+        {
+            *text = advice::without_commands(&say(text), None);
+        }
+        (Value::Array(items), _) => items.iter_mut().for_each(|item| reword(item, key)),
+        (Value::Object(fields), Some("shortages")) => {
+            fields.get_mut("told").into_iter().for_each(|told| reword(told, key));
+        }
+        (Value::Object(fields), None | Some("error")) => {
+            fields.iter_mut().for_each(|(key, value)| reword(value, Some(key)));
+        }
+        _ => {}
+    }
+}
+
 /// Escapes the invisible characters of a result that programs also read, and rewords nothing.
 pub(super) fn for_programs(mut answer: Value) -> Value {
     tell(&mut answer, &[], false);
@@ -53,7 +83,7 @@ pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
             .map(|key| (key, told[key].take()))
             .collect();
     }
-    json!({ "error": told })
+    with_forms(json!({ "error": told }), site)
 }
 
 /// Adds `as_of_ms` to a response's metadata: the latest time at which the response was certainly up

@@ -13,6 +13,7 @@ use registry_command_context::exit::client_error;
 use registry_command_context::files;
 use registry_command_context::global::Global;
 use registry_command_context::operations::scope;
+use registry_market_commands::names_of;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::{event, next, stamp};
@@ -45,6 +46,8 @@ enum Source {
     /// The view returns one page of events. It cannot run `events list`, because that command
     /// prints events as it reads them instead of returning them.
     Events,
+    /// The view returns the names of the accounts and banks that a page shows.
+    Names,
     /// The view's data comes from a local function, without calling a node.
     Here(fn(&Site, &QueryParams) -> Result<Value>),
 }
@@ -58,11 +61,14 @@ const fn of(name: &'static str, source: Source) -> View {
 }
 
 const FULL_PAGE: &str = "--page-size=1000";
+/// The most names that one request looks up.
+const NAMES_LIMIT: usize = 100;
 const BANK: &[&str] = &["bank"];
 const PARTY: &[&str] = &["bank", "account"];
 
 pub(super) const VIEWS: &[View] = &[
     command("inbox", &["inbox", "--limit=100"]).never_stale(),
+    of("names", Source::Names).asks(&["parties"]),
     command("instruments", &["query", "instruments"]),
     command("board", &["price", "show"]),
     command("prices", &["price", "list", FULL_PAGE]).asks(&["instrument", "from"]),
@@ -139,7 +145,7 @@ impl View {
     pub(crate) async fn json(&self, site: &Site, asked: &QueryParams) -> Result<Value> {
         match self.source {
             Source::Here(look) => look(site, self.checked(asked)?),
-            Source::Command(_) | Source::Events => {
+            Source::Command(_) | Source::Events | Source::Names => {
                 let asked_at_ms = clock::now_ms();
                 let mut answer = self.page(site, asked).await?.into_told();
                 if let Some(stamp) = answer.get_mut("stamp") {
@@ -184,6 +190,10 @@ impl View {
         match self.source {
             Source::Command(words) => self.parsed(words, holder, asked)?.run(&global).await,
             Source::Events => scope::with_note(&global, events(&global, holder, asked)).await,
+            Source::Names => {
+                let parties = asked.get("parties").map_or("", String::as_str).split(',');
+                names_of(&global, &Vec::from_iter(parties.take(NAMES_LIMIT))).await
+            }
             Source::Here(_) => bail!(Usage("this view has no list to save".to_owned())),
         }
     }

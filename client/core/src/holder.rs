@@ -19,6 +19,12 @@ pub struct Holder {
 }
 
 impl Holder {
+    /// Returns the identity as the journal records it, such as `firm/17-li`.
+    #[must_use]
+    pub fn identity(&self) -> String {
+        format!("{}/{}", self.role, self.name)
+    }
+
     /// Returns the number of the firm, bank or province for which the holder acts, such as `102`
     /// for `102-li`. Returns the whole name for any other role.
     #[must_use]

@@ -3,9 +3,12 @@
 //! On Unix, a key file has the mode 0600. On Windows, its PEM text is encrypted for the current
 //! user with the Data Protection API (DPAPI), and the result is stored as a PEM section with the
 //! label `DPAPI PROTECTED KEY`. [`crate::pem::read`] reads both forms.
+//!
+//! On either system, the keys in the PEM text may also be encrypted with a passphrase.
 
 use std::io::{self, Write as _};
 use std::path::Path;
+use std::sync::OnceLock;
 
 use data_encoding::BASE64_MIME;
 
@@ -13,6 +16,39 @@ use crate::backup::private_file;
 
 const BEGIN: &str = "-----BEGIN DPAPI PROTECTED KEY-----";
 const END: &str = "-----END DPAPI PROTECTED KEY-----";
+
+/// Returns the plain form of a key file's PEM text, whose keys have a passphrase.
+pub type Decrypt = fn(&Path, &str) -> io::Result<String>;
+
+static DECRYPT: OnceLock<Decrypt> = OnceLock::new();
+
+/// Makes [`crate::pem::read`] decrypt the keys that have a passphrase. Only the first call has an
+/// effect.
+pub fn decrypt_with(decrypt: Decrypt) {
+    let _ = DECRYPT.set(decrypt);
+}
+
+/// Returns whether a PEM text has a key that is encrypted with a passphrase.
+#[must_use]
+pub fn has_passphrase(pem: &str) -> bool {
+    pem.contains(r"-----BEGIN ENCRYPTED PRIVATE KEY-----")
+}
+
+/// Reads a key file, and leaves the keys that have a passphrase encrypted.
+///
+/// # Errors
+/// Fails if the file cannot be read, or was encrypted for another user of Windows.
+pub fn read(path: &Path) -> io::Result<String> {
+    unprotect(crate::pem::decode(&std::fs::read(path)?))
+}
+
+pub(crate) fn read_plain(path: &Path) -> io::Result<String> {
+    let pem = read(path)?;
+    match DECRYPT.get().filter(|_| has_passphrase(&pem)) {
+        Some(decrypt) => decrypt(path, &pem),
+        None => Ok(pem),
+    }
+}
 
 /// Writes PEM text with private keys to a new file, and flushes the file to disk.
 ///

@@ -8,7 +8,7 @@ use std::path::Path;
 /// # Errors
 /// Fails if the file cannot be read or decrypted.
 pub fn read(path: &Path) -> io::Result<String> {
-    crate::key_file::unprotect(decode(&std::fs::read(path)?))
+    crate::key_file::read_plain(path)
 }
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark, and removes all byte order marks.

@@ -31,3 +31,5 @@ mod settlement;
 #[cfg(test)]
 mod shown_tests;
 pub mod template;
+
+pub use inbox::names_of;

@@ -15,15 +15,18 @@ pub struct Health {
     pub oldest_at_ms: i64,
     /// When every inbox that may have changed was last read.
     pub read_at_ms: i64,
+    /// The number of contacts whose inbox cannot be read.
+    pub unreadable: usize,
 }
 
 impl Health {
-    pub fn of(outbox: &Outbox, read_at_ms: i64) -> Self {
+    pub fn of(outbox: &Outbox, read_at_ms: i64, unreadable: usize) -> Self {
         let oldest_at_ms = outbox.waiting().map(|(_, notice, _)| notice.created_at_ms).min();
         Self {
             waiting: outbox.waiting().count(),
             oldest_at_ms: oldest_at_ms.unwrap_or(0),
             read_at_ms,
+            unreadable,
         }
     }
 
@@ -32,6 +35,7 @@ impl Health {
             ("registry_notices_waiting", i64::try_from(self.waiting)?),
             ("registry_oldest_notice_timestamp_seconds", self.oldest_at_ms / 1_000),
             ("registry_notifier_read_timestamp_seconds", self.read_at_ms / 1_000),
+            ("registry_notifier_unreadable_inboxes", i64::try_from(self.unreadable)?),
         ];
         let lines =
             gauges.map(|(name, value)| format!(r"# TYPE {name} gauge{0}{name} {value}{0}", '\n'));

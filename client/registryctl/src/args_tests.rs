@@ -55,6 +55,7 @@ const LINES: &[&str] = &[
     "context show",
     "context show work",
     "context remove work",
+    "context passphrase --remove",
     "--context work bank list",
     "--as exchange-sh day show --date 2021-12-16",
     "pledge list --wide",

@@ -40,7 +40,7 @@ fn all_sources() -> Vec<(String, String)> {
 
 /// The lines of a source that may end up in what the program says.
 fn said(source: &str) -> impl Iterator<Item = &str> {
-    let own = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+    let own = source.split("\nmod tests {").next().unwrap_or_default();
     let is_silent = |line: &str| {
         ["//", "#[doc = include_str!", "include_str!"]
             .iter()

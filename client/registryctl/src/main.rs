@@ -45,6 +45,7 @@ fn main() -> ExitCode {
 /// Runs a command line, and reports its result or error.
 fn execute(arguments: Vec<OsString>) -> ExitCode {
     registry_wording::remember(SENTENCE_MEMORY_BYTES);
+    registry_command_context::passphrase::enable();
     registry_presentation::language::choose(registry_command_context::global::reader_of_arguments(
         arguments.iter().cloned(),
     ));

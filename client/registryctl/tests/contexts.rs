@@ -144,3 +144,69 @@ fn a_context_is_not_saved_over_a_special_file() {
     let report = String::from_utf8_lossy(&ended.stderr);
     assert!(report.contains("which is not a regular file"), "{report}");
 }
+
+#[test]
+fn a_passphrase_protects_both_keys_until_it_is_removed() {
+    let home = Home::new();
+    home.done(WORK);
+    let [key, signing_key] = ["key", "signing.key"].map(|end| format!("pki/users/bank-102.{end}"));
+    let _ = std::fs::remove_file(home.path(&signing_key));
+    home.done(&format!("signing new-key --out {signing_key}"));
+    let read = || {
+        let words = |file: &String| std::fs::read_to_string(home.path(file)).expect("a key");
+        [&key, &signing_key].map(|file| String::from_iter(words(file).split_whitespace()))
+    };
+    let plain = read();
+    // Notepad saves a byte order mark and a line end, which are not part of the passphrase.
+    for (file, text) in [
+        ("short", "1234567"),
+        ("new", "长江 黄鹤楼 2027"),
+        ("saved", "\u{feff}长江 黄鹤楼 2027\r\n"),
+    ] {
+        std::fs::write(home.path(file), text).expect("written");
+    }
+
+    assert_eq!(home.refused("context passphrase").0, Some(2));
+    assert_eq!(home.refused("context passphrase --new-passphrase-file short").0, Some(2));
+    assert_eq!(read(), plain);
+    home.done("context passphrase --new-passphrase-file new");
+    assert!(read().iter().all(|key| key.contains("ENCRYPTED")));
+    assert!(home.refused("whoami").1.to_string().contains("REGISTRY_PASSPHRASE_FILE"));
+    let wrong = home.run("whoami", &[("REGISTRY_PASSPHRASE_FILE", "short")]);
+    assert!(String::from_utf8_lossy(&wrong.stderr).contains("the passphrase is wrong"));
+
+    let mut openssl = std::process::Command::new("openssl");
+    openssl.args(["pkey", "-noout", "-passin", "file:new", "-in", &key]).current_dir(home.0.path());
+    assert!(openssl.status().expect("OpenSSL").success());
+
+    let saved = [("REGISTRY_PASSPHRASE_FILE", "saved")];
+    assert_eq!(home.done_with("whoami", &saved)["name"], "102");
+    home.done_with("context passphrase --remove", &saved);
+    assert_eq!(read(), plain);
+}
+
+#[test]
+fn a_first_reply_becomes_a_context_and_no_older_reply_replaces_a_certificate() {
+    let home = Home::new();
+    std::fs::write(home.path("letter.txt"), "sealed").expect("written");
+    home.done(
+        "application create --participant firm/17 --short-name li --full-name 申请人 \
+         --email li@example.cn --attach letter.txt --out li.apply",
+    );
+    let sign = "pki sign li.apply --dir pki --role firm --name 17-li --endpoints 127.0.0.1:1";
+    let signed = home.done(&format!("{sign} --days 30 --out old"));
+    home.done(&format!("{sign} --renew --out new"));
+    let fingerprint = signed["client_ca_fingerprint"].as_str().expect("a fingerprint");
+
+    let [old, new] = ["old", "new"].map(|it| format!("application install {it}/firm-17-li.reply"));
+    assert_eq!(home.refused(&old).0, Some(2));
+    assert_eq!(home.refused(&format!("{old} --ca-fingerprint 00")).0, Some(1));
+    home.done(&format!("{old} --ca-fingerprint {fingerprint}"));
+    let who = home.done("whoami");
+    assert_eq!((&who["context"], &who["name"]), (&"firm-17-li".into(), &"17-li".into()));
+
+    home.done(&new);
+    for again in [old.clone(), format!("{old} --ca-fingerprint {fingerprint}")] {
+        assert!(home.refused(&again).1.to_string().contains("choose the latest reply"));
+    }
+}

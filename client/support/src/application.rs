@@ -96,6 +96,13 @@ pub fn check_participant(name: &str) -> Result<()> {
     bail!(Usage(text!("{name:?} is not a participant: write firm/17, bank/102 or province/42")))
 }
 
+/// Checks the length, the characters and the check digit of a credit code.
+pub fn check_credit_code(code: &str) -> Result<()> {
+    uscc::validate(code).ok().map(drop).context(
+        "this is not a valid credit code: copy its 18 characters from the business licence",
+    )
+}
+
 impl Document {
     pub fn new(name: String, content: &[u8]) -> Self {
         Self { name, base64: BASE64.encode(content) }
@@ -128,10 +135,7 @@ impl Application {
     /// Finds the mistakes for which an officer would have to return the application.
     fn check_applicant(&self) -> Result<()> {
         match &self.new_account {
-            Some(account) => ensure!(
-                uscc::validate(&account.uscc).is_ok(),
-                "this is not a valid credit code: copy its 18 characters from the business licence"
-            ),
+            Some(account) => check_credit_code(&account.uscc)?,
             None => check_participant(&self.participant)?,
         }
         let is_firm = self.new_account.is_some() || self.participant.starts_with("firm/");

@@ -1,7 +1,7 @@
 // Opens every form of every role.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { PHONE, axe, look, overflows, picture, sees, serve, turn } from '../browser.js';
+import { PHONE, axe, hasNoJargon, look, overflows, picture, sees, serve, turn } from '../browser.js';
 import { issue, market } from '../cluster.js';
 import { ask, keyOf } from '../guards.js';
 import { PROVINCE } from './market.js';
@@ -19,6 +19,7 @@ export function everyForm() {
         await turn(page, `forms?do=${command}`);
         await sees(page, '.entry h2', new RegExp(`^${title}$`));
         for (const label of [title, ...(await page.locator('.field label').allInnerTexts())]) assert.match(label, /\p{Script=Han}/u, command);
+        await hasNoJargon(page, command);
         await picture(page, `form-${command.replaceAll(' ', '-')}`);
         assert.deepEqual(await axe(page), [], command);
       }

@@ -135,6 +135,7 @@ export function journeys() {
     await menu(maker, '待办');
     await maker.locator('.for_information li', { hasText: '月份有误' }).getByRole('link').click();
     await sees(maker, '.verdict[data-decision="DECLINED"]', new RegExp(`firm/${market.FIRM}-b.*月份有误`, 's'));
+    await sees(maker, '.result .particulars', '复核单');
     await checked(maker, 'declined');
     await maker.getByRole('link', { name: '修改后重新提交' }).click();
     assert.equal(await field(maker, '金额').inputValue(), '4,321');

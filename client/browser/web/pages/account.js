@@ -1,7 +1,8 @@
 // The account page: an overview of one account, and its statement.
 import { html } from '../vendor/ui.js';
 import { dateOf, grouped, moment, narrow, posted } from '../format.js';
-import { Ask, Empty, Facts, PledgeNotice, Save, Section, accountLink } from '../parts.js';
+import { accountNamed, bankNamed } from '../names.js';
+import { Ask, Empty, Facts, PledgeNotice, Save, Section } from '../parts.js';
 import { useConfirmed, useList, useView } from '../read.js';
 import { go, link } from '../route.js';
 import { Table, figure, text } from '../table.js';
@@ -56,13 +57,13 @@ const occasional = (isConfirmed) => [
     text(t('Reason'), 'reason', 14), text(t('Document'), 'document', 14), text(t('Since'), (of) => moment(of.imposed_at_ms), 11),
   ]],
   ['held_trades', t('Held trades'), [
-    text(t('Date'), 'date'), text(t('Trade'), 'trade_number'), text(t('Buyer'), 'buyer_account'), text(t('Seller'), 'seller_account'),
+    text(t('Date'), 'date'), text(t('Trade'), 'trade_number'), text(t('Buyer'), (of) => accountNamed(of.buyer_account), 13), text(t('Seller'), (of) => accountNamed(of.seller_account), 13),
     figure(t('Tonnes'), 'quantity_tco2e'), figure(t('Price'), 'price_yuan'), text(t('Reason'), (of) => heldFor(of.reason)),
   ]],
   ['pledges', t('Pledges'), [
     text(t('Pledge'), ({ pledge_id: pledge }) => html`<a href=${link('pledges', { pledge })}>${pledge}</a>`),
     text(t('State'), (of) => (isConfirmed ? named(of.status, 'PLEDGE_STATUS_') : t('Cannot be verified now')), 10),
-    text(t('Pledgee'), 'pledgee_bank'), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'),
+    text(t('Pledgee'), (of) => bankNamed(of.pledgee_bank), 11), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'),
   ]],
   ['freezes', t('Frozen by a court'), [
     text(t('Court'), 'court', 14), text(t('Document'), 'document', 14), text(t('Since'), (of) => moment(of.imposed_at_ms), 11),
@@ -71,19 +72,19 @@ const occasional = (isConfirmed) => [
   ]],
   ['obligations', t('Compliance'), [text(t('Year'), 'year'), figure(t('Owed, t'), 'obligation_tco2e'), figure(t('Shortfall, t'), 'shortfall_tco2e'), text(t('Deadline'), deadline)]],
   ['surrenders', t('Pending surrenders'), [
-    text(t('Number'), 'surrender_id'), text(t('State'), (of) => named(of.state, 'SURRENDER_STATE_')), text(t('Account'), 'account_id'), text(t('Year'), 'year'),
+    text(t('Number'), 'surrender_id'), text(t('State'), (of) => named(of.state, 'SURRENDER_STATE_')), text(t('Account'), (of) => accountNamed(of.account_id), 13), text(t('Year'), 'year'),
     text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'), text(t('Source'), giver, 12),
   ]],
   ['repos', t('Repos'), [text(t('Number'), 'repo_id'), text(t('State'), (of) => named(of.state, 'REPO_STATE_')), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
-  ['withdrawals', t('Withdrawals'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Requested'), (of) => (of.reopened ? t('See the journal') : moment(of.requested_at_ms)), 11)]],
-  ['claims', t('Owed to the risk reserve'), [text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'claim_yuan', 9)]],
+  ['withdrawals', t('Withdrawals'), [text(t('Bank'), (of) => bankNamed(of.bank_id), 11), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Requested'), (of) => (of.reopened ? t('See the journal') : moment(of.requested_at_ms)), 11)]],
+  ['claims', t('Owed to the risk reserve'), [text(t('Bank'), (of) => bankNamed(of.bank_id), 11), figure(t('Amount, CNY'), 'claim_yuan', 9)]],
   ['tonnes_owed', t('Allowances owed to the risk reserve'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'owed_tco2e')]],
   ['locked_proceeds', t('Proceeds locked for the risk reserve'), [
-    text(t('Instrument'), 'instrument'), text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Last day'), 'repay_by_date'),
+    text(t('Instrument'), 'instrument'), text(t('Bank'), (of) => bankNamed(of.bank_id), 11), figure(t('Amount, CNY'), 'amount_yuan', 9), text(t('Last day'), 'repay_by_date'),
   ]],
   ['pending_recalls', t('Pending recalls'), [text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e')]],
   ['reservations', t('Reserved for orders'), [
-    text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'), text(t('Bank'), 'bank_id'), figure(t('Amount, CNY'), 'amount_yuan', 9),
+    text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'), text(t('Bank'), (of) => bankNamed(of.bank_id), 11), figure(t('Amount, CNY'), 'amount_yuan', 9),
   ]],
   ['objections', t('Objections'), [text(t('Date'), 'date'), text(t('Reason'), 'text', 30)]],
   ['proposals', t('Approvals'), [text(t('Number'), 'proposal_id'), text(t('Proposed by'), 'maker', 11), text(t('Expires'), (of) => moment(of.expires_at_ms), 11)]],
@@ -96,7 +97,7 @@ function Standing({ of }) {
   const today = (used) => t('used today: {used}', { used: grouped(used) });
   return html`<div class="words"><${Facts} facts=${[
     !!of.closed_at_ms && [t('Account closed'), moment(of.closed_at_ms), of.closure_document, 'attention'],
-    !!of.successor_account_id && [t('Successor'), accountLink(of.successor_account_id)],
+    !!of.successor_account_id && [t('Successor'), accountNamed(of.successor_account_id)],
     !!of.daily_yuan && [t('Daily limit for one person, t'), grouped(of.daily_tco2e), today(of.used_today_tco2e)],
     !!of.daily_yuan && [t('Daily limit for one person, CNY'), grouped(of.daily_yuan), today(of.used_today_yuan)],
   ]} /></div>`;
@@ -111,7 +112,7 @@ function Overview({ account }) {
     figure(t('Trading'), 'trading_tco2e'), figure(t('Pending in'), 'pending_in_tco2e'), figure(t('Pledged'), 'pledged_tco2e'),
     figure(t('Frozen'), 'frozen_tco2e'), figure(t('Pending out'), 'pending_out_tco2e'), figure(t('Close'), 'close_yuan'), figure(t('Value, CNY'), 'value_yuan'),
   ];
-  const cash = [text(t('Bank'), 'bank_id'), figure(t('Available, CNY'), 'available_yuan'), figure(t('Pending out, CNY'), 'pending_out_yuan')];
+  const cash = [text(t('Bank'), (of) => bankNamed(of.bank_id), 11), figure(t('Available, CNY'), 'available_yuan'), figure(t('Pending out, CNY'), 'pending_out_yuan')];
   /** @param {string} title @param {Column[]} columns @param {Row[]} rows @param {string} [empty] */
   const part = (title, columns, rows, empty) => html`<div class=${columns.length > COLUMNS_IN_A_HALF ? 'across' : undefined}>
     <h3>${title}</h3><${Table} title=${title} columns=${columns} rows=${rows} empty=${empty} /></div>`;
@@ -150,8 +151,8 @@ function SetAside({ account }) {
   };
   return [
     part('locks', t('Allowances locked for a clearing house'), useList('locks', 'locks', { account }, LONG), [
-      text(t('Number'), 'lock_id', 5), text(t('State'), (of) => named(of.state, 'LOCK_STATE_')), text(t('Account'), (of) => accountLink(of.account_id)),
-      text(t('Clearing house'), (of) => accountLink(of.house_account_id)), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'),
+      text(t('Number'), 'lock_id', 5), text(t('State'), (of) => named(of.state, 'LOCK_STATE_')), text(t('Account'), (of) => accountNamed(of.account_id), 13),
+      text(t('Clearing house'), (of) => accountNamed(of.house_account_id), 13), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'),
       figure(t('Taken by the clearing house, t'), 'taken_tco2e', 14), text(t('Document'), 'reference', 14),
     ]),
     part('carry-overs', t('Carry-over applications'), useList('carry-overs', 'applications', { account }, LONG), [

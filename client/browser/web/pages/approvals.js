@@ -1,8 +1,9 @@
 // The approvals page: proposals that await a checker, each described in one sentence.
 import { html } from '../vendor/ui.js';
-import { Buttons, hasForms } from '../actions.js';
+import { Buttons } from '../actions.js';
 import { moment } from '../format.js';
-import { Command, Empty, Facts, PledgeNotice, Section, State } from '../parts.js';
+import { partiesNamed } from '../names.js';
+import { Command, Empty, Facts, PledgeNotice, Section, State, hasForms } from '../parts.js';
 import { useList } from '../read.js';
 import { t } from '../words.js';
 
@@ -23,6 +24,7 @@ const Proposal = ({ of }) => html`<li>
   <div class="words"><${Facts} facts=${[
     [t('Number'), of.proposal_id],
     [t('Proposed by'), of.maker],
+    of.parties.length > 0 && [t('Parties'), partiesNamed(of.parties)],
     [t('Expires'), html`${moment(of.expires_at_ms)} ${of.expired && html`<${State} word=${t('expired')} needsPerson />`}`],
     [t('Content hash'), html`<code>${of.content_sha256}</code>`],
   ]} /></div>

@@ -1,7 +1,8 @@
 // The page of a settlement bank: its balance, a day's payments and pending withdrawals.
 import { html } from '../vendor/ui.js';
 import { fen, grouped, moment } from '../format.js';
-import { DayChoice, Empty, Facts, Save, Section, accountLink } from '../parts.js';
+import { accountNamed } from '../names.js';
+import { DayChoice, Empty, Facts, Save, Section } from '../parts.js';
 import { useList, useView } from '../read.js';
 import { go } from '../route.js';
 import { Table, figure, text } from '../table.js';
@@ -43,7 +44,7 @@ function Payments({ chosen }) {
   /** @param {Row} line @param {boolean} pays */
   const amount = (line, pays) => (line.net_yuan.startsWith('-') === pays ? grouped(line.net_yuan.replace('-', '')) : '');
   const columns = [
-    text(t('Account'), (line) => accountLink(line.account_id)),
+    text(t('Account'), (line) => accountNamed(line.account_id), 13),
     { title: t('Receives, CNY'), cell: (/** @type {Row} */ line) => amount(line, false), isFigure: true },
     { title: t('Pays, CNY'), cell: (/** @type {Row} */ line) => amount(line, true), isFigure: true },
   ];
@@ -63,7 +64,7 @@ function Payments({ chosen }) {
 function Withdrawals() {
   const columns = [
     text(t('Number'), 'withdrawal_id'),
-    text(t('Account'), (of) => accountLink(of.account_id)),
+    text(t('Account'), (of) => accountNamed(of.account_id), 13),
     figure(t('Amount, CNY'), 'amount_yuan', 10),
     text(t('Requested'), (of) => (of.reopened ? t('See the journal') : moment(of.requested_at_ms)), 11),
   ];

@@ -2,7 +2,8 @@
 import { html, useMemo, useState } from '../vendor/ui.js';
 import { Actions } from '../actions.js';
 import { dateOf, grouped, moment, narrow, tonnesHeadline } from '../format.js';
-import { Ask, Facts, Filter, Section, State, accountLink } from '../parts.js';
+import { Name, accountNamed } from '../names.js';
+import { Ask, Facts, Filter, Section, State } from '../parts.js';
 import { useList, useView } from '../read.js';
 import { go } from '../route.js';
 import { Count, Table, figure, matching, text } from '../table.js';
@@ -90,7 +91,7 @@ function Obligations({ year, confirming }) {
   /** @type {Row[]} */
   const all = useMemo(() => [...(got.data?.rows ?? [])].sort((one, other) => other.shortfall_tco2e - one.shortfall_tco2e), [got.data?.rows]);
   const rows = useMemo(() => matching(all, typed, ['account_id', 'province']), [all, typed]);
-  const columns = [text(t('Account'), (of) => accountLink(of.account_id), 6), text(t('Province'), 'province', 5), ...obligationColumns(confirming)];
+  const columns = [text(t('Account'), (of) => accountNamed(of.account_id, of.year), 13), text(t('Province'), 'province', 5), ...obligationColumns(confirming)];
   /** @param {string} key */
   const sum = (key) => tonnesHeadline(all.reduce((so, of) => so + BigInt(of[key]), 0n));
   const short = all.filter((of) => of.shortfall_tco2e !== '0').length;
@@ -123,7 +124,7 @@ function Surrenders({ got, now }) {
   const columns = [
     text(t('Number'), 'surrender_id', 5),
     text(t('State'), (of) => html`<${State} word=${named(of.state, 'SURRENDER_STATE_')} needsPerson=${isOpen(of)} />`, 8),
-    text(t('Account'), (of) => accountLink(of.account_id), 5),
+    text(t('Account'), (of) => accountNamed(of.account_id, of.year), 13),
     text(t('Year'), 'year', 4),
     text(t('Instrument'), 'instrument'),
     figure(t('Tonnes'), 'quantity_tco2e'),
@@ -139,7 +140,7 @@ function Surrenders({ got, now }) {
     const told = of.helper_account_id
       ? t('Account {helper} would provide {tonnes} t of {instrument} towards the {year} obligation of account {account}.', values(of))
       : t('Account {account} applies to surrender {tonnes} t of {instrument} for {year}.', values(of));
-    return html`<div class="told"><p>${told}</p>
+    return html`<div class="told"><p>${told}<${Name} party=${`account:${of.account_id}`} year=${of.year} /></p>
       <${Actions} actions=${[{ command: 'compliance approve', values: which }, { command: 'compliance decline', values: which, rest: '--reason REASON' }]} /></div>`;
   };
   /** @param {Row} of */
@@ -182,5 +183,5 @@ function Parameters({ year }) {
   ];
   return html`<${Section} name="parameters" title=${title} got=${got} show=${(/** @type {Row} */ of) => html`
     <${Table} title=${title} columns=${columns} rows=${of.parameters} />
-    <p class="note">${t('An instrument can override these values. To see its values, run registryctl parameter list --instrument')}</p>`} />`;
+    <p class="note">${t('An instrument can override these values.')}</p>`} />`;
 }

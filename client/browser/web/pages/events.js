@@ -2,6 +2,7 @@
 import { html, useMemo, useRef, useState } from '../vendor/ui.js';
 import { grouped, moment, posted } from '../format.js';
 import { ask, present } from '../line.js';
+import { partiesNamed } from '../names.js';
 import { Facts, Filter, Section } from '../parts.js';
 import { useRead } from '../read.js';
 import { Table, matching, text } from '../table.js';
@@ -30,6 +31,12 @@ function shown(key, value) {
 const said = (content) => Object.entries(content)
   .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /(_account|_id|_ms|^year|^province)$/.test(key)))
   .map(([key, value]) => /** @type {[string, string]} */ ([named(key), shown(key, value)]));
+
+/** Returns the accounts and banks that an event's content or a posting names. @param {Row} fields */
+const partiesOf = (fields) => Object.entries(fields).flatMap(([key, id]) => {
+  const kind = /(?:^|_)(account|bank)(?:_id)?$/.exec(key)?.[1];
+  return kind && typeof id === 'number' && id > 0 ? [`${kind}:${id}`] : [];
+});
 
 /** @param {Row} totals */
 function earlierTotals({ listed, block, auction, ...others }) {
@@ -67,7 +74,8 @@ function line({ event, log_index: entry, ledger_time_ms: time, actor, kind, cont
   if (moved.length > POSTINGS_SHOWN) facts.push([t('Movements'), t('and {count} more', { count: grouped(moved.length - POSTINGS_SHOWN) })]);
   const brief = facts.filter(([, value]) => value.length !== 64).map((fact) => fact.join(' ')).join(' · ');
   const numbers = [content, ...moved].flatMap(Object.values).map((value) => String(value).replace(/^-/, '')).filter((value) => /^[\d.]{1,20}$/.test(value));
-  return { event, entry, time, actor, kind: named(kind), facts, brief, numbers };
+  const parties = [...new Set([content, ...moved.slice(0, POSTINGS_SHOWN)].flatMap(partiesOf))];
+  return { event, entry, time, actor, kind: named(kind), facts, brief, numbers, parties };
 }
 
 /** @param {number} lookedAt */
@@ -106,6 +114,7 @@ export function Page({ now }) {
     text(t('Time'), (of) => moment(of.time), 10),
     text(t('By'), 'actor', 9.5),
     text(t('Type'), 'kind', 10),
+    text(t('Parties'), (of) => partiesNamed(of.parties), 16),
     text(t('Content'), 'brief', 36),
   ];
   const tools = html`<${Filter} label=${t('Filter')} onTyped=${setTyped} />
@@ -114,10 +123,10 @@ export function Page({ now }) {
   const show = () => html`
     <${Table} filter=${typed} title=${t('Events')} columns=${columns} rows=${rows} empty=${typed ? t('None') : t('No recent events')}
       isChosen=${(/** @type {Row} */ of) => of.event === opened?.event} />
-    ${newest && html`<p class="note">${t('The latest event is number {event}, at {time}. For events before number {first}, run registryctl events list', {
+    ${newest && html`<p class="note">${t('The latest event is number {event}, at {time}. This list begins at number {first}.', {
       event: grouped(newest.event), time: moment(newest.time), first: grouped(oldest.event),
     })}</p>`}
     <div aria-live="polite">${opened && html`<h3>${opened.event} ${opened.kind}</h3>
-      <div class="words"><${Facts} facts=${[[t('Log index'), grouped(opened.entry)], ...opened.facts]} /></div>`}</div>`;
+      <div class="words"><${Facts} facts=${[[t('Log index'), grouped(opened.entry)], [t('Parties'), partiesNamed(opened.parties)], ...opened.facts]} /></div>`}</div>`;
   return html`<${Section} title=${t('Events')} got=${got} tools=${tools} show=${show} />`;
 }

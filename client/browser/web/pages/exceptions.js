@@ -2,7 +2,8 @@
 import { html, useState } from '../vendor/ui.js';
 import { clock, dateOf, grouped, moment } from '../format.js';
 import { today, useLine } from '../line.js';
-import { Ask, Choice, Empty, Facts, Filter, Save, Section, State, accountLink } from '../parts.js';
+import { accountNamed, bankNamed } from '../names.js';
+import { Ask, Choice, Empty, Facts, Filter, Save, Section, State } from '../parts.js';
 import { useView } from '../read.js';
 import { go } from '../route.js';
 import { matching } from '../table.js';
@@ -70,8 +71,8 @@ function Line({ line, date }) {
     [t('Operation'), named(line.operation)],
     [t('Maker'), line.maker],
     [t('Checker'), line.checker],
-    [t('Account'), line.account_id && accountLink(line.account_id)],
-    [t('Bank'), line.bank_id],
+    [t('Account'), line.account_id && accountNamed(line.account_id)],
+    [t('Bank'), line.bank_id && bankNamed(line.bank_id)],
     [t('Amount, CNY'), line.amount_yuan && grouped(line.amount_yuan)],
     [t('Quantity, t'), line.quantity_tco2e && grouped(line.quantity_tco2e), line.instrument],
     [t('Document or reason'), line.document],

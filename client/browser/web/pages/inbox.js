@@ -1,8 +1,8 @@
 // The inbox: what waits for this person, what they wait for, and which deadlines are near.
 import { html } from '../vendor/ui.js';
-import { Buttons, hasForms } from '../actions.js';
+import { Buttons } from '../actions.js';
 import { moment } from '../format.js';
-import { Empty, PledgeNotice, Section } from '../parts.js';
+import { Empty, PledgeNotice, Section, hasForms } from '../parts.js';
 import { link } from '../route.js';
 import { BorrowerSearch } from '../search.js';
 import { t } from '../words.js';

@@ -2,11 +2,12 @@
 import { html } from '../vendor/ui.js';
 import { Buttons } from '../actions.js';
 import { moment, narrow } from '../format.js';
-import { Ask, Empty, Section, State } from '../parts.js';
+import { Ask, Empty, Section, State, hasForms } from '../parts.js';
 import { useView } from '../read.js';
 import { go } from '../route.js';
 import { Table, text } from '../table.js';
 import { t } from '../words.js';
+import { Passphrase } from './persons/passphrase.js';
 
 /** @import { Row } from '../line.js' */
 
@@ -43,5 +44,6 @@ export function Page({ chosen, now }) {
       <h2>${t('Applications for persons and limits')}</h2>
       <p class="note">${t('A new person applies on the first page of the console, on that person\'s own computer.')}</p>
       <${Buttons} actions=${APPLICATIONS.map((command) => ({ command, values: {} }))} />
-    </section>`;
+    </section>
+    ${hasForms() && html`<${Passphrase} />`}`;
 }

@@ -3,7 +3,8 @@
 import { html, useMemo, useState } from '../vendor/ui.js';
 import { fen, narrow, perCent, signed } from '../format.js';
 import { isBroken, useLine } from '../line.js';
-import { Ask, Empty, Filter, PledgeNotice, Section, State, accountLink } from '../parts.js';
+import { accountNamed, bankNamed } from '../names.js';
+import { Ask, Empty, Filter, PledgeNotice, Section, State } from '../parts.js';
 import { useConfirmed, useList } from '../read.js';
 import { go, link } from '../route.js';
 import { BorrowerSearch } from '../search.js';
@@ -72,8 +73,8 @@ function Pledges({ chosen }) {
   const columns = [
     text(t('Pledge'), ({ pledge_id: pledge }) => html`<a href=${link('pledges', { pledge })}>${pledge}</a>`, 5),
     text(t('State'), (of) => html`<${State} word=${of.told} needsPerson=${IN_TROUBLE.includes(of.status)} />`, 8.5),
-    text(t('Pledgor'), (of) => accountLink(of.pledgor_account), 5),
-    text(t('Pledgee'), 'pledgee_bank', 5),
+    text(t('Pledgor'), (of) => accountNamed(of.pledgor_account), 13),
+    text(t('Pledgee'), (of) => bankNamed(of.pledgee_bank), 11),
     text(t('Instrument'), 'instrument'),
     figure(t('Tonnes'), 'quantity_tco2e'),
     figure(t('Value, CNY'), 'value_yuan', 9),

@@ -1,7 +1,8 @@
 // A bank's loans at the last close, and after a price fall that the user chooses.
 import { html } from '../vendor/ui.js';
 import { grouped, narrow } from '../format.js';
-import { Ask, Empty, Facts, PledgeNotice, Save, Section, State, accountLink, withCode } from '../parts.js';
+import { accountLink } from '../names.js';
+import { Ask, Empty, Facts, PledgeNotice, Save, Section, State, withCode } from '../parts.js';
 import { useConfirmed, useView } from '../read.js';
 import { go, link } from '../route.js';
 import { Table, figure, text } from '../table.js';

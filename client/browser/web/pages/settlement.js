@@ -1,9 +1,10 @@
 // The settlement page: a day's progress, its held trades, and the reconciliation of the banks.
 import { html } from '../vendor/ui.js';
 import settings from '../settings.js';
-import { Actions } from '../actions.js';
+import { Actions, Buttons } from '../actions.js';
 import { fen, grouped, moment, tonnesHeadline, yuanHeadline } from '../format.js';
 import { isBroken, today, useLine } from '../line.js';
+import { bankNamed } from '../names.js';
 import { Command, DayChoice, Empty, Facts, Section, Told } from '../parts.js';
 import { useConfirmed, useList, useView } from '../read.js';
 import { go } from '../route.js';
@@ -84,6 +85,13 @@ function Day({ day, isLatest }) {
     ]} />`;
 }
 
+/** Returns the form that can end a shortage. @param {Row} shortage */
+function topUp({ account_id: account, bank_id: bank, instrument }) {
+  /** @type {Record<string, string>} */
+  const values = bank ? { bank: String(bank) } : { instrument, from: 'registered' };
+  return { command: bank ? 'cash deposit' : 'account move', values: { account: String(account), ...values } };
+}
+
 /** @param {{ day: Row, role: string }} props */
 function Held({ day, role }) {
   const { date, held_count: count, topup_deadline_ms: deadline } = day;
@@ -101,8 +109,8 @@ function Held({ day, role }) {
       ${count > 0 && deadline > 0 && html`<p class="attention">${t('Top-ups are accepted until {time}.', { time: moment(deadline) })}</p>`}
       <${Table} title=${t('Held trades')} columns=${heldColumns(date)} rows=${shown} empty=${empty} />
       ${shown.length < rows.length && html`<p class="note">${t('and {count} more', { count: grouped(rows.length - shown.length) })}</p>`}
-      ${shortages.slice(0, SHORTAGES_SHOWN).map((/** @type {Row} */ of) => html`<div class="told"><${Told} told=${of.told} /></div>`)}
-      ${shortages.length > SHORTAGES_SHOWN && html`<div class="told"><p>${t('More accounts have a shortage. To list them, run:')}</p>
+      ${shortages.slice(0, SHORTAGES_SHOWN).map((/** @type {Row} */ of) => html`<div class="told"><${Told} told=${of.told} />${role === 'registry' && html`<${Buttons} actions=${[topUp(of)]} />`}</div>`)}
+      ${shortages.length > SHORTAGES_SHOWN && html`<div class="told"><p>${t('More accounts have a shortage.')}</p>
         <${Command} line=${`registryctl day held --date ${date}`} /></div>`}
       ${role === 'registry' && numbers.length > 0 && html`<div class="told"><p>${t('After a top-up, retry the held trades:')}</p>
         <${Actions} actions=${[{ command: 'day retry-held', values: { date, trades: numbers.join(',') } }]} /></div>`}`;
@@ -115,7 +123,7 @@ function Held({ day, role }) {
 function Clearing({ day, version }) {
   const isCleared = day.clearing_sha256 !== '' && day.state !== 'DISPUTED';
   const clearing = useView('clearing', isCleared ? { date: day.date } : null, { version, everyMs: 60_000 });
-  const columns = [text(t('Bank'), 'bank_id'), figure(t('Receives, CNY'), 'receives_yuan'), figure(t('Pays, CNY'), 'pays_yuan'), figure(t('Net, CNY'), 'net_yuan')];
+  const columns = [text(t('Bank'), (of) => bankNamed(of.bank_id), 11), figure(t('Receives, CNY'), 'receives_yuan'), figure(t('Pays, CNY'), 'pays_yuan'), figure(t('Net, CNY'), 'net_yuan')];
   /** @param {Row} of */
   const show = (of) => html`<${Table} title=${t('Clearing')} columns=${columns} rows=${of.banks} isWhole
     sum=${{ bank_id: t('Total'), net_yuan: of.reconciliation_yuan }} empty=${isCleared ? t('None') : t('Available after clearing')} />`;

@@ -5,8 +5,13 @@ import { t } from '../words.js';
 import { Apply } from './apply.js';
 import { Connect } from './connect.js';
 import { call } from './form.js';
+import { Unlock } from './unlock.js';
 
-const ways = () => [['apply', t('Apply for an account or as a new person')], ['reply', t('Open the registry\'s reply')], ['files', t('Import certificate files')]];
+/** @param {boolean} isLocked */
+const ways = (isLocked) => [
+  ...(isLocked ? [['unlock', t('Enter the passphrase')]] : []),
+  ['apply', t('Apply for an account or as a new person')], ['reply', t('Open the registry\'s reply')], ['files', t('Import certificate files')],
+];
 
 function App() {
   const [, redraw] = useState({});
@@ -23,7 +28,7 @@ function App() {
     setStart(await call('setup'));
     setChosen(name);
   };
-  const way = chosen || (start.application ? 'reply' : 'files');
+  const way = chosen || (start.is_locked && 'unlock') || (start.application ? 'reply' : 'files');
   document.title = `${t('Connect to the registry')} · ${t('National carbon registry')}`;
   return html`
     <header class="setup-header">
@@ -35,8 +40,10 @@ function App() {
         <h1>${t('Connect to the registry')}</h1>
         ${start.error && html`<p class="fault" role="alert">${start.error.message}</p>`}
         ${start.contexts && html`
-          <p class="ways">${ways().map(([name, label]) => html`<button aria-pressed=${name === way} onClick=${() => choose(name)}>${label}</button>`)}</p>
-          ${way === 'apply' ? html`<${Apply} earlier=${start.application} />` : html`<${Connect} key=${way} defaults=${start} hasReply=${way === 'reply'} />`}`}
+          <p class="ways">${ways(start.is_locked).map(([name, label]) => html`<button aria-pressed=${name === way} onClick=${() => choose(name)}>${label}</button>`)}</p>
+          ${way === 'unlock' && html`<${Unlock} />`}
+          ${way === 'apply' && html`<${Apply} earlier=${start.application} />`}
+          ${['reply', 'files'].includes(way) && html`<${Connect} key=${way} defaults=${start} hasReply=${way === 'reply'} />`}`}
       </section>
     </main>`;
 }

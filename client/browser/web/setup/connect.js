@@ -43,6 +43,7 @@ const ReplyFields = ({ fault }) => html`
 const FileFields = ({ fault }) => html`
   <${Field} name="cert" type="file" fault=${fault} label=${t('Your TLS certificate')} help=${t('The registry issued it to you. Example: firm-1001.pem')} />
   <${Field} name="key" type="file" fault=${fault} label=${t('Your private key')} help=${t('It stays on this computer, where only your user account can use it. Example: firm-1001.key')} />
+  <${Field} name="passphrase" type="password" autocomplete="current-password" fault=${fault} label=${t('Passphrase, if your key has one')} />
   <${Field} name="ca" type="file" fault=${fault} label=${t('The registry\'s CA certificate')} help=${t('It proves that you are connected to the real registry. Example: client-ca.pem')} />
   <${Field} name="signing_key" type="file" fault=${fault} label=${t('Your signing key (optional)')} help=${t('Needed only if the registry requires you to sign requests. Example: bank-102.signing.key')} />`;
 

@@ -20,9 +20,9 @@ export async function call(route, body) {
     if (response.ok) return await response.json();
     // Another tab has finished the setup, so the console is already running.
     if (response.status === 404 || response.status === 405) return { error: { message: t('The setup is already complete. Reload this page.') } };
-    return { error: { message: t('This page has no valid access key. Open the link that registryctl printed.') } };
+    return { error: { message: t('This page has no valid access key. Open the link that the console showed.') } };
   } catch {
-    return { error: { message: t('registryctl has stopped. Start it again, and keep its window open.') } };
+    return { error: { message: t('The console has stopped. Start it again, and keep its window open.') } };
   }
 }
 

@@ -13,6 +13,7 @@ use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
 use super::{Caller, Contexts, Settings, Source, whoami};
 use crate::global::Global;
+use crate::passphrase::command::Passphrase;
 
 const LONGEST_NAME: usize = 64;
 
@@ -34,6 +35,11 @@ pub enum ContextCommand {
     Show(Chosen),
     /// Remove a context. Its certificates and keys are not deleted.
     Remove(Named),
+    /// Set, change or remove the passphrase of your private keys.
+    ///
+    /// Every command then asks for the passphrase, or reads it from the file that
+    /// REGISTRY_PASSPHRASE_FILE names. The console asks for it once, in the browser.
+    Passphrase(Passphrase),
 }
 
 #[derive(Debug, Args)]
@@ -90,6 +96,7 @@ impl ContextCommand {
             }
             Self::Show(chosen) => chosen.show(global),
             Self::Remove(named) => named.remove(),
+            Self::Passphrase(passphrase) => passphrase.run(global),
         }
     }
 }

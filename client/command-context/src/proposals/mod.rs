@@ -33,7 +33,7 @@ pub struct OpenProposals(HashMap<Vec<u8>, ProposeReply>);
 
 impl OpenProposals {
     pub async fn read(global: &Global) -> Result<Self> {
-        let caller = global.holder()?.map(|of| format!("{}/{}", of.role, of.name));
+        let caller = global.holder()?.map(|of| of.identity());
         Self::of_maker(global, Some(&caller.unwrap_or_default())).await
     }
 

@@ -168,7 +168,7 @@ fn fixed_choices(field: &Field, operation: &Operation) -> Option<Vec<Choice>> {
         let label = if help.is_empty() {
             value.clone()
         } else {
-            wording::without_commands(&say(&help), operation)
+            crate::advice::remedy(&say(&help), Some(operation))
         };
         Choice { name: value.clone(), value, label }
     };

@@ -32,9 +32,11 @@ use std::sync::{Arc, Mutex};
 use anyhow::Result;
 use registry_command_context::global::Global;
 
+pub(crate) use self::catalogue::Operation;
 pub use self::catalogue::texts;
 pub(super) use self::routes::routes;
 use self::store::Store;
+pub(crate) use self::wording::{name_of_command, name_of_flag};
 use crate::Site;
 
 /// The state of a console that has forms.

@@ -1,4 +1,4 @@
-//! Asks the registry what it would say to a form's write, and assigns a rejection to its field.
+//! Previews a form's write, and assigns a rejection to the field that caused it.
 
 use anyhow::Result;
 use registry_client::{ClientError, Preview, preview};

@@ -28,7 +28,7 @@ use super::filling::{Entered, Filled, Filler};
 use super::lookups::{self, Lookups};
 use super::request::{DAY_MS, FORMAT, Request, State, Upload, sha256};
 use super::{Forms, rejection, sending, values, wording};
-use crate::{Site, parser};
+use crate::{Site, advice, parser};
 
 /// A form as the page submits it.
 #[derive(Deserialize)]
@@ -366,7 +366,7 @@ fn refused_fields(
         ErrorKind::ArgumentConflict => {
             say("the marked fields exclude each other: clear one of them").into_owned()
         }
-        _ => wording::without_commands(&say(&parser::cause(error)), operation),
+        _ => advice::without_commands(&say(&parser::cause(error)), Some(operation)),
     };
     let flags = operation.inputs.iter().map(|input| input.flag).filter(|flag| words.contains(flag));
     let fields: BTreeMap<_, _> = flags.map(|flag| (flag, message.clone())).collect();

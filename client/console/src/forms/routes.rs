@@ -1,6 +1,7 @@
 //! The routes of the forms. Walls and read-only consoles do not have them.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
@@ -11,6 +12,8 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{MethodFilter, get, on};
 use clap::ValueEnum as _;
+use registry_client::key_file;
+use registry_command_context::passphrase;
 use registry_market_commands::template::Import;
 use registry_presentation::language;
 use registry_presentation::say;
@@ -48,7 +51,7 @@ struct Call {
 
 type Handler = fn(&Call) -> Result<Response>;
 
-const ROUTES: [(&str, MethodFilter, Handler); 9] = [
+const ROUTES: [(&str, MethodFilter, Handler); 11] = [
     ("/api/operations", MethodFilter::GET, Call::operations),
     ("/api/template", MethodFilter::GET, Call::template),
     ("/api/requests", MethodFilter::GET, Call::requests),
@@ -58,6 +61,8 @@ const ROUTES: [(&str, MethodFilter, Handler); 9] = [
     ("/api/review", MethodFilter::POST, Call::review),
     ("/api/confirm", MethodFilter::POST, Call::confirm),
     ("/api/abandon", MethodFilter::POST, Call::abandon),
+    ("/api/key", MethodFilter::GET, Call::key),
+    ("/api/passphrase", MethodFilter::POST, Call::passphrase),
 ];
 
 pub(crate) fn routes(forms: &Arc<Forms>) -> Router<Arc<Site>> {
@@ -108,7 +113,37 @@ struct Confirmation {
     content_sha256: String,
 }
 
+/// A change of the passphrase. It is not a form, because forms store their entries.
+#[derive(Deserialize)]
+struct PassphraseChange {
+    present: String,
+    /// Empty to remove the passphrase.
+    new: String,
+}
+
 impl Call {
+    /// Returns the path and the stored text of the person's TLS key.
+    fn own_key(&self) -> Result<(PathBuf, String)> {
+        let [_, _, key] = self.site.global.connection.caller()?.1.files()?;
+        let stored = key_file::read(&key).with_context(|| say!("cannot read {}", key.display()))?;
+        Ok((key, stored))
+    }
+
+    fn key(&self) -> Result<Response> {
+        Ok(json(json!({ "has_passphrase": key_file::has_passphrase(&self.own_key()?.1) })))
+    }
+
+    fn passphrase(&self) -> Result<Response> {
+        let PassphraseChange { present, new } = serde_json::from_slice(&self.body)?;
+        let (key, stored) = self.own_key()?;
+        // Somebody who finds the console open must not be able to remove the passphrase.
+        if key_file::has_passphrase(&stored) {
+            passphrase::open_with(&stored, &present)?;
+        }
+        passphrase::change(&key, Some(new.as_str()).filter(|it| !it.is_empty()))?;
+        self.key()
+    }
+
     fn parameter(&self, name: &str) -> &str {
         self.query.get(name).map_or("", String::as_str)
     }

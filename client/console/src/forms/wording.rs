@@ -1,4 +1,4 @@
-//! Translates the catalogue's texts, and adapts the command line's advice to the forms.
+//! Translates the catalogue's texts, and names commands and flags by their forms and fields.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -12,8 +12,7 @@ use serde_json::Value;
 
 use super::catalogue::{self, Operation, Unit};
 use super::filling::Entered;
-
-const PROGRAM: &str = "registryctl ";
+use crate::advice::{self, PROGRAM, without_commands};
 
 static CHINESE: LazyLock<BTreeMap<String, String>> = LazyLock::new(language::for_forms);
 
@@ -57,25 +56,6 @@ pub(super) fn filled(template: &str, value: impl Fn(&str) -> Option<String>) -> 
     })
 }
 
-/// Replaces the commands and flags that a message names with the titles of their forms, pages and
-/// fields. Other text in backticks gets quotation marks.
-pub(super) fn without_commands(message: &str, operation: &Operation) -> String {
-    let (mut reworded, mut rest) = (String::new(), message);
-    while let Some((before, after)) = rest.split_once('`')
-        && let Some((quoted, after)) = after.split_once('`')
-    {
-        let name = name_of_command(quoted).or_else(|| name_of_flag(quoted, operation));
-        reworded += &without_flags(before, operation);
-        reworded += &name.unwrap_or_else(|| format!("“{quoted}”"));
-        rest = after;
-    }
-    // A message can end with a command line that is meant to be copied.
-    let (before, line) = rest.split_at(rest.find(PROGRAM).unwrap_or(rest.len()));
-    reworded
-        + &without_flags(before, operation)
-        + &name_of_command(line).unwrap_or_else(|| line.to_owned())
-}
-
 /// Rewords a sentence as `without_commands` does, unless that could change an entered value.
 pub(super) fn keeping_entered(sentence: &str, operation: &Operation, entered: &Entered) -> String {
     let marks = ["`", "--", PROGRAM];
@@ -84,11 +64,11 @@ pub(super) fn keeping_entered(sentence: &str, operation: &Operation, entered: &E
     if entered.values().any(could_change) {
         return sentence.to_owned();
     }
-    without_commands(sentence, operation)
+    without_commands(sentence, Some(operation))
 }
 
 /// Returns the form that runs a command line, or the page that shows its result.
-fn name_of_command(line: &str) -> Option<String> {
+pub(crate) fn name_of_command(line: &str) -> Option<String> {
     let line = line.strip_prefix(PROGRAM).unwrap_or(line);
     // The form of `verify` also checks compliance documents.
     let line = line.strip_prefix("compliance ").filter(|of| *of == "verify").unwrap_or(line);
@@ -103,21 +83,11 @@ fn name_of_command(line: &str) -> Option<String> {
     Some(text(page).to_owned())
 }
 
-fn name_of_flag(flag: &str, operation: &Operation) -> Option<String> {
+/// Returns the label of the field that sets a flag.
+pub(crate) fn name_of_flag(flag: &str, operation: &Operation) -> Option<String> {
     let flag = flag.strip_prefix("--")?;
     let input = operation.inputs.iter().find(|of| of.flag == flag && !of.label.is_empty())?;
     Some(format!("“{}”", text(input.label)))
-}
-
-fn without_flags(message: &str, operation: &Operation) -> String {
-    let mut parts = message.split("--");
-    let start = parts.next().unwrap_or_default().to_owned();
-    parts.fold(start, |message, part| {
-        let rest =
-            part.trim_start_matches(|letter: char| letter.is_ascii_alphanumeric() || letter == '-');
-        let flag = format!("--{}", &part[..part.len() - rest.len()]);
-        message + &name_of_flag(&flag, operation).unwrap_or(flag) + rest
-    })
 }
 
 /// Converts an error to JSON for a form's page, in the user's language.
@@ -126,7 +96,8 @@ pub(super) fn fault(error: &anyhow::Error, operation: &Operation, task: Task, ro
     fault["message"] = exit::message(error).into();
     for key in ["message", "hint", "where"] {
         if let Some(sentence) = fault[key].as_str() {
-            fault[key] = without_commands(&with_readable_times(&say(sentence)), operation).into();
+            let reword = if key == "hint" { advice::remedy } else { without_commands };
+            fault[key] = reword(&with_readable_times(&say(sentence)), Some(operation)).into();
         }
     }
     for (index, other) in exit::further(error).iter().enumerate() {
@@ -153,7 +124,7 @@ mod tests {
     fn advice_names_forms_and_fields() {
         let withdraw = catalogue::find("cash withdraw", "firm").expect("a form");
         assert_eq!(
-            without_commands("add --propose, not --amounts; see `control approve`", withdraw),
+            without_commands("add --propose, not --amounts; see `control approve`", Some(withdraw)),
             "add “A second person must approve this”, not --amounts; see “Approve a proposal”"
         );
     }
@@ -169,7 +140,7 @@ mod tests {
             ("give `--amount`, not `", "give “Amount”, not `"),
         ];
         for (message, reworded) in rows {
-            assert_eq!(without_commands(message, withdraw), reworded);
+            assert_eq!(without_commands(message, Some(withdraw)), reworded);
         }
     }
 

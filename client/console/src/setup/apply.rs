@@ -1,9 +1,10 @@
 //! The setup page's application for an account, or as a new person of a participant.
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use registry_client::sample::uscc;
 use registry_market_commands::roster::applicant;
-use registry_support::application::{Application, ApplicationFile, Document, NewAccount, Person};
+use registry_support::application::{
+    Application, ApplicationFile, Document, NewAccount, Person, check_credit_code,
+};
 use registry_support::text::narrow;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -68,11 +69,7 @@ impl Form {
     fn new_account(&self, is_emitter: bool) -> Result<NewAccount> {
         let name = Field::LegalName.check(|| filled(&self.legal_name))?;
         let uscc = typed(&self.uscc).to_uppercase();
-        Field::Uscc.check(|| {
-            uscc::validate(&uscc).ok().context(
-                "this is not a valid credit code: copy its 18 characters from the business licence",
-            )
-        })?;
+        Field::Uscc.check(|| check_credit_code(&uscc))?;
         let province = is_emitter.then(|| Field::Province.check(|| number(&self.province)));
         Ok(NewAccount { uscc, name, province: province.transpose()? })
     }

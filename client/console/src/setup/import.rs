@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use registry_client::proto::{Consistency, ListInstrumentTotalsRequest};
 use registry_client::{Cluster, Holder, Identity, ReadClient, folder, key_file};
 use registry_command_context::context::{Connection, Contexts, Settings, command};
+use registry_command_context::identities::{self, SIGNING_KEY};
 use registry_market_commands::roster::reply::Reply;
 use registry_presentation::say;
 use rustls::pki_types::CertificateDer;
@@ -18,12 +19,6 @@ use tempfile::TempDir;
 use super::upload::{self, Field, Form};
 use crate::VIEW_TIMEOUT;
 use crate::menu::Menu;
-
-const CA: &str = "ca.pem";
-const CERT: &str = "user.pem";
-const KEY: &str = "user.key";
-/// The extension with which the client library finds a signing key next to the TLS key.
-const SIGNING_KEY_EXTENSION: &str = "signing.key";
 
 /// The PEM texts of an identity.
 struct Files {
@@ -49,7 +44,7 @@ pub(super) async fn run(form: &Form, makes_current: bool) -> Result<String> {
     };
     let endpoints = Field::Endpoints.check(|| upload::endpoints(&endpoints))?;
     let folder = files.store()?;
-    let [ca, cert, key] = [CA, CERT, KEY].map(|file| folder.path().join(file));
+    let [ca, cert, key] = identities::FILES.map(|file| folder.path().join(file));
     let identity = Identity::from_files(&ca, &cert, &key)?;
     // A replaced context keeps its other settings, such as the expected cluster id.
     let previous = replaced.contexts()?.named(&name).ok().cloned().unwrap_or_default();
@@ -102,23 +97,21 @@ impl Files {
             Menu::of_role(&holder.role, true)?;
             Ok((cert, holder))
         })?;
-        let key = Field::Key.check(|| {
-            let key = upload::text(form.key.as_deref(), old_key)?;
-            upload::check_pair(&cert, upload::private_key(&key)?)?;
-            Ok(key)
-        })?;
+        let key = Field::Key.check(|| upload::text(form.key.as_deref(), old_key))?;
+        let plain = form.open(&key)?;
+        Field::Key.check(|| upload::check_pair(&cert, upload::private_key(&plain)?))?;
         let ca =
             Field::Ca.check(|| upload::certificates(&upload::text(form.ca.as_deref(), old_ca)?))?;
         // A signing key is registered for one holder, so another holder must not inherit it.
         let old_signing_key = old_key
             .filter(|_| old_cert.is_some_and(|path| is_certificate_of(path, &holder)))
-            .map(|path| path.with_extension(SIGNING_KEY_EXTENSION))
+            .map(|path| path.with_extension(SIGNING_KEY))
             .filter(|path| path.exists());
         let has_signing_key = form.signing_key.is_some() || old_signing_key.is_some();
         let signing_key = has_signing_key.then(|| {
             Field::SigningKey.check(|| {
                 let key = upload::text(form.signing_key.as_deref(), old_signing_key.as_deref())?;
-                registry_client::keys::parse(&key, Path::new(SIGNING_KEY_EXTENSION))?;
+                registry_client::keys::parse(&form.open(&key)?, Path::new(SIGNING_KEY))?;
                 Ok(key)
             })
         });
@@ -127,19 +120,19 @@ impl Files {
 
     /// Writes the files into a new folder, which is removed again unless the caller keeps it.
     fn store(&self) -> Result<TempDir> {
-        let parent = Contexts::writable_path()?.with_file_name("identities");
+        let parent = identities::folder()?;
         let write = || -> io::Result<TempDir> {
             std::fs::create_dir_all(&parent)?;
             let folder = tempfile::Builder::new().prefix("imported-").tempdir_in(&parent)?;
-            for (name, text) in [(CA, &self.ca), (CERT, &self.cert)] {
-                let mut file = File::create_new(folder.path().join(name))?;
+            let [ca, cert, key] = identities::FILES.map(|name| folder.path().join(name));
+            for (path, text) in [(ca, &self.ca), (cert, &self.cert)] {
+                let mut file = File::create_new(path)?;
                 file.write_all(text.as_bytes())?;
                 file.sync_all()?;
             }
-            let key = folder.path().join(KEY);
             key_file::create(&key, &self.key)?;
             if let Some(signing_key) = &self.signing_key {
-                key_file::create(&key.with_extension(SIGNING_KEY_EXTENSION), signing_key)?;
+                key_file::create(&key.with_extension(SIGNING_KEY), signing_key)?;
             }
             folder::sync(folder.path())?;
             folder::sync(&parent)?;
@@ -199,6 +192,7 @@ mod tests {
                 ca: None,
                 reply: None,
                 fingerprint: None,
+                passphrase: String::new(),
                 signing_key: Some(data_encoding::BASE64.encode(text.as_bytes())),
             };
             Files::read(&form, Some(&previous)).map(|files| files.signing_key)

@@ -5,6 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use data_encoding::BASE64;
 use registry_client::{key_file, pem};
+use registry_command_context::passphrase;
 use registry_presentation::say;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -25,6 +26,9 @@ pub(super) struct Form {
     pub(super) reply: Option<String>,
     /// The fingerprint of the CA. It is set exactly if the user opens a reply.
     pub(super) fingerprint: Option<String>,
+    /// The passphrase of the private keys, if they have one.
+    #[serde(default)]
+    pub(super) passphrase: String,
 }
 
 /// A field of the setup page's forms.
@@ -39,6 +43,7 @@ pub(super) enum Field {
     SigningKey,
     Reply,
     Fingerprint,
+    Passphrase,
     Number,
     LegalName,
     Uscc,
@@ -64,6 +69,17 @@ impl Field {
     }
 }
 
+impl Form {
+    /// Returns the plain text of a key, which may have the form's passphrase.
+    pub(super) fn open(&self, key: &str) -> Result<String> {
+        let open = || {
+            ensure!(!self.passphrase.is_empty(), "this key has a passphrase: enter it");
+            passphrase::open_with(key, &self.passphrase)
+        };
+        passphrase::open_known(key).map_or_else(|| Field::Passphrase.check(open), Ok)
+    }
+}
+
 /// Splits a list of addresses. A Chinese input method types full-width punctuation.
 pub(super) fn endpoints(text: &str) -> Result<Vec<String>> {
     let text = text.replace('：', ":");
@@ -74,14 +90,15 @@ pub(super) fn endpoints(text: &str) -> Result<Vec<String>> {
     Ok(endpoints)
 }
 
-/// Returns the text of an uploaded file, or else of the file that the replaced context uses.
+/// Returns the text of an uploaded file, or else of the file that the replaced context uses. A key
+/// keeps its passphrase.
 pub(super) fn text(uploaded: Option<&str>, previous: Option<&Path>) -> Result<String> {
     match (uploaded, previous) {
         (Some(encoded), _) => {
             Ok(key_file::unprotect(pem::decode(&BASE64.decode(encoded.as_bytes())?))?)
         }
         (None, Some(path)) => {
-            pem::read(path).with_context(|| say!("cannot read {}", path.display()))
+            key_file::read(path).with_context(|| say!("cannot read {}", path.display()))
         }
         (None, None) => Err(anyhow!("choose a file")),
     }
@@ -107,7 +124,7 @@ pub(super) fn certificates(text: &str) -> Result<String> {
 pub(super) fn private_key(text: &str) -> Result<PrivateKeyDer<'static>> {
     ensure!(
         !text.contains("ENCRYPTED"),
-        "this key is protected by a password, which is not supported: export it without a password"
+        "this key is encrypted in an old format: convert it to PKCS#8, or export it without a passphrase"
     );
     PrivateKeyDer::from_pem_slice(text.as_bytes()).ok().context(
         "this file contains no private key in PEM format: choose the file whose name ends in .key",

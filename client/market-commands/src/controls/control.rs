@@ -207,7 +207,7 @@ async fn shown(global: &Global, found: &Proposal) -> Result<Page> {
 
 /// Returns a warning if the caller could be the proposal's checker, and the approval would be refused.
 async fn checkers_warning(global: &Global, found: &Proposal) -> Result<Option<String>> {
-    let caller = global.holder()?.map(|of| format!("{}/{}", of.role, of.name)).unwrap_or_default();
+    let caller = global.holder()?.map(|of| of.identity()).unwrap_or_default();
     let approver =
         display::command(found).and_then(|it| proposal_view::approver(&it, &found.maker));
     if global.stale_ok || caller == found.maker || approver != caller.split('/').next() {
@@ -264,7 +264,7 @@ impl List {
         };
         let reply = global.reads()?.list_proposals(request).await?;
         let caller = global.holder()?;
-        let caller = caller.map(|of| format!("{}/{}", of.role, of.name)).unwrap_or_default();
+        let caller = caller.map(|of| of.identity()).unwrap_or_default();
         let commands: Vec<_> = reply.proposals.iter().map(display::command).collect();
         let names =
             commands.iter().map(async |command| present_name(global, command.as_ref()?).await);

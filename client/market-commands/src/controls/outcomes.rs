@@ -58,7 +58,7 @@ fn record(outcome: &ProposalOutcome) -> Record {
         .with_text(what)
 }
 
-/// Says how a proposal ended, and what it was about.
+/// Describes a proposal's decision, followed by the proposed operation.
 pub(crate) fn described(outcome: &ProposalOutcome) -> String {
     let ProposalOutcome { proposal_id: id, decided_by: checker, .. } = outcome;
     let (time, reason) = (moment(outcome.decided_at_ms), plain(&outcome.reason));

@@ -62,6 +62,7 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
     };
     let record = line(proposal)
         .with_detail("does", does)
+        .with_detail("parties", content(proposal).map(|it| it.parties()).unwrap_or_default())
         .with_detail("next_command", next.clone())
         .with_detail("about_pledge", command.as_ref().is_some_and(pledge::view::concerns_pledge))
         .with_text(sentence);

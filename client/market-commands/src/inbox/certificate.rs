@@ -7,7 +7,7 @@ use registry_presentation::words::moment;
 use super::item::{Item, List};
 
 pub(super) fn expiry(holder: &Holder) -> Item {
-    let (caller, time) = (format!("{}/{}", holder.role, holder.name), moment(holder.expires_at_ms));
+    let (caller, time) = (holder.identity(), moment(holder.expires_at_ms));
     let what = sentence!(
         "your TLS certificate {caller} expires at {time}, so ask the registry for a new one"
     );

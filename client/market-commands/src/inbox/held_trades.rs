@@ -1,8 +1,10 @@
 //! Trades whose delivery is held.
 
 use anyhow::Result;
-use registry_client::amount::{format_fen, parse_fen};
-use registry_client::proto::{AccountTrade, Day, ListTradesRequest, TradeStatus};
+use registry_client::amount::{format_fen, parse_fen, parse_signed_fen};
+use registry_client::proto::{
+    Account, AccountTrade, Day, GetOverviewReply, ListTradesRequest, Trade, TradeStatus,
+};
 use registry_presentation::sentence;
 use registry_presentation::words::{grouped, moment};
 
@@ -10,6 +12,7 @@ use super::action::Action;
 use super::item::{Item, List};
 use super::reader::{Entries, PAGE_SIZE, Reader, Role};
 
+const KIND: &str = "held_trade";
 /// The maximum number of trades that a suggested command names.
 const MAX_SUGGESTED_TRADES: u64 = 100;
 
@@ -61,32 +64,87 @@ async fn numbers(reader: &Reader, date: &str) -> Result<String> {
     Ok(trades.map(|trade| trade.trade_number.to_string()).collect::<Vec<_>>().join(","))
 }
 
-/// Returns the item for one of a firm's held trades. It is the firm's turn if the firm is short.
-pub(super) fn of_firm(held: AccountTrade, own: u64) -> Item {
-    let (date, record) = (held.date, held.record.unwrap_or_default());
-    let trade = record.trade.unwrap_or_default();
-    let (number, instrument) = (trade.trade_number, &trade.instrument);
-    let price_fen = parse_fen(&trade.price_yuan).unwrap_or_default();
-    let yuan = grouped(format_fen(price_fen.saturating_mul(trade.quantity_tco2e)));
-    let tonnes = grouped(trade.quantity_tco2e);
-    let (is_buyer, is_seller) = (trade.buyer_account == own, trade.seller_account == own);
-    let mut action = None;
-    let (is_my_turn, cause) = match record.reason.as_str() {
-        "CASH_SHORT" if is_buyer => (true, "you must deposit more money at your settlement bank"),
-        "CASH_SHORT" => (false, "the buyer is short of money"),
-        "GOODS_SHORT" | "PLEDGED" if is_seller => {
-            let top_up = Action::new(&["account", "move"]).flag("account", own);
-            action = Some(top_up.flag("instrument", instrument).flag("from", "registered"));
-            (true, "you must move more allowances to your trading position")
-        }
-        "GOODS_SHORT" | "PLEDGED" => (false, "the seller is short of allowances"),
-        _ => (false, "a party's account is frozen or restricted"),
-    };
-    let what = sentence!(
-        "your trade {number} of {date}, {tonnes} t of {instrument} for {yuan} yuan, is held \
-         because {cause}"
-    );
-    Item::new(List::by_turn(is_my_turn), "held_trade", what)
-        .about(format!("{date}/{number}"))
-        .with_actions(action)
+/// A firm's account and its held trades.
+struct HeldFirm<'a> {
+    account: &'a Account,
+    trades: Vec<&'a Trade>,
+    deadline_ms: Option<i64>,
+}
+
+/// Returns an item for each of a firm's held trades. It is the firm's turn if the firm is short.
+pub(super) fn of_firm(overview: &GetOverviewReply) -> Vec<Item> {
+    let Some(account) = &overview.account else { return Vec::new() };
+    let trades = overview.held_trades.iter().filter_map(|it| it.record.as_ref()?.trade.as_ref());
+    let deadline_ms = Some(overview.topup_deadline_ms).filter(|ms| *ms > 0);
+    let firm = HeldFirm { account, trades: trades.collect(), deadline_ms };
+    overview.held_trades.iter().filter_map(|held| firm.item(held)).collect()
+}
+
+fn amount_fen(trade: &Trade) -> i64 {
+    parse_fen(&trade.price_yuan).unwrap_or_default().saturating_mul(trade.quantity_tco2e)
+}
+
+impl HeldFirm<'_> {
+    fn item(&self, AccountTrade { date, record }: &AccountTrade) -> Option<Item> {
+        let (reason, trade) = (record.as_ref()?.reason.as_str(), record.as_ref()?.trade.as_ref()?);
+        let (own, number, instrument) =
+            (self.account.account_id, trade.trade_number, &trade.instrument);
+        let (tonnes, yuan) =
+            (grouped(trade.quantity_tco2e), grouped(format_fen(amount_fen(trade))));
+        let held = |cause: &str| {
+            let held = sentence!(
+                "your trade {number} of {date}, {tonnes} t of {instrument} for {yuan} yuan, is held \
+                 because {cause}"
+            );
+            let Some(time) = self.deadline_ms.map(moment) else { return held };
+            sentence!("{held}; the time to top up ends at {time}")
+        };
+        let waiting = |cause| Item::new(List::Waiting, KIND, held(cause));
+        let topped_up = || waiting("the registry has not tried it again since your top-up");
+        let item = match reason {
+            "CASH_SHORT" if trade.buyer_account == own => {
+                let held = held("you must deposit more money at your settlement bank");
+                self.deposit(trade.buyer_bank, held).unwrap_or_else(topped_up)
+            }
+            "CASH_SHORT" => waiting("the buyer is short of money"),
+            "GOODS_SHORT" | "PLEDGED" if trade.seller_account == own => {
+                let held = held("you must move more allowances to your trading position");
+                self.transfer(instrument, &held).unwrap_or_else(topped_up)
+            }
+            "GOODS_SHORT" | "PLEDGED" => waiting("the seller is short of allowances"),
+            _ => waiting("a party's account is frozen or restricted"),
+        };
+        Some(item.about(format!("{date}/{number}")).due(self.deadline_ms))
+    }
+
+    /// Asks for the money that all held purchases through a bank still need, if they need any.
+    fn deposit(&self, bank: u32, held: String) -> Option<Item> {
+        let own = self.account.account_id;
+        let bought =
+            self.trades.iter().filter(|it| (it.buyer_account, it.buyer_bank) == (own, bank));
+        let needed = bought.map(|trade| amount_fen(trade)).fold(0, i64::saturating_add);
+        let cash = self.account.cash.iter().find(|cash| cash.bank_id == bank);
+        let available = cash.and_then(|cash| parse_signed_fen(&cash.available_yuan).ok());
+        let missing = Some(needed.saturating_sub(available.unwrap_or(0))).filter(|fen| *fen > 0)?;
+        let yuan = grouped(format_fen(missing));
+        Some(Item::of_firm_and_bank(List::ForMe, KIND, (own, bank), move |_, bank| {
+            sentence!("{held}; your held trades together need at least {yuan} yuan more at {bank}")
+        }))
+    }
+
+    /// Asks for the allowances that all held sales of an instrument still need, if they need any.
+    fn transfer(&self, instrument: &str, held: &str) -> Option<Item> {
+        let own = self.account.account_id;
+        let sold =
+            self.trades.iter().filter(|it| it.seller_account == own && it.instrument == instrument);
+        let needed = sold.map(|trade| trade.quantity_tco2e).fold(0, i64::saturating_add);
+        let holding = self.account.holdings.iter().find(|it| it.instrument == instrument);
+        let missing = needed.saturating_sub(holding.map_or(0, |it| it.trading_tco2e));
+        let tonnes = grouped(Some(missing).filter(|tonnes| *tonnes > 0)?);
+        let what =
+            sentence!("{held}; your held trades together need at least {tonnes} t more there");
+        let top_up = Action::new(&["account", "move"]).flag("account", own);
+        let top_up = top_up.flag("instrument", instrument).flag("from", "registered");
+        Some(Item::new(List::ForMe, KIND, what).with_actions([top_up]))
+    }
 }

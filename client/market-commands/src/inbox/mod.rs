@@ -39,6 +39,7 @@ use registry_command_context::global::Global;
 use registry_presentation::output::Page;
 
 use item::Findings;
+pub use names::names_of;
 use reader::{Reader, Role};
 use report::Report;
 
@@ -62,7 +63,7 @@ pub struct Inbox {
 impl Inbox {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let holder = global.own_identity()?.holder()?;
-        let reader = Reader::of(global, format!("{}/{}", holder.role, holder.name), self.days)?;
+        let reader = Reader::of(global, holder.identity(), self.days)?;
         let sources = Source::of(reader.role);
         let results = join_all(sources.iter().map(|source| source.read(&reader))).await;
         let mut report = Report::new(sources.iter().copied().zip(results).collect())?;

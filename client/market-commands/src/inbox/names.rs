@@ -1,19 +1,23 @@
-//! Looks up the names of the firms and banks that the inbox mentions.
+//! Looks up the names of the firms and banks that the inbox or a page of the console mentions.
 //!
 //! A number stands alone if the caller may not read the name, or if the lookup fails. The item is
 //! still complete without the name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::Result;
 use futures::future::join_all;
 use registry_client::proto::{
     ComplianceDocumentKind, GetAccountRequest, GetComplianceDocumentRequest, GetOverviewRequest,
     ListBanksRequest, VerifyPledgeRequest,
 };
+use registry_command_context::global::Global;
+use registry_presentation::output::{Page, Record};
 use registry_presentation::sentence;
 use registry_support::text::plain;
 
 use super::reader::{Reader, Role};
+use crate::roster::own_identity;
 
 /// The maximum number of names that are looked up concurrently.
 const CONCURRENT_LOOKUPS: usize = 16;
@@ -65,6 +69,29 @@ impl Names {
             None => sentence!("bank {bank}"),
         }
     }
+}
+
+/// Returns the names that the caller may read of parties such as `bank:102` and `account:17`. A
+/// province adds the year of the firm's compliance notice, as in `account:17:2021`.
+pub async fn names_of(global: &Global, parties: &[&str]) -> Result<Page> {
+    let bank = |party: &str| party.strip_prefix("bank:")?.parse::<u32>().ok();
+    let firm = |party: &str| {
+        let mut numbers = party.strip_prefix("account:")?.split(':');
+        let (account, year) = (numbers.next()?.parse().ok()?, numbers.next());
+        let emitter = |year: &str| Some(Party::Emitter { account, year: year.parse().ok()? });
+        year.map_or(Some(Party::Account(account)), emitter)
+    };
+    let wanted = Parties {
+        firms: parties.iter().copied().filter_map(firm).collect(),
+        has_banks: parties.iter().any(|party| bank(party).is_some()),
+    };
+    let names = read(&Reader::of(global, own_identity(global)?, 0)?, wanted).await;
+    let records = parties.iter().filter_map(|&party| {
+        let of_firm = || Some(&names.firms.get(&firm(party)?)?.1);
+        let name = bank(party).and_then(|id| names.banks.get(&id)).or_else(of_firm)?;
+        Some(Record::default().with("party", party).with("name", name.as_str()))
+    });
+    Ok(Page::default().many("names", records.collect()))
 }
 
 pub(super) async fn read(reader: &Reader, parties: Parties) -> Names {

@@ -1,10 +1,13 @@
 //! The items that a firm finds in the overview of its account.
 
 use anyhow::Result;
-use registry_client::proto::GetOverviewRequest;
+use registry_client::proto::{GetOverviewRequest, LockedProceeds, TonnesOwed};
+use registry_presentation::sentence;
+use registry_presentation::words::grouped;
 
-use super::item::Findings;
-use super::reader::Reader;
+use super::action::Action;
+use super::item::{Findings, Item, List};
+use super::reader::{Reader, end_of};
 use super::{held_trades, objections, obligations, surrenders};
 
 /// The maximum number of undecided surrenders in an overview.
@@ -16,11 +19,29 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let overview = reader.reads.get_overview(request).await?;
     let is_cut = overview.surrenders.len() >= MAX_SURRENDERS
         || overview.held_trade_count > overview.held_trades.len() as u64;
-    let mut items = Vec::new();
+    let mut items = held_trades::of_firm(&overview);
+    items.extend(overview.tonnes_owed.iter().map(|it| reserve_debt(it, &overview.locked_proceeds)));
     items.extend(overview.surrenders.into_iter().filter_map(|it| surrenders::item(it, role)));
     items.extend(overview.obligations.iter().filter_map(obligations::of_firm));
-    items.extend(overview.held_trades.into_iter().map(|it| held_trades::of_firm(it, account_id)));
     let objections = overview.objections.into_iter();
     items.extend(objections.map(|it| objections::item(it.date, account_id, &it.text, role)));
     Ok(Findings { items, stamp: overview.stamp, is_cut, proposed: Vec::new() })
+}
+
+/// Returns the item for allowances that the reserve has delivered in place of the firm.
+fn reserve_debt(debt: &TonnesOwed, proceeds: &[LockedProceeds]) -> Item {
+    let (instrument, tonnes) = (&debt.instrument, grouped(debt.owed_tco2e));
+    let locked = proceeds.iter().filter(|it| it.instrument == *instrument);
+    let last_day = locked.map(|it| it.repay_by_date.as_str()).filter(|it| !it.is_empty()).min();
+    let what = match last_day {
+        Some(date) => {
+            sentence!("you must return {tonnes} t of {instrument} to the reserve by {date}")
+        }
+        None => sentence!("you must return {tonnes} t of {instrument} to the reserve"),
+    };
+    let action = Action::new(&["cash", "return-tonnes"]).flag("instrument", instrument);
+    Item::new(List::ForMe, "reserve_debt", what)
+        .about(instrument)
+        .due(last_day.and_then(end_of))
+        .with_actions([action.flag("quantity", debt.owed_tco2e)])
 }

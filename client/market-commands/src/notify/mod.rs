@@ -43,7 +43,7 @@ pub struct Notify {
     /// The notifier's configuration file.
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Read all inboxes and try each notice once, and then end. Fails if a notice still waits.
+    /// Read all inboxes and try each notice once, and then end. Fails if any of this fails.
     #[arg(long)]
     once: bool,
 }
@@ -59,6 +59,8 @@ struct Notifier<'a> {
     /// When every inbox that may have changed was last read.
     read_at_ms: i64,
     delivered: u64,
+    /// The contacts whose inbox cannot be read until somebody corrects their row.
+    unreadable: BTreeSet<String>,
 }
 
 impl Notify {
@@ -80,6 +82,7 @@ impl Notify {
             contacts: BTreeMap::new(),
             contacts_version: None,
             delivered: 0,
+            unreadable: BTreeSet::new(),
         };
         notifier.load_contacts()?;
         if self.once {
@@ -131,6 +134,7 @@ impl Notifier<'_> {
         }
         self.contacts = Contact::latest(files::table(path, read_contacts)?.rows);
         self.contacts_version = version;
+        self.unreadable.retain(|identity| self.contacts.contains_key(identity));
         Ok(true)
     }
 
@@ -144,7 +148,8 @@ impl Notifier<'_> {
     }
 
     fn write_metrics(&self) -> Result<()> {
-        Health::of(&self.outbox, self.read_at_ms).write(&self.settings.metrics_file())
+        let health = Health::of(&self.outbox, self.read_at_ms, self.unreadable.len());
+        health.write(&self.settings.metrics_file())
     }
 
     async fn queue(&mut self, needs_sweep: bool) -> Result<()> {
@@ -197,10 +202,15 @@ impl Notifier<'_> {
             anyhow::Ok(items.into_iter().map(|item| wording::notice(identity, item)).collect())
         });
         match notices.await {
-            Ok(notices) => self.outbox.offer(identity, notices, &channels, now_ms()),
+            Ok(notices) => {
+                self.unreadable.remove(identity);
+                self.outbox.offer(identity, notices, &channels, now_ms())
+            }
             // One wrong row, such as an account that does not exist, must not stop the other notices.
             Err(error) if !wording::is_temporary(&error) => {
-                output::note(&say!("the inbox of {identity} cannot be read: {error:#}"));
+                if self.unreadable.insert(identity.clone()) {
+                    output::note(&say!("the inbox of {identity} cannot be read: {error:#}"));
+                }
                 Ok(())
             }
             Err(error) => Err(error),
@@ -211,11 +221,13 @@ impl Notifier<'_> {
         let waiting = self.outbox.waiting().count();
         let record = Record::default().with("notices_sent", self.delivered);
         let page = Page::default().one(record.with("notices_waiting", waiting));
-        if waiting == 0 {
-            return page;
-        }
+        let text = match (waiting, self.unreadable.len()) {
+            (0, 0) => return page,
+            (0, unreadable) => say!("contacts whose inbox cannot be read: {unreadable}"),
+            _ => say!("notices that could not be delivered: {waiting}"),
+        };
         page.with_alarm(Alarm {
-            text: say!("notices that could not be delivered: {waiting}"),
+            text,
             exit_code: 1,
             hint: "correct the mail server, the gateway or the contact, and run the command again"
                 .to_owned(),

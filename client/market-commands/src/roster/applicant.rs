@@ -6,28 +6,20 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail};
 use registry_client::proof::SecretKey;
 use registry_client::{folder, key_file, new_request_id, pem, pki};
-use registry_command_context::context::Contexts;
+use registry_command_context::identities::{self, NEXT_SIGNING_KEY, SIGNING_KEY};
+use registry_command_context::passphrase;
 use registry_presentation::say;
 use registry_support::application::{Application, FORMAT, Person};
 use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
 
-/// The extension with which the client library finds a signing key next to the TLS key.
-pub(super) const SIGNING_KEY: &str = "signing.key";
-/// The extension of a signing key that the registry has not registered yet.
-pub(super) const NEXT_SIGNING_KEY: &str = "signing.next";
 /// The longest short name. With a ten-digit account number, it fits a TLS certificate's name.
 const SHORT_NAME_LIMIT: usize = 32;
-
-/// Returns the folder that has a folder of keys for each identity and each application.
-pub(super) fn identities_folder() -> Result<PathBuf> {
-    Ok(Contexts::writable_path()?.with_file_name("identities"))
-}
 
 /// Returns the path of the entries of the last application, with which a returned application can be
 /// corrected.
 fn draft_path() -> Result<PathBuf> {
-    Ok(identities_folder()?.join("last-application.json"))
+    Ok(identities::folder()?.join("last-application.json"))
 }
 
 /// Returns the last application that was made on this computer, without its documents.
@@ -62,10 +54,10 @@ pub fn with_new_keys(mut application: Application) -> Result<Vec<u8>> {
         (pki::request_without_names(&tls_key)?, public_key(&signing_key)?);
     let bytes = finished(&mut application)?;
 
-    let parent = identities_folder()?;
-    let key = parent.join(format!("application-{}", &application.salt[..12])).join("user.key");
+    let parent = identities::folder()?;
+    let own_folder = &parent.join(format!("application-{}", &application.salt[..12]));
+    let [_, _, key] = identities::FILES.map(|name| own_folder.join(name));
     let write = || {
-        let own_folder = key.parent().unwrap_or(&parent);
         std::fs::create_dir_all(own_folder)?;
         key_file::create(&key, &tls_key)?;
         key_file::create(&key.with_extension(SIGNING_KEY), &signing_key)?;
@@ -88,7 +80,8 @@ pub(super) fn with_present_keys(person: Person, key: &Path) -> Result<Person> {
         String::new()
     } else {
         if !next.exists() {
-            let created = key_file::create(&next, &SecretKey::new_pem()?);
+            let created =
+                key_file::create(&next, &passphrase::protect_like(key, &SecretKey::new_pem()?)?);
             created.with_context(|| say!("cannot write {}", next.display()))?;
         }
         public_key(&read(&next)?)?

@@ -29,7 +29,7 @@ pub enum ApplicationCommand {
     /// Apply for a new account, or as a new person of a participant.
     ///
     /// The command creates your private keys on this computer, and needs no connection. The console's
-    /// first page does the same, and also opens the reply.
+    /// first page does the same.
     Create(Create),
     /// Apply for a new TLS certificate for your present key (firm, bank, province).
     ///
@@ -37,7 +37,7 @@ pub enum ApplicationCommand {
     Renew(Renew),
     /// Apply for other daily limits (firm).
     Limits(NewLimits),
-    /// Install the reply to your renewal (firm, bank, province).
+    /// Install the reply to your application (firm, bank, province).
     Install(Install),
     /// Show an application, and save its documents.
     Show(Show),
@@ -58,7 +58,7 @@ struct Contact {
     /// The e-mail address to which the registry sends your notices.
     #[arg(long, value_parser = applicant::email)]
     email: String,
-    /// The mobile number to which the registry sends your notices.
+    /// The mobile number to which the registry sends your notices. Without it, you get only e-mails.
     #[arg(long)]
     phone: Option<String>,
 }
@@ -121,6 +121,10 @@ pub struct NewLimits {
 pub struct Install {
     /// The reply file from the registry.
     file: PathBuf,
+    /// Fingerprint of the registry's CA, as the registry has published it. Give it for the first reply
+    /// on this computer, which is then saved as a context.
+    #[arg(long, value_name = "SHA256")]
+    ca_fingerprint: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -136,7 +140,7 @@ pub struct Show {
 pub struct Return {
     /// The application file.
     file: PathBuf,
-    /// What the applicant must correct.
+    /// Reason for the return, which tells the applicant what to correct.
     #[arg(long)]
     reason: String,
     /// The reply file to write, which you then send to the applicant.
@@ -159,7 +163,13 @@ impl ApplicationCommand {
             Self::Create(create) => create.run(),
             Self::Renew(renew) => renew.run(global),
             Self::Limits(limits) => limits.run(global),
-            Self::Install(Install { file }) => Reply::parse(&read(file)?)?.install(global),
+            Self::Install(Install { file, ca_fingerprint }) => {
+                let reply = Reply::parse(&read(file)?)?;
+                match ca_fingerprint {
+                    Some(fingerprint) => reply.install_first(global, fingerprint),
+                    None => reply.install_renewal(global),
+                }
+            }
             Self::Show(show) => show.run(),
             Self::Return(returned) => returned.run(global),
             Self::Accept(Accept { file, document }) => {
@@ -229,8 +239,8 @@ impl Create {
             person: Some(self.contact.person(&self.short_name)),
             ..self.papers.application()?
         };
-        let next = "when the reply arrives, run `registryctl console --setup` on this computer, and open \
-                    the reply there";
+        let next = "when the reply arrives, open it on this computer with `registryctl application install` \
+                    or on the console's first page";
         Ok(self.papers.write(&applicant::with_new_keys(application)?)?.note(next.to_owned()))
     }
 }

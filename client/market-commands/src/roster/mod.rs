@@ -77,8 +77,7 @@ pub(crate) fn participant_of(identity: &str) -> Option<&str> {
 
 /// Returns the caller's identity, such as `firm/17-li`.
 pub(crate) fn own_identity(global: &Global) -> Result<String> {
-    let holder = global.own_identity()?.holder()?;
-    Ok(format!("{}/{}", holder.role, holder.name))
+    Ok(global.own_identity()?.holder()?.identity())
 }
 
 impl PersonCommand {

@@ -4,8 +4,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use registry_client::pki::{self, Certificates};
-use registry_client::{Identity, pem};
+use registry_client::{Identity, key_file, pem};
+use registry_command_context::context::{Settings, Source, command, whoami};
 use registry_command_context::global::Global;
+use registry_command_context::identities::{self, NEXT_SIGNING_KEY, SIGNING_KEY};
+use registry_command_context::passphrase;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_support::application::Returned;
@@ -13,8 +16,6 @@ use registry_support::errors::Usage;
 use registry_support::output_file::{self, Audience};
 use registry_support::text::plain;
 use serde::Deserialize;
-
-use super::applicant::{NEXT_SIGNING_KEY, SIGNING_KEY, identities_folder};
 
 /// The fields of a reply that a user needs.
 #[derive(Debug, Deserialize)]
@@ -66,23 +67,53 @@ impl Reply {
     /// Returns the files of the private key and of the signing key on this computer.
     pub fn find_keys(&self) -> Result<(PathBuf, Option<PathBuf>)> {
         let chain = certificates(&self.client_certificate)?;
-        let entries = |folder: &Path| std::fs::read_dir(folder).into_iter().flatten().flatten();
-        let folders = entries(&identities_folder()?).map(|entry| entry.path());
-        let mut files = folders.flat_map(|folder| entries(&folder)).map(|entry| entry.path());
-        let key = files.find(|path| is_key_of(&chain, path)).context(
+        let key = identities::files().find(|path| is_key_of(&chain, path)).context(
             "this computer has no private key for this reply: open the reply on the computer on \
              which you made the application",
         )?;
-        let signing_keys = [SIGNING_KEY, NEXT_SIGNING_KEY].map(|it| key.with_extension(it));
-        Ok((key, signing_keys.into_iter().find(|path| path.exists())))
+        let signing_key = identities::signing_keys(&key).next();
+        Ok((key, signing_key))
+    }
+
+    /// Stores the certificates beside the application's keys, and saves them as a context.
+    pub(super) fn install_first(&self, global: &Global, fingerprint: &str) -> Result<Page> {
+        self.check_authority(fingerprint)?;
+        let ((key, _), chain) = (self.find_keys()?, certificates(&self.client_certificate)?);
+        let authority = certificates(&self.client_ca)?;
+        chain.verify(&authority, false).map_err(|why| anyhow!(why))?;
+        let [ca, cert, _] = identities::FILES.map(|name| key.with_file_name(name));
+        check_not_older(&chain, &cert)?;
+        let endpoints = match global.connection.endpoints()? {
+            Some((Source::Typed, typed)) => typed,
+            _ => self.endpoints.clone(),
+        };
+        if endpoints.is_empty() {
+            bail!(Usage("the reply has no addresses: give them with --endpoints".to_owned()));
+        }
+
+        output_file::replace(&ca, authority.to_pem().as_bytes(), Audience::Public)?;
+        output_file::replace(&cert, chain.to_pem().as_bytes(), Audience::Public)?;
+        let identity = Identity::from_files(&ca, &cert, &key)?;
+        let (ca, cert, key, cluster_id) =
+            (Some(ca), Some(cert), Some(key), self.cluster_id.clone());
+        let settings = Settings { endpoints, ca, cert, key, cluster_id, ..Settings::default() };
+        let name = identity.holder()?.identity().replace('/', "-");
+        let (_, headline) = command::save(&name, &settings, global, |before| {
+            ensure!(
+                before.named(&name).ok().is_none_or(|it| it.key == settings.key),
+                say!("context {name} already exists with another key: remove it first")
+            );
+            Ok(())
+        })?;
+        Ok(Page::default().with_headline(headline).one(whoami::whose(&identity)?))
     }
 
     /// Replaces the caller's TLS certificate with the reply's certificate for the same key.
-    pub(super) fn install(&self, global: &Global) -> Result<Page> {
+    pub(super) fn install_renewal(&self, global: &Global) -> Result<Page> {
         if global.connection.is_empty() {
             bail!(Usage(
-                "this computer has no TLS certificate to replace: run `registryctl console --setup`, \
-                 and open the reply there"
+                "this is the first reply on this computer: add --ca-fingerprint with the fingerprint \
+                 that the registry has published"
                     .to_owned()
             ));
         }
@@ -91,11 +122,11 @@ impl Reply {
             (certificates(&self.client_certificate)?, global.own_identity()?.holder()?);
         let holder = chain.holder().map_err(|why| anyhow!("{why}"))?;
         ensure!(
-            is_key_of(&chain, &key)
-                && (&holder.role, &holder.name) == (&present.role, &present.name),
+            is_key_of(&chain, &key) && holder.identity() == present.identity(),
             "this reply is for another person or another computer, so nothing was installed"
         );
         chain.verify(&Certificates::read(&ca)?, false).map_err(|why| anyhow!(why))?;
+        check_not_older(&chain, &cert)?;
 
         // A running console loads the signing key again when the certificate changes.
         let next = key.with_extension(NEXT_SIGNING_KEY);
@@ -112,7 +143,19 @@ impl Reply {
     }
 }
 
+/// Refuses a reply that would replace the certificate of a later renewal.
+fn check_not_older(chain: &Certificates, installed: &Path) -> Result<()> {
+    let expiry = |chain: &Certificates| Some(chain.holder().ok()?.expires_at_ms);
+    ensure!(
+        expiry(chain) >= Certificates::read(installed).ok().as_ref().and_then(expiry),
+        "this reply's certificate expires before the installed certificate, so nothing was \
+         installed: choose the latest reply"
+    );
+    Ok(())
+}
+
 fn is_key_of(chain: &Certificates, path: &Path) -> bool {
-    let public_key = pem::read(path).ok().and_then(|key| pki::public_key_of(&key).ok());
+    let key = key_file::read(path).ok().and_then(|stored| passphrase::open_known(&stored));
+    let public_key = key.and_then(|key| pki::public_key_of(&key).ok());
     public_key.is_some_and(|key| chain.is_for_key(&key))
 }

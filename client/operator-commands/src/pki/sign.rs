@@ -158,7 +158,11 @@ impl Sign {
             .with("peer_ca_fingerprint", common.trust.of(AuthorityOf::Peer).fingerprint())
             .with("log_public_key", newest.and_then(|keys| keys.into_iter().next()))
             .with("without_request", missing.iter().map(Applicant::stem).collect::<Vec<_>>());
-        Ok(Page::default().many("replies", rows).one(summary))
+        let page = Page::default().many("replies", rows).one(summary);
+        let warning = "the reply has no addresses, so the applicant must type them: to include them, \
+                       run the command again with --endpoints";
+        let lacks_addresses = self.accepted && common.endpoints.is_empty();
+        Ok(if lacks_addresses { page.with_warning(warning.to_owned()) } else { page })
     }
 
     /// Returns the person and the key that the officers accepted with this application.

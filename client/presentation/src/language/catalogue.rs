@@ -22,16 +22,14 @@ pub const SENTENCES: [(&str, &str); 7] = [
     (COMMANDS, include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
-    (LEDGER, include_str!("../../zh/ledger.po")),
+    ("ledger.po", include_str!("../../zh/ledger.po")),
     ("exceptions.po", include_str!("../../zh/exceptions.po")),
     (OLDER_NODES, include_str!("../../zh/older-nodes.po")),
 ];
 /// The catalogue of the templates of `say!` and `sentence!`.
 pub const COMMANDS: &str = "registryctl.po";
-const LEDGER: &str = "ledger.po";
+/// The only catalogue of sentences against whose templates a finished sentence is matched.
 pub const OLDER_NODES: &str = "older-nodes.po";
-/// The only catalogues against whose templates a finished sentence is matched.
-pub const MATCHED: [&str; 2] = [LEDGER, OLDER_NODES];
 /// Codes, and the single words that are translated only as an argument of a template.
 const WORDS: &str = include_str!("../../zh/words.po");
 /// The titles of fields by key, and the names of enum values by wire name.
@@ -53,7 +51,7 @@ const DEPTH: usize = 6;
 static CHINESE: LazyLock<Catalogue> = LazyLock::new(|| {
     let of = |is_matched: bool| {
         let files =
-            SENTENCES.into_iter().filter(move |(name, _)| MATCHED.contains(name) == is_matched);
+            SENTENCES.into_iter().filter(move |(name, _)| (*name == OLDER_NODES) == is_matched);
         files.flat_map(|(_, file)| entries(file))
     };
     let (codes, words): (Vec<_>, Vec<_>) =

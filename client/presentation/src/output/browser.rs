@@ -50,9 +50,9 @@ impl Page {
             .shown
             .iter()
             .filter(|cell| !is_about_pages(cell) && !INTERNAL.contains(&&*cell.key));
-        let facts: Vec<_> = cells
-            .map(|cell| (title(&cell.key), seen(cell)))
-            .filter(|(_, text)| !text.is_empty())
+        let facts: Vec<Vec<_>> = cells
+            .map(|cell| [title(&cell.key), seen(cell)].into_iter().chain(party(cell)).collect())
+            .filter(|fact: &Vec<_>| !fact[1].is_empty())
             .collect();
         let file_notes = single.value("notes").and_then(Value::as_array).into_iter().flatten();
         let mut warnings: Vec<String> =
@@ -111,6 +111,11 @@ impl Record {
         self.get(key).map(|cell| &cell.value).or_else(detail)
     }
 
+    /// Returns the accounts and banks that the record names, such as `account:17` and `bank:102`.
+    pub fn parties(&self) -> Vec<String> {
+        self.shown.iter().filter_map(party).collect()
+    }
+
     /// Returns a value with its title, or a sentence without one. Returns `None` if it is empty.
     pub fn described(&self, key: &str) -> Option<String> {
         let Some(cell) = self.get(key) else {
@@ -123,6 +128,17 @@ impl Record {
             format!("{} {text}", title(key))
         })
     }
+}
+
+/// Returns `account` or `bank` if a key holds the number of such a party.
+fn kind_of_party(key: &str) -> Option<&'static str> {
+    let last_word = key.trim_end_matches("_id").rsplit('_').next()?;
+    ["account", "bank"].into_iter().find(|kind| *kind == last_word)
+}
+
+fn party(cell: &Cell) -> Option<String> {
+    let number = cell.value.as_u64().filter(|number| *number > 0)?;
+    Some(format!("{}:{number}", kind_of_party(&cell.key)?))
 }
 
 fn title(key: &str) -> String {
@@ -160,9 +176,11 @@ fn table(heading: &str, all: &[Record]) -> Value {
     let cells = records.iter().take(1).flat_map(|first| &first.shown);
     let cells: Vec<&Cell> =
         cells.filter(|cell| records.iter().any(|of| !text(of, &cell.key).is_empty())).collect();
-    let columns = cells
-        .iter()
-        .map(|cell| json!({ "title": title(&cell.key), "is_figure": words::is_figure(&cell.key) }));
+    let has_names = cells.iter().any(|cell| cell.key == "name");
+    let columns = cells.iter().map(|Cell { key, .. }| {
+        let party = kind_of_party(key).filter(|_| !has_names);
+        json!({ "title": title(key), "is_figure": words::is_figure(key), "party": party })
+    });
     let rows = records
         .iter()
         .map(|record| cells.iter().map(|cell| text(record, &cell.key)).collect::<Value>());

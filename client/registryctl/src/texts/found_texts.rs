@@ -8,8 +8,9 @@ use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 
 /// The macros whose string arguments are meant for developers or logs, or are translated by
 /// their id.
-const UNTRANSLATED_MACROS: [&str; 22] = [
+const UNTRANSLATED_MACROS: [&str; 23] = [
     "messages",
+    "diagnostic",
     "assert",
     "assert_eq",
     "assert_ne",

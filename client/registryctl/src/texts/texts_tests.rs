@@ -14,7 +14,7 @@ use prost_reflect::DescriptorPool;
 use registry_client::ClientError;
 use registry_client::journal::Finding;
 use registry_presentation::language::catalogue::{
-    self, COMMANDS, FIELDS, FORMS, MATCHED, PAGES, SENTENCES, VERIFIER,
+    self, COMMANDS, FIELDS, FORMS, OLDER_NODES, PAGES, SENTENCES, VERIFIER,
 };
 use registry_presentation::language::template::Template;
 use registry_presentation::language::{Language, messages};
@@ -213,10 +213,10 @@ fn whatever_is_told_has_a_chinese_text() {
 }
 
 /// The templates of the current sources are not matched, so a template in `format!` would stay
-/// English.
+/// English. The ledger has none of these macros, so it must declare each such sentence as a message.
 #[test]
 fn every_sentence_with_arguments_is_formatted_by_a_macro_that_keeps_its_template() {
-    for (name, folders) in SOURCES.into_iter().filter(|(name, _)| !MATCHED.contains(name)) {
+    for (name, folders) in SOURCES {
         let macros: &[&str] =
             if name == COMMANDS { &["say", "sentence"] } else { &["text", "label"] };
         let mut found = Found::new();
@@ -472,7 +472,7 @@ fn every_cluster_change_has_a_chinese_name() {
 fn every_text_is_found_again_with_long_arguments() {
     const LONG: &str = "/home/clerk/2021/december/books-of-2021-12-16.csv";
     let mut lost = Vec::new();
-    let matched = SENTENCES.into_iter().filter(|(name, _)| MATCHED.contains(name));
+    let matched = SENTENCES.into_iter().filter(|(name, _)| *name == OLDER_NODES);
     let matched = matched.flat_map(|(_, file)| catalogue::entries(file));
     for (en, _) in matched.chain(messages::chinese_by_sentence()) {
         let Some(template) = Template::parse(&en) else { continue };
@@ -511,11 +511,36 @@ fn a_title_has_the_unit_of_its_key() {
     assert_eq!(bare, []);
 }
 
-/// 交收 is delivery, one step of the day.
+/// Each row has the glossary's term, and the synonyms that must not replace it.
+const TERMS: &[(&str, &[&str])] = &[
+    ("结算日", &["交收日"]),
+    ("试算", &["预览"]),
+    ("严格内控", &["严格管控", "严格控制"]),
+    ("基本内控", &["基本管控", "基础内控"]),
+    ("请求号", &["请求编号"]),
+    ("追加担保通知", &["补足通知", "追加通知", "追保"]),
+    ("补足期限", &["补救期"]),
+    ("收回", &["\"回收", "已回收"]),
+    ("发放", &["发行"]),
+    ("业务流水", &["事件日志"]),
+    ("质物", &["质押物", "担保品"]),
+    ("复核单", &["提案"]),
+    ("登记人员", &["登记机构人员", "登记员"]),
+    ("交易所", &["交易机构"]),
+    ("日志序号", &["日志位置"]),
+    ("有恢复权的城市", &["恢复城市"]),
+    ("出金", &["提现", "取款"]),
+];
+
 #[test]
-fn the_settlement_day_has_one_name() {
-    for (file, text) in SENTENCES.into_iter().chain([("fields.po", FIELDS), ("console.po", PAGES)])
-    {
-        assert!(!text.contains("交收日"), "{file}: say 结算日");
+fn each_concept_has_one_chinese_term() {
+    let others = [("fields.po", FIELDS), ("console.po", PAGES), ("forms.po", FORMS)];
+    let more = [("verifier.po", VERIFIER), ("messages.po", messages::CHINESE)];
+    for (file, text) in SENTENCES.into_iter().chain(others).chain(more) {
+        let text = text.replace("\"\n\"", "");
+        for (term, synonyms) in TERMS {
+            let used = synonyms.iter().find(|synonym| text.contains(*synonym));
+            assert_eq!(used, None, "{file}: say {term}");
+        }
     }
 }

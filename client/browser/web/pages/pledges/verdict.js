@@ -1,10 +1,10 @@
 // The verification result that a bank relies on before lending. It is shown only while it is current: a quorum
 // confirmed it within the last seconds, and the connection has not been interrupted since.
 import { html, useState } from '../../vendor/ui.js';
-import { Actions, hasForms } from '../../actions.js';
+import { Actions } from '../../actions.js';
 import { grouped, hundredths, moment } from '../../format.js';
 import { isBroken, useLine } from '../../line.js';
-import { Ask, Facts, Fault, Stamp, Told } from '../../parts.js';
+import { Ask, Facts, Fault, Stamp, Told, hasForms } from '../../parts.js';
 import { useView } from '../../read.js';
 import { named, t } from '../../words.js';
 

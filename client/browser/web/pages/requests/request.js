@@ -17,6 +17,8 @@ import { Decision, useOutcomes } from './decision.js';
 const ARMING_DELAY_MS = 700;
 /** @type {Record<string, string>} */
 const SHAPES = { done: 'yes', refused: 'no' };
+/** A decision outdates the sentences of a proposal's result, which say that the proposal is waiting. */
+const STALE_SENTENCES = { headline: null, notes: [] };
 
 /** Names the button that saves a file. @param {string} name */
 function saveLabel(name) {
@@ -77,23 +79,22 @@ function Outcome(props) {
   const shape = isReport ? 'report' : (SHAPES[state] ?? 'unknown');
   const hasHeadline = summary.is_read || isReport;
   const decided = useOutcomes([summary])(summary);
-  if (decided) return html`<${Decision} outcome=${decided} summary=${summary} />`;
   return html`
-    <div class="verdict" data-answer=${isFirstAttempt ? 'asking' : shape} data-state=${state}>
+    ${decided ? html`<${Decision} outcome=${decided} summary=${summary} />` : html`<div class="verdict" data-answer=${isFirstAttempt ? 'asking' : shape} data-state=${state}>
       <h2>${isFirstAttempt ? t('Sending…') : (hasHeadline && result.headline) || outcome(summary)}</h2>
       ${state === 'unknown' && html`<${Unknown} ...${props} />`}
       ${state === 'abandoned' && html`<p>${t('You have stopped following this request. It may have been booked.')}</p>`}
       ${state === 'refused' && html`<p>${t('This request booked nothing.')}</p>`}
       ${state === 'stopped' && html`<p>${t('Some of its steps may be booked. Check the records before you send anything else.')}</p>`}
       ${summary.is_proposal && html`<p>${t('Nothing is booked until a second person approves it. The inbox shows whether it is still waiting.')}</p>`}
-    </div>
+    </div>`}
     <${Fault} fault=${isOpen && fault ? { message: t('The last attempt got no result.'), reason: fault.reason } : fault} />
     <p class="actions">
       ${files.map((/** @type {string} */ name) => html`<${Download} route="download" asked=${{ id, name }} name=${name}>${saveLabel(name)}<//>`)}
       ${key && html`<a href=${`print?${new URLSearchParams({ id, key })}`} target="_blank" rel="noopener">${t('Open for printing')}</a>`}
       ${['refused', 'stopped'].includes(state) && html`<a href=${link('forms', { do: command, again: id })}>${t('Change the entries')}</a>`}
     </p>
-    ${result && !isOpen && html`<${Result} page=${hasHeadline ? { ...result, headline: null } : result} />`}`;
+    ${result && !isOpen && html`<${Result} page=${{ ...result, ...(hasHeadline && { headline: null }), ...(decided && STALE_SENTENCES) }} />`}`;
 }
 
 /** @param {{ review: Row }} props */

@@ -2,7 +2,8 @@
 import { html, useEffect, useMemo, useRef, useState } from '../../vendor/ui.js';
 import settings from '../../settings.js';
 import { clock, narrow } from '../../format.js';
-import { Ask, Choice, Filter, Section, State, Told, accountLink } from '../../parts.js';
+import { accountNamed } from '../../names.js';
+import { Ask, Choice, Filter, Section, State, Told } from '../../parts.js';
 import { useList, useView } from '../../read.js';
 import { go, link } from '../../route.js';
 import { Count, Table, figure, matching, text } from '../../table.js';
@@ -20,8 +21,8 @@ function tradeColumns(date) {
   return [
     text(t('Trade'), number, 5),
     text(t('Instrument'), 'instrument'),
-    text(t('Buyer'), (trade) => accountLink(trade.buyer_account), 5),
-    text(t('Seller'), (trade) => accountLink(trade.seller_account), 5),
+    text(t('Buyer'), (trade) => accountNamed(trade.buyer_account), 13),
+    text(t('Seller'), (trade) => accountNamed(trade.seller_account), 13),
     figure(t('Tonnes'), 'quantity_tco2e'),
     figure(t('Price'), 'price_yuan', 5),
   ];

@@ -43,7 +43,7 @@ const ROLES: [&str; 7] = [FIRM, BANK, PROVINCE, OFFICER, EXCHANGE, AUDITOR, CLEA
 pub(super) const PRINTABLE: &str = "certificate.html";
 
 /// A command that has a form.
-pub(super) struct Operation {
+pub(crate) struct Operation {
     /// The words of the command, such as `pledge propose`.
     pub command: &'static str,
     /// The operation that the command performs, and an alternative if it has one. A role sees the

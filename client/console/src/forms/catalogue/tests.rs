@@ -37,7 +37,9 @@ const FOR_SCRIPTS: [&str; 21] = [
 ];
 /// Flags that the caller's TLS certificate supplies if they are omitted, flags that suit only a
 /// terminal, and a flag whose many requests cannot be repeated under one request id.
-const LEFT_OUT: [(&str, &str); 6] = [
+const LEFT_OUT: [(&str, &str); 7] = [
+    // The first page opens a first reply.
+    ("application install", "ca-fingerprint"),
     ("cash charge-trading-fees", "traded-since"),
     ("year show", "wait"),
     ("year report", "firms"),

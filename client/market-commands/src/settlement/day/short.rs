@@ -262,8 +262,8 @@ impl Shortage<'_> {
         }
         record
             .with_text(say!(
-                "once bank {bank_id} reports the money as received, run this command with the \
-                 bank's reference:"
+                "once bank {bank_id} reports the money as received, book it with the bank's \
+                 reference:"
             ))
             .with_text(command)
     }

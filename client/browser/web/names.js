@@ -1,0 +1,63 @@
+// Shows the name of a firm or a bank beside its number. Only the rendered numbers are looked up.
+import { html } from './vendor/ui.js';
+import settings from './settings.js';
+import { dateOf } from './format.js';
+import { ask, listen, present, useLine } from './line.js';
+import { link } from './route.js';
+
+const REFRESH_INTERVAL_MS = 120_000;
+/** The most names that the console looks up in one request. */
+const BATCH_SIZE = 100;
+
+/** @type {Map<string, { name?: string, askedAt: number }>} */
+const known = new Map();
+/** @type {Set<string>} */
+const wanted = new Set();
+let isAsking = false;
+
+listen(async () => {
+  if (isAsking || wanted.size === 0 || present().state !== 'heard') return;
+  isAsking = true;
+  // The newest numbers come first, because the person may have scrolled past the others.
+  const parties = [...wanted].slice(-BATCH_SIZE);
+  wanted.clear();
+  const { names = [] } = await ask('names', { parties: parties.join() }).then((reply) => reply.json()).catch(() => ({}));
+  for (const party of parties) known.set(party, { ...known.get(party), askedAt: Date.now() });
+  for (const { party, name } of names) known.set(party, { name, askedAt: Date.now() });
+  parties.forEach((party) => wanted.delete(party));
+  isAsking = false;
+});
+
+/** @param {string} party */
+function nameOf(party) {
+  const found = known.get(party);
+  if (!settings.isWall && Date.now() - (found?.askedAt ?? 0) > REFRESH_INTERVAL_MS) wanted.add(party);
+  return found?.name;
+}
+
+/**
+ * Shows the name of a party such as `account:17` or `bank:102`, if the user may read it. A province reads a firm's
+ * name from the compliance notice of a year, which is last year by default.
+ * @param {{ party: string, year?: number }} props
+ */
+export function Name({ party, year = Number(dateOf(Date.now()).slice(0, 4)) - 1 }) {
+  const needsYear = present().now?.role === 'province' && party.startsWith('account');
+  const name = useLine(() => nameOf(needsYear ? `${party}:${year}` : party));
+  return name && html`<small class="party" title=${name}> ${name}</small>`;
+}
+
+/** @param {number | string} id */
+export const bankNamed = (id) => (Number(id) > 0 ? html`${id}<${Name} party=${`bank:${id}`} />` : id);
+
+/** Returns an account's number, as a link if the user can open other accounts. @param {number} id */
+export function accountLink(id) {
+  const { now } = present();
+  const mayLook = now?.pages.includes('account') && now.role !== 'firm';
+  return mayLook ? html`<a href=${link('account', { account: id })}>${id}</a>` : id;
+}
+
+/** @param {number} id @param {number} [year] */
+export const accountNamed = (id, year) => html`${accountLink(id)}${id > 0 && html`<${Name} party=${`account:${id}`} year=${year} />`}`;
+
+/** Shows the number and the name of each party. @param {string[]} parties such as `account:17` and `bank:102` */
+export const partiesNamed = (parties) => parties.map((party, index) => html`${index > 0 && ' · '}${party.split(':')[1]}<${Name} party=${party} />`);
