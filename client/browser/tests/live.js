@@ -152,7 +152,7 @@ export function live() {
     await turn(page, 'events');
     const deposit = (yuan) => officer(`cash deposit --account ${market.BUYER} --bank 102 --amount ${yuan} --bank-reference test-${yuan.replace('.', '')}`);
     await deposit('71.01');
-    await sees(page, 'tbody tr', `Account ${market.BUYER}: 102 available 71.01 CNY`);
+    await sees(page, 'tbody tr', `Account ${market.BUYER}: Bank 102 available 71.01 CNY`);
     const pause = page.getByRole('button', { name: 'Pause' });
     await pause.click();
     const read = page.waitForResponse(async (of) => of.url().includes('/api/events') && (await of.text()).includes('71.02'));

@@ -181,9 +181,15 @@ export function pages() {
       await sees(page, `main.${path.split('?')[0]} .party`, name);
     }
     await sees(await look(t, await serve(t, 'bank-102'), 'pledges'), '.party', firm);
-    await sees(await look(t, await serve(t, `province-${market.PROVINCE}`), 'compliance'), '.obligations .party', /./);
+    const province = await look(t, await serve(t, `province-${market.PROVINCE}`), 'compliance');
+    const emitter = (await province.locator('.obligations .party').first().innerText()).trim();
+    await province.getByLabel('Filter').fill('no such name');
+    await sees(province, '.obligations .count', /^0 of/);
+    await province.getByLabel('Filter').fill(emitter.replace(/\S*\d\S*/g, ''));
+    await sees(province, '.obligations .party', emitter);
 
-    const other = await serve(t, `firm-${market.BUYER}`);
+    await issue('firm', `${market.BUYER}-n`);
+    const other = await serve(t, `firm-${market.BUYER}-n`);
     const { names } = JSON.parse((await ask(other, `/api/names?parties=account:${market.SELLER},bank:102`, keyOf(other))).body);
     assert.deepEqual(names, [{ party: 'bank:102', name: bank }]);
   });

@@ -63,7 +63,7 @@ export const tonnesHeadline = (tonnes) => headline(tonnes * 100n, t('t'), groupe
 export function posted(posting) {
   return 'quantity_tco2e' in posting
     ? `${posting.instrument} ${named(posting.position, 'POSITION_PART_')} ${grouped(posting.quantity_tco2e)} ${t('t')}`
-    : `${posting.bank_id} ${named(posting.part, 'CASH_PART_')} ${grouped(posting.amount_yuan)} ${t('CNY')}`;
+    : `${t('Bank')} ${posting.bank_id} ${named(posting.part, 'CASH_PART_')} ${grouped(posting.amount_yuan)} ${t('CNY')}`;
 }
 
 /** @param {number} ms since 1970 */

@@ -1,19 +1,25 @@
 // Shows the name of a firm or a bank beside its number. Only the rendered numbers are looked up.
-import { html } from './vendor/ui.js';
+import { html, useMemo } from './vendor/ui.js';
 import settings from './settings.js';
 import { dateOf } from './format.js';
 import { ask, listen, present, useLine } from './line.js';
 import { link } from './route.js';
+import { matching } from './table.js';
+
+/** @import { Row } from './line.js' */
 
 const REFRESH_INTERVAL_MS = 120_000;
 /** The most names that the console looks up in one request. */
 const BATCH_SIZE = 100;
+/** A filter looks up no further names once this many are known. */
+const FILTERED_NAMES_LIMIT = 10_000;
 
 /** @type {Map<string, { name?: string, askedAt: number }>} */
 const known = new Map();
 /** @type {Set<string>} */
 const wanted = new Set();
 let isAsking = false;
+let batchCount = 0;
 
 listen(async () => {
   if (isAsking || wanted.size === 0 || present().state !== 'heard') return;
@@ -25,6 +31,7 @@ listen(async () => {
   for (const party of parties) known.set(party, { ...known.get(party), askedAt: Date.now() });
   for (const { party, name } of names) known.set(party, { name, askedAt: Date.now() });
   parties.forEach((party) => wanted.delete(party));
+  batchCount += 1;
   isAsking = false;
 });
 
@@ -36,13 +43,35 @@ function nameOf(party) {
 }
 
 /**
- * Shows the name of a party such as `account:17` or `bank:102`, if the user may read it. A province reads a firm's
- * name from the compliance notice of a year, which is last year by default.
- * @param {{ party: string, year?: number }} props
+ * A province reads a firm's name from the compliance notice of a year, which is last year by default.
+ * @param {string} party
  */
-export function Name({ party, year = Number(dateOf(Date.now()).slice(0, 4)) - 1 }) {
-  const needsYear = present().now?.role === 'province' && party.startsWith('account');
-  const name = useLine(() => nameOf(needsYear ? `${party}:${year}` : party));
+function inYear(party, year = Number(dateOf(Date.now()).slice(0, 4)) - 1) {
+  return present().now?.role === 'province' && party.startsWith('account') ? `${party}:${year}` : party;
+}
+
+/** Returns the accounts and banks that a row names, such as `account:17` and `bank:102`. @param {Row} row */
+export const partiesOf = (row) => Object.entries(row).flatMap(([key, id]) => {
+  const kind = typeof id === 'number' && id > 0 && /(?:^|_)(account|bank)(?:_id)?$/.exec(key)?.[1];
+  return kind ? [`${kind}:${id}`] : [];
+});
+
+/**
+ * Filters rows as `matching` does, and also by the names of their parties. The result grows while the names arrive.
+ * @param {Row[]} rows @param {string} typed @param {string[]} keys
+ */
+export function useMatching(rows, typed, keys) {
+  const version = useLine(() => /[^\d\s.,]/.test(typed) && batchCount);
+  /** @param {string} party */
+  const name = (party) => known.get(party)?.name ?? (known.size < FILTERED_NAMES_LIMIT && nameOf(party));
+  /** @param {Row} row */
+  const names = (row) => (row.parties ?? partiesOf(row)).map((/** @type {string} */ party) => name(inYear(party, row.year)));
+  return useMemo(() => matching(rows, typed, keys, names), [rows, typed, version]);
+}
+
+/** Shows the name of a party, if the user may read it. @param {{ party: string, year?: number }} props */
+export function Name({ party, year }) {
+  const name = useLine(() => nameOf(inYear(party, year)));
   return name && html`<small class="party" title=${name}> ${name}</small>`;
 }
 

@@ -18,13 +18,16 @@ export function Stamp({ stamp }) {
     : html`<span class="stamp">${t('confirmed as of {time}, log index {index}', values)}</span>`;
 }
 
+/** The reason codes that would not help the registry's support. */
+const VAGUE_REASONS = ['OTHER', 'USAGE'];
+
 /** Returns an error's message without the reason code and the field path that begin it. @param {Row} fault @returns {string} */
 export const messageOf = (fault) => fault.message?.replace(/^[A-Z_]+( \([\w.[\]]+\))?: /, '') ?? t('The data could not be loaded.');
 
 /** Shows an error with its remedy and reason code, and the further errors of the same file. @param {{ fault?: Row }} props @returns {unknown} */
 export function Fault({ fault }) {
   if (!fault) return null;
-  return html`<p class="fault"><strong>${messageOf(fault)}</strong> ${fault.where && `${fault.where}. `}${fault.hint} <small>${fault.reason}</small></p>
+  return html`<p class="fault"><strong>${messageOf(fault)}</strong> ${fault.where && `(${fault.where}) `}${fault.hint} <small>${!VAGUE_REASONS.includes(fault.reason) && fault.reason}</small></p>
     ${fault.further_errors?.map((/** @type {Row} */ further) => html`<${Fault} fault=${further} />`)}`;
 }
 

@@ -74,17 +74,19 @@ export function Table({ title, columns, rows, empty, sum, isChosen, isWhole, fil
  * @param {Row[]} rows
  * @param {string} typed
  * @param {string[]} keys
+ * @param {(row: Row) => unknown[]} [names] returns further texts of a row, which only a word can match
  */
-export function matching(rows, typed, keys) {
+export function matching(rows, typed, keys, names) {
   const words = narrow(typed).toLowerCase().split(/\s+/).filter(Boolean);
   /** @param {Row[]} found @param {string} word */
   const narrowed = (found, word) => {
     const digits = word.replaceAll(',', '');
+    const isNumber = /^[\d.]+$/.test(digits);
     /** @type {(value: unknown) => boolean} */
-    const fits = /^[\d.]+$/.test(digits)
+    const fits = isNumber
       ? (value) => (Array.isArray(value) ? value.includes(digits) : String(value) === digits)
       : (value) => typeof value === 'string' && value.toLowerCase().includes(word);
-    return found.filter((row) => keys.some((key) => fits(row[key])));
+    return found.filter((row) => keys.some((key) => fits(row[key])) || (!isNumber && names?.(row).some(fits)));
   };
   return words.reduce(narrowed, rows);
 }

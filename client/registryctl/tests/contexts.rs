@@ -172,8 +172,9 @@ fn a_passphrase_protects_both_keys_until_it_is_removed() {
     home.done("context passphrase --new-passphrase-file new");
     assert!(read().iter().all(|key| key.contains("ENCRYPTED")));
     assert!(home.refused("whoami").1.to_string().contains("REGISTRY_PASSPHRASE_FILE"));
-    let wrong = home.run("whoami", &[("REGISTRY_PASSPHRASE_FILE", "short")]);
-    assert!(String::from_utf8_lossy(&wrong.stderr).contains("the passphrase is wrong"));
+    let wrong = home.run("whoami", &[("REGISTRY_PASSPHRASE_FILE", "short")]).stderr;
+    let wrong = String::from_utf8_lossy(&wrong);
+    assert!(wrong.contains("the passphrase is wrong") && !wrong.contains("endpoint"), "{wrong}");
 
     let mut openssl = std::process::Command::new("openssl");
     openssl.args(["pkey", "-noout", "-passin", "file:new", "-in", &key]).current_dir(home.0.path());

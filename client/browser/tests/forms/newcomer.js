@@ -188,6 +188,8 @@ export function newcomer() {
     assert.equal(await admit(replacement), `${identity}2`);
     await menu(replacement, '人员');
     await sees(replacement, 'tr', /已停用.*电脑遗失/s);
+    await sees(replacement, 'tr', /-a2.*已登记/s);
+    assert.doesNotMatch(await replacement.locator('tbody').innerText(), /未登记/);
     await shot(replacement, 'persons');
 
     const { proposals, cash } = await officer(`query overview --account ${account}`);

@@ -2,11 +2,11 @@
 import { html, useMemo, useState } from '../vendor/ui.js';
 import { Actions } from '../actions.js';
 import { dateOf, grouped, moment, narrow, tonnesHeadline } from '../format.js';
-import { Name, accountNamed } from '../names.js';
+import { Name, accountNamed, useMatching } from '../names.js';
 import { Ask, Facts, Filter, Section, State } from '../parts.js';
 import { useList, useView } from '../read.js';
 import { go } from '../route.js';
-import { Count, Table, figure, matching, text } from '../table.js';
+import { Count, Table, figure, text } from '../table.js';
 import { deadline, giver, named, t } from '../words.js';
 
 /** @import { Now, Row } from '../line.js' */
@@ -90,7 +90,7 @@ function Obligations({ year, confirming }) {
   const [typed, setTyped] = useState('');
   /** @type {Row[]} */
   const all = useMemo(() => [...(got.data?.rows ?? [])].sort((one, other) => other.shortfall_tco2e - one.shortfall_tco2e), [got.data?.rows]);
-  const rows = useMemo(() => matching(all, typed, ['account_id', 'province']), [all, typed]);
+  const rows = useMatching(all, typed, ['account_id', 'province']);
   const columns = [text(t('Account'), (of) => accountNamed(of.account_id, of.year), 13), text(t('Province'), 'province', 5), ...obligationColumns(confirming)];
   /** @param {string} key */
   const sum = (key) => tonnesHeadline(all.reduce((so, of) => so + BigInt(of[key]), 0n));

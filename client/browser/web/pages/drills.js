@@ -2,7 +2,7 @@
 // is intact.
 import { html, useState } from '../vendor/ui.js';
 import { grouped, moment } from '../format.js';
-import { Choice, Command, Facts, Section, State } from '../parts.js';
+import { Choice, Command, Facts, Section, State, hasForms } from '../parts.js';
 import { useView } from '../read.js';
 import { link } from '../route.js';
 import { Table, figure, text } from '../table.js';
@@ -80,6 +80,7 @@ function Reports({ kept: { reports, broken }, chosen }) {
 /** @param {{ kept: Row }} props */
 function Start({ kept: { drills, folder } }) {
   const [name, setName] = useState('leader-kill');
+  if (hasForms()) return null;
   const options = drills.map((/** @type {Row} */ of) => [of.name, `${of.name}: ${of.purpose}`]);
   return html`<section class="start">
     <div class="title"><h2>${t('Start a drill')}</h2><${Choice} label=${t('Drill')} value=${name} options=${options} onChosen=${setName} /></div>

@@ -1,11 +1,11 @@
 // The events page: a live list of committed events, newest first.
-import { html, useMemo, useRef, useState } from '../vendor/ui.js';
+import { html, useRef, useState } from '../vendor/ui.js';
 import { grouped, moment, posted } from '../format.js';
 import { ask, present } from '../line.js';
-import { partiesNamed } from '../names.js';
+import { partiesNamed, partiesOf, useMatching } from '../names.js';
 import { Facts, Filter, Section } from '../parts.js';
 import { useRead } from '../read.js';
-import { Table, matching, text } from '../table.js';
+import { Table, text } from '../table.js';
 import { named, t } from '../words.js';
 
 /** @import { Row } from '../line.js' */
@@ -32,12 +32,6 @@ const said = (content) => Object.entries(content)
   .filter(([key, value]) => value !== '' && value !== null && !(value === 0 && /(_account|_id|_ms|^year|^province)$/.test(key)))
   .map(([key, value]) => /** @type {[string, string]} */ ([named(key), shown(key, value)]));
 
-/** Returns the accounts and banks that an event's content or a posting names. @param {Row} fields */
-const partiesOf = (fields) => Object.entries(fields).flatMap(([key, id]) => {
-  const kind = /(?:^|_)(account|bank)(?:_id)?$/.exec(key)?.[1];
-  return kind && typeof id === 'number' && id > 0 ? [`${kind}:${id}`] : [];
-});
-
 /** @param {Row} totals */
 function earlierTotals({ listed, block, auction, ...others }) {
   const volumes = Object.entries({ listed, block, auction }).filter(([, of]) => of)
@@ -48,6 +42,7 @@ function earlierTotals({ listed, block, auction, ...others }) {
 /** Replaces enum values and absent fields with readable words. @param {string} kind @param {Row} content */
 function worded(kind, content) {
   if (kind === 'parameter_set') return { ...content, name: named(content.name, 'PARAMETER_NAME_') };
+  if (kind === 'allocated') return { ...content, kind: named(content.kind, 'ALLOCATION_KIND_') };
   if (kind === 'account_restricted') return { ...content, scope: named(content.scope, 'RESTRICTION_SCOPE_') };
   if (kind === 'auction_announced') return { auction_number: content.auction_number, ...content.notice, side: named(content.notice.side, 'AUCTION_SIDE_') };
   if (kind === 'earlier_totals_set') return earlierTotals(content.totals);
@@ -108,7 +103,7 @@ export function Page({ now }) {
   const [opened, setOpened] = useState(/** @type {Row | null} */ (null));
   const got = paused ?? live;
   const all = got.data?.rows ?? [];
-  const rows = useMemo(() => matching(all, typed, ['event', 'actor', 'kind', 'brief', 'numbers']), [all, typed]);
+  const rows = useMatching(all, typed, ['event', 'actor', 'kind', 'brief', 'numbers']);
   const columns = [
     text(t('Event'), (of) => html`<button class="quiet link" onClick=${() => setOpened(of)}>${of.event}</button>`, 5.5),
     text(t('Time'), (of) => moment(of.time), 10),

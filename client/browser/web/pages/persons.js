@@ -23,10 +23,12 @@ export function Page({ chosen, now }) {
   const { data: signing } = useView('signing-keys', got.data && now.role !== 'province' ? {} : null);
   /** @param {Row} person */
   const hasKey = ({ identity }) => signing?.keys.some((/** @type {Row} */ key) => key.holder === identity && !Number(key.revoked_event));
+  /** Only officers and auditors may list the keys of other persons. @param {Row} person */
+  const isKeyListed = ({ identity }) => isStaff || identity === `${now.role}/${now.name}`;
   const columns = [
     text(t('Person'), 'identity'),
     text(t('State'), (of) => html`<${State} word=${of.suspended_by ? t('Locked out') : t('May work')} needsPerson=${!!of.suspended_by} />`),
-    ...(signing ? [text(t('Signing key'), (of) => (hasKey(of) ? t('Key is registered') : t('No key')))] : []),
+    ...(signing ? [text(t('Signing key'), (of) => (hasKey(of) ? t('Key is registered') : isKeyListed(of) && t('No key')))] : []),
     text(t('Suspension'), (of) => of.suspended_by && `${moment(of.suspended_at_ms)} ${of.suspended_by}: ${of.suspension_reason}`),
     text(t('Next step'), (of) => html`<${Buttons}
       actions=${[{ command: of.suspended_by ? 'person reinstate' : 'person suspend', values: { person: of.identity } }]} />`),

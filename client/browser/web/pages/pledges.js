@@ -3,12 +3,12 @@
 import { html, useMemo, useState } from '../vendor/ui.js';
 import { fen, narrow, perCent, signed } from '../format.js';
 import { isBroken, useLine } from '../line.js';
-import { accountNamed, bankNamed } from '../names.js';
+import { accountNamed, bankNamed, useMatching } from '../names.js';
 import { Ask, Empty, Filter, PledgeNotice, Section, State } from '../parts.js';
 import { useConfirmed, useList } from '../read.js';
 import { go, link } from '../route.js';
 import { BorrowerSearch } from '../search.js';
-import { Count, Table, figure, matching, text } from '../table.js';
+import { Count, Table, figure, text } from '../table.js';
 import { named, t } from '../words.js';
 import { Unverifiable, Verdict } from './pledges/verdict.js';
 
@@ -69,7 +69,7 @@ function Pledges({ chosen }) {
   const isConfirmed = useConfirmed(got);
   const [typed, setTyped] = useState('');
   const all = useMemo(() => byMargin(got.data?.rows ?? []), [got.data?.rows]);
-  const rows = useMemo(() => matching(all, typed, SEARCHED), [all, typed]);
+  const rows = useMatching(all, typed, SEARCHED);
   const columns = [
     text(t('Pledge'), ({ pledge_id: pledge }) => html`<a href=${link('pledges', { pledge })}>${pledge}</a>`, 5),
     text(t('State'), (of) => html`<${State} word=${of.told} needsPerson=${IN_TROUBLE.includes(of.status)} />`, 8.5),

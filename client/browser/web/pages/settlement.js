@@ -4,7 +4,7 @@ import settings from '../settings.js';
 import { Actions, Buttons } from '../actions.js';
 import { fen, grouped, moment, tonnesHeadline, yuanHeadline } from '../format.js';
 import { isBroken, today, useLine } from '../line.js';
-import { bankNamed } from '../names.js';
+import { bankNamed, partiesNamed, partiesOf } from '../names.js';
 import { Command, DayChoice, Empty, Facts, Section, Told } from '../parts.js';
 import { useConfirmed, useList, useView } from '../read.js';
 import { go } from '../route.js';
@@ -100,8 +100,10 @@ function Held({ day, role }) {
   // The response with the shortages does not say how old it is, so hide the shortages while the connection is
   // interrupted.
   const shortages = useLine(isBroken) || lacks.fault ? [] : lacks.data?.shortages ?? [];
+  const hasNoShortage = useConfirmed(held) && !lacks.fault && lacks.data?.shortages?.length === 0;
   /** @param {Row} list */
   const show = ({ rows }) => {
+    const isToppedUp = hasNoShortage && rows.some((/** @type {Row} */ of) => of.reason !== 'ACCOUNT_FROZEN');
     const shown = settings.isWall ? rows.slice(0, HELD_ON_A_WALL) : rows;
     const numbers = rows.slice(0, MOST_RETRIED).map((/** @type {Row} */ of) => of.trade_number);
     const empty = reached(day) < STEPS.indexOf('DELIVERED') ? t('Available after delivery') : t('No trade is held');
@@ -109,10 +111,11 @@ function Held({ day, role }) {
       ${count > 0 && deadline > 0 && html`<p class="attention">${t('Top-ups are accepted until {time}.', { time: moment(deadline) })}</p>`}
       <${Table} title=${t('Held trades')} columns=${heldColumns(date)} rows=${shown} empty=${empty} />
       ${shown.length < rows.length && html`<p class="note">${t('and {count} more', { count: grouped(rows.length - shown.length) })}</p>`}
-      ${shortages.slice(0, SHORTAGES_SHOWN).map((/** @type {Row} */ of) => html`<div class="told"><${Told} told=${of.told} />${role === 'registry' && html`<${Buttons} actions=${[topUp(of)]} />`}</div>`)}
+      ${shortages.slice(0, SHORTAGES_SHOWN).map((/** @type {Row} */ of) => html`<div class="told"><p class="note">${partiesNamed(partiesOf(of))}</p><${Told} told=${of.told} />
+        ${role === 'registry' && html`<${Buttons} actions=${[topUp(of)]} />`}</div>`)}
       ${shortages.length > SHORTAGES_SHOWN && html`<div class="told"><p>${t('More accounts have a shortage.')}</p>
         <${Command} line=${`registryctl day held --date ${date}`} /></div>`}
-      ${role === 'registry' && numbers.length > 0 && html`<div class="told"><p>${t('After a top-up, retry the held trades:')}</p>
+      ${role === 'registry' && numbers.length > 0 && html`<div class="told"><p>${isToppedUp ? t('No account is short any more, so retry the held trades:') : t('After a top-up, retry the held trades:')}</p>
         <${Actions} actions=${[{ command: 'day retry-held', values: { date, trades: numbers.join(',') } }]} /></div>`}`;
   };
   const got = count > 0 ? held : { data: { rows: [], stamp: day.stamp } };

@@ -186,6 +186,8 @@ impl Global {
 impl Caller {
     /// Reads the TLS certificate, its key and the CA certificate.
     pub fn identity(&self) -> Result<Identity> {
+        let [_, _, key] = self.clone().files()?;
+        crate::passphrase::open(&key)?;
         match self {
             Self::Files { ca, cert, key } => Ok(Identity::from_files(ca, cert, key)?),
             Self::User(identity) => {

@@ -13,17 +13,25 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use registry_client::{folder, key_file, pem};
-use registry_presentation::say;
-use registry_support::errors::Usage;
+use registry_presentation::{output, say};
+use registry_support::errors::{Place, Usage};
 
 use crate::identities;
 
 const FILE_VARIABLE: &str = "REGISTRY_PASSPHRASE_FILE";
 /// The least number of characters in a new passphrase.
 const MIN_LENGTH: usize = 8;
+/// A command fails after this many wrong entries on the terminal.
+const WRONG_ENTRIES_LIMIT: u8 = 3;
+const WRONG: &str =
+    "the passphrase is wrong: check the caps lock key and the input method, and enter it again";
 
-static MEMORY: Mutex<Memory> =
-    Mutex::new(Memory { passphrases: Vec::new(), opened: BTreeMap::new(), may_prompt: true });
+static MEMORY: Mutex<Memory> = Mutex::new(Memory {
+    passphrases: Vec::new(),
+    opened: BTreeMap::new(),
+    may_prompt: true,
+    wrong_entries: 0,
+});
 
 struct Memory {
     /// The passphrases that have opened a key.
@@ -32,6 +40,7 @@ struct Memory {
     /// console reads its key every few seconds.
     opened: BTreeMap<String, (String, String)>,
     may_prompt: bool,
+    wrong_entries: u8,
 }
 
 fn memory() -> MutexGuard<'static, Memory> {
@@ -52,9 +61,7 @@ pub fn never_prompt() {
 
 /// Decrypts a key's text with a passphrase that a person has entered.
 pub fn open_with(pem: &str, passphrase: &str) -> Result<String> {
-    let plain = cipher::decrypt(pem, passphrase).context(
-        "the passphrase is wrong: check the caps lock key and the input method, and enter it again",
-    )?;
+    let plain = cipher::decrypt(pem, passphrase).context(WRONG)?;
     remember(pem, &plain, passphrase);
     Ok(plain)
 }
@@ -86,18 +93,32 @@ fn file_in_environment() -> Option<PathBuf> {
     std::env::var_os(FILE_VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from)
 }
 
+/// Opens a key if it has a passphrase, so that a failure is reported with its own remedy.
+pub(crate) fn open(key: &Path) -> Result<()> {
+    // The reader of the identity reports a file that cannot be read.
+    let Ok(stored) = key_file::read(key) else { return Ok(()) };
+    open_file(key, &stored).map(drop).with_context(|| Place(key.display().to_string()))
+}
+
 fn open_file(path: &Path, pem: &str) -> Result<String> {
     if let Some(plain) = open_known(pem) {
         return Ok(plain);
     }
-    let passphrase = match file_in_environment() {
-        Some(file) => first_line(&file)?,
-        None => prompt(&say!("Passphrase of {}:", path.display())).context(
+    if let Some(file) = file_in_environment() {
+        return open_with(pem, &first_line(&file)?);
+    }
+    while memory().wrong_entries < WRONG_ENTRIES_LIMIT {
+        let entered = prompt(&say!("Passphrase of {}:", path.display())).context(
             "the key has a passphrase: run the command in a terminal, or name a file that contains \
              the passphrase in REGISTRY_PASSPHRASE_FILE",
-        )?,
-    };
-    open_with(pem, &passphrase)
+        )?;
+        if let Ok(plain) = open_with(pem, &entered) {
+            return Ok(plain);
+        }
+        memory().wrong_entries += 1;
+        output::note(WRONG);
+    }
+    bail!(WRONG)
 }
 
 fn first_line(path: &Path) -> Result<String> {

@@ -40,7 +40,9 @@ pub fn short_name(text: &str) -> Result<String, String> {
 
 /// Validates the form of an e-mail address.
 pub fn email(text: &str) -> Result<String, String> {
-    match registry_notifier::is_email_address(text) {
+    // A domain without a full stop is valid, but is far more often a typing error.
+    let has_full_domain = text.rsplit('@').next().is_some_and(|domain| domain.contains('.'));
+    match has_full_domain && registry_notifier::is_email_address(text) {
         true => Ok(text.to_owned()),
         false => Err("this is not an e-mail address, such as li@example.cn".to_owned()),
     }

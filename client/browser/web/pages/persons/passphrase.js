@@ -24,14 +24,14 @@ export function Passphrase() {
     setResult({ has_passphrase: isSet, ...reply, isSaved: !reply.error });
     if (!reply.error) form.reset();
   };
-  return data && html`<section class="asking passphrase">
+  return data && html`<section class="passphrase">
     <h2>${t('Your passphrase')}</h2>
     <p role="status">${result.isSaved && `${t('Saved.')} `}${isSet
       ? t('The console asks for your passphrase when it starts. To remove the passphrase, leave the new one empty.')
       : t('Your keys have no passphrase. With one, a thief cannot use them. If you forget it, you must apply again.')}</p>
     <form onSubmit=${submit}>
       ${isSet && field('present', t('Present passphrase'), 'current-password')}
-      ${field('first', t('New passphrase'), 'new-password')}
+      ${field('first', t('New passphrase, at least 8 characters'), 'new-password')}
       ${field('second', t('New passphrase again'), 'new-password')}
       <button>${t('Save the passphrase')}</button>
     </form>

@@ -2,11 +2,11 @@
 import { html, useEffect, useMemo, useRef, useState } from '../../vendor/ui.js';
 import settings from '../../settings.js';
 import { clock, narrow } from '../../format.js';
-import { accountNamed } from '../../names.js';
+import { accountNamed, partiesNamed, partiesOf, useMatching } from '../../names.js';
 import { Ask, Choice, Filter, Section, State, Told } from '../../parts.js';
 import { useList, useView } from '../../read.js';
 import { go, link } from '../../route.js';
-import { Count, Table, figure, matching, text } from '../../table.js';
+import { Count, Table, figure, text } from '../../table.js';
 import { heldFor, named, t } from '../../words.js';
 
 /** @import { Row } from '../../line.js' */
@@ -40,10 +40,8 @@ export function Trades({ date, version }) {
   const [typed, setTyped] = useState('');
   const [status, setStatus] = useState('');
   const all = got.data?.rows;
-  const rows = useMemo(
-    () => matching(status ? (all ?? []).filter((/** @type {Row} */ of) => of.status === status) : all ?? [], typed, SEARCHED),
-    [all, typed, status],
-  );
+  const inState = useMemo(() => (all ?? []).filter((/** @type {Row} */ of) => !status || of.status === status), [all, status]);
+  const rows = useMatching(inState, typed, SEARCHED);
   const columns = [
     ...tradeColumns(date),
     text(t('Method'), (trade) => named(trade.kind, 'TRADE_KIND_'), 6),
@@ -67,6 +65,7 @@ export function Story({ date, trade }) {
   const place = useRef(/** @type {HTMLElement | null} */ (null));
   useEffect(() => place.current?.focus(), [trade]);
   /** @param {Row} of */
-  const show = (of) => html`<ol class="story">${of.steps.map((/** @type {Row} */ step) => html`<li><${Told} told=${step.told} /></li>`)}</ol>`;
+  const show = (of) => html`<ol class="story">${of.steps.map((/** @type {Row} */ step) => html`<li><${Told} told=${step.told} /></li>`)}</ol>
+    <p class="note">${partiesNamed([...new Set(of.steps.flatMap(partiesOf))])}</p>`;
   return html`<div ref=${place} tabindex="-1"><${Section} name="trade" title=${t('History of trade {trade}', { trade })} got=${got} show=${show} /></div>`;
 }
