@@ -37,7 +37,8 @@ export const EVIDENCE = upload('证明材料.pdf', 'evidence');
 export const firm = (account) => `firm-${account}-a`;
 export const today = () => new Date().toLocaleDateString('sv', { timeZone: 'Asia/Shanghai' });
 
-const textsOf = (value) => (typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(textsOf));
+/** A column's `party` is never shown. It tells the page which names to look up. */
+const textsOf = (value) => (typeof value === 'string' ? [value] : Object.values({ ...value, party: [] }).flatMap(textsOf));
 const notChinese = (where, value) => [...new Set(textsOf(value))]
   .filter((text) => NOT_CHINESE.test(text.replace(DEMO_NAMES, ''))).map((text) => `${where} is not plain Chinese: ${text}`);
 
