@@ -28,7 +28,7 @@ final class ServiceGenerator {
   private static final Set<String> OPERATOR_SERVICES =
       Set.of("BackupService", "ClusterService", "RecoveryService");
 
-  private static final String READ_NAME = "(Get|List|Find|Preview|Verify)[A-Z].*";
+  private static final String READ_NAME = "(Get|List|Find|Preview|Verify)([A-Z].*)?";
   private static final String HEADER =
       "// Generated from the protos. Do not edit.\npackage registry.client;\n\n";
 
