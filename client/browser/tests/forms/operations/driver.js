@@ -38,7 +38,7 @@ export const firm = (account) => `firm-${account}-a`;
 export const today = () => new Date().toLocaleDateString('sv', { timeZone: 'Asia/Shanghai' });
 
 /** A column's `party` is never shown. It tells the page which names to look up. */
-const textsOf = (value) => (typeof value === 'string' ? [value] : Object.values({ ...value, party: [] }).flatMap(textsOf));
+const textsOf = (value) => (typeof value === 'string' ? [value] : Object.entries(value ?? {}).flatMap(([key, of]) => (key === 'party' ? [] : textsOf(of))));
 const notChinese = (where, value) => [...new Set(textsOf(value))]
   .filter((text) => NOT_CHINESE.test(text.replace(DEMO_NAMES, ''))).map((text) => `${where} is not plain Chinese: ${text}`);
 
