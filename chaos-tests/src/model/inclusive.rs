@@ -236,7 +236,8 @@ impl Model {
         if voucher.status == VoucherStatus::Redeemed {
             return refuse(Reason::VoucherRedeemed, "voucher_id");
         }
-        if voucher.expires_at <= now && !late {
+        // A voucher stays expired even if ledger time is set back.
+        if (voucher.status == VoucherStatus::Expired || voucher.expires_at <= now) && !late {
             return refuse(Reason::VoucherExpired, "voucher_id");
         }
         (voucher.status, voucher.closed_at) = (VoucherStatus::Redeemed, Some(now));
