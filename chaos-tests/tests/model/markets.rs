@@ -323,6 +323,13 @@ fn required_cases() -> Vec<&'static str> {
         Reason::MonthDeclared,
         Reason::NoFigures,
         Reason::UnknownMeasure,
+        // Only the markets of `roster` suspend and admit persons.
+        Reason::PersonSuspended,
+        Reason::NotSuspended,
+        Reason::NotColleague,
+        Reason::ApplicationUsed,
+        // The node finds this before an approval reaches the log.
+        Reason::MakerRevoked,
     ];
     let reasons = Reason::ALL.iter().filter(|reason| !elsewhere.contains(reason));
     let receipts = [
