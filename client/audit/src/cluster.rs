@@ -22,6 +22,15 @@ topic_events! {
     }
 }
 
+/// Returns the version of the rules that an event activates. The journal's format stores the number
+/// in the note, and [`Cluster::take`] checks it.
+pub(crate) fn activated_version(what: &EventKind) -> Option<u32> {
+    let EventKind::ClusterChanged { change: ClusterChange::RulesActivated, note, .. } = what else {
+        return None;
+    };
+    note.split([' ', ':']).nth(1)?.parse().ok()
+}
+
 /// Returns whether this kind of cluster change needs a checker's approval.
 pub(crate) fn needs_approval(change: ClusterChange) -> bool {
     match change {

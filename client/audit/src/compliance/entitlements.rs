@@ -8,9 +8,10 @@ mod checks;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::goods::in_account;
+use crate::cluster::activated_version;
 use crate::controls::documents::compared_text;
 use crate::finding::{CheckResult, label, same};
-use crate::journal::code::{AllocationKind, ClusterChange, Instrument, TransferCause};
+use crate::journal::code::{AllocationKind, Instrument, TransferCause};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::posting::Posting;
 use crate::state::stored_books::kept;
@@ -142,10 +143,8 @@ impl Entitlements {
             }
             E::Reversed { .. } => self.reversal.clone_from(&event.postings),
             E::Approved { .. } => self.reversal.clear(),
-            E::ClusterChanged { change: ClusterChange::RulesActivated, ref note, .. } => {
-                // The format of the note is fixed: `version N: reason`.
-                let version = note.split([' ', ':']).nth(1).and_then(|it| it.parse().ok());
-                self.has_uncounted |= version == Some(checks::ENTITLEMENTS);
+            E::ClusterChanged { .. } => {
+                self.has_uncounted |= activated_version(&event.what) == Some(checks::ENTITLEMENTS);
             }
             E::PendingRecallSet { account, instrument, tonnes, .. } => {
                 self.pending_recalls.insert((account, instrument), tonnes);

@@ -3,12 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use registry_wording::text;
-
-use crate::cluster::INSTRUCTED_PAYMENTS;
+use crate::cluster::{INSTRUCTED_PAYMENTS, activated_version};
 use crate::controls::actors::bank_of;
 use crate::exceptions::line::Origin;
-use crate::journal::code::{CashPot, ClusterChange, Date, beijing_days};
+use crate::journal::code::{CashPot, Date, beijing_days};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::posting::Posting;
 use crate::state::stored_books::kept;
@@ -59,9 +57,7 @@ impl Banks {
         if let E::BankOpened { bank, .. } = event.what {
             self.add(bank, day, 0);
         }
-        if let E::ClusterChanged { change: ClusterChange::RulesActivated, note, .. } = &event.what
-            && note.starts_with(&text!("version {INSTRUCTED_PAYMENTS}:"))
-        {
+        if activated_version(&event.what) == Some(INSTRUCTED_PAYMENTS) {
             self.uninstructed_fen = Some(BTreeMap::new());
         }
         if let E::PaymentDated { bank, date, amount_fen, .. } = event.what
