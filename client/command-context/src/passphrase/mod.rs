@@ -6,7 +6,7 @@
 mod cipher;
 pub(crate) mod command;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -26,16 +26,10 @@ const WRONG_ENTRIES_LIMIT: u8 = 3;
 const WRONG: &str =
     "the passphrase is wrong: check the caps lock key and the input method, and enter it again";
 
-static MEMORY: Mutex<Memory> = Mutex::new(Memory {
-    passphrases: Vec::new(),
-    opened: BTreeMap::new(),
-    may_prompt: true,
-    wrong_entries: 0,
-});
+static MEMORY: Mutex<Memory> =
+    Mutex::new(Memory { opened: BTreeMap::new(), may_prompt: true, wrong_entries: 0 });
 
 struct Memory {
-    /// The passphrases that have opened a key.
-    passphrases: Vec<String>,
     /// The plain text and the passphrase of each encrypted text. Decryption is slow on purpose, and a
     /// console reads its key every few seconds.
     opened: BTreeMap<String, (String, String)>,
@@ -67,11 +61,7 @@ pub fn open_with(pem: &str, passphrase: &str) -> Result<String> {
 }
 
 fn remember(encrypted: &str, plain: &str, passphrase: &str) {
-    let mut memory = memory();
-    if !memory.passphrases.iter().any(|known| known == passphrase) {
-        memory.passphrases.push(passphrase.to_owned());
-    }
-    memory.opened.insert(encrypted.to_owned(), (plain.to_owned(), passphrase.to_owned()));
+    memory().opened.insert(encrypted.to_owned(), (plain.to_owned(), passphrase.to_owned()));
 }
 
 /// Returns a key's plain text if it has no passphrase, or has one that is already known.
@@ -80,7 +70,8 @@ pub fn open_known(pem: &str) -> Option<String> {
         return Some(pem.to_owned());
     }
     let opened = memory().opened.get(pem).map(|(plain, _)| plain.clone());
-    let known = memory().passphrases.clone();
+    let known: BTreeSet<String> =
+        memory().opened.values().map(|(_, passphrase)| passphrase.clone()).collect();
     opened.or_else(|| known.iter().find_map(|passphrase| open_with(pem, passphrase).ok()))
 }
 
@@ -137,8 +128,8 @@ fn prompt(question: &str) -> Option<String> {
 
 /// Gives a new key the passphrase of the key in the file `model`, if that key has one.
 pub fn protect_like(model: &Path, pem: &str) -> Result<String> {
-    pem::read(model)?;
     let stored = key_file::read(model)?;
+    open_file(model, &stored).with_context(|| Place(model.display().to_string()))?;
     let passphrase = memory().opened.get(&stored).map(|(_, passphrase)| passphrase.clone());
     protect(pem, passphrase.as_deref())
 }
