@@ -44,7 +44,7 @@ const SESSIONS: usize = 8;
 /// | timeout | default | on expiry |
 /// |---|---|---|
 /// | `connect_timeout` | 2 s | DNS and TCP, or then TLS and the node's first bytes, took too long. No request was sent, and another node is tried. The next TLS handshake with this node gets up to 5 s. |
-/// | `attempt_timeout` | 5 s | The node has the request but has not responded. Another node is tried, and a write keeps its request id. |
+/// | `attempt_timeout` | 5 s | The node has the request but has not responded. Another node is tried, and a write keeps its request id. A read also accepts a later response of the first node. |
 /// | `call_timeout` | 30 s | The call fails with [`ClientError::Unavailable`], or with [`ClientError::Unknown`] for a write that may have reached a node. |
 /// | `stream_stall_timeout` | 10 s | A stream delivered nothing. It is reopened at another node and resumes where it stopped. |
 ///

@@ -2,15 +2,18 @@
 //! they were never asked is not said to be unknown.
 
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use registry_proto::registry::{
     Consistency, DayReply, GetDayRequest, OpenAccountReply, OpenAccountRequest,
 };
 use tokio::time::{Instant, timeout};
+use tonic::{Code, Status};
 
 use crate::transport::connect::Route;
-use crate::transport::fake_node::{FakeNode, Script};
+use crate::transport::fake_node::{FakeNode, Script, status};
 use crate::transport::silent::Silent;
 use crate::transport::tls_tests::{make_pki, server_tls};
 use crate::{
@@ -75,6 +78,39 @@ async fn a_read_that_begins_at_a_silent_node_is_answered_by_another() {
     read.expect("long before the first node's time is over").expect("answered");
     assert!(connector.hanging().has(0));
     assert_eq!(connector.pick(Route::Any).0, 1, "the next one begins elsewhere");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_slow_read_gets_the_whole_call_timeout_and_runs_once_on_each_node() {
+    let slow_node = async |answer: fn() -> Result<DayReply, Status>| {
+        let requests = Arc::new(AtomicUsize::new(0));
+        let counted = Arc::clone(&requests);
+        let get_day = Box::new(move |_| {
+            counted.fetch_add(1, Ordering::Relaxed);
+            tokio::task::block_in_place(|| std::thread::sleep(6 * SHORT));
+            answer()
+        });
+        (FakeNode::start(Script { get_day, ..script() }).await, requests)
+    };
+    let read = async |nodes: &[&FakeNode]| {
+        let addresses = Vec::from_iter(nodes.iter().map(|node| node.address.clone()));
+        ReadClient::new(Connector::plaintext_with(&addresses, LONG, SHORT)).get_day(get_day()).await
+    };
+    let found = || Ok(DayReply::default());
+    let (alone, requests) = slow_node(found).await;
+    read(&[&alone]).await.expect("the only node responds late");
+    assert_eq!(requests.load(Ordering::Relaxed), 1);
+
+    let ((first, requests), (second, _)) = (slow_node(found).await, slow_node(found).await);
+    read(&[&first, &second]).await.expect("one node responds late");
+    assert_eq!(requests.load(Ordering::Relaxed), 1);
+
+    let (refusing, _) = slow_node(|| Err(status(Code::NotFound, "UNKNOWN_DAY", &[]))).await;
+    let silent = Silent::tcp().await;
+    let addresses = [refusing.address.clone(), silent.address.clone()];
+    let reads = ReadClient::new(Connector::plaintext_with(&addresses, LONG, SHORT));
+    let error = reads.get_day(get_day()).await;
+    assert!(matches!(error, Err(ClientError::Rejected(_))), "{error:?}");
 }
 
 #[tokio::test]

@@ -18,6 +18,7 @@ use tonic::metadata::MetadataMap;
 use crate::error::ClientError;
 use crate::transport::connect::{Connector, Route};
 use crate::transport::leader::{Attempt, Attempts};
+use crate::transport::slow_attempts::SlowAttempts;
 
 /// How long a read waits for the first node before it is also sent to a second node.
 pub(crate) const HEDGE_DELAY: Duration = Duration::from_millis(300);
@@ -89,11 +90,6 @@ impl SlowNodes {
 /// An attempt with its result, which is `None` if it timed out.
 pub(crate) type Outcome = (Attempt, Option<Result<MetadataMap, Status>>);
 
-pub(crate) async fn outcome(ask: &SendAttempt<'_>, attempt: Attempt) -> Outcome {
-    let answer = tokio::time::timeout(attempt.timeout, ask(attempt.clone())).await;
-    (attempt, answer.ok())
-}
-
 impl Attempts<'_> {
     /// Records the outcome of an attempt, and returns whether it succeeded.
     pub(crate) fn take(&mut self, (attempt, answer): Outcome) -> Result<bool, ClientError> {
@@ -112,14 +108,15 @@ impl Attempts<'_> {
 
 impl Connector {
     /// Makes one attempt of a read, and a concurrent second attempt if the first is slow.
-    pub(crate) async fn hedged(
+    pub(crate) async fn hedged<'a>(
         &self,
         attempts: &mut Attempts<'_>,
         first: Attempt,
-        ask: &SendAttempt<'_>,
+        slow: &SlowAttempts<'a>,
+        ask: &SendAttempt<'a>,
     ) -> Result<bool, ClientError> {
         let node = first.node;
-        let mut first = pin!(outcome(ask, first));
+        let mut first = pin!(slow.make(ask, first));
         let turn = pin!(async {
             tokio::time::sleep(HEDGE_DELAY).await;
             self.hanging().turns.acquire().await
@@ -129,7 +126,7 @@ impl Connector {
             Either::Right((turn, _)) => turn,
         };
         let Some(second) = attempts.beside(node) else { return attempts.take(first.await) };
-        let second = pin!(outcome(ask, second));
+        let second = pin!(slow.make(ask, second));
         match select(first, second).await {
             Either::Left((answered, second)) => {
                 Ok(attempts.take(answered)? || attempts.take(second.await)?)

@@ -18,6 +18,7 @@ use crate::error::{ClientError, Failure, Reach, Retry, classify, holds_for_earli
 use crate::transport::connect::{Connector, Route};
 use crate::transport::hedge;
 use crate::transport::retry::Backoff;
+use crate::transport::slow_attempts::SlowAttempts;
 use crate::transport::ticket::AttemptChannel;
 use crate::transport::tls_fault;
 use crate::transport::write_tracker::TrackedWrite;
@@ -69,7 +70,10 @@ impl Call {
 pub(crate) struct Attempt {
     pub(crate) node: usize,
     pub(crate) channel: AttemptChannel,
+    /// How long the client waits before it tries another node.
     pub(crate) timeout: Duration,
+    /// How long the node may work on the request. A read may use all the call's remaining time.
+    pub(crate) node_timeout: Duration,
     /// The latest recovery epoch known to the client, or 0 before any recovery.
     pub(crate) recovery_epoch: u64,
     /// Id of the intended cluster, once it is known.
@@ -77,11 +81,11 @@ pub(crate) struct Attempt {
 }
 
 impl Attempt {
-    /// Builds a request with the attempt's timeout in its header, so that the node stops working on
+    /// Builds a request with the node's timeout in its header, so that the node stops working on
     /// it when the client stops waiting.
     pub(crate) fn message<M>(&self, message: M) -> tonic::Request<M> {
         let mut request = self.stream(message);
-        request.set_timeout(self.timeout);
+        request.set_timeout(self.node_timeout);
         request
     }
 
@@ -195,11 +199,14 @@ impl<'a> Attempts<'a> {
     fn at(&self, (node, channel): (usize, Arc<Channel>)) -> Attempt {
         // A call that is not retried gets all the remaining time.
         let longest = if self.call.once { Duration::MAX } else { self.connector.attempt_timeout() };
-        let timeout = self.left().min(longest);
+        let left = self.left();
+        let timeout = left.min(longest);
+        let is_read = self.call.request_id.is_none() && !self.call.is_idempotent;
+        let node_timeout = if is_read { left } else { timeout };
         let recovery_epoch = self.connector.recovery_epoch();
         let cluster_id = self.connector.cluster_id();
         let channel = AttemptChannel::new(channel);
-        Attempt { node, channel, timeout, recovery_epoch, cluster_id }
+        Attempt { node, channel, timeout, node_timeout, recovery_epoch, cluster_id }
     }
 
     pub(crate) fn connector(&self) -> &'a Connector {
@@ -450,13 +457,27 @@ impl Connector {
         route: Route,
         ask: &hedge::SendAttempt<'_>,
     ) -> Result<(), ClientError> {
-        let mut attempts = Attempts::new(self, call, route);
+        let (mut attempts, slow) = (Attempts::new(self, call, route), SlowAttempts::default());
+        let late = tokio::select! {
+            biased;
+            ended = self.retry(&mut attempts, &slow, ask) => return ended,
+            late = slow.final_outcome() => late,
+        };
+        attempts.take(late).map(drop)
+    }
+
+    async fn retry<'a>(
+        &self,
+        attempts: &mut Attempts<'_>,
+        slow: &SlowAttempts<'a>,
+        ask: &hedge::SendAttempt<'a>,
+    ) -> Result<(), ClientError> {
         loop {
             let first = attempts.next().await?;
-            let is_answered = match route {
-                Route::Leader => attempts.take(hedge::outcome(ask, first).await)?,
+            let is_answered = match attempts.route {
+                Route::Leader => attempts.take(slow.make(ask, first).await)?,
                 // Boxed, so that writes do not reserve space for a second attempt.
-                Route::Any => Box::pin(self.hedged(&mut attempts, first, ask)).await?,
+                Route::Any => Box::pin(self.hedged(attempts, first, slow, ask)).await?,
             };
             if is_answered {
                 return Ok(());

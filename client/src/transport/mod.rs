@@ -18,6 +18,7 @@ pub(crate) mod retry;
 pub(crate) mod shared_stream;
 #[cfg(test)]
 pub(crate) mod silent;
+mod slow_attempts;
 #[cfg(test)]
 mod slow_reader_tests;
 #[cfg(test)]
