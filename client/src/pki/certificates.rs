@@ -11,6 +11,7 @@ use registry_wording::text;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use sha2::{Digest as _, Sha256};
+use time::OffsetDateTime;
 use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
 use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 
@@ -129,6 +130,12 @@ impl Certificates {
         self.0.iter().flat_map(|der| X509Certificate::from_der(der)).map(|(_, parsed)| parsed)
     }
 
+    /// Returns the end of the first certificate's validity.
+    pub(super) fn expires_at(&self) -> OffsetDateTime {
+        let first = self.parsed().next();
+        first.map_or(OffsetDateTime::UNIX_EPOCH, |it| it.validity().not_after.to_datetime())
+    }
+
     /// Returns whether the first certificate is for this `SubjectPublicKeyInfo` in DER.
     #[must_use]
     pub fn is_for_key(&self, public_key: &[u8]) -> bool {
@@ -156,6 +163,16 @@ impl Certificates {
         let above = issuers(&self.0, &authorities.0);
         let mut path = self.0.iter().take(1).chain(&above);
         path.any(|der| authorities.0.iter().any(|authority| is_issued_by(der, authority)))
+    }
+
+    /// Returns the certificates that have not expired.
+    #[must_use]
+    pub fn unexpired(&self) -> Self {
+        let now = OffsetDateTime::now_utc();
+        let is_valid = |der: &&CertificateDer<'static>| {
+            Self::from_der(CertificateDer::clone(der)).expires_at() > now
+        };
+        Self(self.0.iter().filter(is_valid).cloned().collect())
     }
 
     /// Verifies the chain as TLS would now, for a client and optionally also for a server.

@@ -51,7 +51,8 @@ pub struct InventoryEntry {
     pub expires_at_ms: i64,
     /// Whether a verified list revokes the certificate or its CA.
     pub is_revoked: bool,
-    /// Whether the holder has a later certificate for the same port that is not revoked.
+    /// Whether the holder has a later certificate for the same port that is not revoked, or the CA
+    /// was replaced.
     pub is_renewed: bool,
 }
 
@@ -128,6 +129,9 @@ fn mark_renewed(entries: &mut [InventoryEntry]) {
     entries.sort_by_key(|entry| (entry.valid_from_ms, entry.expires_at_ms));
     let mut later = std::collections::BTreeSet::new();
     for entry in entries.iter_mut().rev() {
+        // The history is read last, so a CA that is listed with a history file is no longer in use.
+        let is_history = entry.path.parent().is_some_and(|folder| folder.ends_with("issued"));
+        entry.is_renewed = entry.is_authority && is_history;
         let (Some(holder), Some(port)) = (&entry.holder, entry.port) else { continue };
         let key = (holder.role.clone(), holder.name.clone(), port.as_str());
         entry.is_renewed = later.contains(&key);

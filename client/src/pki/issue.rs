@@ -1,6 +1,6 @@
 //! A CA that issues TLS certificates, each with exactly one URI name.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use rcgen::string::Ia5String;
 use rcgen::{
@@ -8,9 +8,10 @@ use rcgen::{
     DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose,
     PublicKeyData, RevokedCertParams, SanType,
 };
+use registry_wording::text;
 use time::{Duration, OffsetDateTime};
 
-use super::PkiError;
+use super::{Certificates, PkiError, unusable};
 
 const CA_DAYS: i64 = 3_650;
 pub(super) const LEAF_DAYS: i64 = 825;
@@ -18,6 +19,9 @@ pub(super) const LEAF_DAYS: i64 = 825;
 pub(super) struct Authority {
     issuer: Issuer<'static, KeyPair>,
     pub(super) cert_pem: String,
+    expires_at: OffsetDateTime,
+    /// The file of the CA's certificate. It is empty for a CA that was just created.
+    path: PathBuf,
 }
 
 pub(super) struct Pair {
@@ -44,18 +48,22 @@ impl Authority {
         let key = KeyPair::generate()?;
         let params = authority_params(name);
         let cert_pem = params.self_signed(&key)?.pem();
-        Ok(Self { issuer: Issuer::new(params, key), cert_pem })
+        let expires_at = params.not_after;
+        Ok(Self { issuer: Issuer::new(params, key), cert_pem, expires_at, path: PathBuf::new() })
     }
 
-    /// Loads a CA from its key and certificate files. The certificate is not parsed: the caller
-    /// supplies the CA's name, and the key identifier is derived from the key.
+    /// Loads a CA from its key and certificate files. The caller supplies the CA's name, and the key
+    /// identifier is derived from the key.
     pub(super) fn load(dir: &Path, stem: &str, name: &str) -> Result<Self, PkiError> {
         let read = |extension: &str| {
             let path = dir.join(format!("{stem}.{extension}"));
             crate::pem::read(&path).map_err(|cause| PkiError::File { path, cause })
         };
         let key = KeyPair::from_pem(&read("key")?)?;
-        Ok(Self { issuer: Issuer::new(authority_params(name), key), cert_pem: read("pem")? })
+        let (cert_pem, path) = (read("pem")?, dir.join(format!("{stem}.pem")));
+        let certificates = Certificates::parse(cert_pem.as_bytes());
+        let expires_at = certificates.map_err(|why| unusable(&path, why))?.expires_at();
+        Ok(Self { issuer: Issuer::new(authority_params(name), key), cert_pem, expires_at, path })
     }
 
     pub(super) fn key_pem(&self) -> String {
@@ -94,13 +102,25 @@ impl Authority {
     }
 
     /// Issues a certificate for a public key, and returns it in PEM.
+    ///
+    /// The certificate expires with the CA at the latest. OpenSSL would refuse it from then on, and
+    /// its holder would get no warning.
     pub(super) fn certify(
         &self,
         subject: &Subject<'_>,
         key: &impl PublicKeyData,
         days: i64,
     ) -> Result<String, PkiError> {
+        if self.expires_at <= OffsetDateTime::now_utc() {
+            let date = self.expires_at.date();
+            let why = text!(
+                "the CA expired on {date}, so it cannot issue certificates: create a new CA with \
+                 `registryctl pki replace-authority`"
+            );
+            return Err(unusable(&self.path, why));
+        }
         let mut params = subject.params(days)?;
+        params.not_after = params.not_after.min(self.expires_at);
         params.is_ca = IsCa::ExplicitNoCa;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = match subject.usage {
@@ -128,7 +148,7 @@ impl Subject<'_> {
     }
 }
 
-fn authority_params(name: &str) -> CertificateParams {
+pub(super) fn authority_params(name: &str) -> CertificateParams {
     let mut params = params(name, CA_DAYS);
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];

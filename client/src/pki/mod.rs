@@ -3,7 +3,7 @@
 //! ```text
 //! client-ca.{pem,key}  peer-ca.{pem,key}
 //! client-ca.crl  peer-ca.crl                 once something is revoked
-//! issued/                                    the history of certificates and revocations
+//! issued/                                    the history of CAs, certificates and revocations
 //! log.key
 //! nodes/<node-name>/{client,peer}.{pem,key}
 //! nodes/<node-name>/{cosigner,log}.key
@@ -38,8 +38,8 @@ use issue::{Authority, Subject, Usage};
 
 use registry_wording::error_texts;
 pub use renew::{
-    AuthorityOf, Issued, Renewal, forget_authority, list, renew_display, renew_later, renew_node,
-    renew_user, replace_authority,
+    AuthorityOf, Issued, Renewal, forget_authority, keep_authorities, list, renew_display,
+    renew_later, renew_node, renew_user, replace_authority,
 };
 pub use revoke::{revoke_node, revoke_user};
 pub use signing_keys::{add_signing_keys, new_signing_key};

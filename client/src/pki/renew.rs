@@ -184,7 +184,22 @@ pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiErro
     Ok(path)
 }
 
-/// Removes the previous CA after a replacement, which invalidates all certificates that it issued.
+/// Adds the CAs that a port trusts now to the file of that port's CAs in the folder `issued`. Earlier
+/// backups and signed documents can be verified only with the CA of their time.
+///
+/// # Errors
+/// `File`, naming the file that cannot be read or written.
+pub fn keep_authorities(dir: &Path, of: AuthorityOf) -> Result<(), PkiError> {
+    let path = of.file(dir, "pem");
+    let (kept, mut all) = (history::file_of(dir, &path), Certificates::read(&path)?);
+    if kept.exists() {
+        all = all.and(Certificates::read(&kept)?);
+    }
+    history::write(&kept, &all.to_pem())
+}
+
+/// Stops trusting the previous CA after a replacement, which invalidates all certificates that it
+/// issued. [`keep_authorities`] first saves the certificate of that CA.
 ///
 /// If a revocation list exists, the new CA signs it again, so that nodes and clients can still
 /// verify the list.
@@ -199,6 +214,7 @@ pub fn forget_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError
         return Err(PkiError::File { path: left.path, cause });
     }
     let (path, former) = (of.file(dir, "pem"), of.file(dir, "former.key"));
+    keep_authorities(dir, of)?;
     revoke::sign_again(dir, of)?;
     let text = read(&path)?;
     const END: &str = "-----END CERTIFICATE-----";

@@ -191,6 +191,49 @@ fn an_authority_is_replaced_in_two_steps() {
     assert!(accepts_client(&ca, &exchange));
 }
 
+#[test]
+fn every_earlier_ca_is_kept_and_needs_no_renewal() {
+    let dir = tempfile::tempdir().unwrap();
+    let (dir, of) = (dir.path(), AuthorityOf::Peer);
+    init(dir, &small_layout()).unwrap();
+    let first = Certificates::read(&dir.join("nodes/sh-1/peer.pem")).unwrap();
+    for _ in 0..2 {
+        replace_authority(dir, of).unwrap();
+        renew_node(dir, "sh-1", Renewal::default()).unwrap();
+        forget_authority(dir, of).unwrap();
+    }
+    let read = |name: &str| Certificates::read(&dir.join(name)).unwrap();
+    assert!(first.is_below(&read("issued/peer-ca.pem")) && !first.is_below(&read("peer-ca.pem")));
+    assert_eq!(read("issued/peer-ca.pem").0.len(), 3);
+    let entries = inventory(&[dir.to_owned()]).unwrap().entries;
+    assert_eq!(entries.iter().filter(|it| it.is_authority && it.is_renewed).count(), 2);
+}
+
+#[test]
+fn a_certificate_expires_with_its_ca_and_an_expired_ca_issues_nothing() {
+    let dir = tempfile::tempdir().unwrap();
+    let (dir, of) = (dir.path(), AuthorityOf::Client);
+    init(dir, &small_layout()).unwrap();
+    let expire_in = |days| {
+        let key = rcgen::KeyPair::from_pem(&renew::read(&of.file(dir, "key")).unwrap()).unwrap();
+        let mut params = issue::authority_params(of.name());
+        params.not_before -= ::time::Duration::days(9);
+        params.not_after = ::time::OffsetDateTime::now_utc() + ::time::Duration::days(days);
+        fs::write(of.file(dir, "pem"), params.self_signed(&key).unwrap().pem()).unwrap();
+    };
+    let expiry = |path: &Path| Certificates::read(path).unwrap().expires_at();
+    let renew = || renew_user(dir, Role::Exchange, "sh", Renewal::default());
+    expire_in(100);
+    assert_eq!(expiry(&renew().unwrap()), expiry(&of.file(dir, "pem")));
+    expire_in(-1);
+    for refused in [renew(), issue_user(dir, Role::Bank, "102")] {
+        let error = refused.unwrap_err().to_string();
+        assert!(error.contains("client-ca.pem: the CA expired on"), "{error}");
+    }
+    replace_authority(dir, of).unwrap();
+    renew().unwrap();
+}
+
 #[cfg(unix)]
 #[test]
 fn keys_are_readable_by_their_owner_only() {

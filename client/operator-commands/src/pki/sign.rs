@@ -131,6 +131,9 @@ impl Sign {
         let _lock = files::lock(&self.dir)?;
         let trust = self.check(&all)?;
         for port in PORTS {
+            if trust.replaces(&self.dir, port) {
+                registry_client::pki::keep_authorities(&self.dir, port)?;
+            }
             trust.install(&self.dir, port)?;
         }
         let mut signed = Vec::new();
@@ -244,6 +247,11 @@ impl Sign {
                 chains.push(current);
             } else if let Some(chain) = self.issue(&Order { holder, port, request })? {
                 check(&chain)?;
+                ensure!(
+                    chain.is_below(&trust.of(port).unexpired()),
+                    "the CA has expired, so its certificates cannot be used: rotate the CA, as \
+                     `registryctl runbook certificates` describes"
+                );
                 chains.push(chain);
                 is_new = true;
             }

@@ -288,6 +288,16 @@ fn a_ca_is_dropped_only_after_its_certificates_are_renewed() {
     assert_eq!(by_former(), 0);
     scene.ok(&only_new);
     assert_eq!(scene.read("pki/client-ca.pem"), scene.read("org/client-2/ca.pem"));
+    assert!(scene.read("pki/issued/client-ca.pem").contains(&scene.read("org/client/ca.pem")));
+}
+
+#[test]
+fn an_organisations_expired_ca_signs_nothing() {
+    let scene = Scene::with_organisation();
+    let expire = "x509 -in ca.pem -signkey ca.key -days -1 -out expired.pem";
+    scene.tool("openssl", "org/client", expire);
+    scene.write("org/client/ca.pem", scene.read("org/client/expired.pem"));
+    scene.refuses(&format!("{SIGN} {OPENSSL}"), "the CA has expired");
 }
 
 #[test]

@@ -51,12 +51,14 @@ impl Trust {
         }
     }
 
+    /// Returns whether a folder has other CAs for a port.
+    pub(super) fn replaces(&self, dir: &Path, port: AuthorityOf) -> bool {
+        Certificates::read(&authority_file(dir, port)).is_ok_and(|it| it != *self.of(port))
+    }
+
     /// Refuses to drop a CA of a PKI folder while a holder's valid certificate depends on that CA.
     pub(super) fn check_nobody_is_locked_out(&self, dir: &Path) -> Result<()> {
-        let is_changed = |port: &AuthorityOf| {
-            Certificates::read(&authority_file(dir, *port)).is_ok_and(|it| it != *self.of(*port))
-        };
-        if !PORTS.iter().any(is_changed) {
+        if !PORTS.iter().any(|port| self.replaces(dir, *port)) {
             return Ok(());
         }
         let now_ms = i64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis())?;
