@@ -18,6 +18,8 @@ pub fn registryctl_command() -> anyhow::Result<tokio::process::Command> {
     command.env("COLUMNS", "10000");
     // A context of whoever runs this may mean another cluster.
     command.env("REGISTRYCTL_CONFIG", "/dev/null");
+    // No folder can be created there, so a command leaves no state behind.
+    command.env("XDG_STATE_HOME", "/dev/null");
     Ok(command)
 }
 

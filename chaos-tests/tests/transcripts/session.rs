@@ -218,6 +218,7 @@ impl Session {
         // Scenarios look for sentences, which must not be wrapped.
         command.args(&call.arguments).env("COLUMNS", "10000");
         command.env("REGISTRYCTL_CONFIG", "contexts.toml");
+        command.env("XDG_STATE_HOME", self.cluster.path_argument("state"));
         if call.user != "-" {
             command.env("REGISTRY_ENDPOINTS", self.cluster.plan().endpoints().join(","));
             command.env("REGISTRY_IDENTITY", format!("pki/{}", call.user));

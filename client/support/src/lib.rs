@@ -9,6 +9,7 @@ pub mod date;
 pub mod errors;
 pub mod output_file;
 pub mod reporter;
+pub mod state_folder;
 pub mod statuses;
 pub mod table_file;
 pub mod text;

@@ -14,6 +14,7 @@ use registry_client::folder::sync as sync_folder;
 use registry_client::{Identity, new_request_id};
 use registry_presentation::say;
 use registry_support::errors::{Coded, Usage};
+use registry_support::state_folder;
 use tempfile::NamedTempFile;
 
 use super::request::{DAY_MS, DRAFT_LIFETIME_MS, FORMAT, Request, State, sha256};
@@ -33,14 +34,6 @@ pub(super) struct Store {
     folder: Option<PathBuf>,
 }
 
-/// Returns the folder for state that belongs to this computer and must not roam or be synchronized.
-fn usual_folder() -> Option<PathBuf> {
-    let variable = if cfg!(windows) { "LOCALAPPDATA" } else { "XDG_STATE_HOME" };
-    let named = std::env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute());
-    let state = named.or_else(|| Some(std::env::home_dir()?.join(".local").join("state")))?;
-    Some(state.join("registryctl").join("requests"))
-}
-
 /// Returns when a request was created, or `None` if the text is not an id of this store.
 fn created_at_ms(id: &str) -> Option<i64> {
     let (time, random) = id.strip_prefix(ID_PREFIX)?.split_once('-')?;
@@ -55,7 +48,8 @@ impl Store {
     /// two CAs, because one replaces the other, the existing folder stays in use.
     pub(super) fn of(parent: Option<PathBuf>, identity: &Identity) -> Result<Self> {
         let holder = identity.holder()?;
-        let parent = parent.map(std::path::absolute).transpose()?.or_else(usual_folder);
+        let parent =
+            parent.map(std::path::absolute).transpose()?.or_else(|| state_folder::of("requests"));
         let folder_for = |authority: &String| {
             let owner = sha256(format!("{}/{}/{authority}", holder.role, holder.name).as_bytes());
             Some(parent.as_ref()?.join(&owner[..16]))

@@ -19,16 +19,22 @@ use registry_support::output_file::{self, Audience};
 use registry_support::table_file;
 use tokio::sync::Mutex;
 
+use super::exceptions_cache::StateCache;
 use super::exceptions_view;
 
-const CACHED_STATES_LIMIT: usize = 8;
+/// The state of this process's latest report. It spares a console without a usable state folder from
+/// reading all events every minute. The lock also prevents several browser tabs from reading the
+/// journal concurrently.
+static LATEST_STATE: Mutex<Option<ReportState>> = Mutex::const_new(None);
 
-/// The intermediate states of this process's most recent reports, oldest first.
-///
-/// The web console computes the report repeatedly, and the cache saves it from reading the events
-/// of earlier days again. The lock also prevents several browser tabs from reading the journal
-/// concurrently.
-static CACHED_STATES: Mutex<Vec<ReportState>> = Mutex::const_new(Vec::new());
+/// A report, with the state from which the next report can resume.
+struct Computation {
+    report: Report,
+    state: ReportState,
+    /// The number of events that were not read, because a saved state includes them.
+    skipped_events: u64,
+    position: Stamp,
+}
 
 /// List a day's unusual operations for internal review (registry, auditor).
 ///
@@ -68,9 +74,9 @@ impl Exceptions {
         if self.out.is_some() && self.out == self.state {
             return Err(Usage("--out and --state must be different files".to_owned()).into());
         }
-        let (report, position) = match &self.state {
+        let Computation { report, skipped_events, position, .. } = match &self.state {
             Some(path) => with_state_file(global, date, path).await?,
-            None => with_cached_state(global, date).await?,
+            None => with_cached_state(global, date, &self.date).await?,
         };
         let is_over = self.date < "today".parse()?;
         let page = exceptions_view::summary(&self.date, &report, is_over);
@@ -83,11 +89,12 @@ impl Exceptions {
                 page.one(Record::default().with("file", path.display().to_string()))
             }
         };
+        let page = page.one(Record::default().with_detail("resumed_after_event", skipped_events));
         Ok(page.stamp(stamp(Some(position))))
     }
 }
 
-async fn with_state_file(global: &Global, date: Date, path: &Path) -> Result<(Report, Stamp)> {
+async fn with_state_file(global: &Global, date: Date, path: &Path) -> Result<Computation> {
     let saved = match path.exists() {
         true => {
             ReportState::read(table_file::open(path)?).map_err(|error| unusable(error, path))?
@@ -97,43 +104,38 @@ async fn with_state_file(global: &Global, date: Date, path: &Path) -> Result<(Re
     // Save the new state only if the report continued from the saved state. A report of an earlier
     // day must not overwrite a newer state.
     let is_resumed = saved.precedes(date);
-    let (report, state, position) = compute(global, date, saved).await?;
+    let computed = compute(global, date, saved).await?;
     if is_resumed {
-        output_file::replace(path, &state.to_bytes(), Audience::Owner)?;
+        output_file::replace(path, &computed.state.to_bytes(), Audience::Owner)?;
     }
-    Ok((report, position))
+    Ok(computed)
 }
 
 fn unusable(error: ReportStateError, path: &Path) -> anyhow::Error {
     Coded { reason: "FILE", text: format!("{}: {error}", path.display()), hint: "" }.into()
 }
 
-async fn with_cached_state(global: &Global, date: Date) -> Result<(Report, Stamp)> {
-    let mut cached = CACHED_STATES.lock().await;
-    let usable = cached.iter().filter(|state| state.precedes(date));
-    let start = usable.max_by_key(|state| state.event_count()).cloned().unwrap_or_default();
-    let (report, state, position) = match compute(global, date, start).await {
+async fn with_cached_state(global: &Global, date: Date, day: &str) -> Result<Computation> {
+    let (mut latest, cache) = (LATEST_STATE.lock().await, StateCache::of(global)?);
+    let start = cache.before(date).or_else(|| latest.clone()).unwrap_or_default();
+    let computed = match compute(global, date, start).await {
         // The journal does not match the cached state, so the registry was restored from a backup.
         // Discard the cache and start from the first event.
         Err(error) if matches!(error.downcast_ref(), Some(AuditError::OtherRoot { .. })) => {
-            cached.clear();
+            cache.keep(0);
             compute(global, date, ReportState::default()).await?
         }
         outcome => outcome?,
     };
-    cached.retain(|other| other.event_count() != state.event_count());
-    if cached.len() == CACHED_STATES_LIMIT {
-        cached.remove(0);
+    if computed.state.event_count() > computed.skipped_events {
+        cache.save(day, &computed.state);
     }
-    cached.push(state);
-    Ok((report, position))
+    *latest = Some(computed.state.clone());
+    Ok(computed)
 }
 
-async fn compute(
-    global: &Global,
-    date: Date,
-    state: ReportState,
-) -> Result<(Report, ReportState, Stamp)> {
+async fn compute(global: &Global, date: Date, state: ReportState) -> Result<Computation> {
+    let skipped_events = if state.precedes(date) { state.event_count() } else { 0 };
     let (reads, progress) = (global.reads()?, bar("events"));
     let report = read_report(&reads, global.freshness(), date, state, |done, total| {
         progress.set_length(total);
@@ -141,5 +143,6 @@ async fn compute(
     });
     let outcome = Box::pin(report).await;
     progress.finish_and_clear();
-    Ok(outcome?)
+    let (report, state, position) = outcome?;
+    Ok(Computation { report, state, skipped_events, position })
 }

@@ -7,6 +7,7 @@ pub(crate) mod correction;
 pub(crate) mod correction_view;
 pub(super) mod effect;
 pub(crate) mod exceptions;
+mod exceptions_cache;
 pub(crate) mod exceptions_view;
 pub(super) mod officer_order;
 pub(crate) mod outcomes;

@@ -1,0 +1,90 @@
+//! Keeps the states of recent exceptions reports, so that a report does not read earlier days again.
+//!
+//! The states are files in the user's state folder. The cache never fails a report: a file that
+//! cannot be read or written only makes the next report read more events.
+
+use std::fs::{self, File};
+use std::io::BufReader;
+use std::path::PathBuf;
+
+use anyhow::Result;
+use registry_client::hex;
+use registry_client::journal::Date;
+use registry_client::journal::exceptions::ReportState;
+use registry_command_context::global::Global;
+use registry_support::output_file::{self, Audience};
+use registry_support::state_folder;
+use sha2::{Digest as _, Sha256};
+
+/// The number of days whose states are kept. The states of the earliest days are deleted first.
+const STATES_LIMIT: usize = 8;
+const EXTENSION: &str = "state";
+
+/// The saved states of one caller of one registry. Each file is named after the day of its report.
+pub(super) struct StateCache {
+    /// `None` if the user has no home folder.
+    folder: Option<PathBuf>,
+}
+
+impl StateCache {
+    pub(super) fn of(global: &Global) -> Result<Self> {
+        let mut owner = global.endpoints()?;
+        owner.sort();
+        owner.push(global.own_identity()?.holder()?.identity());
+        let owner = hex(&Sha256::digest(owner.join("\n"))[..8]);
+        Ok(Self { folder: state_folder::of("exceptions").map(|folder| folder.join(owner)) })
+    }
+
+    /// Returns the files, the latest day first.
+    fn files(&self) -> Vec<PathBuf> {
+        let entries = self.folder.iter().flat_map(fs::read_dir).flatten().flatten();
+        let mut files: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+        files.retain(|path| path.extension().is_some_and(|it| it == EXTENSION));
+        files.sort_by(|one, other| other.cmp(one));
+        files
+    }
+
+    /// Returns the latest state from which the report of `date` can resume.
+    pub(super) fn before(&self, date: Date) -> Option<ReportState> {
+        let read = |path| ReportState::read(BufReader::new(File::open(path).ok()?)).ok();
+        self.files().into_iter().filter_map(read).find(|state| state.precedes(date))
+    }
+
+    /// Saves the state at the start of `day`, which is in the form YYYY-MM-DD.
+    pub(super) fn save(&self, day: &str, state: &ReportState) {
+        let Some(folder) = &self.folder else { return };
+        let path = folder.join(day).with_extension(EXTENSION);
+        let _ = fs::create_dir_all(folder);
+        let _ = output_file::replace(&path, &state.to_bytes(), Audience::Owner);
+        self.keep(STATES_LIMIT);
+    }
+
+    /// Deletes all states except those of the latest `count` days.
+    pub(super) fn keep(&self, count: usize) {
+        for path in self.files().into_iter().skip(count) {
+            let _ = fs::remove_file(path);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_latest_days_are_kept_and_a_damaged_file_is_skipped() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let cache = StateCache { folder: Some(folder.path().join("new")) };
+        let date = Date::from_number(20_261_031).expect("a date");
+        assert!(cache.before(date).is_none());
+        for day in 11..=20 {
+            cache.save(&format!("2026-10-{day}"), &ReportState::default());
+        }
+        let files = cache.files();
+        assert!(files.len() == STATES_LIMIT && files[7].ends_with("2026-10-13.state"), "{files:?}");
+        fs::write(&files[0], "damaged").expect("written");
+        assert!(cache.before(date).is_some());
+        cache.keep(1);
+        assert!(cache.before(date).is_none());
+    }
+}
