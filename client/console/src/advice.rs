@@ -68,6 +68,19 @@ pub(crate) fn remedy(remedy: &str, operation: Option<&Operation>) -> String {
     kept.trim_end().to_owned()
 }
 
+/// Ends an alarm before its first clause that names a command, a flag or a configuration key. The
+/// cluster page links to the runbook instead.
+pub(crate) fn alarm(alarm: &str) -> &str {
+    const CLAUSE_STARTS: [&str; 8] = [": ", "; ", ", ", " (", "：", "；", "，", "（"];
+    let clause_start = |at: usize| {
+        CLAUSE_STARTS.iter().filter_map(|start| alarm.get(..at + 1)?.rfind(start)).max()
+    };
+    let markup = ["`", PROGRAM, " --", "_"].into_iter().flat_map(|it| alarm.match_indices(it));
+    let is_in_code = |at: usize| alarm[..at].ends_with(|it: char| it.is_ascii_uppercase());
+    let technical = markup.filter(|(at, found)| *found != "_" || !is_in_code(*at));
+    &alarm[..technical.filter_map(|(at, _)| clause_start(at)).min().unwrap_or(alarm.len())]
+}
+
 #[cfg(test)]
 mod tests {
     use registry_presentation::language::{self, Language};
@@ -82,14 +95,32 @@ mod tests {
     }
 
     #[test]
+    fn an_alarm_ends_before_its_first_technical_clause() {
+        for (written, shown) in [
+            (
+                "wh-1 is behind, by 9 entries: run `doctor`, then wait",
+                "wh-1 is behind, by 9 entries",
+            ),
+            ("the disk is full (see storage.min_free)", "the disk is full"),
+            ("磁盘已满，请运行 registryctl doctor", "磁盘已满"),
+            ("writes fail: NO_QUORUM", "writes fail: NO_QUORUM"),
+        ] {
+            assert_eq!(alarm(written), shown);
+        }
+    }
+
+    #[test]
     fn no_remedy_of_any_reason_shows_a_command_or_a_flag() {
         for language in [Language::En, Language::Zh] {
-            for (reason, _) in reasons::all() {
+            let mut without_remedy = Vec::new();
+            for (reason, _) in reasons::all().filter(|(it, _)| reasons::remedy(it).is_some()) {
                 let shown = language::reading(language, || {
-                    remedy(reasons::remedy(reason).unwrap_or_default(), None)
+                    remedy(reasons::remedy(reason).expect(reason), None)
                 });
+                without_remedy.extend(shown.is_empty().then_some(reason));
                 assert!(!["`", "--", PROGRAM].iter().any(|it| shown.contains(it)), "{shown}");
             }
+            assert!(without_remedy.is_empty(), "{language:?}: {without_remedy:?}");
         }
     }
 }

@@ -53,11 +53,12 @@ fn reword(value: &mut Value, key: Option<&str>) {
         {
             *text = advice::without_commands(&say(text), None);
         }
+        (Value::String(text), Some("alarm")) => *text = advice::alarm(&say(text)).to_owned(),
         (Value::Array(items), _) => items.iter_mut().for_each(|item| reword(item, key)),
         (Value::Object(fields), Some("shortages")) => {
             fields.get_mut("told").into_iter().for_each(|told| reword(told, key));
         }
-        (Value::Object(fields), None | Some("error")) => {
+        (Value::Object(fields), None | Some("error" | "node_alarms" | "missing_precautions")) => {
             fields.iter_mut().for_each(|(key, value)| reword(value, Some(key)));
         }
         _ => {}

@@ -3,7 +3,7 @@ import { html } from '../vendor/ui.js';
 import { grouped, moment } from '../format.js';
 import { Dot, byCity } from '../header.js';
 import { isBroken, useLine } from '../line.js';
-import { Command, Empty, Facts, Section, hasForms } from '../parts.js';
+import { Command, Empty, Facts, Section } from '../parts.js';
 import { useView } from '../read.js';
 import { link } from '../route.js';
 import { Table, text } from '../table.js';
@@ -88,16 +88,9 @@ function WhatToDo({ cities }) {
   return html`<div class="told"><h3>${t('What to do')}</h3><p class="links">${pages}</p><${Command} line="registryctl cluster status" /></div>`;
 }
 
-/**
- * Cuts an alarm before the clause that names its first command or setting. Only operators can follow that remedy, and the
- * runbook has it too.
- * @param {string} alarm
- */
-const withoutRemedy = (alarm) => alarm.replace(/(?:[:;,] | \(|[：；，（])[^:;,(：；，（]*?(?:`|registryctl| --|[a-z]_[a-z]).*/s, '');
-
 /** @param {{ status: Row }} props */
 function Alarms({ status }) {
-  const alarm = text(t('Alarm'), (of) => html`<span class="attention">${of.code}</span> ${hasForms() ? withoutRemedy(of.alarm) : of.alarm}`);
+  const alarm = text(t('Alarm'), (of) => html`<span class="attention">${of.code}</span> ${of.alarm}`);
   const help = text(t('Runbook'), (of) => of.runbook && runbook(of.runbook.replace(/^.*\/|\.md$/g, '')));
   const columns = [alarm, text(t('Reported by'), 'nodes'), help];
   return html`<section class="alarms"><div class="title"><h2>${t('Alarms')}</h2></div>
