@@ -10,6 +10,7 @@ mod data_dirs;
 mod fibre_cut;
 mod interrupted;
 mod more_lost;
+mod notices;
 mod offsite;
 mod put_back;
 mod rebuild;

@@ -146,6 +146,7 @@ topic! { inbox:
     a_shortfall_is_a_deadline_until_it_is_applied_for
     a_withdrawal_waits_for_its_bank
     an_unreadable_inbox_is_not_shown_as_empty
+    officers_are_warned_about_outdated_parameters
 }
 
 topic! { inclusive:

@@ -180,6 +180,8 @@ export function pages() {
       await turn(page, path);
       await sees(page, `main.${path.split('?')[0]} .party`, name);
     }
+    await turn(page, `account?account=${market.SELLER}&from=${RECORD_DAY}`);
+    await sees(page, '.statement .party', /./);
     await sees(await look(t, await serve(t, 'bank-102'), 'pledges'), '.party', firm);
     const province = await look(t, await serve(t, `province-${market.PROVINCE}`), 'compliance');
     const emitter = (await province.locator('.obligations .party').first().innerText()).trim();

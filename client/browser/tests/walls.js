@@ -129,13 +129,22 @@ export function walls() {
     };
     await grownBy(t, [board, day], () => Promise.all([night(board, 'prices'), night(day, 'day')]));
     await sees(board, '.headline h2', new RegExp(`${date}\\s+last trading day`));
-    await sees(day, '.when', 'has not opened a settlement day for today');
+    await sees(day, '.when', 'This is the latest settlement day');
   });
 
   it('does not believe a screen whose clock stands at the last trading day', async (t) => {
     const { date } = await officer('day show');
     const before = (page) => page.clock.install({ time: new Date(`${date}T16:00:00+08:00`) });
     await sees(await look(t, await serve(t, 'display-hall', wall('prices')), null, { before }), '.tag', 'last trading day');
+  });
+
+  it('misses a settlement day only on a trading day', async (t) => {
+    const site = await settlementWall(t);
+    // 15 March 2045 is a Wednesday.
+    for (const [date, told] of [['2045-03-15', 'has not opened a settlement day for today'], ['2045-03-18', 'is not a trading day']]) {
+      const before = (page) => page.clock.install({ time: new Date(`${date}T10:00:00+08:00`) });
+      await sees(await look(t, site, null, { before }), '.when', told);
+    }
   });
 
   const minutes = Number(process.env.WALL_MINUTES);

@@ -44,6 +44,7 @@ pub(super) const PAGES: &[Entry] = &[
         roles: &["registry", "exchange", "auditor"],
         views: &[
             "days",
+            "calendar",
             "day",
             "held",
             "trades",
@@ -98,8 +99,11 @@ pub(super) const FORM_PAGES: &[Entry] = &[
 ];
 
 /// The settlement page for a wall display. It omits delivered trades, holdings and bank balances.
-const SETTLEMENT_WALL: Entry =
-    Entry { name: "settlement", roles: &[], views: &["days", "day", "held", "clearing"] };
+const SETTLEMENT_WALL: Entry = Entry {
+    name: "settlement",
+    roles: &[],
+    views: &["days", "calendar", "day", "held", "clearing"],
+};
 
 /// The page of the public site (`--wall public`). Its code is in the folder `public`, which is
 /// served only in that mode.

@@ -13,7 +13,7 @@ use registry_command_context::exit::client_error;
 use registry_command_context::files;
 use registry_command_context::global::Global;
 use registry_command_context::operations::scope;
-use registry_market_commands::names_of;
+use registry_market_commands::{is_trading_day, names_of};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::{event, next, stamp};
@@ -48,6 +48,8 @@ enum Source {
     Events,
     /// The view returns the names of the accounts and banks that a page shows.
     Names,
+    /// The view returns whether a date is a trading day.
+    Calendar,
     /// The view's data comes from a local function, without calling a node.
     Here(fn(&Site, &QueryParams) -> Result<Value>),
 }
@@ -74,6 +76,7 @@ pub(super) const VIEWS: &[View] = &[
     command("prices", &["price", "list", FULL_PAGE]).asks(&["instrument", "from"]),
     of("published", Source::Here(published)),
     command("days", &["day", "list", "--page-size=60"]),
+    of("calendar", Source::Calendar).asks(&["date"]),
     command("day", &["day", "show"]).asks(&["date"]),
     command("trades", &["day", "trades", FULL_PAGE]).asks(&["date", "after"]),
     command("held", &["day", "trades", "--status=held", FULL_PAGE]).asks(&["date", "after"]),
@@ -145,7 +148,7 @@ impl View {
     pub(crate) async fn json(&self, site: &Site, asked: &QueryParams) -> Result<Value> {
         match self.source {
             Source::Here(look) => look(site, self.checked(asked)?),
-            Source::Command(_) | Source::Events | Source::Names => {
+            Source::Command(_) | Source::Events | Source::Names | Source::Calendar => {
                 let asked_at_ms = clock::now_ms();
                 let mut answer = self.page(site, asked).await?.into_told();
                 if let Some(stamp) = answer.get_mut("stamp") {
@@ -193,6 +196,11 @@ impl View {
             Source::Names => {
                 let parties = asked.get("parties").map_or("", String::as_str).split(',');
                 names_of(&global, &Vec::from_iter(parties.take(NAMES_LIMIT))).await
+            }
+            Source::Calendar => {
+                let date = asked.get("date").map_or("", String::as_str);
+                let is_open = is_trading_day(&global.reads()?, date).await;
+                Ok(Page::default().one(Record::default().with_detail("is_trading_day", is_open)))
             }
             Source::Here(_) => bail!(Usage("this view has no list to save".to_owned())),
         }

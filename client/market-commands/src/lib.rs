@@ -33,3 +33,4 @@ mod shown_tests;
 pub mod template;
 
 pub use inbox::names_of;
+pub use settlement::calendar::is_trading_day;

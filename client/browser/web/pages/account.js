@@ -1,7 +1,7 @@
 // The account page: an overview of one account, and its statement.
 import { html } from '../vendor/ui.js';
 import { dateOf, grouped, moment, narrow, posted } from '../format.js';
-import { accountNamed, bankNamed } from '../names.js';
+import { accountNamed, bankNamed, partiesNamed, partiesOf } from '../names.js';
 import { Ask, Empty, Facts, PledgeNotice, Save, Section } from '../parts.js';
 import { useConfirmed, useList, useView } from '../read.js';
 import { go, link } from '../route.js';
@@ -163,6 +163,9 @@ function SetAside({ account }) {
   ];
 }
 
+/** @param {Row} entry */
+const banksOf = ({ postings }) => [...new Set(/** @type {Row[]} */ (postings).flatMap(partiesOf))].filter((party) => party.startsWith('bank'));
+
 /** @param {{ account: string, chosen: import('../route.js').Route['chosen'] }} props */
 function Statement({ account, chosen }) {
   const from = chosen.from ?? dateOf(Date.now() - USUAL_PERIOD_MS);
@@ -184,6 +187,7 @@ function Statement({ account, chosen }) {
     text(t('Type'), (of) => named(of.kind), 10),
     text(t('Trade'), (of) => (of.trade_number ? `${of.settlement_day} ${of.trade_number}` : ''), 9),
     text(t('Movements'), (of) => of.postings.map(posted).join('; '), 44),
+    text(t('Bank'), (of) => partiesNamed(banksOf(of)), 11),
   ];
   /** @param {Row} of */
   const show = (of) => html`<${Table} title=${t('Statement')} columns=${columns} rows=${[...of.entries].reverse()} empty=${t('No movements in this period')} />`;

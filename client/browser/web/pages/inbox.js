@@ -2,6 +2,7 @@
 import { html } from '../vendor/ui.js';
 import { Buttons } from '../actions.js';
 import { moment } from '../format.js';
+import { partiesNamed } from '../names.js';
 import { Empty, PledgeNotice, Section, hasForms } from '../parts.js';
 import { link } from '../route.js';
 import { BorrowerSearch } from '../search.js';
@@ -23,8 +24,9 @@ const urgentFirst = (items) => [true, false].flatMap((wanted) => items.filter(({
 /** @param {import('../route.js').PageProps} props */
 export function Page({ now, inbox: got }) {
   /** @param {Row} item @param {string} list */
-  const entry = ({ what, kind, due_at_ms: due, actions }, list) => html`<li data-kind=${kind} class=${isUrgent(kind, list) ? 'urgent' : undefined}>
+  const entry = ({ what, kind, due_at_ms: due, actions, parties }, list) => html`<li data-kind=${kind} class=${isUrgent(kind, list) ? 'urgent' : undefined}>
     <p>${isUrgent(kind, list) && html`<strong class="tag">${t('Urgent')}</strong> `}${what}</p>
+    ${parties.length > 0 && html`<p class="note">${partiesNamed(parties)}</p>`}
     ${due && html`<p class="note">${t('Due by {time}', { time: moment(due) })}</p>`}
     <${Buttons} actions=${actions} />
     ${UNSUCCESSFUL.includes(kind) && hasForms() && html`<a href=${link('requests', actions[0].values)}>${t('Open the request')}</a>`}

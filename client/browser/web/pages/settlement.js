@@ -61,6 +61,11 @@ function reached(day) {
 /** @param {{ day: Row, isLatest: boolean }} props */
 function Day({ day, isLatest }) {
   const date = useLine(today);
+  const isPast = isLatest && day.date < date;
+  const calendar = useView('calendar', isPast ? { date } : null, { version: 0, everyMs: 60_000 });
+  const whyPast = calendar.data?.is_trading_day === false
+    ? t('This is the latest settlement day. Today, {date}, is not a trading day.', { date })
+    : t('This is the latest settlement day. The registry has not opened a settlement day for today, {date}.', { date });
   const at = reached(day);
   const isStopped = !STEPS.includes(day.state);
   /** @param {string} step @param {number} place */
@@ -69,7 +74,7 @@ function Day({ day, isLatest }) {
   /** @param {string} title @param {number} count @returns {import('../parts.js').Fact} */
   const trouble = (title, count) => [title, grouped(count), '', count > 0 ? 'attention' : ''];
   return html`
-    ${isLatest && day.date < date && html`<p class="when">${t('This is the latest settlement day. The registry has not opened a settlement day for today, {date}.', { date })}</p>`}
+    ${isPast && html`<p class="when">${whyPast}</p>`}
     <ol class="steps">${STEPS.map(step)}</ol>
     ${day.state === 'DISPUTED' && html`<p class="fault"><strong>${t('The exchange\'s clearing hash differs from the registry\'s.')}</strong>
       ${' '}${day.dispute_reason}</p>`}
@@ -100,10 +105,9 @@ function Held({ day, role }) {
   // The response with the shortages does not say how old it is, so hide the shortages while the connection is
   // interrupted.
   const shortages = useLine(isBroken) || lacks.fault ? [] : lacks.data?.shortages ?? [];
-  const hasNoShortage = useConfirmed(held) && !lacks.fault && lacks.data?.shortages?.length === 0;
+  const isToppedUp = useConfirmed(held) && !lacks.fault && lacks.data?.topped_up;
   /** @param {Row} list */
   const show = ({ rows }) => {
-    const isToppedUp = hasNoShortage && rows.some((/** @type {Row} */ of) => of.reason !== 'ACCOUNT_FROZEN');
     const shown = settings.isWall ? rows.slice(0, HELD_ON_A_WALL) : rows;
     const numbers = rows.slice(0, MOST_RETRIED).map((/** @type {Row} */ of) => of.trade_number);
     const empty = reached(day) < STEPS.indexOf('DELIVERED') ? t('Available after delivery') : t('No trade is held');

@@ -62,7 +62,7 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
     };
     let record = line(proposal)
         .with_detail("does", does)
-        .with_detail("parties", content(proposal).map(|it| it.parties()).unwrap_or_default())
+        .with_detail("parties", parties(proposal))
         .with_detail("next_command", next.clone())
         .with_detail("about_pledge", command.as_ref().is_some_and(pledge::view::concerns_pledge))
         .with_text(sentence);
@@ -97,6 +97,11 @@ pub(crate) fn approver(command: &Command, maker: &str) -> Option<&'static str> {
 /// The number of digits of a proposal's hash that are shown in the suggested `control approve`
 /// command. An approval needs at least this many.
 const SHOWN_DIGITS: usize = 16;
+
+/// Returns the accounts and banks that a proposal names, such as `account:17` and `bank:102`.
+pub(crate) fn parties(proposal: &Proposal) -> Vec<String> {
+    content(proposal).map(|it| it.parties()).unwrap_or_default()
+}
 
 /// Returns the content that an approval would execute.
 pub(crate) fn content(proposal: &Proposal) -> Result<Record> {

@@ -53,7 +53,7 @@ impl Action {
         json!({ "command": self.command, "values": values.collect::<Map<_, _>>() })
     }
 
-    /// Returns the command line. A required flag whose value is unknown gets a placeholder.
+    /// Returns the command line. A required argument whose value is unknown gets a placeholder.
     pub(super) fn line(&self) -> String {
         let mut words = vec![COMMANDS.get_name().to_owned(), self.command.clone()];
         let definition =
@@ -69,9 +69,13 @@ impl Action {
         }));
         words.extend(self.switches.iter().map(|flag| format!("--{flag}")));
         let arguments = definition.into_iter().flat_map(clap::Command::get_arguments);
-        let required = arguments.filter(|it| it.is_required_set()).filter_map(clap::Arg::get_long);
-        let unknown = required.filter(|flag| self.values.iter().all(|(known, _)| known != flag));
-        words.extend(unknown.map(|flag| format!("--{flag} {}", flag.to_uppercase())));
+        for required in arguments.filter(|it| it.is_required_set()) {
+            let name = required.get_long().unwrap_or(required.get_id().as_str());
+            if self.values.iter().all(|(known, _)| *known != name) {
+                words.extend(required.get_long().map(|flag| format!("--{flag}")));
+                words.push(name.to_uppercase());
+            }
+        }
         words.join(" ")
     }
 }

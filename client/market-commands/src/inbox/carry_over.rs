@@ -44,4 +44,5 @@ fn item(application: CarryOverApplication, role: Role) -> Item {
     .with_actions(is_officer.then_some(process))
     .with_actions([decline.flag("application", id)])
     .unless_proposed(Step::CarryOver(id))
+    .dated(application.applied_at_ms)
 }

@@ -3,7 +3,8 @@
 use anyhow::Result;
 use registry_client::amount::{format_fen, parse_fen, parse_signed_fen};
 use registry_client::proto::{
-    Account, AccountTrade, Day, GetOverviewReply, ListTradesRequest, Trade, TradeStatus,
+    Account, AccountTrade, Day, GetOverviewReply, ListTradesRequest, Trade, TradeRecord,
+    TradeStatus,
 };
 use registry_presentation::sentence;
 use registry_presentation::words::{grouped, moment};
@@ -11,9 +12,10 @@ use registry_presentation::words::{grouped, moment};
 use super::action::Action;
 use super::item::{Item, List};
 use super::reader::{Entries, PAGE_SIZE, Reader, Role};
+use crate::settlement::day::short::Holders;
 
 const KIND: &str = "held_trade";
-/// The maximum number of trades that a suggested command names.
+/// The maximum number of trades that a suggested command names, and whose accounts are read.
 const MAX_SUGGESTED_TRADES: u64 = 100;
 
 /// Returns the items for all held trades of a day, for officers, the exchange and auditors.
@@ -21,34 +23,47 @@ pub(super) async fn of_day(reader: &Reader, day: &Day) -> Result<Vec<Item>> {
     let (date, due) = (&day.date, day.topup_deadline_ms);
     let action = |verb| Action::new(&["day", verb]).flag("date", date);
     let (is_officer, mut actions) = (reader.role == Role::Registry, vec![action("held")]);
+    let mut is_topped_up = false;
     if is_officer {
-        let numbers = match day.held_count <= MAX_SUGGESTED_TRADES {
-            true => Some(numbers(reader, date).await?),
-            false => None,
-        };
+        let mut numbers = None;
+        if day.held_count <= MAX_SUGGESTED_TRADES {
+            let held = read_held(reader, date).await?;
+            let holders = Holders::read(&reader.reads, reader.consistency, &held).await?;
+            is_topped_up = holders.have_topped_up(&held);
+            let trades = held.into_iter().filter_map(|record| record.trade);
+            numbers = Some(Vec::from_iter(trades.map(|it| it.trade_number.to_string())).join(","));
+        }
         let on_trades = |verb| match &numbers {
             Some(numbers) => action(verb).flag("trades", numbers),
             None => action(verb),
         };
         actions.push(on_trades("retry-held"));
-        actions.extend((due <= reader.now_ms).then(|| on_trades("fail-held")));
+        actions.extend((due <= reader.now_ms && !is_topped_up).then(|| on_trades("fail-held")));
     }
     let (held, trades, time) = (grouped(day.held_count), grouped(day.trade_count), moment(due));
-    let what = sentence!(
-        "settlement day {date} has held trades ({held} of {trades}), which the registry must retry \
-         after a top-up or fail after {time}"
-    );
+    let item = |what| Item::new(List::by_turn(is_officer), "held_trades", what);
+    let item = match is_topped_up {
+        // The subject differs, so that the officers get a second notice.
+        true => item(sentence!(
+            "settlement day {date} has held trades ({held} of {trades}), but no account is short \
+             any more, so retry the trades now"
+        ))
+        .about(format!("{date}/topped-up")),
+        false => item(sentence!(
+            "settlement day {date} has held trades ({held} of {trades}), which the registry must \
+             retry after a top-up or fail after {time}"
+        )),
+    };
     let deadline = sentence!("the time to top up for the held trades of {date} ends at {time}");
     Ok(vec![
-        Item::new(List::by_turn(is_officer), "held_trades", what).due(due).with_actions(actions),
+        item.due(due).with_actions(actions),
         Item::new(List::Deadlines, "topup_deadline", deadline)
             .due(due)
             .with_actions([action("held")]),
     ])
 }
 
-/// Returns the numbers of a day's held trades, separated by commas.
-async fn numbers(reader: &Reader, date: &str) -> Result<String> {
+async fn read_held(reader: &Reader, date: &str) -> Result<Vec<TradeRecord>> {
     let held = Entries::read(|after_sequence| async move {
         let request = ListTradesRequest {
             date: date.to_owned(),
@@ -60,8 +75,7 @@ async fn numbers(reader: &Reader, date: &str) -> Result<String> {
         let page = reader.reads.list_trades(request).await?;
         Ok((page.trades, page.next_after_sequence, page.stamp))
     });
-    let trades = held.await?.entries.into_iter().filter_map(|record| record.trade);
-    Ok(trades.map(|trade| trade.trade_number.to_string()).collect::<Vec<_>>().join(","))
+    Ok(held.await?.entries)
 }
 
 /// A firm's account and its held trades.

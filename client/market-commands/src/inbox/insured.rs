@@ -48,5 +48,5 @@ fn item(insured: InsuredPledge) -> Option<Item> {
         )
     });
     let take_over = Action::new(&["insurer", "take-over"]).flag("pledge", id);
-    Some(item.with_actions([take_over.flag("amount", outstanding)]))
+    Some(item.with_actions([take_over.flag("amount", outstanding)]).dated(pledge.expires_at_ms))
 }

@@ -56,6 +56,11 @@ pub(super) struct Item {
     actions: Vec<Action>,
     /// Identifies the matter within its kind, if neither the deadline nor the actions do.
     subject: Option<String>,
+    /// A time that is fixed when the matter begins, or 0. After a restore or a failover with loss, a
+    /// new matter can get the number of a lost one, and only this time then distinguishes them.
+    dated_ms: i64,
+    /// The accounts and banks whose names the console shows under the sentence, such as `bank:102`.
+    mentioned: Vec<String>,
 }
 
 impl Item {
@@ -72,6 +77,8 @@ impl Item {
             sentence: Box::new(|_, _| what),
             actions: Vec::new(),
             subject: None,
+            dated_ms: 0,
+            mentioned: Vec::new(),
         }
     }
 
@@ -118,6 +125,17 @@ impl Item {
         Self { subject: Some(subject.to_string()), ..self }
     }
 
+    pub(super) fn dated(self, dated_ms: i64) -> Self {
+        Self { dated_ms, ..self }
+    }
+
+    pub(super) fn mentioning(self, mut mentioned: Vec<String>) -> Self {
+        if let Some(Party::Account(named)) = self.party {
+            mentioned.retain(|party| *party != format!("account:{named}"));
+        }
+        Self { mentioned, ..self }
+    }
+
     pub(super) fn has_subject(&self) -> bool {
         self.subject.is_some()
     }
@@ -126,7 +144,7 @@ impl Item {
     /// `None` if only the sentence identifies it.
     pub(super) fn key(&self) -> Option<String> {
         let subject = self.subject.clone().or_else(|| self.actions.first()?.subject())?;
-        Some(format!("{subject}@{}", self.due_at_ms.unwrap_or_default()))
+        Some(format!("{subject}@{}@{}", self.dated_ms, self.due_at_ms.unwrap_or_default()))
     }
 
     pub(super) fn into_sentence(self, names: &Names) -> String {
@@ -138,12 +156,14 @@ impl Item {
     pub(super) fn into_record(mut self, names: &Names) -> Record {
         let (kind, due_at_ms, actions) =
             (self.kind, self.due_at_ms, std::mem::take(&mut self.actions));
+        let mentioned = std::mem::take(&mut self.mentioned);
         let what = self.into_sentence(names);
         let record = Record::default()
             .with("kind", kind)
             .with("what", what.as_str())
             .with("due_at_ms", due_at_ms)
             .with_detail("actions", actions.iter().map(Action::json).collect::<Vec<_>>())
+            .with_detail("parties", mentioned)
             .with_text(what);
         actions.iter().map(Action::line).fold(record, Record::with_text)
     }

@@ -41,5 +41,5 @@ fn item(lock: &Lock, role: Role) -> Option<Item> {
         "in lock {id}, account {account} offers {tonnes} t of {instrument} to the clearing house \
          with account {house}, under the reference {reference}"
     );
-    Some(Item::new(list, "lock_offer", what).with_actions(actions))
+    Some(Item::new(list, "lock_offer", what).with_actions(actions).dated(lock.offered_at_ms))
 }

@@ -18,6 +18,7 @@ mod objections;
 mod obligations;
 mod outcomes;
 mod overview;
+mod parameters;
 mod persons;
 mod pledges;
 mod proposals;
@@ -95,6 +96,7 @@ enum Source {
     Objections,
     Outcomes,
     Persons,
+    Parameters,
 }
 
 impl Source {
@@ -139,6 +141,7 @@ impl Source {
                 Self::Pledges,
                 Self::CarryOver,
                 Self::Outcomes,
+                Self::Parameters,
             ],
             Role::Exchange => &[Self::Proposals, Self::Day, Self::Outcomes],
             Role::Operator => &[Self::Proposals, Self::Outcomes],
@@ -168,6 +171,7 @@ impl Source {
             Self::Objections => Box::pin(objections::read(reader)),
             Self::Outcomes => Box::pin(outcomes::read(reader)),
             Self::Persons => Box::pin(persons::read(reader)),
+            Self::Parameters => Box::pin(parameters::read(reader)),
         }
     }
 
@@ -194,6 +198,7 @@ impl Source {
             Self::Objections => ("objections", "the open objections"),
             Self::Outcomes => ("outcomes", "the recent outcomes"),
             Self::Persons => ("persons", "the list of persons"),
+            Self::Parameters => ("parameters", "the table of parameters"),
         }
     }
 }

@@ -27,17 +27,26 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         findings.stamp = least_fresh(findings.stamp, events.stamp);
         findings.is_cut |= events.is_cut;
         // An account has at most one open objection per day, so its latest event decides.
-        let latest: BTreeMap<u64, Option<String>> = events.entries.into_iter().collect();
-        findings.items.extend(latest.into_iter().filter_map(|(account, text)| {
-            Some(item(day.date.clone(), account, &text?, reader.role))
+        let latest: BTreeMap<u64, Option<Objection>> = events.entries.into_iter().collect();
+        findings.items.extend(latest.into_iter().filter_map(|(account, objection)| {
+            let Objection { text, raised_at_ms } = objection?;
+            Some(item(day.date.clone(), account, &text, reader.role).dated(raised_at_ms))
         }));
     }
     Ok(findings)
 }
 
-/// Reads a day's events about objections, oldest first. Each entry has the account, and the text if
-/// the objection was raised or `None` if it was resolved.
-async fn objection_events(reader: &Reader, date: &str) -> Result<Entries<(u64, Option<String>)>> {
+struct Objection {
+    text: String,
+    raised_at_ms: i64,
+}
+
+/// Reads a day's events about objections, oldest first. Each entry has the account, and the objection
+/// if it was raised or `None` if it was resolved.
+async fn objection_events(
+    reader: &Reader,
+    date: &str,
+) -> Result<Entries<(u64, Option<Objection>)>> {
     Entries::read(|after_event| async move {
         let request = ListEventsRequest {
             after_event,
@@ -48,7 +57,10 @@ async fn objection_events(reader: &Reader, date: &str) -> Result<Entries<(u64, O
         };
         let page = reader.reads.list_events(request).await?;
         let entries = page.events.into_iter().filter_map(|event| match event.what? {
-            What::ObjectionRaised(raised) => Some((raised.account_id, Some(raised.text))),
+            What::ObjectionRaised(raised) => {
+                let objection = Objection { text: raised.text, raised_at_ms: event.ledger_time_ms };
+                Some((raised.account_id, Some(objection)))
+            }
             What::ObjectionResolved(resolved) => Some((resolved.account_id, None)),
             _ => None,
         });

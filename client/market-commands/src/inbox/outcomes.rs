@@ -5,8 +5,8 @@ use registry_client::proto::event::What;
 use registry_client::proto::event_filter::About;
 use registry_client::proto::posting::Line;
 use registry_client::proto::{
-    Event, EventFilter, ListEventsRequest, ListOutcomesRequest, PledgeParties, ProposalDecision,
-    ProposalOutcome,
+    Event, EventFilter, ListEventsRequest, ListOutcomesRequest, PledgeParties, Proposal,
+    ProposalDecision, ProposalOutcome,
 };
 use registry_presentation::sentence;
 use registry_presentation::words::{grouped, moment};
@@ -16,6 +16,7 @@ use super::action::Action;
 use super::item::{Findings, Item, List};
 use super::reader::{Entries, PAGE_SIZE, Reader, Role, empty_if_unknown};
 use crate::controls::outcomes::described;
+use crate::controls::proposal_view;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let about = match reader.role {
@@ -68,6 +69,11 @@ fn of_proposal(outcome: &ProposalOutcome) -> Item {
     let show = Action::new(&["control", "outcomes"]).flag("proposal", outcome.proposal_id);
     Item::new(List::ForInformation, kind, described(outcome))
         .about(outcome.proposal_id)
+        .dated(outcome.decided_at_ms)
+        .mentioning(proposal_view::parties(&Proposal {
+            content: outcome.content.clone(),
+            ..Proposal::default()
+        }))
         .with_actions([show])
 }
 
@@ -146,6 +152,7 @@ fn of_event(event: &Event) -> Option<Item> {
     Some(
         Item::new(List::ForInformation, kind, what)
             .about(event.event)
+            .dated(event.ledger_time_ms)
             .about_pledge(is_about_pledge),
     )
 }

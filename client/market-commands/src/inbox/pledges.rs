@@ -108,7 +108,8 @@ impl OpenPledge {
         sentence: impl FnOnce(&str, &str) -> String + Send + 'static,
     ) -> Item {
         let parties = (self.pledge.pledgor_account, self.pledge.pledgee_bank);
-        Item::of_firm_and_bank(list, kind, parties, sentence).about(self.pledge.pledge_id)
+        let item = Item::of_firm_and_bank(list, kind, parties, sentence);
+        item.about(self.pledge.pledge_id).dated(self.pledge.expires_at_ms)
     }
 
     fn action(&self, verb: &str) -> Action {

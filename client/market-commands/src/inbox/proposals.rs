@@ -130,6 +130,7 @@ fn items(
         }
     };
     let item = item.about_pledge(command.is_some_and(pledge::view::concerns_pledge));
+    let item = item.mentioning(proposal_view::parties(proposal));
     let expiry = expiry.with_actions([action("show")]);
     [item.with_actions(actions), expiry].map(|item| item.due(proposal.expires_at_ms)).into()
 }

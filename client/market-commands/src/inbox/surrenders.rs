@@ -32,7 +32,7 @@ pub(super) fn item(surrender: Surrender, role: Role) -> Option<Item> {
         surrender;
     let (party, helper) = (Party::Emitter { account, year }, surrender.helper_account_id);
     let action = |verb| Action::new(&["compliance", verb]).flag("surrender", id);
-    Some(match (state, role) {
+    let item = match (state, role) {
         (SurrenderState::Asked, Role::Firm(own)) => {
             let verbs: &[&str] =
                 if own == helper { &["give-help", "decline-help"] } else { &["decline-help"] };
@@ -65,5 +65,6 @@ pub(super) fn item(surrender: Surrender, role: Role) -> Option<Item> {
             })
         }
         _ => return None,
-    })
+    };
+    Some(item.dated(surrender.applied_at_ms))
 }

@@ -62,4 +62,5 @@ fn item(withdrawal: &Withdrawal, is_frozen: bool, is_reopened: bool, role: Role)
         sentence!("withdrawal {id} of {yuan} yuan by {firm} awaits payment by {bank}")
     })
     .with_actions(verbs.iter().map(action))
+    .dated(withdrawal.requested_at_ms)
 }

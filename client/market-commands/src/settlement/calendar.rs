@@ -40,6 +40,12 @@ pub(crate) async fn closed_return_period(
     })
 }
 
+/// Returns whether the market trades on a date, or `None` if the calendar cannot be read.
+pub async fn is_trading_day(reads: &ReadClient, date: &str) -> Option<bool> {
+    let date = parse(date)?;
+    Some(first_trading_day(reads, date, date).await?.is_some())
+}
+
 /// Returns the first trading day from `first` to `last`: `Some(None)` if there is no such day, and
 /// `None` if the calendar cannot be read.
 async fn first_trading_day(reads: &ReadClient, first: Date, last: Date) -> Option<Option<Date>> {

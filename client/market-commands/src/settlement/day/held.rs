@@ -29,13 +29,14 @@ pub(super) async fn list(global: &Global, asked: &QueryDate) -> Result<Page> {
     let date = asked.date.date(global).await?;
     let reads = global.reads()?;
     let trades = reads.all_trades(&date, TradeStatus::Held).await?;
-    let holders = Holders::read(&reads, global, &trades).await?;
+    let holders = Holders::read(&reads, global.consistency(), &trades).await?;
     let lines = trades.iter().map(|trade| holders.line(trade, view::trade_record(trade)));
     let page = Page::default()
         .one(
             Record::default()
                 .with("date", date.as_str())
-                .with_detail("shortages_cut", holders.is_cut),
+                .with_detail("shortages_cut", holders.is_cut)
+                .with_detail("topped_up", holders.have_topped_up(&trades)),
         )
         .many("held_trades", lines.collect());
     // Omit the list of shortages if the caller may not read accounts. An empty list would suggest

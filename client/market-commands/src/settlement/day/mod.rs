@@ -10,7 +10,7 @@ mod list;
 mod look;
 mod manifest;
 mod objection;
-mod short;
+pub(crate) mod short;
 mod steps;
 mod submit;
 mod sums;

@@ -8,7 +8,6 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use registry_client::amount::{format_fen, parse_fen, parse_signed_fen};
 use registry_client::proto::{Account, GetAccountRequest, Holding, Trade, TradeRecord};
 use registry_client::{ClientError, ReadClient};
-use registry_command_context::global::Global;
 use registry_presentation::output::Record;
 use registry_presentation::words::grouped;
 use registry_presentation::{say, sentence};
@@ -22,7 +21,7 @@ const MAX_ACCOUNTS_READ: usize = 1_000;
 const MAX_CONCURRENT_READS: usize = 16;
 
 /// The accounts of the parties to held trades.
-pub(super) struct Holders {
+pub(crate) struct Holders {
     accounts: BTreeMap<u64, Account>,
     /// Whether the caller may read accounts. The exchange may not.
     pub(super) are_seen: bool,
@@ -44,14 +43,13 @@ enum Short<'a> {
 }
 
 impl Holders {
-    pub(super) async fn read(
+    pub(crate) async fn read(
         reads: &ReadClient,
-        global: &Global,
+        consistency: i32,
         held: &[TradeRecord],
     ) -> Result<Self> {
         let parties = trades(held).flat_map(|trade| [trade.seller_account, trade.buyer_account]);
         let parties: BTreeSet<u64> = parties.collect();
-        let consistency = global.consistency();
         let account = |account_id| async move {
             match reads.get_account(GetAccountRequest { account_id, consistency }).await {
                 Ok(reply) => Ok(reply.account),
@@ -91,6 +89,12 @@ impl Holders {
         line.with_detail("short_account_id", lacks.0)
             .with_detail("lacks_tco2e", lacks.1)
             .with_detail("lacks_yuan", lacks.2)
+    }
+
+    /// Returns whether no account is short any more, so that a retry would deliver trades.
+    pub(crate) fn have_topped_up(&self, held: &[TradeRecord]) -> bool {
+        let was_short = held.iter().any(|trade| trade.reason != "ACCOUNT_FROZEN");
+        was_short && self.are_seen && !self.is_cut && self.shortages(held).is_empty()
     }
 
     /// Returns a description and a suggested command for each shortage.
