@@ -10,8 +10,12 @@ use super::journal::code::{
 };
 use super::journal::posting::Posting;
 use super::journal::trade::TradeLine;
+use super::state::daily_sums::DailySums;
 use super::state::stored_books::kept;
 use crate::finding::label;
+
+/// The number of an account's daily net sales at which they are moved to a compact list.
+const RECENT_SALES_LIMIT: usize = 16;
 
 /// All balances. A method that would leave a balance with the wrong sign returns an error that
 /// names the balance.
@@ -38,11 +42,14 @@ pub(crate) struct Books {
     pub(crate) strict_day: Option<i64>,
     /// The trades that the event being checked has delivered.
     pub(crate) just_delivered: Vec<TradeLine>,
+    /// The net tonnes sold on earlier days, by account and instrument.
+    past_sales: BTreeMap<(u64, Instrument), DailySums>,
 }
 
 kept!(
     Books: accounts, instruments, banks, pending_in, frozen, interbank_fen, trading_day, loaded_as;
     added margin_prices;
+    then past_sales;
     without strict_day, just_delivered
 );
 
@@ -55,7 +62,8 @@ pub(crate) struct AccountBooks {
     pub(crate) holdings: BTreeMap<Instrument, [i64; 6]>,
     /// The available and the pending-out money at each bank, indexed by `CashPart`.
     pub(crate) cash: BTreeMap<u64, [i64; 2]>,
-    /// Net tonnes sold (sales minus purchases), by day and instrument.
+    /// Net tonnes sold (sales minus purchases), by day and instrument. Older entries are moved to
+    /// `Books::past_sales`.
     sold: Vec<(Date, Instrument, i64)>,
 }
 
@@ -485,6 +493,12 @@ impl Books {
             Some((.., sum)) => *sum = sum.saturating_add(tonnes),
             None => sold.push((day, instrument, tonnes)),
         }
+        if sold.len() >= RECENT_SALES_LIMIT {
+            let past = std::mem::take(sold);
+            for (date, instrument, tonnes) in past {
+                self.past_sales.entry((account, instrument)).or_default().add(date, tonnes);
+            }
+        }
         Ok(())
     }
 
@@ -496,6 +510,11 @@ impl Books {
         (date, instrument): (Date, Instrument),
         tonnes: i64,
     ) -> CheckResult {
+        let past = self.past_sales.get_mut(&(account, instrument));
+        if let Some(past) = past.filter(|past| past.has(date)) {
+            past.add(date, tonnes.saturating_neg());
+            return Ok(());
+        }
         let mut sold = self.account_mut(account)?.sold.iter_mut().rev();
         let none = || {
             Violation::new(text!("trades of account {account} on {date}"), "at least one", "none")
@@ -510,10 +529,14 @@ impl Books {
     /// than `before`.
     pub(crate) fn net_sold(&self, account: u64, before: u64, from: Date, to: Date) -> i128 {
         let sold = self.account(account).map_or(&[][..], |books| &books.sold);
-        let counts = |(date, code, _): &&(Date, Instrument, i64)| {
-            (from..=to).contains(date) && code.vintage().is_some_and(|vintage| vintage < before)
-        };
-        sold.iter().filter(counts).map(|(.., tonnes)| i128::from(*tonnes)).sum()
+        let (dates, mut sum) = (from..=to, 0);
+        let is_earlier = |code: &&Instrument| code.vintage().is_some_and(|it| it < before);
+        for &code in self.instruments.keys().filter(is_earlier) {
+            let recent = sold.iter().filter(|(date, of, _)| *of == code && dates.contains(date));
+            sum += recent.map(|(.., tonnes)| i128::from(*tonnes)).sum::<i128>();
+            sum += self.past_sales.get(&(account, code)).map_or(0, |past| past.sum(&dates));
+        }
+        sum
     }
 
     /// Makes all purchased allowances tradable, by moving them from `pending_in` to `trading`.
@@ -528,4 +551,21 @@ impl Books {
         }
         Ok(())
     }
+}
+
+#[test]
+fn past_sales_are_compact_and_can_still_be_summed_and_reversed() {
+    let (day, code) = (|day| Date::from_days(day).expect("a date"), Instrument::of_vintage(2025));
+    let mut books = Books { accounts: vec![AccountBooks::default()], ..Books::default() };
+    books.instruments.insert(code, InstrumentBooks::default());
+    for number in 20_001..=20_100 {
+        books.trading_day = Some(day(number));
+        books.note_sale(1, code, 7).and(books.note_sale(1, code, 3)).expect("the account exists");
+    }
+    assert!(books.accounts[0].sold.len() < RECENT_SALES_LIMIT);
+    books.forget_sale(1, (day(20_002), code), 7).expect("the account sold on that day");
+    assert!(books.forget_sale(1, (day(20_000), code), 7).is_err());
+    let sold = |before, from, to| books.net_sold(1, before, day(from), day(to));
+    assert_eq!([sold(2026, 20_001, 20_100), sold(2026, 20_002, 20_003)], [993, 13]);
+    assert_eq!(sold(2025, 20_001, 20_100), 0);
 }

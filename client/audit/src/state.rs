@@ -1,5 +1,6 @@
 //! The state that an audit saves, so that the next audit reads only newer events.
 
+pub(crate) mod daily_sums;
 pub(crate) mod stored_books;
 
 use std::io::{self, Read, Write};

@@ -177,6 +177,7 @@ impl Auditor {
         self.auctions.forget_before(date);
         self.controls.reservations.open_day();
         self.fees.retain_charged_days(|day| self.controls.trade_reversals.has_objection(day));
+        self.fees.fix_days(|day| self.controls.trade_reversals.are_impossible(day));
         self.day = Some(day);
         self.last_date = Some(date);
         self.counts.days += 1;

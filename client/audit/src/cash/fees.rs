@@ -12,11 +12,12 @@ use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
 use crate::parameters::WHOLE_BP;
 use crate::settlement::day::Day;
+use crate::state::daily_sums::DailySums;
 use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fees {
-    /// Fees not yet charged, by account and finalized day.
+    /// Fees not yet charged, by account and finalized day, unless they are in `fixed_fen`.
     due_fen: BTreeMap<(u64, Date), i128>,
     /// For each account, the latest settlement day for which it has paid trading fees.
     charged: BTreeMap<u64, Date>,
@@ -33,12 +34,15 @@ pub(crate) struct Fees {
     charged_turnover_fen: BTreeMap<(u64, Date), i128>,
     /// The amount that reversals have added to each account's next charge.
     adjustments_fen: BTreeMap<u64, i128>,
+    /// Each account's uncharged fees of the days whose trades can no longer be reversed.
+    fixed_fen: BTreeMap<u64, DailySums>,
 }
 
 kept!(
     Fees: due_fen, charged;
     added turnover_fen, tolerance_fen;
-    then charged_turnover_fen, adjustments_fen
+    then charged_turnover_fen, adjustments_fen;
+    lastly fixed_fen
 );
 
 pub(crate) fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
@@ -112,6 +116,17 @@ impl Fees {
         self.charged_turnover_fen.retain(|(_, date), _| is_reversible(*date));
     }
 
+    /// Keeps only the fees of the days whose trades can no longer be reversed, without their turnover.
+    pub(crate) fn fix_days(&mut self, is_fixed: impl Fn(Date) -> bool) {
+        self.due_fen.retain(|key @ &(account, date), fen| {
+            let is_exact = is_fixed(date) && !self.tolerance_fen.contains_key(key);
+            let Some(fen) = i64::try_from(*fen).ok().filter(|_| is_exact) else { return true };
+            self.fixed_fen.entry(account).or_default().add(date, fen);
+            self.turnover_fen.remove(key);
+            false
+        });
+    }
+
     /// Returns an account's unpaid fees, including its fee for the day that is not yet finalized.
     pub(crate) fn unpaid_fen(&self, account: u64, open: Option<&Day>, fee_bp: i64) -> i128 {
         let mut of_open_day = Self { turnover_fen: self.turnover_fen.clone(), ..Self::default() };
@@ -119,7 +134,8 @@ impl Fees {
         let all = self.due_fen.iter().chain(&of_open_day.due_fen);
         let own = all.filter(|((of, _), _)| *of == account);
         let days = own.map(|(key, fen)| (fen - self.tolerance_fen.get(key).unwrap_or(&0)).max(0));
-        (days.sum::<i128>() + self.adjustments_fen.get(&account).unwrap_or(&0)).max(0)
+        let fixed = self.fixed_fen.get(&account).map_or(0, DailySums::total);
+        (fixed + days.sum::<i128>() + self.adjustments_fen.get(&account).unwrap_or(&0)).max(0)
     }
 
     /// Audits a charge of trading fees. The caller has checked that the day is finalized, and the
@@ -136,7 +152,8 @@ impl Fees {
         }
         let days = self.due_fen.range(..=(account, through)).rev();
         let days: Vec<_> = days.map(|(key, _)| *key).take_while(|(of, _)| *of == account).collect();
-        let due: i128 = days.iter().filter_map(|key| self.due_fen.remove(key)).sum();
+        let fixed = self.fixed_fen.get_mut(&account).map_or(0, |days| days.take_through(through));
+        let due = fixed + days.iter().filter_map(|key| self.due_fen.remove(key)).sum::<i128>();
         let tolerance: i128 = days.iter().filter_map(|key| self.tolerance_fen.remove(key)).sum();
         for key in &days {
             self.charged_turnover_fen.extend(self.turnover_fen.remove_entry(key));
@@ -156,4 +173,15 @@ impl Fees {
             _ => Ok(()),
         })
     }
+}
+
+#[test]
+fn only_reversible_days_keep_their_turnover() {
+    let [first, second] = [20_261_012, 20_261_013].map(|it| Date::from_number(it).expect("a date"));
+    let days = |fen| BTreeMap::from([((1, first), fen), ((1, second), fen)]);
+    let mut fees = Fees { due_fen: days(5), turnover_fen: days(10_000), ..Fees::default() };
+    fees.fix_days(|date| date == second);
+    assert_eq!((fees.due_fen.len(), fees.turnover_fen.len()), (1, 1));
+    fees.reverse((1, first), 4_000, 5, true);
+    assert_eq!(fees.unpaid_fen(1, None, 5), 3 + 5);
 }

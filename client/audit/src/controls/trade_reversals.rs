@@ -52,6 +52,11 @@ impl TradeReversals {
         self.objectors.contains_key(&date)
     }
 
+    /// Returns whether no trade of a day can be reversed once a later day has been opened.
+    pub(crate) fn are_impossible(&self, date: Date) -> bool {
+        self.known_from.is_some_and(|first| first <= date) && !self.has_objection(date)
+    }
+
     pub(crate) fn finish(&mut self, day: &Day) {
         self.settled.insert(day.date, settled_trades(day).map(fingerprint).collect());
     }

@@ -28,12 +28,17 @@ pub(crate) struct Accounts {
     /// Each account's trading fees for finalized days, minus the trading fees already charged.
     uncharged_fen: BTreeMap<u64, i64>,
     /// The turnover on which trading fees have not been charged yet, by account and finalized day.
+    /// It is kept only while a trade of the day can be reversed.
     uncharged_turnover_fen: BTreeMap<u64, BTreeMap<Date, i128>>,
+    /// The latest settlement day, unless an account has objected to it. Only an objection allows a
+    /// reversal, and the time to object ends when the next day is opened.
+    day_without_objection: Option<Date>,
 }
 
 kept!(
     Accounts: provinces, kinds, freezes, restrictions, issuances, uncharged_fen,
-    uncharged_turnover_fen
+    uncharged_turnover_fen;
+    added day_without_objection
 );
 
 impl Accounts {
@@ -66,6 +71,16 @@ impl Accounts {
                 events.remove(&reversed);
                 !events.is_empty()
             }),
+            E::DayOpened { date, .. } => {
+                let Some(previous) = self.day_without_objection.replace(date) else { return };
+                self.uncharged_turnover_fen.retain(|_, days| {
+                    days.remove(&previous);
+                    !days.is_empty()
+                });
+            }
+            E::ObjectionRaised { date, .. } => {
+                self.day_without_objection.take_if(|day| *day == date);
+            }
             E::TradingFeesAdjusted { account, fen } => self.add_fee(account, fen),
             E::TradingFeesCharged { account, fen, through } => {
                 self.add_fee(account, fen.saturating_neg());
@@ -94,6 +109,11 @@ impl Accounts {
         *turnover_fen -= i128::from(fen);
         let change = fee_fen(*turnover_fen, fee_bp).saturating_sub(before);
         self.add_fee(account, change);
+    }
+
+    #[cfg(test)]
+    pub(crate) fn days_with_turnover(&self) -> usize {
+        self.uncharged_turnover_fen.values().map(BTreeMap::len).sum()
     }
 
     fn add_fee(&mut self, account: u64, fen: i64) {

@@ -1,7 +1,7 @@
 //! Reversed trades, pending recalls and repeated issuances.
 
 use super::journal::*;
-use crate::exceptions::Kind;
+use crate::exceptions::{Kind, ReportState};
 use crate::{
     CashPart, CashPot, ClusterChange, EventKind as E, ParameterName, PositionPart, Posting,
     TradeStatus, TradeWay,
@@ -52,6 +52,21 @@ fn a_reversed_trade_leaves_no_uncharged_fee() {
         journal.on(WEDNESDAY + 1).by_two(closed, vec![]);
         assert_eq!(journal.listed(), ["closed_with_fees 480 fen"]);
     }
+}
+
+#[test]
+fn a_days_turnover_is_kept_only_after_an_objection() {
+    let (mut plain, mut objected) = (traded(), traded());
+    let text = "wrong price".to_owned();
+    objected.add(OFFICER, E::ObjectionRaised { date: date(WEDNESDAY), account: 2, text });
+    let [without, with] = [&mut plain, &mut objected].map(|journal| {
+        journal.finalize().on(WEDNESDAY + 1).open_day();
+        journal.run(WEDNESDAY + 2, ReportState::default()).1.history.accounts.days_with_turnover()
+    });
+    assert_eq!((without, with), (0, 2));
+    let closed = E::AccountClosed { account: 2, successor: None, document: "request".into() };
+    reverse(&mut objected).on(WEDNESDAY + 2).by_two(closed, vec![]);
+    assert_eq!(objected.listed(), ["closed_with_fees 480 fen"]);
 }
 
 #[test]
