@@ -52,7 +52,7 @@ fn imported(source: &str) -> Vec<&str> {
 
 #[test]
 fn every_module_knows_only_what_stands_below_it() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let root = PathBuf::from("src");
     let mut files = Vec::new();
     sources(&root, &mut files);
     let height = |module: &str| LAYERS.iter().position(|layer| *layer == module);
@@ -104,7 +104,7 @@ const TOPIC_FOLDERS: [(&str, &str); 4] = [
 
 #[test]
 fn a_topic_has_the_ledgers_name_in_every_layer() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let root = PathBuf::from("..");
     let ledger = include_str!("../ledger/src/ledger.rs");
     for (folder, others) in TOPIC_FOLDERS {
         for entry in fs::read_dir(root.join(folder)).expect(folder).flatten() {

@@ -3,7 +3,7 @@
 //! `WRITE_REFERENCE=1` rewrites the list.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use registry_ledger::Template;
 
@@ -34,7 +34,7 @@ fn signature(template: &Template) -> String {
 
 #[test]
 fn the_reference_lists_every_message_and_no_signature_has_changed() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../proto/messages.txt");
+    let path = PathBuf::from("../proto/messages.txt");
     let listed = fs::read_to_string(&path).expect("the list");
     let signatures: Vec<String> = templates().into_iter().map(signature).collect();
     for (signature, _) in listed.lines().filter_map(|line| line.split_once(" = ")) {
@@ -67,7 +67,7 @@ fn every_table_of_messages_is_listed() {
         paths.map(|path| count(&path)).sum()
     }
 
-    let node = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let node = Path::new(".");
     let mut topics: Vec<_> = templates().iter().map(|it| it.id.split('.').next()).collect();
     topics.dedup();
     assert_eq!(

@@ -21,7 +21,7 @@ fn the_allocator_has_the_settings_that_the_figures_were_measured_with() {
 
 #[test]
 fn a_node_that_is_not_there_is_not_healthy() {
-    let deploy = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/shanghai/sh-1.toml");
+    let deploy = "../deploy/shanghai/sh-1.toml";
     // The socket stays bound without listening, so no other test can listen on its port.
     let silent = tokio::net::TcpSocket::new_v4().expect("a socket");
     silent.bind(([127, 0, 0, 1], 0).into()).expect("a free port");

@@ -10,10 +10,13 @@ const BEGIN: &str =
     "<!-- Generated from the code: WRITE_REFERENCE=1 make test ARGS=reference -->\n";
 const END: &str = "<!-- End of the generated part. -->\n";
 
-/// Returns the root of the repository.
+/// Returns the root of the repository in which a test runs. The path is not compiled in, because
+/// clones share their compiled tests (`.ci/share-build`).
 #[must_use]
 pub fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+    let here = std::env::current_dir().unwrap_or_default();
+    let root = here.ancestors().find(|folder| folder.join("deploy/shanghai").is_dir());
+    root.map_or_else(PathBuf::new, Path::to_owned)
 }
 
 /// Renders a Markdown table.

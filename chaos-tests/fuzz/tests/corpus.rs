@@ -11,7 +11,7 @@ fn no_input_of_the_corpus_breaks_its_target() {
         for seed in (target.seeds)() {
             (target.run)(&seed);
         }
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus").join(target.name);
+        let folder = Path::new("corpus").join(target.name);
         for item in fs::read_dir(&folder).expect("every target has a corpus") {
             let path = item.expect("an item").path();
             // Shown when it fails.

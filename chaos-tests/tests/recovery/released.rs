@@ -20,7 +20,7 @@ use registry_client::signed::PeerAuthority;
 use serde::Deserialize;
 
 /// The release of this commit had three nodes in one city: trades of two days, two pledges.
-const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/2ef6cba.tar.gz");
+const RELEASED: &str = "tests/released/2ef6cba.tar.gz";
 const NODES: [&str; 3] = ["sh-1", "sh-2", "sh-3"];
 
 /// What its programs said of it, `expected.json`.

@@ -71,7 +71,7 @@ pub(crate) struct Outcome {
 
 /// A path in the directory of everything that releases have recorded and stored.
 pub(crate) fn released_path(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(path)
+    registry_docs::repository().join("chaos-tests/tests/released").join(path)
 }
 
 /// Reads the numbered files of a release's directory, in the order of their names.

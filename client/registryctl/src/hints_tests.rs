@@ -10,7 +10,7 @@ use crate::help;
 const PRINTS_A_PAGE: &str = "registryctl runbook ";
 
 fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+    PathBuf::from("../..")
 }
 
 fn sources(folder: &Path, found: &mut Vec<PathBuf>) {

@@ -17,7 +17,7 @@ const PLAIN_LIBRARIES: [&str; 5] = ["support", "drill", "notifier", "offsite", "
 
 /// Returns a library's manifest without the dependencies of its tests.
 fn manifest(library: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(library).join("Cargo.toml");
+    let path = Path::new("..").join(library).join("Cargo.toml");
     let text = std::fs::read_to_string(path).expect(library);
     text.split("[dev-dependencies]").next().unwrap_or_default().to_owned()
 }

@@ -61,7 +61,7 @@ fn collect(folder: &Path, module: Option<&str>, code: &mut BTreeMap<String, Stri
 
 fn modules() -> BTreeMap<String, String> {
     let mut code = BTreeMap::new();
-    collect(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), None, &mut code);
+    collect(Path::new("src"), None, &mut code);
     code
 }
 

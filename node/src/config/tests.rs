@@ -1,11 +1,11 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use crate::config::{Config, ConfigError, Layout, LogFormat};
 
 fn deploy() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy")
+    PathBuf::from("../deploy")
 }
 
 fn node_files() -> Vec<PathBuf> {
@@ -43,7 +43,7 @@ fn every_deployed_file_loads_and_describes_the_same_cluster() {
 
 #[test]
 fn a_file_with_all_keys_of_a_release_means_what_it_did() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/config/2ef6cba.toml");
+    let path = PathBuf::from("src/config/2ef6cba.toml");
     let Config { layout, node, tls, raft, limits, log, members, dial, .. } =
         Config::load(&path).expect("a file of a release");
     assert_eq!((layout, members.len(), dial[0].id), (Layout::Witnessed, 5, 23));

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -71,7 +71,7 @@ pub(crate) fn free_port() -> u16 {
 
 /// The shipped configurations, moved to free ports and a folder of their own.
 pub(crate) fn configs(folder: &Path) -> Vec<Config> {
-    let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
+    let deploy = PathBuf::from("../deploy");
     let layout = registry_client::pki::Layout::dual_city();
     registry_client::pki::init(&folder.join("pki"), &layout).expect("pki");
     let peer_ports: BTreeMap<u64, u16> = IDS.iter().map(|id| (*id, free_port())).collect();

@@ -28,8 +28,8 @@ impl Node {
     fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let (clients, peers) = (Authority::new(), Authority::new());
-        let file = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-        let mut config = Config::load(&file.join("../deploy/shanghai/sh-1.toml")).unwrap();
+        let file = std::path::Path::new("../deploy/shanghai/sh-1.toml");
+        let mut config = Config::load(file).unwrap();
         let path = |name: &str| folder.path().join(name);
         config.tls = TlsConfig {
             cosigner_key: None,

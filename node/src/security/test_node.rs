@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::test_pki::{Authority, Holder};
@@ -20,7 +20,7 @@ impl TestNode {
     /// Starts node 11, which trusts `authority` on both ports and has no revocation list.
     pub(crate) fn new(authority: &Authority) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let shipped = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
+        let shipped = PathBuf::from("../deploy/shanghai/sh-1.toml");
         let mut config = Config::load(&shipped).unwrap();
         let write = |name: &str, text: String| {
             fs::write(folder.path().join(name), text).unwrap();

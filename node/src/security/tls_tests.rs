@@ -36,7 +36,7 @@ impl Files {
     }
 
     fn check(&self, client_cert: &str, peer_cert: &str) -> Result<(), TlsError> {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
+        let file = std::path::PathBuf::from("../deploy/shanghai/sh-1.toml");
         let mut config = Config::load(&file).unwrap();
         assert_eq!(config.node.id, 11);
         config.tls.client_cert = self.path(client_cert);

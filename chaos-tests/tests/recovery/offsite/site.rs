@@ -10,8 +10,7 @@ use tokio::process::Command;
 
 const CLUSTER_ID: &str = "carbon-registry-demo";
 /// The objects that the release `bbe6f6ea` stored, with their private key and their peer CA.
-const RELEASED: &str =
-    concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/bbe6f6ea/bucket.tar.gz");
+const RELEASED: &str = "chaos-tests/tests/released/bbe6f6ea/bucket.tar.gz";
 
 fn variable(name: &str) -> Result<String> {
     std::env::var(name).with_context(|| format!("{name} is not set; run `make test-offsite`"))
@@ -61,7 +60,8 @@ impl Site {
     /// release's `backup.key`, so the age tools are not needed.
     pub(super) async fn on_mock(plan: &ClusterPlan, endpoint: &str) -> Result<Self> {
         let mut site = Self::empty(plan, endpoint.to_owned())?;
-        output(Command::new("tar").current_dir(&site.folder).args(["-xzf", RELEASED])).await?;
+        let archive = registry_docs::repository().join(RELEASED);
+        output(Command::new("tar").current_dir(&site.folder).arg("-xzf").arg(archive)).await?;
         let key = fs::read_to_string(site.path("backup.key"))?;
         let public = key.lines().find_map(|line| line.strip_prefix("# public key: "));
         site.recipients.push(public.context("a public key")?.to_owned());

@@ -10,7 +10,7 @@ mod setup;
 mod trade_file;
 mod users;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::Context as _;
 
@@ -18,7 +18,7 @@ use runner::Mode;
 
 /// A path in the directory of the scripts.
 fn script_path(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios").join(path)
+    registry_docs::repository().join("chaos-tests/tests/scenarios").join(path)
 }
 
 /// Declares a test for each script of a topic.

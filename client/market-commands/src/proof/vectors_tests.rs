@@ -4,7 +4,7 @@
 //! facts with `client/browser/verifier/tests/vectors.json`. The browser tests compare the page with the
 //! same file. `WRITE_VECTORS=1 make test ARGS=vectors` rewrites the file.
 
-use std::path::Path;
+use std::path::PathBuf;
 
 use data_encoding::{BASE64, HEXLOWER};
 use registry_client::journal::{
@@ -536,7 +536,7 @@ fn verify_gives_the_results_that_the_vectors_record() {
         lines(&policies),
         lines(&vectors)
     );
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../browser/verifier/tests/vectors.json");
+    let path = PathBuf::from("../browser/verifier/tests/vectors.json");
     if std::env::var_os("WRITE_VECTORS").is_some() {
         std::fs::write(&path, &made).expect("writable");
     }

@@ -40,8 +40,8 @@ impl Scene {
     /// Returns a scene with an organisation's root and two issuing CAs.
     fn with_organisation() -> Self {
         let scene = Self::new();
-        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/openssl/create-ca");
-        scene.tool(script, ".", "org client peer client-2");
+        let script = registry_docs::repository().join("deploy/openssl/create-ca");
+        scene.tool(&script.to_string_lossy(), ".", "org client peer client-2");
         scene
     }
 

@@ -32,7 +32,7 @@ const FOLDERS: [&str; 2] = ["market", "runbooks"];
 const MADE_FROM: &str = "<!-- made from ";
 
 fn docs() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs")
+    PathBuf::from("../../docs")
 }
 
 fn pages() -> Vec<String> {

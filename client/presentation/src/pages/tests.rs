@@ -1,10 +1,10 @@
-use std::path::Path;
+use std::path::PathBuf;
 
 use super::*;
 
 #[test]
 fn every_runbook_of_the_manual_is_carried() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/runbooks");
+    let folder = PathBuf::from("../../docs/runbooks");
     let mut seen = 0;
     for entry in std::fs::read_dir(folder).expect("the runbooks").flatten() {
         let file = entry.file_name().to_string_lossy().into_owned();

@@ -4,7 +4,7 @@
 //! for each new text, and removes unused entries. Then translate the empty entries.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use polib::catalog::Catalog;
 use polib::message::Message;
@@ -96,7 +96,7 @@ const NOT_HEARD: &[&str] = &[
 ];
 
 fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+    PathBuf::from("../..")
 }
 
 /// Collects the help texts of a command and its subcommands.

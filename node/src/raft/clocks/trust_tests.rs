@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::PathBuf;
 use std::rc::Rc;
 
 use futures::StreamExt as _;
@@ -18,7 +18,7 @@ const STEP_MS: i64 = 300 * 24 * HOUR_MS;
 const START_MS: i64 = 1_800_000_000_000;
 
 pub(in crate::raft::clocks) fn shipped_config() -> Config {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
+    let path = PathBuf::from("../deploy/shanghai/sh-1.toml");
     Config::load(&path).expect("a shipped configuration")
 }
 

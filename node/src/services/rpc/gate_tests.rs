@@ -65,7 +65,7 @@ fn pki() -> Pki {
 }
 
 fn certificates(tls: &TlsConfig) -> Result<Arc<Certificates>, TlsError> {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
+    let file = PathBuf::from("../deploy/shanghai/sh-1.toml");
     let mut config = Config::load(&file).unwrap();
     config.tls = tls.clone();
     Certificates::load(&config).map(Arc::new)

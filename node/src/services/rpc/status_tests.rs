@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::PathBuf;
 
 use registry_ledger::{Answer, LedgerTime, Reason, Rejection};
 use registry_proto::registry::Stamp;
@@ -19,7 +19,7 @@ use crate::security::{AccessError, Role};
 use crate::services::messages;
 
 fn config() -> Config {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");
+    let file = PathBuf::from("../deploy/shanghai/sh-1.toml");
     Config::load(&file).unwrap()
 }
 
