@@ -72,7 +72,7 @@ export function live() {
   it('follows a day from its opening to its end, held trades first', async (t) => {
     const site = await serve(t, 'registry-officer-1', READ_ONLY);
     const page = await look(t, site, 'settlement');
-    await sees(page, '.when', 'This is the latest settlement day');
+    await sees(page, '.when', /has not opened a settlement day for today|is not a trading day/);
     const { DAY, BUYER, SELLER_BANK } = market;
     const file = `--date ${DAY} --trades day.csv`;
     const times = [];

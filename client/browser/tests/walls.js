@@ -129,7 +129,7 @@ export function walls() {
     };
     await grownBy(t, [board, day], () => Promise.all([night(board, 'prices'), night(day, 'day')]));
     await sees(board, '.headline h2', new RegExp(`${date}\\s+last trading day`));
-    await sees(day, '.when', 'This is the latest settlement day');
+    await sees(day, '.when', /has not opened a settlement day for today|is not a trading day/);
   });
 
   it('does not believe a screen whose clock stands at the last trading day', async (t) => {
