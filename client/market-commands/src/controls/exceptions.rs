@@ -76,7 +76,7 @@ impl Exceptions {
         }
         let Computation { report, skipped_events, position, .. } = match &self.state {
             Some(path) => with_state_file(global, date, path).await?,
-            None => with_cached_state(global, date, &self.date).await?,
+            None => with_cached_state(global, date).await?,
         };
         let is_over = self.date < "today".parse()?;
         let page = exceptions_view::summary(&self.date, &report, is_over);
@@ -115,7 +115,7 @@ fn unusable(error: ReportStateError, path: &Path) -> anyhow::Error {
     Coded { reason: "FILE", text: format!("{}: {error}", path.display()), hint: "" }.into()
 }
 
-async fn with_cached_state(global: &Global, date: Date, day: &str) -> Result<Computation> {
+async fn with_cached_state(global: &Global, date: Date) -> Result<Computation> {
     let (mut latest, cache) = (LATEST_STATE.lock().await, StateCache::of(global)?);
     let start = cache.before(date).or_else(|| latest.clone()).unwrap_or_default();
     let computed = match compute(global, date, start).await {
@@ -128,7 +128,7 @@ async fn with_cached_state(global: &Global, date: Date, day: &str) -> Result<Com
         outcome => outcome?,
     };
     if computed.state.event_count() > computed.skipped_events {
-        cache.save(day, &computed.state);
+        cache.save(&computed.state);
     }
     *latest = Some(computed.state.clone());
     Ok(computed)

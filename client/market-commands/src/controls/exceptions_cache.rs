@@ -16,11 +16,12 @@ use registry_support::output_file::{self, Audience};
 use registry_support::state_folder;
 use sha2::{Digest as _, Sha256};
 
-/// The number of days whose states are kept. The states of the earliest days are deleted first.
+/// The number of states that are kept. The states with the fewest events are deleted first.
 const STATES_LIMIT: usize = 8;
 const EXTENSION: &str = "state";
 
-/// The saved states of one caller of one registry. Each file is named after the day of its report.
+/// The saved states of one caller of one registry. Each file is named after its number of events.
+/// The report's day would not do, because a report for a mistyped future day would stay the latest.
 pub(super) struct StateCache {
     /// `None` if the user has no home folder.
     folder: Option<PathBuf>,
@@ -35,7 +36,7 @@ impl StateCache {
         Ok(Self { folder: state_folder::of("exceptions").map(|folder| folder.join(owner)) })
     }
 
-    /// Returns the files, the latest day first.
+    /// Returns the files, the latest state first.
     fn files(&self) -> Vec<PathBuf> {
         let entries = self.folder.iter().flat_map(fs::read_dir).flatten().flatten();
         let mut files: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
@@ -50,16 +51,19 @@ impl StateCache {
         self.files().into_iter().filter_map(read).find(|state| state.precedes(date))
     }
 
-    /// Saves the state at the start of `day`, which is in the form YYYY-MM-DD.
-    pub(super) fn save(&self, day: &str, state: &ReportState) {
+    pub(super) fn save(&self, state: &ReportState) {
+        self.save_as(state.event_count(), state);
+    }
+
+    fn save_as(&self, events: u64, state: &ReportState) {
         let Some(folder) = &self.folder else { return };
-        let path = folder.join(day).with_extension(EXTENSION);
+        let path = folder.join(format!("events-{events:020}")).with_extension(EXTENSION);
         let _ = fs::create_dir_all(folder);
         let _ = output_file::replace(&path, &state.to_bytes(), Audience::Owner);
         self.keep(STATES_LIMIT);
     }
 
-    /// Deletes all states except those of the latest `count` days.
+    /// Deletes all states except the latest `count`.
     pub(super) fn keep(&self, count: usize) {
         for path in self.files().into_iter().skip(count) {
             let _ = fs::remove_file(path);
@@ -72,16 +76,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_latest_days_are_kept_and_a_damaged_file_is_skipped() {
+    fn only_the_latest_states_are_kept_and_a_damaged_file_is_skipped() {
         let folder = tempfile::tempdir().expect("a folder");
         let cache = StateCache { folder: Some(folder.path().join("new")) };
         let date = Date::from_number(20_261_031).expect("a date");
         assert!(cache.before(date).is_none());
-        for day in 11..=20 {
-            cache.save(&format!("2026-10-{day}"), &ReportState::default());
+        for events in 5..=14 {
+            cache.save_as(events, &ReportState::default());
         }
         let files = cache.files();
-        assert!(files.len() == STATES_LIMIT && files[7].ends_with("2026-10-13.state"), "{files:?}");
+        assert_eq!(files.len(), STATES_LIMIT);
+        assert!(files[7].ends_with("events-00000000000000000007.state"), "{files:?}");
         fs::write(&files[0], "damaged").expect("written");
         assert!(cache.before(date).is_some());
         cache.keep(1);
