@@ -106,6 +106,9 @@ pub struct Sign {
     external: Option<PathBuf>,
 }
 
+const EXPIRED_CA: &str = "the CA has expired, so its certificates cannot be used: rotate the CA, as \
+                          `registryctl runbook certificates` describes";
+
 /// A holder's certificates, in the order of its ports.
 struct Signed {
     chains: Vec<Certificates>,
@@ -245,13 +248,14 @@ impl Sign {
             let renews = self.renew || self.accepted;
             if let Some(current) = current.filter(|it| !renews && check(it).is_ok()) {
                 chains.push(current);
-            } else if let Some(chain) = self.issue(&Order { holder, port, request })? {
+                continue;
+            }
+            // Check before the CA issues anything, and again for the CA that it has really used.
+            let unexpired = trust.of(port).unexpired();
+            ensure!(!unexpired.to_pem().is_empty(), EXPIRED_CA);
+            if let Some(chain) = self.issue(&Order { holder, port, request })? {
                 check(&chain)?;
-                ensure!(
-                    chain.is_below(&trust.of(port).unexpired()),
-                    "the CA has expired, so its certificates cannot be used: rotate the CA, as \
-                     `registryctl runbook certificates` describes"
-                );
+                ensure!(chain.is_below(&unexpired), EXPIRED_CA);
                 chains.push(chain);
                 is_new = true;
             }

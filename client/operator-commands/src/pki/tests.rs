@@ -298,6 +298,7 @@ fn an_organisations_expired_ca_signs_nothing() {
     scene.tool("openssl", "org/client", expire);
     scene.write("org/client/ca.pem", scene.read("org/client/expired.pem"));
     scene.refuses(&format!("{SIGN} {OPENSSL}"), "the CA has expired");
+    assert!(scene.read("org/client/index.txt").is_empty(), "OpenSSL has issued a certificate");
 }
 
 #[test]
