@@ -145,6 +145,24 @@ groups:
           summary: "A recovery would be unable to copy a node's data folder"
           runbook: docs/runbooks/disk.md
 
+      - alert: RegistryMemoryHigh
+        expr: max by (job) (registry_alarm{code="MEMORY_HIGH"}) == 1
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A node uses more memory than its budget"
+          runbook: docs/runbooks/memory.md
+
+      - alert: RegistryResponsesPileUp
+        expr: max by (job) (registry_alarm{code="RESPONSES_PILE_UP"}) == 1
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A caller has used half of its limit on stored responses"
+          runbook: docs/runbooks/memory.md
+
       - alert: RegistryLimitReached
         expr: max by (job) (registry_alarm{code="LIMIT_REACHED"}) == 1
         for: 5m

@@ -631,6 +631,26 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  - name: lasting memory use and a caller's piled-up responses are tickets
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1x20
+      - series: registry_alarm{job="registry", instance="sh-1", code="MEMORY_HIGH"}
+        values: 1x20
+      - series: registry_alarm{job="registry", instance="sh-1", code="RESPONSES_PILE_UP"}
+        values: 1x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="ticket"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="RegistryResponsesPileUp"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="ticket"})
+        eval_time: 16m
+        exp_samples:
+          - { labels: '{alertname="RegistryMemoryHigh"}', value: 1 }
+          - { labels: '{alertname="RegistryResponsesPileUp"}', value: 1 }
+
   - name: damage pages only if it lasts, and a repair or a missing check is a ticket
     interval: 1m
     input_series:

@@ -189,6 +189,11 @@ pub struct LimitsConfig {
     /// Maximum bytes that the node buffers for one participant, in unfinished requests and unread
     /// responses. It must be at least twice `limits.max_message_bytes`.
     pub buffered_bytes_per_caller: u64,
+    /// Maximum bytes of the responses that are stored for one participant's writes of the last 30
+    /// days. The leader refuses new writes beyond it. Each representative has its own limit.
+    pub stored_bytes_per_caller: u64,
+    /// The node raises the alarm `MEMORY_HIGH` if it uses more memory than this.
+    pub memory_budget_bytes: u64,
 }
 
 /// Logging settings.
@@ -371,6 +376,8 @@ impl Default for LimitsConfig {
             open_calls_per_caller: 2_048,
             streams_per_caller: 256,
             buffered_bytes_per_caller: 64 << 20,
+            stored_bytes_per_caller: 1 << 30,
+            memory_budget_bytes: 4 << 30,
         }
     }
 }

@@ -130,7 +130,7 @@ pub(super) fn compare_locks(model: &Model, ledger: &Ledger) -> Result<(), Differ
         same(
             || format!("locks of {party:?}"),
             &expected,
-            &ledger.locks_after(party, 0, usize::MAX),
+            &ledger.locks_after(party, 0, usize::MAX).iter().collect(),
         )?;
     }
     Ok(())

@@ -2,12 +2,23 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, PoisonError, RwLock};
 
-use registry_ledger::{Answer, CorruptRecord, DayStore, Entry, Ledger, Loader};
+use registry_ledger::{Answer, Changes, CorruptRecord, Entry, Ledger, Loader, RecordStore};
 
 use super::compare::{Difference, compare_state, same, without_sentence};
 use super::{Model, Rng, Workload};
+
+type Records = BTreeMap<Vec<u8>, Vec<u8>>;
+
+fn write(changes: &Changes, store: &mut Records) {
+    for (key, value) in changes.iter() {
+        match value {
+            Some(value) => store.insert(key.to_vec(), value.to_vec()),
+            None => store.remove(key),
+        };
+    }
+}
 
 /// How often each kind of answer was seen.
 pub type Seen = BTreeMap<String, u64>;
@@ -26,7 +37,10 @@ pub struct Run {
     /// Whether one of them may have changed something.
     accepted: bool,
     /// What a store that follows the sealed changes holds.
-    store: BTreeMap<Vec<u8>, Vec<u8>>,
+    store: Records,
+    /// A copy of `store` from which the last loaded ledger reads its evicted records. A run must not
+    /// be cloned once it has this copy.
+    disk: Option<Arc<RwLock<Records>>>,
     seen: Seen,
 }
 
@@ -80,6 +94,7 @@ impl Run {
             unsealed: None,
             accepted: false,
             store: BTreeMap::new(),
+            disk: None,
             seen: Seen::new(),
         }
     }
@@ -171,26 +186,23 @@ impl Run {
     fn seal(&mut self) -> Result<(), Difference> {
         let before = self.ledger.state_digest();
         let sealed = self.ledger.seal();
-        for (key, value) in self.ledger.take_changes().iter() {
-            match value {
-                Some(value) => self.store.insert(key.to_vec(), value.to_vec()),
-                None => self.store.remove(key),
-            };
+        let changes = self.ledger.take_changes();
+        write(&changes, &mut self.store);
+        if let Some(disk) = &self.disk {
+            write(&changes, &mut disk.write().unwrap_or_else(PoisonError::into_inner));
         }
         if !self.accepted {
             same(|| "digest after refusals only".to_owned(), &before, &sealed.state_digest)?;
         }
         self.put_away_days();
-        if let Some(ended) = self.ledger.take_ended() {
-            self.ledger.evict_ended(ended.write());
-        }
+        self.ledger.evict_written(changes.round());
         self.accepted = false;
         self.unsealed = None;
         let told = (self.ledger.state_digest(), self.ledger.answers_digest());
         same(|| "sealed digests".to_owned(), &(sealed.state_digest, sealed.answers_digest), &told)
     }
 
-    /// Under every second seed the ledger evicts finished days and ended entries, as a node's
+    /// Under every second seed the ledger evicts its finished records, as a node's
     /// ledger does. That must change neither its responses nor its state.
     fn puts_away(&self) -> bool {
         !self.seed.is_multiple_of(2)
@@ -201,19 +213,19 @@ impl Run {
         if finished.is_empty() || !self.puts_away() {
             return;
         }
-        let store = DayStore::new(self.store.clone());
+        let store = RecordStore::new(self.store.clone());
         finished.into_iter().for_each(|date| self.ledger.evict_trades(date, &store));
         *self.seen.entry("day put away".to_owned()).or_default() += 1;
     }
 
     /// A ledger made of these records, in any order.
-    fn load(&self, mut records: Vec<(Vec<u8>, Vec<u8>)>) -> Result<Ledger, CorruptRecord> {
+    fn load(&mut self, mut records: Vec<(Vec<u8>, Vec<u8>)>) -> Result<Ledger, CorruptRecord> {
         if !self.puts_away() {
             return Ledger::load(records);
         }
         records.sort_unstable();
-        let mut loader = Loader::with_eviction(DayStore::new(self.store.clone()))
-            .with_spill_file(Arc::new(Mutex::new(Vec::new())));
+        let disk = self.disk.insert(Arc::new(RwLock::new(self.store.clone())));
+        let mut loader = Loader::with_eviction(RecordStore::new(Arc::clone(disk)));
         records.iter().try_for_each(|(key, value)| loader.add(key, value))?;
         loader.finish()
     }
@@ -236,7 +248,7 @@ impl Run {
         let digests = (self.ledger.state_digest(), self.ledger.answers_digest());
         same(|| "recomputed digests".to_owned(), &digests, &self.ledger.recompute_digests())?;
         let mut records = self.ledger.records();
-        let stored: Vec<_> = self.store.iter().map(|(k, v)| (k.clone(), v.clone())).collect();
+        let stored = Vec::from_iter(self.store.clone());
         same(|| "records of the sealed changes".to_owned(), &records, &stored)?;
         let mut rng = Rng::new(self.commands);
         for last in (1..records.len()).rev() {

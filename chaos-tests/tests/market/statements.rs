@@ -172,3 +172,43 @@ async fn calls_that_time_out_during_a_pause_do_not_cost_the_connection() -> anyh
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn earlier_balances_come_from_the_end_of_their_period() -> anyhow::Result<()> {
+    let scene = start("period-balances", Layout::SingleNode).await?;
+    let market = scene.open_firms(8, 100_000).await?;
+    let cluster = &scene.cluster;
+    let (registry, exchange) = (scene.year.registry(), cluster.exchange()?);
+    let balances = |date: String| async move {
+        let arguments = ["query", "balances", "--account", "1", "--day", &date];
+        let shown = cluster.registryctl_json("registry-officer-1", &arguments).await?;
+        anyhow::Ok((shown["holdings"].clone(), shown["cash"].clone()))
+    };
+    let weekdays = (1..=30).filter(|day| ![6, 0].contains(&(day % 7)));
+    let dates = weekdays.map(|day| format!("2021-11-{day:02}")).chain(DAYS.map(str::to_owned));
+    let mut expected = Vec::new();
+    for date in dates {
+        let day = ExchangeDay::new(&date, market.trades(&date, 1, 20)?)?;
+        Box::pin(day.settle(registry, &exchange, 64)).await?;
+        expected.push((date.clone(), balances(date).await?));
+    }
+    assert_ne!(expected[0].1, expected[19].1);
+    // A day is evicted by a later write, and the first period ends when day 21 is evicted.
+    let node = cluster.node_ids()[0];
+    let file = cluster.data_dir(node)?.join("statements").join("balances-before-2021-11-29");
+    let intact = eventually("the period's file", DEADLINE, || async {
+        cluster
+            .registryctl_json("registry-officer-1", &["day", "open", "--date", "2021-12-16"])
+            .await
+            .ok();
+        Ok(fs::read(&file).ok())
+    });
+    let intact = intact.await?;
+    for (date, had) in [0, 7, 19, 20].map(|at| &expected[at]) {
+        assert_eq!(balances(date.clone()).await?, *had, "{date}");
+    }
+    fs::write(&file, [&[!intact[0]], &intact[1..]].concat())?;
+    assert_eq!(balances(expected[7].0.clone()).await?, expected[7].1);
+    assert!(cluster.log(node)?.contains(UNUSABLE), "the query did not use the period's file");
+    Ok(())
+}

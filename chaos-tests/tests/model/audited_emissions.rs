@@ -214,7 +214,7 @@ impl Books {
         let (year, mut months) = (self.year(), Vec::new());
         for Installation { name, class, .. } in self.ledger.installations_of(ACCOUNT).to_vec() {
             for month in [self.pick(&[2, 3, 12]), self.pick(&[1, 11])] {
-                let earlier = self.ledger.declarations_after(ACCOUNT, year, 0);
+                let earlier = self.ledger.declarations(ACCOUNT, year).into_iter();
                 let mut own =
                     earlier.filter(|it| it.month == month && it.figures.installation == name);
                 let corrects = own.next_back().map_or(0, |it| it.number);

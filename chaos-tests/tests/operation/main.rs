@@ -2,6 +2,7 @@
 //! and nobody outside notices: no request fails, nothing acknowledged is lost. Nodes
 //! die, are cut off, come back and catch up.
 
+mod ageing;
 mod alarms;
 mod bad_link;
 mod bootstrap;

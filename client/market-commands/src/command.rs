@@ -467,6 +467,7 @@ impl MarketCommand {
             Self::Inclusive(command) => match command {
                 InclusiveCommand::Load(_) | InclusiveCommand::Credit(_) => Task::Load,
                 InclusiveCommand::Get(_)
+                | InclusiveCommand::Credits(_)
                 | InclusiveCommand::Accounts(_)
                 | InclusiveCommand::Platforms(_)
                 | InclusiveCommand::Vouchers(_) => Task::Read,

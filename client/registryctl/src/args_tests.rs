@@ -313,6 +313,7 @@ const LINES: &[&str] = &[
     "inclusive load persons.csv --platform sh-carbon --run a --first-batch 3",
     "inclusive credit day.csv --platform sh-carbon",
     "inclusive get --platform sh-carbon --owner 000102030405060708090a0b0c0d0e0f",
+    "inclusive credits --platform sh-carbon --owner 000102030405060708090a0b0c0d0e0f --after 7",
     "inclusive accounts --after 7 --page-size 5",
     "inclusive platforms --platform sh-carbon",
     "inclusive burn --platform sh-carbon --owner 000102030405060708090a0b0c0d0e0f --bank 102 \

@@ -18,9 +18,10 @@ use registry_proto::registry::{
     ListCompositeIndexRequest, ListConsentsReply, ListConsentsRequest, ListDailyPricesReply,
     ListDailyPricesRequest, ListDaysReply, ListDaysRequest, ListEventsReply, ListEventsRequest,
     ListFreezesReply, ListFreezesRequest, ListHoldersReply, ListHoldersRequest,
-    ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentTotalsReply,
-    ListInstrumentTotalsRequest, ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply,
-    ListLocksRequest, ListOffsetInstructionsReply, ListOffsetInstructionsRequest, ListOffsetsReply,
+    ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInclusiveCreditsReply,
+    ListInclusiveCreditsRequest, ListInstrumentTotalsReply, ListInstrumentTotalsRequest,
+    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
+    ListOffsetInstructionsReply, ListOffsetInstructionsRequest, ListOffsetsReply,
     ListOffsetsRequest, ListOrdersReply, ListOrdersRequest, ListOutcomesReply, ListOutcomesRequest,
     ListParametersReply, ListParametersRequest, ListPlatformsReply, ListPlatformsRequest,
     ListPledgesReply, ListPledgesRequest, ListProposalsReply, ListProposalsRequest, ListReposReply,
@@ -156,6 +157,8 @@ impl ReadClient {
         get_inclusive_account(GetInclusiveAccountRequest) -> GetInclusiveAccountReply;
         /// Returns one page of personal accounts.
         list_inclusive_accounts(ListInclusiveAccountsRequest) -> ListInclusiveAccountsReply;
+        /// Lists the batches that credited one person, newest first.
+        list_inclusive_credits(ListInclusiveCreditsRequest) -> ListInclusiveCreditsReply;
         /// Returns the inclusive platforms with their quotas.
         list_platforms(ListPlatformsRequest) -> ListPlatformsReply;
         /// Returns one page of vouchers.

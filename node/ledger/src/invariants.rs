@@ -38,6 +38,7 @@ impl Ledger {
     pub fn check_invariants(&self) -> Result<InvariantReport, BrokenInvariant> {
         let mut report = self.check_conservation()?;
         self.check_withdrawals()?;
+        self.check_accrued_fees()?;
         self.check_compliance()?;
         self.check_encumbered(&mut report)?;
         self.check_inclusive()?;
@@ -72,7 +73,7 @@ impl Ledger {
                 .map_err(|problem| BrokenInvariant(format!("answer {ordinal}: {problem}")))?;
             for stored in stored {
                 count(&mut report.answers);
-                ensure(self.answers.by_request.get(stored.key()) == Some(ordinal), || {
+                ensure(self.answers.candidates(stored.key()).any(|it| it == ordinal), || {
                     format!("answer {ordinal} is not found under its request id")
                 })?;
             }

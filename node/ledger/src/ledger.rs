@@ -1,7 +1,5 @@
 //! The ledger's state, and the application of log entries in order.
 
-use std::sync::Arc;
-
 use crate::balances::BalancesTables;
 use crate::cash::CashTables;
 use crate::claims::{ClaimCheck, Claimant as _};
@@ -11,6 +9,7 @@ use crate::compliance::ComplianceTables;
 use crate::controls::ControlsTables;
 use crate::emissions::EmissionsTables;
 use crate::entry::Entry;
+use crate::eviction::Eviction;
 use crate::faults::Faults;
 use crate::freeze::FreezeTables;
 use crate::holder::HolderTables;
@@ -31,7 +30,6 @@ use crate::requests::index::RequestKey;
 use crate::requests::{Answers, record};
 use crate::roster::RosterTables;
 use crate::settlement::SettlementTables;
-use crate::spill::SpillFile;
 use crate::types::LedgerTime;
 
 /// Number of accounts whose balances are prefetched together. It is small enough for the balances
@@ -52,8 +50,7 @@ macro_rules! topics {
             pub(crate) now: Recorded<LedgerTime>,
             pub(crate) answers: Recorded<Answers>,
             pub(crate) journal: Journal,
-            /// The file to which ended entries are evicted. If `None`, they stay in memory.
-            pub(crate) spill_file: Option<Arc<dyn SpillFile>>,
+            pub(crate) eviction: Eviction,
             pub(crate) digests: Digests,
             pub(crate) faults: Faults,
         }
@@ -71,7 +68,7 @@ macro_rules! topics {
                     now: self.now.clone(),
                     answers: Recorded::default(),
                     journal: self.journal.clone(),
-                    spill_file: self.spill_file.clone(),
+                    eviction: Eviction::default(),
                     digests: self.digests.for_fork(),
                     faults: Faults::default(),
                 }

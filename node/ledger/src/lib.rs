@@ -13,6 +13,7 @@
 //! - `holder`, `instrument` and `settlement` hold the core rules. `lock` is a small, complete topic.
 //! - `facts` and `claims` are the interfaces that every topic implements.
 //! - `records` and `encoding` define how state is stored and compared.
+//! - `eviction` keeps finished records out of memory.
 //! - `invariants` checks the properties that must always hold.
 
 #![deny(clippy::float_arithmetic, clippy::arithmetic_side_effects, clippy::wildcard_enum_match_arm)]
@@ -39,6 +40,7 @@ mod correction;
 mod emissions;
 mod encoding;
 mod entry;
+mod eviction;
 mod facts;
 mod faults;
 mod fork;
@@ -72,7 +74,6 @@ mod requests;
 mod roster;
 mod rules;
 mod settlement;
-mod spill;
 mod types;
 pub mod uscc;
 mod validation;
@@ -129,6 +130,7 @@ pub use emissions::{
 };
 pub use encoding::codec::CorruptRecord;
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
+pub use eviction::{EntryPage, RecordStore, StoredRecords, Summaries, Summary, Visitor};
 pub use fork::Fork;
 pub use formats::BankClearing;
 pub use freeze::{FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, FreezeTerms};
@@ -143,8 +145,8 @@ pub use holder::{
 pub use inclusive::{
     CreditBatch, CreditLine, Grams, INCLUSIVE_LINES_LIMIT, InclusiveAccountId,
     InclusiveAccountView, InclusiveCommand, InclusiveReceipt, OwnerId, PLATFORM_NAME_LIMIT,
-    PlatformId, PlatformView, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherFilter, VoucherId,
-    VoucherStatus, credit_sha256,
+    PersonCredit, PlatformId, PlatformView, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherFilter,
+    VoucherId, VoucherStatus, credit_sha256,
 };
 pub use invariants::{BrokenInvariant, InvariantReport};
 pub use ledger::Ledger;
@@ -199,14 +201,13 @@ pub use rules::{
     REVERSALS_ARE_COMPLETE, RULES_KNOWN, RULES_V9, TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
-pub use settlement::day_store::{DayStore, DayVersion, EvictedDay, FetchedDay, StoredRecords};
+pub use settlement::day_store::{DayVersion, EvictedDay, FetchedDay};
 pub use settlement::limits::{
     DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, OBJECTIONS_LIMIT,
     TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,
 };
 pub use settlement::shorten::TOPUP_NOTICE_MS;
 pub use settlement::trade_requests::{TradeRequest, TradeRequests};
-pub use spill::{EndedEntries, EntryPage, SpillFile, SpilledEntries};
 pub use types::{
     AccountId, AccountKind, BankId, Date, DayState, Fen, FreePosition, FreezeId, HeldReason,
     InstrumentCode, LedgerTime, PledgeId, Price, ProposalId, Quantity, Trade, TradeKind,

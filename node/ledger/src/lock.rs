@@ -4,14 +4,17 @@
 //! pledged to banks. Once the clearing house has accepted a lock, only the house can release or
 //! take them.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use crate::claims::{Claim, ClaimCheck, Claimant};
-use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of};
+use crate::collections::number_index::NumberIndex;
+use crate::compliance::{less_of, more_of};
 use crate::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
 use crate::correction::Correction;
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::eviction::{Entries, EntryPage, Evictable, evicts_ended_entries};
 use crate::facts::{Commitment, Facts};
 use crate::holder::account::positive_quantity;
 use crate::journal::{Position, Subject, topic_events};
@@ -19,7 +22,7 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::records::{Table, tables};
+use crate::records::{RecordKey, Table, tables};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::types::{AccountId, AccountKind, InstrumentCode, LedgerTime, Quantity};
@@ -182,10 +185,12 @@ tables! {
     Lock(number: u64) in locks: Locks;
 }
 
-/// All locks, with a derived index of the open locks.
+/// All locks, with their indexes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Locks {
-    book: Book<Lock>,
+    entries: Entries<Lock>,
+    /// The numbers of all locks, by holder and by clearing house.
+    by_party: NumberIndex<AccountId>,
     /// The numbers of the locks that hold allowances, by holder and by clearing house.
     open: BTreeSet<(AccountId, u64)>,
 }
@@ -244,7 +249,8 @@ impl Ledger {
         }
         text::check_line(reference, "reference")?;
 
-        let (number, reference) = (self.lock.locks.book.next(), reference.to_owned());
+        let (number, reference) =
+            (self.lock.locks.entries.count().saturating_add(1), reference.to_owned());
         let postings = vec![
             less_of(account, instrument, Position::Registered, quantity),
             more_of(account, instrument, Position::PendingOut, quantity),
@@ -333,10 +339,10 @@ impl Ledger {
         records: AllowanceRecords,
     ) -> Result<UndoneBooking, Rejection> {
         let AllowanceBooking { account: receiver, instrument, quantity, .. } = booking;
-        let found = self.lock.locks.book.get(records.number).filter(|it| {
+        let found = self.lock.locks.entries.get(records.number).filter(|it| {
             (it.account, it.instrument) == (records.source, instrument) && it.taken >= quantity
         });
-        let lock = found.cloned().ok_or_else(UndoneBooking::mismatch)?;
+        let lock = found.map(Cow::into_owned).ok_or_else(UndoneBooking::mismatch)?;
         let Lock { number, account, house, .. } = lock;
         self.known_balances(house, HOUSE)?;
         let debit = self.take_back_allowances(receiver, instrument, quantity)?;
@@ -362,7 +368,7 @@ impl Ledger {
         is_own: impl Fn(&Lock) -> bool,
         states: &[LockState],
     ) -> Result<Lock, Rejection> {
-        let Some(lock) = self.lock.locks.book.get(number).filter(|lock| is_own(lock)) else {
+        let Some(lock) = self.lock.locks.entries.get(number).filter(|lock| is_own(lock)) else {
             let message = messages::unknown_lock(number);
             return Err(Rejection::new(Reason::UnknownLock, LOCK, message));
         };
@@ -370,7 +376,7 @@ impl Ledger {
             state if states.contains(&state) => {
                 let (claim, of) = (|| messages::claim(number), (lock.account, lock.instrument));
                 self.require_reserved(claim, of, Position::PendingOut, lock.quantity)?;
-                return Ok(lock.clone());
+                return Ok(lock.into_owned());
             }
             LockState::Offered => messages::not_accepted(number),
             LockState::Locked => messages::already_accepted(number),
@@ -382,14 +388,52 @@ impl Ledger {
     /// Iterates over a holder's or a clearing house's locks that still hold allowances.
     pub(crate) fn open_locks_of(&self, account: AccountId) -> impl Iterator<Item = &Lock> {
         let open = self.lock.locks.open.range((account, 0)..=(account, u64::MAX));
-        open.filter_map(move |(_, number)| self.lock.locks.book.get(*number))
+        open.filter_map(move |(_, number)| self.lock.locks.entries.get_open(*number))
     }
 
-    /// Returns up to `limit` locks with numbers above `after`, in order. If `account` is set,
-    /// returns only the locks of that holder or clearing house.
+    /// Makes a page of up to `limit` locks with numbers above `after`, in order. If `account` is
+    /// set, the page has only the locks of that holder or clearing house.
     #[must_use]
-    pub fn locks_after(&self, account: Option<AccountId>, after: u64, limit: usize) -> Vec<&Lock> {
-        self.lock.locks.book.after(EntryFilter { account, province: None }, after, limit)
+    pub fn lock_page(
+        &self,
+        account: Option<AccountId>,
+        after: u64,
+        limit: usize,
+    ) -> EntryPage<Lock> {
+        let Locks { entries, by_party, .. } = &*self.lock.locks;
+        match account {
+            Some(account) => entries.page(by_party.after([account], after).take(limit)),
+            None => entries.page(entries.numbers_after(after).take(limit)),
+        }
+    }
+
+    /// Like [`Ledger::lock_page`], for the locks that still hold allowances.
+    #[must_use]
+    pub fn open_lock_page(
+        &self,
+        account: Option<AccountId>,
+        after: u64,
+        limit: usize,
+    ) -> EntryPage<Lock> {
+        let Locks { entries, open, .. } = &*self.lock.locks;
+        let (first, last) = account.map_or((AccountId(0), AccountId(u32::MAX)), |it| (it, it));
+        let numbers = open.range((first, 0)..=(last, u64::MAX)).map(|(_, number)| *number);
+        let later: BTreeSet<u64> = numbers.filter(|number| *number > after).collect();
+        entries.page(later.into_iter().take(limit))
+    }
+
+    /// Reads the locks of [`Ledger::lock_page`].
+    ///
+    /// # Panics
+    /// Panics if an evicted lock cannot be read.
+    #[must_use]
+    pub fn locks_after(&self, account: Option<AccountId>, after: u64, limit: usize) -> Vec<Lock> {
+        self.lock_page(account, after, limit).read_or_panic()
+    }
+
+    /// Returns whether the account was ever the holder or the clearing house of a lock.
+    pub(crate) fn has_had_locks(&self, account: AccountId) -> bool {
+        self.lock.locks.by_party.count(account) > 0
     }
 }
 
@@ -405,49 +449,53 @@ impl Lock {
     }
 }
 
-impl Entry for Lock {
-    fn account(&self) -> AccountId {
-        self.account
+impl Evictable for Lock {
+    fn key(number: u64) -> Vec<u8> {
+        RecordKey::from(record::Lock(number)).to_bytes()
     }
 
-    fn province(&self) -> Option<ProvinceCode> {
-        None
+    fn number(&self) -> u64 {
+        self.number
     }
 
-    fn other_account(&self) -> Option<AccountId> {
-        Some(self.house)
+    fn has_ended(&self) -> bool {
+        self.quantity.0 <= 0
     }
 }
 
 impl Table<record::Lock> for Locks {
     type Value = Lock;
 
+    evicts_ended_entries!(entries, record::Lock, |key| key.0);
+
     fn get(&self, record::Lock(number): record::Lock) -> Option<&Lock> {
-        self.book.get(number)
+        self.entries.get_open(number)
+    }
+
+    fn fetch(&self, record::Lock(number): record::Lock) -> Option<Cow<'_, Lock>> {
+        self.entries.get(number)
     }
 
     fn put(&mut self, record::Lock(number): record::Lock, lock: Lock) {
         for party in [lock.account, lock.house] {
-            if lock.quantity.0 > 0 {
-                self.open.insert((party, number));
-            } else {
+            self.by_party.insert(party, number);
+            if lock.has_ended() {
                 self.open.remove(&(party, number));
+            } else {
+                self.open.insert((party, number));
             }
         }
-        self.book.put(number, lock);
+        self.entries.put(lock);
     }
 
     fn keys(&self) -> impl Iterator<Item = record::Lock> {
-        (1..=self.book.last()).map(record::Lock)
+        self.entries.numbers_after(0).map(record::Lock)
     }
 
     fn load(&mut self, record::Lock(number): record::Lock, lock: Lock) -> Result<(), Problem> {
-        if lock.number != number || self.book.next() != number {
-            return Err(crate::diagnostic!(
-                "lock {} follows lock {}",
-                lock.number,
-                self.book.last()
-            ));
+        let last = self.entries.count();
+        if lock.number != number || last.checked_add(1) != Some(number) {
+            return Err(crate::diagnostic!("lock {} follows lock {last}", lock.number));
         }
         self.put(record::Lock(number), lock);
         Ok(())

@@ -362,6 +362,12 @@ pub(crate) const OUTCOMES_ARE_KEPT: u32 = 16;
 /// stores the TLS certificate with which a proposal was made.
 pub const PERSONS_ARE_LISTED: u32 = 16;
 
+/// Since version 16, finalizing a day adds its trading fees to each account's accrued fee.
+pub(crate) const FEES_ARE_ACCRUED: u32 = 16;
+
+/// Since version 16, the ledger stores the lines of each batch of inclusive credits.
+pub(crate) const CREDIT_LINES_ARE_KEPT: u32 = 16;
+
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.
     ///

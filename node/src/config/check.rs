@@ -198,6 +198,8 @@ impl Config {
         within("limits.connections_per_caller", limits.connections_per_caller, 1, 1 << 20)?;
         within("limits.open_calls_per_caller", limits.open_calls_per_caller, 1, 1 << 30)?;
         within("limits.streams_per_caller", limits.streams_per_caller, 1, 1 << 30)?;
+        within("limits.stored_bytes_per_caller", limits.stored_bytes_per_caller, 1 << 14, 1 << 50)?;
+        within("limits.memory_budget_bytes", limits.memory_budget_bytes, 1 << 20, 1 << 50)?;
         let buffered = limits.buffered_bytes_per_caller;
         within(
             "limits.buffered_bytes_per_caller",

@@ -10,6 +10,7 @@
 //! affect the run.
 
 mod connection;
+pub(crate) mod memory;
 pub(crate) mod open_files;
 pub(crate) mod ports;
 pub(crate) mod recent_log;

@@ -160,6 +160,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.QueryService/ListCandles", PUBLIC),
     client("registry.v1.InclusiveService/GetInclusiveAccount", &[REGISTRY, AUDITOR, PLATFORM_OWN]),
     client("registry.v1.InclusiveService/ListInclusiveAccounts", &[REGISTRY, AUDITOR]),
+    client("registry.v1.InclusiveService/ListInclusiveCredits", &[REGISTRY, AUDITOR, PLATFORM_OWN]),
     client("registry.v1.InclusiveService/ListPlatforms", &[REGISTRY, AUDITOR, PLATFORM_OWN]),
     client(
         "registry.v1.InclusiveService/ListVouchers",

@@ -72,6 +72,8 @@ pub(crate) enum Unavailable {
     OutcomeUnknown,
     /// The queue is full. Nothing was proposed.
     Overloaded,
+    /// The caller's stored responses have reached their limit. Nothing was proposed.
+    ResponsesAtLimit { limit_bytes: u64 },
     /// The node is stopping; nothing was proposed.
     Stopped,
     /// This process serves a read-only copy and is not a cluster member. Nothing was proposed, and

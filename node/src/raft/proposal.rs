@@ -2,6 +2,7 @@
 //! separately. The group is checked for leadership once, is queued as a unit, and goes into one log
 //! entry.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 
 use registry_ledger::{Answer, Rejection};
@@ -9,8 +10,9 @@ use registry_proto::storage::LogCommand;
 
 use super::batcher::Commands;
 use super::consensus::{Consensus, Unavailable};
+use super::response_quota::HeavyCaller;
 use super::rules::{self, Rules};
-use crate::operations::check_command;
+use crate::operations::{check_command, decode_command};
 
 /// Collects commands for one log entry. It is the only way to put commands into the log, so its
 /// checks ensure that every member can decode and apply every logged command.
@@ -39,6 +41,19 @@ impl Consensus {
         Proposal { leader, commands: Commands::default() }
     }
 
+    /// Returns the callers whose stored responses have reached half of their limit.
+    pub(crate) fn heavy_callers(&self) -> BTreeMap<String, HeavyCaller> {
+        self.inner.applied.response_quota.heavy_callers()
+    }
+
+    /// Returns whether the ledger has a response to the command's request id. It never waits, and
+    /// returns `false` while an entry is being applied. The caller then tries again.
+    fn is_retry(&self, command: &LogCommand) -> bool {
+        let Ok((Some(request), _)) = decode_command(command) else { return false };
+        let view = self.inner.applied.view.try_read();
+        view.is_ok_and(|view| view.ledger.has_answered(&command.actor, &request.id))
+    }
+
     /// See [`Proposal::of_one`].
     pub(crate) fn propose(
         &self,
@@ -63,6 +78,12 @@ impl Proposal<'_> {
     pub(crate) fn add(&mut self, command: &LogCommand) -> Result<(), Rejection> {
         let decoded = check_command(command)?;
         let Ok((leader, rules)) = self.leader else { return Ok(()) };
+        if let Some(limit_bytes) = leader.inner.applied.response_quota.reached_limit(&command.actor)
+            && !leader.is_retry(command)
+        {
+            self.leader = Err(Unavailable::ResponsesAtLimit { limit_bytes });
+            return Ok(());
+        }
         match rules::check_proposal(command, &decoded, rules) {
             Ok(()) => self.commands.push(command),
             // This new leader has not yet applied all entries of earlier terms, and one of them may

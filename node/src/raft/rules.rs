@@ -188,7 +188,8 @@ mod tests {
         let ledger = folder.path().join("ledger");
         let (store, opened) =
             LedgerStore::open(&ledger, &StorageThreads::default()).expect("a ledger");
-        let (_machine, applied) = StateMachine::new(opened, store, snapshots).expect("a machine");
+        let (_machine, applied) =
+            StateMachine::new(opened, store, snapshots, &Default::default()).expect("a machine");
         drop(applied.wait_for_view());
 
         std::mem::forget(applied.view.blocking_write());

@@ -104,7 +104,8 @@ async fn open_and_start(
         of_folder(check_genesis(genesis, &config))?;
         of_folder(check_own_record(topology, &config, own))?;
     }
-    let (machine, applied) = StateMachine::new(opened, store.clone(), snapshots.clone())?;
+    let (machine, applied) =
+        StateMachine::new(opened, store.clone(), snapshots.clone(), &config.limits)?;
     let machine = machine.with_rules_up_to(config.rules_known);
     let directory = Directory::new(config.clone(), applied.topology.subscribe(), own, epochs);
     let epochs = directory.shared_epochs();
@@ -181,7 +182,11 @@ async fn open_and_start(
     tokio::spawn(survivors::record(consensus.clone()));
     tokio::spawn(epochs::run(consensus.clone()));
     tokio::spawn(split::run(consensus.clone()));
-    tokio::spawn(trigger::run(consensus.clone(), config.raft.snapshot_log_bytes));
+    tokio::spawn(trigger::run(
+        consensus.clone(),
+        snapshots.clone(),
+        config.raft.snapshot_log_bytes,
+    ));
     tokio::spawn(log_purge::run(consensus.clone(), config.raft.clone()));
     tokio::spawn(at_rest::run(consensus.clone(), store));
     Ok(Running { consensus, snapshots, certificates })

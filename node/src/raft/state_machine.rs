@@ -20,9 +20,11 @@ use tokio::sync::{RwLock, RwLockReadGuard, SetOnce, watch};
 use tokio::time::Instant;
 
 use super::commands::{Commands, EntryDecodeError};
+use super::response_quota::ResponseQuota;
 use super::rules::{self, Met};
 use super::stop::{CorruptLedger, Stop};
 use super::view::LedgerView;
+use crate::config::LimitsConfig;
 use crate::consensus_types::wire;
 use crate::consensus_types::{
     EntryContent, LogId, Payload, SnapshotMeta, StoredMembership, TypeConfig,
@@ -59,6 +61,7 @@ pub(crate) struct Applied {
     pub(crate) topology: watch::Sender<Option<Arc<Topology>>>,
     /// The identities of the suspended persons.
     pub(crate) suspended: parking_lot::RwLock<Arc<BTreeSet<String>>>,
+    pub(crate) response_quota: ResponseQuota,
     /// The journal of all applied events.
     pub(crate) journal: Journal,
     /// Last applied log index.
@@ -131,6 +134,7 @@ impl StateMachine {
         opened: OpenedLedger,
         store: LedgerStore,
         snapshots: SnapshotStore,
+        limits: &LimitsConfig,
     ) -> Result<(Self, Arc<Applied>), StorageError> {
         let (last_applied, membership) = read_mark(&opened.mark)?;
         let (term, log_index) = position(last_applied.as_ref());
@@ -138,6 +142,7 @@ impl StateMachine {
             genesis: opened.ledger.genesis().cloned().map_or_else(OnceLock::new, OnceLock::from),
             topology: watch::Sender::new(opened.ledger.topology().cloned()),
             suspended: Arc::clone(opened.ledger.suspended_identities()).into(),
+            response_quota: ResponseQuota::new(limits.stored_bytes_per_caller, &opened.ledger),
             journal: store.journal().clone(),
             view: RwLock::new(LedgerView::new(opened.ledger, term, log_index)),
             index: watch::Sender::new(log_index),
@@ -245,15 +250,14 @@ impl StateMachine {
         let bytes = std::mem::take(&mut self.unflushed_bytes);
         let mut view = self.applied.view.write().await;
         let ledger = &mut view.ledger;
-        self.store.evict_finished_days(ledger);
-        self.store.evict_ended(ledger);
-        let finished = ledger.finished_days();
+        self.store.evict_written(ledger);
+        self.applied.response_quota.update(ledger);
         let changes = match LedgerStore::is_many(ledger.changed_records(), bytes) {
             true => in_place(|| ledger.take_changes()),
             false => ledger.take_changes(),
         };
         let (events, mark) = (self.store.journal().take_unflushed(), self.mark(ledger));
-        LedgerWrite { changes, events, mark, finished }
+        LedgerWrite { changes, events, mark }
     }
 
     /// Flushes all applied state to disk, for a clean stop. No entry may be applied until the
@@ -403,19 +407,20 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let snapshots = self.snapshots.clone();
         blocking(move || snapshots.keep(&snapshot.path)).await??;
         let last_event = opened.ledger.journal().leaves();
-        self.store.replace(last_event).await?.finished().await?;
-        self.last_applied = last_applied;
-        self.membership = membership;
         let (term, log_index) = position(last_applied.as_ref());
         let view = LedgerView::new(opened.ledger, term, log_index);
-        self.applied.note_cluster(&view.ledger);
         let old = {
+            // The old ledger must not read its evicted records from the snapshot's database.
             let mut current = self.applied.view.write().await;
+            self.store.replace(last_event).await?.finished().await?;
+            self.applied.note_cluster(&view.ledger);
             // Increment the counter before replacing the ledger, so that a reader that sees the
             // snapshot's index also sees the new count.
             self.applied.snapshots_installed.fetch_add(1, Ordering::Relaxed);
             std::mem::replace(&mut *current, view)
         };
+        self.last_applied = last_applied;
+        self.membership = membership;
         // Free the old ledger outside the lock, so that readers do not wait.
         blocking(move || drop(old)).await?;
         // Update `own_from` before the applied index, because a task that waits for that index may

@@ -13,7 +13,6 @@ use registry_ledger::journal::SealedEvent;
 use registry_ledger::{CutOff, Ledger, RULES_KNOWN, Restoration};
 use registry_proto::storage::AppliedMark;
 use registry_wording::text;
-use rocksdb::DB;
 use rocksdb::checkpoint::Checkpoint;
 
 use super::backup::Backup;
@@ -23,20 +22,24 @@ use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Membership, S
 use crate::raft::commands::{Commands, EntryDecodeError};
 use crate::raft::rules::{self, Met};
 use crate::raft::{CorruptLedger, Stop, TERM_STEP};
-use crate::storage::ledger::records::{
-    LedgerWrite, flush, load, mark_format, open_database, write,
-};
+use crate::storage::ledger::database::LedgerDatabase;
+use crate::storage::ledger::records::{LedgerWrite, flush, mark_format};
 use crate::storage::{SnapshotStore, StorageError, io_error, sync_folder};
 
 /// The ledger is written to disk when this many records have changed.
 const WRITE_RECORDS: usize = 500_000;
 /// The ledger is written to disk when this many events are waiting to be written.
 const WRITE_EVENTS: usize = 100_000;
+/// The ledger is written to disk after this many bytes of log entries. Trades are few records, but
+/// large, and only a write lets the ledger evict them.
+const WRITE_BYTES: usize = 16 << 20;
 
 /// A copy of a backup's ledger, to which archived entries are applied.
 pub(super) struct Replay {
     folder: PathBuf,
-    db: DB,
+    database: LedgerDatabase,
+    /// Bytes of the entries that were applied since the last write.
+    unwritten_bytes: usize,
     ledger: Ledger,
     events: Vec<Arc<SealedEvent>>,
     last_applied: LogId,
@@ -52,8 +55,9 @@ pub(super) struct Cut {
 }
 
 impl Replay {
-    /// Copies the backup's records, loads them all, and verifies them against the digests that were
-    /// stored with them.
+    /// Copies the backup's records, and verifies all of them against the digests that were stored
+    /// with them. Unlike a start, this skips no finished day. The restored node has no peer to repair
+    /// it, so the operator must learn of damage while another backup can still be chosen.
     pub(super) fn begin(
         backup: &Backup,
         into: &Path,
@@ -64,8 +68,8 @@ impl Replay {
             let (from, to) = (backup.folder.join(name), into.join(name));
             fs::copy(&from, &to).map_err(|e| io_error("copy", &from, e))?;
         }
-        let db = open_database(into)?;
-        let opened = load(&db)?;
+        let database = LedgerDatabase::open(into)?;
+        let opened = database.load_verified()?;
         if opened.mark != backup.mark {
             let why = "the ledger's records in the backup do not match the backup's manifest";
             return Err(damaged(&backup.folder, why));
@@ -73,7 +77,8 @@ impl Replay {
         rules::check(&opened.ledger, RULES_KNOWN, Met::Ledger)?;
         Ok(Self {
             folder: into.to_owned(),
-            db,
+            database,
+            unwritten_bytes: 0,
             ledger: opened.ledger,
             events: Vec::new(),
             last_applied,
@@ -93,9 +98,13 @@ impl Replay {
             // retry.
             commands.apply(&mut self.ledger, RULES_KNOWN).map_err(stopped)?;
             self.seal();
+            self.unwritten_bytes += payload.0.len();
         }
         self.last_applied = entry.log_id;
-        if self.ledger.changed_records() >= WRITE_RECORDS || self.events.len() >= WRITE_EVENTS {
+        if self.ledger.changed_records() >= WRITE_RECORDS
+            || self.events.len() >= WRITE_EVENTS
+            || self.unwritten_bytes >= WRITE_BYTES
+        {
             self.write()?;
         }
         Ok(())
@@ -119,7 +128,10 @@ impl Replay {
     fn write(&mut self) -> Result<(), StorageError> {
         let changes = self.ledger.take_changes();
         let events = std::mem::take(&mut self.events);
-        write(&self.db, &LedgerWrite { changes, events, mark: self.mark(), finished: Vec::new() })
+        self.database.write(&LedgerWrite { changes, events, mark: self.mark() })?;
+        self.database.evict_written(&mut self.ledger);
+        self.unwritten_bytes = 0;
+        Ok(())
     }
 
     /// Detaches the ledger from its source, assigns it to a new cluster with this node as the only
@@ -152,14 +164,16 @@ impl Replay {
         self.last_applied = begins;
         self.membership = StoredMembership::new(Some(begins), alone(plan.node_id)?);
         self.write()?;
-        flush(&self.db)?;
+        self.database.with_db(flush)?;
         let staging = snapshots.staging("restored")?;
-        Checkpoint::new(&self.db)
-            .and_then(|checkpoint| checkpoint.create_checkpoint(&staging))
-            .map_err(StorageError::rocks("make a checkpoint"))?;
+        self.database.with_db(|db| {
+            Checkpoint::new(db)
+                .and_then(|checkpoint| checkpoint.create_checkpoint(&staging))
+                .map_err(StorageError::rocks("make a checkpoint"))
+        })?;
         snapshots.publish(&staging, self.mark())?;
         let state_digest = self.ledger.state_digest().0;
-        drop(self.db);
+        self.database.close();
         sync_files(&self.folder)?;
         Ok(Cut { restoration, begins, state_digest })
     }

@@ -23,7 +23,8 @@ use crate::consensus_types::{Entry, EntryContent, Payload};
 use crate::raft::TERM_STEP;
 use crate::raft::commands::BATCH_FORMAT;
 use crate::raft::state_machine::StateMachine;
-use crate::storage::ledger::records::{load, open_database};
+use crate::storage::ledger::load::load;
+use crate::storage::ledger::records::open_database;
 use crate::storage::tests::{log_id, open_machine};
 use crate::storage::{
     BackupStore, LogStore, MARK_FORMAT, SNAPSHOT_FORMAT, StorageError, StorageThreads,

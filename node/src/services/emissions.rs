@@ -138,11 +138,15 @@ impl EmissionsService for Emissions {
     ) -> Reply<proto::ListFactorsReply> {
         Caller::of(request.extensions())?;
         let asked = request.into_inner();
-        let look = |ledger: &Ledger| Ok(ledger.factors_of(fields::year(asked.year, "year")?));
-        let (stamp, factors) = self.0.read(asked.consistency, look).await?;
+        let look = |ledger: &Ledger| {
+            Ok((ledger.factors_of(fields::year(asked.year, "year")?), ledger.free_factor_rows()))
+        };
+        let (stamp, (factors, free_rows)) = self.0.read(asked.consistency, look).await?;
         Ok(Response::new(proto::ListFactorsReply {
             stamp: Some(stamp),
             factors: factors.on_wire(),
+            free_rows: free_rows as u32,
+            rows_limit: registry_ledger::FACTOR_ROWS_LIMIT as u32,
         }))
     }
 

@@ -1,8 +1,10 @@
 //! The inclusive platform service: individuals' carbon credits in grams, and bank vouchers.
 
 use registry_ledger::amount::format_yuan;
+use registry_ledger::history::Source as _;
 use registry_ledger::{
-    Grams, InclusiveAccountView, PlatformView, Rejection, Voucher, VoucherFilter, VoucherStatus,
+    Grams, InclusiveAccountView, PersonCredit, PlatformView, Rejection, Voucher, VoucherFilter,
+    VoucherStatus,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::inclusive_service_server::InclusiveService;
@@ -12,7 +14,9 @@ use crate::decode::fields;
 use crate::decode::inclusive::{owner, platform};
 use crate::security::Caller;
 use crate::services::encode::events::events;
+use crate::services::query::source::LiveHistory;
 use crate::services::rpc::gateway::{Gateway, page_size, page_size_of};
+use crate::services::rpc::reading::Basis;
 use crate::services::rpc::writes::writes;
 
 /// Maximum number of personal accounts on one page. This limit and the default, `USUAL_ACCOUNTS`,
@@ -72,6 +76,37 @@ impl InclusiveService for Inclusive {
             stamp: Some(stamp),
             accounts,
             next_after_inclusive_account_id: if more { last } else { 0 },
+        }))
+    }
+
+    async fn list_inclusive_credits(
+        &self,
+        request: Request<proto::ListInclusiveCreditsRequest>,
+    ) -> Reply<proto::ListInclusiveCreditsReply> {
+        let _caller = Caller::of_platform(request.extensions(), &request.get_ref().platform)?;
+        let message = request.into_inner();
+        let limit = page_size(message.page_size)?;
+        let person = self.0.read(message.consistency, |ledger| {
+            let platform = ledger.known_platform(&platform(&message.platform)?)?;
+            let account = ledger.known_inclusive_account(platform, owner(&message.owner_id)?)?;
+            Ok((platform, account, ledger.last_credit_batch(account)))
+        });
+        let (stamp, (platform, account, latest)) = person.await?;
+        let after = u32::try_from(message.after_batch_number).unwrap_or(u32::MAX);
+        // Stored batches never change, so the ledger is locked for one batch at a time.
+        let found = LiveHistory::of(&self.0, Basis::OwnState).read(move |history| {
+            let of =
+                |batch| history.ledger(|ledger| ledger.person_credit(platform, account, batch));
+            let before = |credit: &PersonCredit| of(credit.previous_batch);
+            let first = if after == 0 { of(latest) } else { of(after).as_ref().and_then(before) };
+            Ok(std::iter::successors(first, before).take(limit).collect::<Vec<_>>())
+        });
+        let credits = found.await?;
+        let last = credits.last().filter(|last| last.previous_batch != 0);
+        Ok(Response::new(proto::ListInclusiveCreditsReply {
+            stamp: Some(stamp),
+            next_after_batch_number: last.map_or(0, |last| last.batch.into()),
+            credits: credits.iter().map(credit).collect(),
         }))
     }
 
@@ -154,6 +189,17 @@ pub(super) fn encode_platform(view: &PlatformView) -> proto::Platform {
         burned_grams: view.burned.0,
         account_count: view.accounts,
         last_batch_number: view.last_batch,
+    }
+}
+
+fn credit(credit: &PersonCredit) -> proto::InclusiveCredit {
+    proto::InclusiveCredit {
+        batch_number: credit.batch.into(),
+        event: credit.event,
+        ledger_time_ms: credit.credited_at.0,
+        line_count: credit.line_count,
+        quantity_grams: credit.grams.0,
+        balance_grams: credit.balance.0,
     }
 }
 

@@ -1,6 +1,6 @@
 //! The lock service: allowances locked for a clearing house.
 
-use registry_ledger::{Lock, LockState};
+use registry_ledger::{Ledger, Lock, LockState};
 use registry_proto::registry as proto;
 use registry_proto::registry::lock_service_server::LockService;
 use tonic::{Request, Response, Status};
@@ -9,8 +9,7 @@ use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::encode::events::events;
 use crate::services::encode::wire_field::OnWire as _;
-use crate::services::rpc::gateway::Gateway;
-use crate::services::rpc::page::Page;
+use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::writes::writes;
 
 pub(super) struct Locks(pub(super) Gateway);
@@ -31,13 +30,17 @@ impl LockService for Locks {
     ) -> Result<Response<proto::ListLocksReply>, Status> {
         let asked = *request.get_ref();
         let _caller = Caller::of_account_or_house(request.extensions(), asked.account_id)?;
-        let number = |lock: &proto::Lock| lock.lock_id;
-        let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
+        let limit = page_size(asked.page_size)?;
+        let page = self.0.read(asked.consistency, |ledger| {
             let account = fields::any_account(asked.account_id, "account_id")?;
-            Ok(ledger.locks_after(account, asked.after_id, limit).into_iter().map(lock).collect())
+            let page = if asked.open_only { Ledger::open_lock_page } else { Ledger::lock_page };
+            Ok(page(ledger, account, asked.after_id, limit + 1))
         });
-        let Page { stamp, entries: locks, next_after: next_after_id } = page.await?;
-        Ok(Response::new(proto::ListLocksReply { stamp, locks, next_after_id }))
+        let (stamp, page) = page.await?;
+        let mut locks: Vec<_> = self.0.read_entries(page).await?.iter().map(lock).collect();
+        let next_after_id = if locks.len() > limit { locks[limit - 1].lock_id } else { 0 };
+        locks.truncate(limit);
+        Ok(Response::new(proto::ListLocksReply { stamp: Some(stamp), locks, next_after_id }))
     }
 }
 

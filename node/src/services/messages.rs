@@ -69,6 +69,10 @@ registry_ledger::messages! {
     limit_of_caller(caller: Text, resource: Text, limit: Integer) =
         "{caller} has reached its limit of {limit} {resource} on this node: close unused \
          connections and streams, and read every response";
+    responses_at_limit(kib: Integer) =
+        "the responses to this caller's writes of the last 30 days have reached the limit of {kib} \
+         KiB, so no new write is accepted: stop any program that repeats requests under new ids, \
+         and ask the registry's operators to raise the limit";
     limit_of_node(caller: Text, resource: Text, limit: Integer) =
         "{caller} was refused because all callers together have reached the limit of {limit} \
          {resource} on this node: retry later or use another node";

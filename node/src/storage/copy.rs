@@ -10,7 +10,8 @@ use rustix::fs::{FlockOperation, fcntl_lock};
 use rustix::io::Errno;
 
 use super::ledger::journal::Journal;
-use super::ledger::records::{OpenedLedger, damage, open_read_only, read};
+use super::ledger::load::{OpenedLedger, damage, read};
+use super::ledger::records::open_read_only;
 use super::snapshot::{MANIFEST, SnapshotFolder};
 use super::{LogExtent, StorageError, io_error};
 

@@ -1,5 +1,6 @@
 //! Everything on disk: the replicated log, the ledger's records, snapshots.
 
+mod account_file;
 pub(crate) mod backup_store;
 mod copy;
 pub(crate) mod data_dir;
@@ -20,9 +21,10 @@ use std::path::PathBuf;
 pub(crate) use backup_store::BackupStore;
 pub(crate) use copy::FolderCopy;
 pub(crate) use ledger::journal::{Journal, StoredEvent};
+pub(crate) use ledger::load::OpenedLedger;
 #[cfg(test)]
 pub(crate) use ledger::records::MARK_FORMAT;
-pub(crate) use ledger::records::{LedgerWrite, OpenedLedger, mark_format};
+pub(crate) use ledger::records::{LedgerWrite, mark_format};
 pub(crate) use ledger::write_behind::{LedgerStore, PendingJob};
 pub(crate) use log::durability_watermark::MARK_BYTES;
 pub(crate) use log::export::LogPage;

@@ -46,7 +46,7 @@ pub(crate) fn open_machine(folder: &Path) -> StateMachine {
     let snapshots = SnapshotStore::open(&folder.join("snapshots")).expect("snapshots");
     let (store, opened) =
         LedgerStore::open(&folder.join("ledger"), &StorageThreads::default()).expect("ledger");
-    StateMachine::new(opened, store, snapshots).expect("machine").0
+    StateMachine::new(opened, store, snapshots, &Default::default()).expect("machine").0
 }
 
 /// Opens it as soon as its last owner has let it go.
@@ -55,7 +55,9 @@ async fn open_again(folder: &Path) -> StateMachine {
         let snapshots = SnapshotStore::open(&folder.join("snapshots")).expect("snapshots");
         match LedgerStore::open(&folder.join("ledger"), &StorageThreads::default()) {
             Ok((store, opened)) => {
-                return StateMachine::new(opened, store, snapshots).expect("machine").0;
+                return StateMachine::new(opened, store, snapshots, &Default::default())
+                    .expect("machine")
+                    .0;
             }
             Err(StorageError::Rocks { error, .. }) if error.to_string().contains("LOCK") => {
                 tokio::task::yield_now().await;

@@ -95,7 +95,7 @@ pub(super) fn compare_figures(model: &Model, ledger: &Ledger) -> Result<(), Diff
         same(|| format!("verified figures of {} in {year:?}", account.0), &expected, &found)?;
     }
     for (&(account, year), expected) in &book.declarations {
-        let found = ledger.declarations_after(account, year, 0).cloned().collect();
+        let found = ledger.declarations_after(account, year, 0).collect();
         same(|| format!("declarations of {} for {year:?}", account.0), expected, &found)?;
     }
     let expected: Vec<_> =

@@ -145,6 +145,7 @@ pub(super) fn listed(event: &Event) -> wire::Event {
         actor: event.actor.clone(),
         postings: vec![wire::Posting::default(); event.postings.len()],
         canonical: event.to_bytes().into(),
+        note_parts: Vec::new(),
         what: Some(what),
     }
 }

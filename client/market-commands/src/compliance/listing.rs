@@ -159,6 +159,7 @@ impl EntryList {
             after_id: self.after,
             page_size: self.page_size,
             consistency: global.consistency(),
+            open_only: false,
         })
     }
 

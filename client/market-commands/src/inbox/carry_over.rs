@@ -19,6 +19,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             after_id,
             page_size: PAGE_SIZE,
             consistency: reader.consistency,
+            open_only: true,
         };
         let mut page = reader.reads.list_carry_over_applications(request).await?;
         page.applications.retain(|it| it.state() == CarryOverState::Pending);

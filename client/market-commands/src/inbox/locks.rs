@@ -17,6 +17,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             after_id,
             page_size: PAGE_SIZE,
             consistency: reader.consistency,
+            open_only: true,
         };
         let mut page = reader.reads.list_locks(request).await?;
         page.locks.retain(|lock| lock.state() == LockState::Offered);

@@ -8,9 +8,19 @@ use registry_presentation::words::{grouped, moment};
 
 use super::action::Action;
 use super::item::{Findings, Item, List, Step};
-use super::reader::{Entries, PAGE_SIZE, Reader};
+use super::reader::{Entries, PAGE_SIZE, Reader, least_fresh};
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
+    // A node lists the repos of one state without reading the ended repos.
+    let mut found = read_in(reader, RepoState::Proposed).await?;
+    let open = read_in(reader, RepoState::Open).await?;
+    found.items.extend(open.items);
+    found.is_cut |= open.is_cut;
+    found.stamp = least_fresh(found.stamp, open.stamp);
+    Ok(found)
+}
+
+async fn read_in(reader: &Reader, state: RepoState) -> Result<Findings> {
     let account_id = reader.role.account();
     let repos = Entries::read(|after_repo_id| async move {
         let request = ListReposRequest {
@@ -18,7 +28,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             after_repo_id,
             page_size: PAGE_SIZE,
             consistency: reader.consistency,
-            ..Default::default()
+            state: state.into(),
         };
         let page = reader.reads.list_repos(request).await?;
         Ok((page.repos, page.next_after_repo_id, page.stamp))

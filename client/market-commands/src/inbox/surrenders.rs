@@ -19,6 +19,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             after_id,
             page_size: PAGE_SIZE,
             consistency: reader.consistency,
+            open_only: true,
         };
         let page = reader.reads.list_surrenders(request).await?;
         Ok((page.surrenders, page.next_after_id, page.stamp))

@@ -13,7 +13,8 @@ use registry_client::OwnerId;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     GetInclusiveAccountRequest, InclusiveQuota, IssueVoucherRequest, ListInclusiveAccountsRequest,
-    ListPlatformsRequest, ListVouchersRequest, RedeemVoucherRequest, VoucherReply, VoucherStatus,
+    ListInclusiveCreditsRequest, ListPlatformsRequest, ListVouchersRequest, RedeemVoucherRequest,
+    VoucherReply, VoucherStatus,
 };
 use registry_command_context::duration::{self, Period};
 use registry_command_context::global::Global;
@@ -50,6 +51,11 @@ pub enum InclusiveCommand {
     Credit(Load),
     /// Show a person's account (registry, auditor, platform).
     Get(Person),
+    /// List a person's credits, newest first (registry, auditor, platform).
+    ///
+    /// Each row shows the balance after the credit. Any decrease until the next credit comes from
+    /// vouchers. Credits from before version 16 of the rules are not listed.
+    Credits(Credits),
     /// List the personal accounts on all platforms (registry, auditor).
     Accounts(Accounts),
     /// List platforms with their quotas and last batch (registry, auditor, platform).
@@ -96,6 +102,18 @@ pub struct Accounts {
     #[arg(long, default_value_t = 0)]
     after: u32,
     /// Accounts per page, 1 to 8192.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub struct Credits {
+    #[command(flatten)]
+    person: Person,
+    /// Show the next page. Give the number that is printed at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Rows per page, 1 to 1000.
     #[arg(long, default_value_t = 100)]
     page_size: u32,
 }
@@ -171,6 +189,7 @@ impl InclusiveCommand {
             Self::Load(load) => load.run(global, true).await,
             Self::Credit(load) => load.run(global, false).await,
             Self::Get(person) => person.show(global).await,
+            Self::Credits(credits) => credits.run(global).await,
             Self::Accounts(accounts) => accounts.run(global).await,
             Self::Platforms(platforms) => platforms.run(global).await,
             Self::Burn(burn) => burn.run(global).await,
@@ -201,6 +220,24 @@ impl Person {
         let reply = global.reads()?.get_inclusive_account(request).await?;
         let account = reply.account.unwrap_or_default();
         Ok(Page::default().one(view::account(&account)).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Credits {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListInclusiveCreditsRequest {
+            platform: self.person.platform.clone(),
+            owner_id: self.person.owner.to_vec().into(),
+            after_batch_number: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_inclusive_credits(request).await?;
+        let next = Record::default().with("next_after", reply.next_after_batch_number);
+        Ok(Page::default()
+            .list("credits", &reply.credits, view::credit)
+            .one(next)
+            .stamp(stamp(reply.stamp)))
     }
 }
 

@@ -1,6 +1,6 @@
 //! Formats personal carbon credits (碳普惠): platforms, personal accounts and vouchers.
 
-use registry_client::proto::{InclusiveAccount, Platform, Voucher};
+use registry_client::proto::{InclusiveAccount, InclusiveCredit, Platform, Voucher};
 use registry_presentation::output::Record;
 use registry_presentation::views::message::columns;
 
@@ -12,6 +12,18 @@ pub(crate) fn platform(platform: &Platform) -> Record {
 
 pub(crate) fn account(account: &InclusiveAccount) -> Record {
     columns(account, &["inclusive_account_id", "platform", "owner_id", "balance_grams"])
+}
+
+pub(crate) fn credit(credit: &InclusiveCredit) -> Record {
+    let keys = [
+        "batch_number",
+        "ledger_time_ms",
+        "line_count",
+        "quantity_grams",
+        "balance_grams",
+        "event",
+    ];
+    columns(credit, &keys)
 }
 
 pub(crate) fn voucher(voucher: &Voucher) -> Record {

@@ -187,6 +187,7 @@ impl List {
             after_id: self.paging.after,
             page_size: self.paging.page_size,
             consistency: global.consistency(),
+            open_only: false,
         };
         let reply = global.reads()?.list_locks(request).await?;
         let list = Page::default().list("locks", &reply.locks, view::lock);

@@ -13,13 +13,15 @@ use super::survey::{Node, Survey};
 use crate::cluster::health::{digests_agree, health_name};
 
 /// The alarms that announce a future problem or a planned state. All other alarms are errors.
-const WARNING_ALARMS: [&str; 8] = [
+const WARNING_ALARMS: [&str; 10] = [
     "ACCEPTED_POLICIES_MISSING",
     "CALENDAR_MISSING",
     "CERTIFICATE_ENDS",
     "LIMIT_REACHED",
     "LINK_DEGRADED",
+    "MEMORY_HIGH",
     "OFFSET_REFUSED",
+    "RESPONSES_PILE_UP",
     "REVOCATION_LIST_UNCONFIRMED",
     "RULES_BEHIND",
 ];

@@ -53,6 +53,7 @@ pub const RUNBOOKS: &[Page] = runbooks! {
     "member-lags"
     "node-replaced"
     "disk"
+    "memory"
     "clock-stepped"
     "ledger-time-ahead"
     "data-damaged"

@@ -72,9 +72,11 @@ pub fn restoration(of: &Restoration) -> Record {
 
 /// Returns the warning that is shown while a city is out of the quorum, or an empty string.
 pub fn one_city(topology: &Topology) -> String {
-    let Some(OneCity { city_out, durable_city, document, .. }) = &topology.one_city else {
+    let Some(OneCity { city_out, durable_city, document, document_parts, .. }) = &topology.one_city
+    else {
         return String::new();
     };
+    let document = crate::language::messages::in_result(document_parts, document);
     match part(topology) {
         CityPhase::Leaving => sentence!(
             "{city_out} is on its way out ({document}): commits need not be durable there any \

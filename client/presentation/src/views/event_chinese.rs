@@ -4,13 +4,18 @@ use registry_client::proto::{Event, Posting};
 use serde_json::{Map, Value};
 
 use super::message;
+use crate::language::messages::in_result;
 use crate::language::say;
 use crate::output::{Record, title};
 
 /// Returns the fields of an event, with enum values in the user's language.
 pub fn content(event: &Event) -> Map<String, Value> {
-    let event = Event { what: event.what.clone(), ..Event::default() };
-    message::translated_alternative(&event, "what")
+    let bare = Event { what: event.what.clone(), ..Event::default() };
+    let mut fields = message::translated_alternative(&bare, "what");
+    if let Some(Value::String(note)) = fields.get_mut("note") {
+        *note = in_result(&event.note_parts, note);
+    }
+    fields
 }
 
 /// Lists fields as `title=value`. Empty fields and hidden accounts are omitted.

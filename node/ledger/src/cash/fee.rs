@@ -1,7 +1,5 @@
 //! Fees that accounts pay, and payouts of the registry's own money.
 
-use std::ops::Bound;
-
 use super::{
     AMOUNT, CashEvent, ControlAccounts, cash_debit_posting, into_control_account, messages, minus,
     out_of_control_account, plus, positive_amount, record,
@@ -63,7 +61,8 @@ impl Ledger {
             return Err(Rejection::new(Reason::FeesCharged, THROUGH, message));
         }
         let through = charged.map_or(through, |charged| charged.max(through));
-        let owed = self.trading_fees(account, charged, through).ok_or_else(|| overflow(THROUGH))?;
+        let (owed, remaining) =
+            self.trading_fees(account, through).ok_or_else(|| overflow(THROUGH))?;
         let fee = owed.max(Fen(0));
         let (mut balance, mut postings) = (before, Vec::new());
         if fee.0 > 0 {
@@ -71,6 +70,7 @@ impl Ledger {
         }
 
         self.put(record::FeesCharged(account), through);
+        self.set_accrued_fee(account, remaining);
         self.set_fee_adjustment(account, owed.min(Fen(0)));
         self.record(CashEvent::TradingFeesCharged { account, through, fee }, postings);
         Ok(MarketReceipt::FeesCharged { fee, bank, balance }.into())
@@ -78,28 +78,15 @@ impl Ledger {
 
     /// Returns whether the account has trades for which it has not paid the trading fee.
     pub(crate) fn owes_trading_fees(&self, account: AccountId) -> bool {
-        let charged = self.cash.fees_charged.get(&account).copied();
         let last = self.all_days().last_key_value().map(|(last, _)| *last);
-        last.is_some_and(|last| {
-            self.trading_fees(account, charged, last).is_none_or(|owed| owed.0 > 0)
-        })
+        last.is_some_and(|last| self.trading_fees(account, last).is_none_or(|(owed, _)| owed.0 > 0))
     }
 
-    /// Sums an account's trading fees for the days after `after`, up to and including `through`. A
-    /// day's fee is that day's fee rate times the value of the account's purchases and sales,
-    /// rounded half up to the fen.
-    /// The sum includes the adjustment from reversals, so it can be negative.
-    fn trading_fees(&self, account: AccountId, after: Option<Date>, through: Date) -> Option<Fen> {
-        let days = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Included(through));
-        self.all_days().range(days).try_fold(self.fee_adjustment(account), |sum, (date, day)| {
-            // Skip a day whose fee rate is zero, so that its trades are not loaded from disk.
-            let Some(rate) = Some(self.trading_fee(*date)).filter(|rate| rate.0 > 0) else {
-                return Some(sum);
-            };
-            let turnover =
-                day.turnover(account).checked_sub(self.reversed_turnover(account, *date))?;
-            sum.checked_add(fee_on(turnover, rate)?)
-        })
+    /// Like `uncharged_fees`, but the amount includes the adjustment from reversals, so it can be
+    /// negative.
+    fn trading_fees(&self, account: AccountId, through: Date) -> Option<(Fen, Fen)> {
+        let (fees, remaining) = self.uncharged_fees(account, through)?;
+        Some((self.fee_adjustment(account).checked_add(fees)?, remaining))
     }
 
     fn fee_adjustment(&self, account: AccountId) -> Fen {
@@ -121,21 +108,6 @@ impl Ledger {
             self.set_fee_adjustment(account, Fen(sum));
             self.record(CashEvent::TradingFeesAdjusted { account, amount }, Vec::new());
         }
-    }
-
-    /// Returns the fee that an account was charged for a trade of `amount` that has just been
-    /// reversed. This is the day's rounded fee with the trade, minus the rounded fee without it.
-    pub(crate) fn fee_on_reversed_trade(
-        &self,
-        account: AccountId,
-        date: Date,
-        amount: Fen,
-    ) -> Option<Fen> {
-        self.cash.fees_charged.get(&account).filter(|charged| **charged >= date)?;
-        let (rate, turnover) =
-            (self.trading_fee(date), self.all_days().get(&date)?.turnover(account));
-        let without = turnover.checked_sub(self.reversed_turnover(account, date))?;
-        fee_on(without.checked_add(amount.0.into())?, rate)?.checked_sub(fee_on(without, rate)?)
     }
 
     /// Moves a fee from the account to the bank's fee control account. A rejection changes nothing.

@@ -75,9 +75,9 @@ impl Ledger {
             }
         }
         for ((bank, account), mut net) in nets.into_iter().filter(|(_, net)| net.0 != 0) {
-            let earlier = self.cash.instructed_payments.get(&(day, bank, account));
-            add(&mut net, earlier.copied().unwrap_or_default());
-            self.put(record::InstructedPayment(day, bank, account), net);
+            let key = record::InstructedPayment(day, bank, account);
+            add(&mut net, self.cash.instructed_payments.find(key).map_or(Fen(0), |it| *it));
+            self.put(key, net);
         }
     }
 
@@ -92,9 +92,9 @@ impl Ledger {
     pub fn posted_sides(&self, date: Date, bank: BankId) -> Vec<(AccountId, Fen)> {
         let day = self.instruction_day(date);
         let mut sides = self.repo_sides(day, bank);
-        let accounts = (day, bank, AccountId(0))..=(day, bank, AccountId(u32::MAX));
-        let payments = self.cash.instructed_payments.range(accounts);
-        sides.extend(payments.map(|((.., account), net)| (*account, *net)));
+        let key = |account| record::InstructedPayment(day, bank, AccountId(account));
+        let payments = self.cash.instructed_payments.range(key(0)..=key(u32::MAX));
+        sides.extend(payments.into_iter().map(|(key, net)| (key.2, *net)));
         if let Some(sums) = self.cash.instructed_controls.get(&(day, bank)) {
             sides.extend([(CONTROL_LINE, sums.reserve), (CONTROL_LINE, sums.proceeds)]);
         }

@@ -1,6 +1,7 @@
 //! Money that is not moved by trades: withdrawals, fees, suspense, the
 //! settlement risk reserve, banks' reports and their payment instructions.
 
+mod accrued_fees;
 pub(crate) mod bank;
 mod bank_date;
 mod dated_balances;
@@ -35,8 +36,8 @@ pub use bank_date::BankEntry;
 pub use instructed::ControlPayments;
 pub use instructions::{PaymentDay, PaymentInstructions, PaymentLine};
 pub use locked_proceeds::LockedProceeds;
+pub(crate) use payment::PaymentKey;
 pub use payment::{BANK_REFERENCE_LIMIT, BankReference, BookedAs, Payment};
-pub(crate) use payment::{PaymentKey, Payments};
 pub(crate) use security::Credit;
 pub use security::Security;
 pub(crate) use withdrawal::OpenWithdrawals;

@@ -1,8 +1,6 @@
 //! Deduplicates payments by the bank's own reference. A payment is booked only once, even if
 //! different callers submit it under different request ids.
 
-use std::collections::BTreeMap;
-
 use sha2::{Digest as _, Sha256};
 
 use super::{AMOUNT, CashEvent, messages, minus, record};
@@ -113,22 +111,18 @@ impl KeyPart for PaymentKey {
     }
 }
 
-/// All payments that were booked with a bank reference. Payments are never removed, and each takes
-/// about 80 bytes of a node's memory and 45 bytes of its disk.
-pub(crate) type Payments = BTreeMap<PaymentKey, Payment>;
-
 impl Ledger {
     /// Returns the payment that was booked under this reference at a bank, if any.
     #[must_use]
     pub fn payment(&self, bank: BankId, reference: &BankReference) -> Option<Payment> {
-        self.cash.payments.get(&PaymentKey::of(bank, reference)).copied()
+        self.cash.payments.find(record::Payment(PaymentKey::of(bank, reference))).map(|it| *it)
     }
 
     /// Returns whether any payment was booked under a bank reference. If so, the store has a kind
     /// of record that older releases cannot read.
     #[must_use]
     pub fn has_payments(&self) -> bool {
-        !self.cash.payments.is_empty()
+        self.cash.payments.search(|_| true).is_some()
     }
 
     /// Executes `booking`, which books a payment or moves it out of suspense, and records the
@@ -221,8 +215,8 @@ impl Ledger {
 
     /// Frees the bank reference of the payment that `event` booked, after its reversal.
     pub(crate) fn forget_payment(&mut self, event: u64) {
-        if let Some((&key, _)) = self.cash.payments.iter().find(|(_, it)| it.event == event) {
-            self.remove(record::Payment(key));
+        if let Some(key) = self.cash.payments.search(|it| it.event == event) {
+            self.remove(key);
         }
     }
 

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::bank::Banks;
-use super::{LockedProceeds, OpenWithdrawals, PaymentKey, Payments, Security};
+use super::{LockedProceeds, OpenWithdrawals, Payment, PaymentKey, Security};
 use crate::cash::ControlPayments;
 use crate::cash::loans::Loan;
 use crate::claims::{Claim, ClaimCheck, Claimant};
+use crate::eviction::Archive;
 use crate::ledger::Ledger;
 use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::tables;
@@ -25,7 +26,7 @@ tables! {
     /// An account's cash debt to the reserve at a bank. A zero debt has no record.
     Claim(account: AccountId, bank: BankId) in claims: ByAccountAndBank<Fen>;
     /// A payment that was booked with a bank reference.
-    Payment(payment: PaymentKey) in payments: Payments;
+    Payment(payment: PaymentKey) in payments: Archive<record::Payment, Payment>;
     /// The last day whose trades an account has paid fees for.
     FeesCharged(account: AccountId) in fees_charged: BTreeMap<AccountId, Date>;
     /// All banks' balances at the start of a day, stored only for days on which a balance changed.
@@ -47,7 +48,7 @@ tables! {
     /// An account's net receipts other than from trades, in the payment instructions of one day.
     /// `day` counts settlement days from 1.
     InstructedPayment(day: u32, bank: BankId, account: AccountId)
-        in instructed_payments: BTreeMap<(u32, BankId, AccountId), Fen>;
+        in instructed_payments: Archive<record::InstructedPayment, Fen>;
     /// The net receipts of a bank's control accounts in the payment instructions of one day.
     InstructedControls(day: u32, bank: BankId)
         in instructed_controls: BTreeMap<(u32, BankId), ControlPayments>;
@@ -55,6 +56,10 @@ tables! {
     InstructedInterbank(bank: BankId) in instructed_interbank: BTreeMap<BankId, Fen>;
     /// The number of the event that reopened a withdrawal, while that withdrawal is open.
     ReopenedWithdrawal(number: u64) in reopened_withdrawals: BTreeMap<u64, u64>;
+    /// An account's uncharged trading fees up to the day `FeesAccrued`. A zero sum has no record.
+    AccruedFee(account: AccountId) in accrued_fees: BTreeMap<AccountId, Fen>;
+    /// The last day whose trading fees are accrued. It has a fee rate above zero.
+    FeesAccrued() in fees_accrued: Option<Date>;
 }
 
 impl Claimant for CashTables {

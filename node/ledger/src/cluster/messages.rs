@@ -74,7 +74,7 @@ crate::messages! {
          the node a new id";
 
     // An event's note is a part of the journal's format, and programs parse it. Every version of the
-    // rules therefore stores the frozen sentence of these messages.
+    // rules therefore stores the frozen sentence of these messages, and `notes.rs` decodes it.
     note_addresses(peer: Text, client: Text) = "peers at {peer}, clients at {client}";
     note_epoch(epoch: Integer) = "recovery epoch {epoch}";
     note_override(note: Phrase) = "{note}, with a sealed override";

@@ -9,6 +9,7 @@ mod command;
 mod events;
 mod genesis;
 pub(crate) mod messages;
+mod notes;
 mod records;
 mod recovery;
 mod restoration;

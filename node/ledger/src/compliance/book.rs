@@ -1,6 +1,7 @@
 //! An append-only list of entries, numbered from 1 and indexed by account and by province.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound::{Excluded, Unbounded};
 
 use super::types::{
     Allocation, Cancellation, CarryOver, Emissions, EntryFilter, ProvinceCode, Surrender,
@@ -17,6 +18,11 @@ pub(crate) trait Entry {
     /// Returns a second account under which the entry is indexed, if any.
     fn other_account(&self) -> Option<AccountId> {
         None
+    }
+
+    /// Returns whether the entry awaits a decision.
+    fn is_open(&self) -> bool {
+        false
     }
 }
 
@@ -54,6 +60,10 @@ impl Entry for Surrender {
     fn other_account(&self) -> Option<AccountId> {
         self.helper()
     }
+
+    fn is_open(&self) -> bool {
+        self.decided_at.is_none()
+    }
 }
 
 /// An append-only list of all compliance entries of one kind, such as all allocations or all
@@ -67,6 +77,8 @@ pub(crate) struct Book<T> {
     by_province: BTreeMap<ProvinceCode, Vec<u64>>,
     /// Index of entry numbers by account and province together.
     by_both: NumberIndex<(AccountId, ProvinceCode)>,
+    /// The numbers of the entries that await a decision.
+    open: BTreeSet<u64>,
 }
 
 impl<T> Default for Book<T> {
@@ -76,6 +88,7 @@ impl<T> Default for Book<T> {
             by_account: BTreeMap::new(),
             by_province: BTreeMap::new(),
             by_both: NumberIndex::default(),
+            open: BTreeSet::new(),
         }
     }
 }
@@ -102,6 +115,10 @@ impl<T: Entry> Book<T> {
     /// Appends the entry with the next number, or replaces an existing entry. A replacement must be
     /// about the same account, because the indexes are not updated.
     pub(crate) fn put(&mut self, number: u64, entry: T) {
+        match entry.is_open() {
+            true => self.open.insert(number),
+            false => self.open.remove(&number),
+        };
         if let Some(before) = place(number).and_then(|at| self.entries.get_mut(at)) {
             *before = entry;
             return;
@@ -116,6 +133,17 @@ impl<T: Entry> Book<T> {
             self.by_province.entry(province).or_default().push(number);
         }
         self.entries.push(entry);
+    }
+
+    /// Like `after`, for the entries that await a decision. It visits no decided entry.
+    pub(crate) fn open_after(&self, filter: EntryFilter, after: u64, limit: usize) -> Vec<&T> {
+        let matches = |entry: &&T| {
+            let is_party = |it| it == entry.account() || Some(it) == entry.other_account();
+            filter.account.is_none_or(is_party)
+                && filter.province.is_none_or(|it| Some(it) == entry.province())
+        };
+        let later = self.open.range((Excluded(after), Unbounded));
+        later.filter_map(|number| self.get(*number)).filter(matches).take(limit).collect()
     }
 
     /// Returns up to `limit` matching entries with numbers greater than `after`, in order.

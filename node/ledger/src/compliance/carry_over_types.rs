@@ -129,6 +129,10 @@ impl Sector {
 }
 
 impl Entry for CarryOverApplication {
+    fn is_open(&self) -> bool {
+        self.state == CarryOverState::Pending
+    }
+
     fn account(&self) -> AccountId {
         self.account
     }

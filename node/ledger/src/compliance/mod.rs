@@ -60,7 +60,7 @@ use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::REVERSALS_ARE_COMPLETE;
 use crate::types::{AccountId, InstrumentCode, LedgerTime, Quantity};
-pub(crate) use book::{Book, Entry};
+use book::Book;
 pub use carry_over_limit::CarryOverStanding;
 pub use carry_over_types::{
     CARRY_OVERS_PER_ORDER, CarryOverApplication, CarryOverCommand, CarryOverFigures,

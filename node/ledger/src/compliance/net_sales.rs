@@ -62,6 +62,16 @@ impl Day {
         self.sum_of(account, |line| line.turnover)
     }
 
+    /// Returns the turnover of every account that has a settled trade, in order of account.
+    pub(crate) fn turnovers(&self) -> Vec<(AccountId, i128)> {
+        let NetSales(lines) = NetSales::of(self.whole().trades.slots.iter());
+        let turnover = |own: &[Line]| {
+            let sum = own.iter().map(|line| line.turnover.into()).fold(0, i128::saturating_add);
+            Some((own.first()?.account, sum))
+        };
+        lines.chunk_by(|one, other| one.account == other.account).filter_map(turnover).collect()
+    }
+
     /// Returns whether the next call of `net_sold` or `turnover` has to read the day's trades from
     /// disk.
     pub(crate) fn sums_need_disk_read(&self) -> bool {

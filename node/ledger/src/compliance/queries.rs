@@ -117,6 +117,29 @@ impl Ledger {
         found
     }
 
+    /// Returns up to `limit` matching undecided surrenders with numbers above `after`, in order.
+    #[must_use]
+    pub fn open_surrenders_after(
+        &self,
+        filter: EntryFilter,
+        after: u64,
+        limit: usize,
+    ) -> Vec<&Surrender> {
+        self.compliance.books.surrenders.open_after(filter, after, limit)
+    }
+
+    /// Returns up to `limit` matching pending carry-over applications with numbers above `after`, in
+    /// order.
+    #[must_use]
+    pub fn open_applications_after(
+        &self,
+        filter: EntryFilter,
+        after: u64,
+        limit: usize,
+    ) -> Vec<&super::CarryOverApplication> {
+        self.compliance.books.applications.open_after(filter, after, limit)
+    }
+
     /// Returns up to `limit` undecided surrenders, in order, in which the account either has the
     /// obligation or provides the allowances.
     #[must_use]

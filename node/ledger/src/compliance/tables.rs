@@ -10,6 +10,7 @@ use super::{
     Sector,
 };
 use crate::claims::{Claim, ClaimCheck, Claimant};
+use crate::eviction::Archive;
 use crate::ledger::Ledger;
 use crate::records::{Opens, tables};
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
@@ -39,7 +40,7 @@ tables! {
     /// which the province declined it.
     RefusedHelp(surrender: u64) in refused_help: BTreeMap<u64, u64>;
     ComplianceFile(province: u32, id: u64) in files: BTreeMap<(u32, u64), ComplianceFile>;
-    FilePart(file: u64, part: u32) in file_parts: BTreeMap<(u64, u32), FilePart>;
+    FilePart(file: u64, part: u32) in file_parts: Archive<record::FilePart, FilePart>;
     /// The province and id of a file that is being applied, keyed by the event that approved it.
     ApplyingFile(event: u64) in applying_files: BTreeMap<u64, (ProvinceCode, u64)>;
     Deduction(account: AccountId, event: u64) in deductions: BTreeMap<(AccountId, u64), Deduction>;

@@ -98,8 +98,7 @@ impl Ledger {
                 self.restore_pledge(date, &trade, sale);
             }
             for party in [buyer, seller] {
-                let fee = self.fee_on_reversed_trade(party, date, amount).unwrap_or_default();
-                self.adjust_trading_fees(party, Fen(fee.0.saturating_neg()));
+                self.refund_trading_fee(party, date, amount);
             }
         }
         Ok(receipt)

@@ -2,6 +2,7 @@
 //! the hash of the firm's detailed file. A correction is a new entry.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::flags::{has_jumped, has_unusual_intensity, is_above_capacity};
 use super::{
@@ -52,31 +53,41 @@ stored_struct!(Declaration: number, month, figures, file_sha256, corrects, flags
 /// The declarations in force for one firm and year, by installation and month.
 pub(super) type DeclaredYear<'a> = BTreeMap<(&'a str, u32), &'a Declaration>;
 
+/// Selects the declarations that are in force from all of a firm's declarations for one year.
+pub(super) fn in_force(year: &[Declaration]) -> DeclaredYear<'_> {
+    let mut in_force = DeclaredYear::new();
+    for declaration in year {
+        in_force.insert((&declaration.figures.installation, declaration.month), declaration);
+    }
+    in_force
+}
+
 impl Ledger {
+    /// Returns a firm's declarations for a year, in order of number.
+    #[must_use]
+    pub fn declarations(&self, account: AccountId, year: ComplianceYear) -> Vec<Declaration> {
+        let key = |number| record::Declaration(account, year.into(), number);
+        let found = self.emissions.declarations.range(key(0)..=key(u32::MAX));
+        found.into_iter().map(|(_, it)| Arc::unwrap_or_clone(it)).collect()
+    }
+
     /// Iterates over a firm's declarations for a year with numbers above `after`, in order.
     pub fn declarations_after(
         &self,
         account: AccountId,
         year: ComplianceYear,
         after: u32,
-    ) -> impl DoubleEndedIterator<Item = &Declaration> {
-        let key = |number| (account, year.into(), number);
-        self.emissions
-            .declarations
-            .range(key(after.saturating_add(1))..=key(u32::MAX))
-            .map(|(_, it)| it)
+    ) -> impl Iterator<Item = Declaration> + use<> {
+        self.declarations(account, year).into_iter().filter(move |it| it.number > after)
     }
 
-    pub(super) fn declared_year(
+    /// Returns a firm's declarations for the year before `year`.
+    pub(super) fn declarations_before(
         &self,
         account: AccountId,
         year: ComplianceYear,
-    ) -> DeclaredYear<'_> {
-        let mut in_force = DeclaredYear::new();
-        for declaration in self.declarations_after(account, year, 0) {
-            in_force.insert((&declaration.figures.installation, declaration.month), declaration);
-        }
-        in_force
+    ) -> Vec<Declaration> {
+        year.previous().map(|it| self.declarations(account, it)).unwrap_or_default()
     }
 
     /// Validates a firm's months, and returns the declarations that they would become `today`.
@@ -92,20 +103,21 @@ impl Ledger {
     ) -> Result<Vec<Declaration>, Rejection> {
         self.require_year_from_files()?;
         self.known_account(account, "account_id")?;
-        let last = self.declarations_after(account, year, 0).next_back().map_or(0, |it| it.number);
+        let recorded = self.declarations(account, year);
+        let last = recorded.last().map_or(0, |it| it.number);
         check_count(months.len(), last)?;
-        let in_force = self.declared_year(account, year);
+        let this_year = in_force(&recorded);
         let (mut declarations, mut seen) = (Vec::new(), BTreeSet::new());
         for ((index, month), number) in months.iter().enumerate().zip(last.saturating_add(1)..) {
             let declaration =
                 self.declaration(account, year, month, number, today).and_then(|it| {
                     let is_new = seen.insert((it.figures.installation.clone(), it.month));
-                    check_replacement(&it, is_new, &in_force).map(|()| it)
+                    check_replacement(&it, is_new, &this_year).map(|()| it)
                 });
             declarations.push(declaration.map_err(|no| no.inside(&format!("months[{index}]")))?);
         }
-        let year_before = year.previous().map(|it| self.declared_year(account, it));
-        flag_jumps(&mut declarations, &in_force, &year_before.unwrap_or_default());
+        let year_before = self.declarations_before(account, year);
+        flag_jumps(&mut declarations, &this_year, &in_force(&year_before));
         Ok(declarations)
     }
 

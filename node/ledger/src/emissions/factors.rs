@@ -75,6 +75,12 @@ impl Factor {
 }
 
 impl Ledger {
+    /// Returns how many more factors officers can set.
+    #[must_use]
+    pub fn free_factor_rows(&self) -> usize {
+        FACTOR_ROWS_LIMIT.saturating_sub(self.emissions.factors.len())
+    }
+
     pub(super) fn set_factor(&mut self, factor: &Factor) -> Result<Receipt, Rejection> {
         factor.check()?;
         if self.emissions.factors.len() >= FACTOR_ROWS_LIMIT {

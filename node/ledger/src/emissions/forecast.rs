@@ -3,6 +3,7 @@
 //! [`Ledger::forecast_input`] only copies data, so that the ledger's lock can be released before
 //! [`ForecastInput::forecast`] computes.
 
+use super::declaration::in_force;
 use super::estimate::{MissingMonths, Months, missing_months};
 use super::plan::Outlook;
 use super::{
@@ -94,9 +95,8 @@ impl Ledger {
     /// Copies the data for a firm's forecast.
     #[must_use]
     pub fn forecast_input(&self, account: AccountId, year: ComplianceYear) -> ForecastInput {
-        let this_year = self.declared_year(account, year);
-        let last_year =
-            year.previous().map(|it| self.declared_year(account, it)).unwrap_or_default();
+        let declared = [self.declarations(account, year), self.declarations_before(account, year)];
+        let [this_year, last_year] = declared.each_ref().map(|it| in_force(it));
         let verified_before =
             year.previous().map(|it| self.figures_for_forecast(account, it)).unwrap_or_default();
         let with_months = |installation: &Installation| {

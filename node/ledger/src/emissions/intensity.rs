@@ -179,7 +179,8 @@ impl Ledger {
         if own.is_empty() {
             return None;
         }
-        let in_force = self.declared_year(account, year);
+        let declarations = self.declarations(account, year);
+        let in_force = super::declaration::in_force(&declarations);
         let (mut declared, mut missing_months, mut flagged_months) = (Vec::new(), 0_u32, 0_u32);
         for (installation, month) in
             own.iter().flat_map(|it| (first..=last).map(move |month| (it, month)))

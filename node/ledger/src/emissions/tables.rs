@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Declaration, Factor, Installation, InstallationActivity, Measure};
 use crate::claims::{ClaimCheck, Claimant};
+use crate::eviction::Archive;
 use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::tables;
 use crate::types::{AccountId, BankId, Date};
@@ -16,7 +17,7 @@ tables! {
     VerifiedFigures(account: AccountId, year: u32)
         in verified_figures: BTreeMap<(AccountId, u32), Vec<InstallationActivity>>;
     Declaration(account: AccountId, year: u32, number: u32)
-        in declarations: BTreeMap<(AccountId, u32, u32), Declaration>;
+        in declarations: Archive<record::Declaration, Declaration>;
     /// A factor that officers set, keyed by the event that set it.
     Factor(event: u64) in factors: BTreeMap<u64, Factor>;
     /// The last day on which a bank may get certificates of a firm's intensity.

@@ -1,5 +1,5 @@
-//! Reconstructs an account's balances as of a past event, by undoing all later changes from the
-//! current balances.
+//! Reconstructs an account's balances as of a past event, by undoing the later changes from the
+//! next saved balances, or from the current balances.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -165,7 +165,7 @@ pub(super) fn unknown_account(account: AccountId) -> Rejection {
 }
 
 /// Returns an account's balances immediately after an event. Event 0 means before the first event.
-/// The cost is proportional to the account's activity since that event.
+/// The cost is proportional to the days between that event and the next saved balances.
 ///
 /// # Errors
 /// Fails if the account or the event does not exist, or if the history cannot be read.
@@ -186,12 +186,21 @@ pub fn balances_at<S: Source>(
     let days = Days::new(source, &present.dates);
     let events = SubjectEvents::new(source, Subject::Account(account));
     let mut at = days.last_opened_through(event)?;
+    let saved = match days.next(at) {
+        Some(next) => source.saved_balances(&present.dates, next, account)?,
+        None => None,
+    };
+    // `balances` are those after `last_event`, which is before the opening of the day `beyond`.
+    let (mut beyond, mut last_event) = (present.dates.len(), present.last_event);
+    if let Some((next, saved)) = saved {
+        (beyond, last_event, balances) = (next, days.opening(Some(next))?.saturating_sub(1), saved);
+    }
     loop {
-        let next = days.next(at);
+        let next = days.next(at).filter(|next| *next < beyond);
         let begin = days.opening(at)?;
         let end = match next {
             Some(next) => days.opening(Some(next))?.saturating_sub(1),
-            None => present.last_event,
+            None => last_event,
         };
         let mut pending = Pending::default();
         // If a later day has opened, its opening made this day's purchases tradable. Undoing that

@@ -78,7 +78,7 @@ pub fn held_for_carry_over<S: Source>(
             }
         }
     }
-    if source.ledger(|ledger| ledger.locks_after(Some(account), 0, 1).is_empty()) {
+    if !source.ledger(|ledger| ledger.has_had_locks(account)) {
         return Ok(Quantity(held.max(0)));
     }
     // Add the allowances that are locked for a clearing house. They must be summed from events,

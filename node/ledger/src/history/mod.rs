@@ -16,6 +16,7 @@ mod holder;
 mod legs;
 pub(crate) mod messages;
 mod moment;
+mod periods;
 mod statement;
 mod trade;
 mod year_report;
@@ -33,6 +34,7 @@ pub use carry_over::{carry_over_standing, held_for_carry_over};
 pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
 pub use holder::former_code_and_name;
 pub use moment::{Edge, End, Moment, through};
+pub use periods::{PeriodBalances, period_version};
 pub use statement::{OwnTrades, index_day};
 pub use trade::{TradeStep, own_trade_steps, trade_events, trade_steps};
 pub use year_report::{YearReportPage, YearReportQuery, YearReportRow, year_report};
@@ -86,6 +88,21 @@ pub trait Source {
         _day: DayVersion,
         _account: AccountId,
     ) -> Result<Option<Vec<TradeRecord>>, Self::Error> {
+        Ok(None)
+    }
+
+    /// Returns an account's [saved balances](PeriodBalances) from immediately before a day opened,
+    /// with the index of that day in `dates`. The index must be at least `first`, and should be as
+    /// small as possible. With `None`, the query starts from the current balances instead.
+    ///
+    /// # Errors
+    /// Fails if the query must end.
+    fn saved_balances(
+        &self,
+        _dates: &[Date],
+        _first: usize,
+        _account: AccountId,
+    ) -> Result<Option<(usize, AccountBalances)>, Self::Error> {
         Ok(None)
     }
 

@@ -56,7 +56,8 @@ impl Ledger {
         let mut hasher = Sha256::new();
         for (number, owner) in (last.saturating_add(1)..).zip(owners) {
             hasher.update(owner.0);
-            let account = PersonAccount { owner: *owner, balance: Grams(0), platform };
+            let account =
+                PersonAccount { owner: *owner, balance: Grams(0), platform, last_batch: 0 };
             self.put(record::InclusiveAccount(InclusiveAccountId(number)), account);
         }
         self.change(record::InclusivePlatform(platform), |platform| {

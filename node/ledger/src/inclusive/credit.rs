@@ -2,14 +2,17 @@
 
 use sha2::{Digest as _, Sha256};
 
+use super::credit_lines::{StoredBatch, StoredLine};
 use super::{
-    Grams, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, messages, positive_grams, record,
+    Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, PlatformId, check_count,
+    messages, positive_grams, record,
 };
 use crate::collections::digest::Digest;
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::CREDIT_LINES_ARE_KEPT;
 
 /// A batch of credits for a platform's users. It also declares its own line count, total and hash,
 /// which the ledger verifies.
@@ -88,13 +91,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::QuotaExceeded, TOTAL, message));
         }
 
-        for (account, line) in accounts.into_iter().zip(&batch.lines) {
-            self.change(record::InclusiveAccount(account), |account| {
-                // Cannot overflow: a balance is at most the platform's total credits, which were
-                // checked above.
-                account.balance = account.balance.checked_add(line.grams).unwrap_or_default();
-            });
-        }
+        self.credit_accounts(platform, batch, &accounts);
         self.change(record::InclusivePlatform(platform), |platform| {
             (platform.credited, platform.last_batch) = (credited, batch.number);
         });
@@ -108,6 +105,34 @@ impl Ledger {
         });
         self.record(credited, Vec::new());
         self.platform_receipt(platform)
+    }
+
+    /// Adds each line of a valid batch to its account, and stores the lines.
+    fn credit_accounts(
+        &mut self,
+        platform: PlatformId,
+        batch: &CreditBatch,
+        accounts: &[InclusiveAccountId],
+    ) {
+        let is_kept = self.rules_version() >= CREDIT_LINES_ARE_KEPT;
+        let number = u32::try_from(batch.number).ok().filter(|_| is_kept);
+        let mut lines = Vec::with_capacity(number.map_or(0, |_| accounts.len()));
+        for (&account, &CreditLine { grams, .. }) in accounts.iter().zip(&batch.lines) {
+            self.change(record::InclusiveAccount(account), |person| {
+                // Cannot overflow: a balance is at most the platform's total credits, which the
+                // caller has checked.
+                let balance = person.balance.checked_add(grams).unwrap_or_default();
+                person.balance = balance;
+                if let Some(number) = number {
+                    let previous_batch = std::mem::replace(&mut person.last_batch, number);
+                    lines.push(StoredLine { account, grams, balance, previous_batch });
+                }
+            });
+        }
+        if let Some(number) = number {
+            let stored = StoredBatch { event: self.next_event(), credited_at: self.now(), lines };
+            self.put(record::CreditedBatch(platform, number), stored);
+        }
     }
 }
 

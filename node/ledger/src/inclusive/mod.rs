@@ -6,6 +6,7 @@
 
 mod accounts;
 mod credit;
+mod credit_lines;
 mod events;
 pub(crate) mod messages;
 mod queries;
@@ -25,6 +26,7 @@ use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::types::BankId;
 pub use credit::{CreditBatch, CreditLine, credit_sha256};
+pub use credit_lines::PersonCredit;
 pub use queries::VoucherFilter;
 pub(crate) use state::Inclusive;
 pub use types::{

@@ -4,9 +4,9 @@ use super::{
     InclusiveAccountId, InclusiveAccountView, OwnerId, PlatformId, PlatformView, Voucher,
     VoucherStatus, messages,
 };
+use crate::eviction::EntryPage;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::spill::EntryPage;
 use crate::types::BankId;
 
 /// A filter for listing vouchers.

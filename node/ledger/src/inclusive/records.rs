@@ -8,15 +8,32 @@ use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
-use crate::records::Marked;
-use crate::spill::Entries;
 
-stored_struct!(PersonAccount: platform, owner, balance);
 stored_struct!(Platform: name, quota, credited, burned, accounts, last_batch);
 stored_struct!(PlatformView: id, name, quota, credited, burned, accounts, last_batch);
 stored_struct!(
     Voucher: id, account, platform, bank, grams, status, issued_at, expires_at, closed_at
 );
+
+/// The last batch ends the record, and is left out if it is 0. An account that was credited only
+/// before version 16 of the rules therefore keeps its bytes.
+impl Stored for PersonAccount {
+    fn write(&self, writer: &mut Writer) {
+        (self.platform, (self.owner, self.balance)).write(writer);
+        if self.last_batch != 0 {
+            self.last_batch.write(writer);
+        }
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+        let (platform, (owner, balance)) = Stored::read(reader)?;
+        let last_batch = match reader.is_empty() {
+            true => 0,
+            false => known(Some(u32::read(reader)?).filter(|it| *it != 0), "batch")?,
+        };
+        Ok(Self { owner, balance, platform, last_batch })
+    }
+}
 
 impl InclusiveReceipt {
     /// Encodes the receipt. Its first byte is 60, 61 or 62, the tags that `Receipt` reserves for
@@ -108,16 +125,5 @@ impl Ledger {
             }
         }
         Ok(())
-    }
-}
-
-impl Ledger {
-    /// Gives the eviction access to the vouchers. It must not change their content.
-    pub(crate) fn evictable_vouchers(&mut self) -> &mut Entries<Voucher> {
-        &mut self.inclusive.books.open(&Marked::NOTHING).vouchers
-    }
-
-    pub(crate) fn voucher_entries(&self) -> &Entries<Voucher> {
-        &self.inclusive.books.vouchers
     }
 }

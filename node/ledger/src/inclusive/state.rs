@@ -14,8 +14,8 @@ use super::types::{
 use crate::collections::number_index::NumberIndex;
 use crate::collections::segmented::Segmented;
 use crate::encoding::codec::Problem;
+use crate::eviction::{Entries, Evictable, evicts_ended_entries};
 use crate::records::{RecordKey, TYPICAL_RECORD_BYTES, Table};
-use crate::spill::{Entries, Evictable};
 use crate::types::{BankId, LedgerTime};
 
 /// A person's account.
@@ -24,6 +24,8 @@ pub(crate) struct PersonAccount {
     pub(crate) owner: OwnerId,
     pub(crate) balance: Grams,
     pub(crate) platform: PlatformId,
+    /// The latest stored batch that credited the account, or 0 if there is none.
+    pub(crate) last_batch: u32,
 }
 
 const _: () = assert!(size_of::<PersonAccount>() == 32);
@@ -218,6 +220,8 @@ impl Table<record::InclusiveAccount> for Inclusive {
 
 impl Table<record::Voucher> for Inclusive {
     type Value = Voucher;
+
+    evicts_ended_entries!(vouchers, record::Voucher, |key| key.0.0.into());
 
     fn get(&self, record::Voucher(id): record::Voucher) -> Option<&Voucher> {
         self.vouchers.get_open(id.0.into())

@@ -1,7 +1,9 @@
 //! The state of the topic `inclusive`, and the records that store it.
 
+use super::credit_lines::StoredBatch;
 use super::{Inclusive, InclusiveAccountId, PlatformId, VoucherId};
 use crate::claims::{ClaimCheck, Claimant};
+use crate::eviction::Archive;
 use crate::records::tables;
 
 tables! {
@@ -11,6 +13,9 @@ tables! {
     InclusiveAccount(id: InclusiveAccountId) in books: Inclusive;
     Voucher(id: VoucherId), also in books: Inclusive;
     InclusivePlatform(id: PlatformId), also in books: Inclusive;
+    /// The lines of a platform's batch of credits.
+    CreditedBatch(platform: PlatformId, number: u32)
+        in batches: Archive<record::CreditedBatch, StoredBatch>;
 }
 
 impl Claimant for InclusiveTables {

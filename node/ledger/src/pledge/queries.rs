@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use super::cover::PledgeView;
 use super::state::{Pledge, PledgeFilter, PledgeRef};
 use crate::encoding::codec::CorruptRecord;
+use crate::eviction::EntryPage;
 use crate::holder::search::SearchText;
 use crate::ledger::Ledger;
-use crate::spill::EntryPage;
 use crate::types::{AccountId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price};
 
 /// Some pledges, with everything that is needed to value them without access to the ledger.
@@ -20,7 +20,7 @@ pub struct PledgePage {
 }
 
 impl PledgePage {
-    /// Returns whether [`PledgePage::read`] has to read the spill file.
+    /// Returns whether [`PledgePage::read`] has to read the store.
     #[must_use]
     pub fn needs_disk(&self) -> bool {
         self.pledges.needs_disk()

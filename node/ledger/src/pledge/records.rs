@@ -4,8 +4,6 @@ use super::record;
 use super::state::{Pledge, PledgeNumbers, PledgeRef, PledgeTerms, Substitution};
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
-use crate::records::Marked;
-use crate::spill::Entries;
 
 stored_struct!(PledgeTerms: contract, principal, maturity, reference_price, reference_date,
     loan_to_value_bp, warning_price, disposal_price, cure_period_ms);
@@ -25,14 +23,5 @@ impl Ledger {
 
     pub(crate) fn set_last_freeze_number(&mut self, number: u64) {
         self.change(record::PledgeNumbers(), |last| last.freezes = number);
-    }
-
-    /// Gives the eviction access to the pledges. It must not change their content.
-    pub(crate) fn evictable_pledges(&mut self) -> &mut Entries<Pledge> {
-        &mut self.pledge.pledges.open(&Marked::NOTHING).entries
-    }
-
-    pub(crate) fn pledge_entries(&self) -> &Entries<Pledge> {
-        &self.pledge.pledges.entries
     }
 }

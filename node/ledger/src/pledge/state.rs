@@ -10,10 +10,10 @@ use crate::collections::number_index::NumberIndex;
 use crate::collections::segmented::Segmented;
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::stored_numbers;
+use crate::eviction::{Entries, Evictable, evicts_ended_entries};
 use crate::holder::search::SearchText;
 use crate::ledger::Ledger;
 use crate::records::{RecordKey, Table};
-use crate::spill::{Entries, Evictable};
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
     Quantity,
@@ -319,6 +319,8 @@ impl Pledges {
 
 impl Table<record::Pledge> for Pledges {
     type Value = Pledge;
+
+    evicts_ended_entries!(entries, record::Pledge, |key| key.0.0);
 
     fn get(&self, record::Pledge(id): record::Pledge) -> Option<&Pledge> {
         self.entries.get_open(id.0)

@@ -362,8 +362,16 @@ impl Record for record::Answer {
             return Err(format!("follows answer {}", answers.next_ordinal));
         }
         answers.begin_record(&Marked::NOTHING, value);
-        stored.iter().for_each(|stored| answers.by_request.insert(stored.key(), self.0));
+        let share = value.len().checked_div(stored.len()).unwrap_or_default();
+        for stored in &stored {
+            answers.by_request.insert(stored.key(), self.0);
+            answers.usage.add(&stored.actor, stored.answer.ledger_time, share);
+        }
         Ok(())
+    }
+
+    fn evict(self, ledger: &mut Ledger) {
+        ledger.answers.open(&Marked::NOTHING).evict_before(self.0);
     }
 
     fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {

@@ -3,6 +3,7 @@
 use super::dirty::SortedKeys;
 use super::kinds::{RecordKey, record};
 use crate::encoding::codec::Writer;
+use crate::eviction::Summary;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::types::AccountId;
 
@@ -11,6 +12,8 @@ use crate::types::AccountId;
 pub struct Changes {
     bytes: Writer,
     items: Vec<Item>,
+    pub(super) round: u64,
+    pub(super) summaries: Vec<Summary>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -31,6 +34,19 @@ impl Changes {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.items.is_empty()
+    }
+
+    /// Returns the number to pass to [`Ledger::evict_written`] once the changes are in the store.
+    #[must_use]
+    pub fn round(&self) -> u64 {
+        self.round
+    }
+
+    /// Returns the keys and values of new [summaries](crate::Summaries), in order of key. They
+    /// belong in the same atomic write as the records, but apart from them.
+    #[must_use]
+    pub fn summaries(&self) -> &[Summary] {
+        &self.summaries
     }
 
     /// Returns the total size of all keys and values, in bytes.

@@ -55,6 +55,11 @@ impl DirtySet {
         self.others.insert(record)
     }
 
+    /// Returns whether the set has a record whose kind is not tracked in a bit set.
+    pub(crate) fn contains_rare(&self, record: RecordKey) -> bool {
+        self.others.contains(&record)
+    }
+
     pub(crate) fn len(&self) -> usize {
         [
             self.balances.len(),

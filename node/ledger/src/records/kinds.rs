@@ -17,8 +17,9 @@
 //! removed. A later decision, such as the approval of a surrender, updates the existing record.
 
 use super::rows::kinds;
-use super::table::{Key, Record};
+use super::table::{Key, Kind, Record};
 use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::eviction::{RecordStore, Residence};
 use crate::ledger::Ledger;
 
 kinds! {
@@ -143,6 +144,9 @@ kinds! {
     120 controls::MakerCertificate;
     121 roster::Roster;
     122 roster::Application;
+    123 cash::AccruedFee;
+    124 cash::FeesAccrued;
+    125 inclusive::CreditedBatch;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

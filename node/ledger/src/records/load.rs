@@ -1,21 +1,16 @@
 //! Loads a ledger from its records.
 
 use std::cmp::Ordering;
-use std::sync::Arc;
 
 use super::kinds::{RecordKey, record};
 use super::seal::Sums;
 use super::table::Marked;
 use crate::collections::digest::{Hex, record_hash};
 use crate::encoding::codec::{CorruptRecord, Problem};
+use crate::eviction::{RecordStore, Summaries};
 use crate::ledger::Ledger;
 use crate::requests::index::RequestIndex;
-use crate::settlement::day_store::DayStore;
-use crate::spill::SpillFile;
 use crate::types::{AccountId, Date};
-
-/// Number of ended entries that a loader collects before it evicts them in one write.
-const ENDED_PER_WRITE: usize = 4_096;
 
 /// Rebuilds a ledger from its records, which must be added in key order.
 #[derive(Debug, Default)]
@@ -27,25 +22,27 @@ pub struct Loader {
     next_ordinal: u64,
     /// Number of accounts whose balances have been loaded. They arrive in order of account.
     balances: u32,
-    /// The store that reloads evicted days. If `None`, all days stay in memory.
-    store: Option<DayStore>,
+    /// If there is no store, every record stays in memory.
+    store: Option<RecordStore>,
+    summaries: Summaries,
 }
 
 impl Loader {
-    /// Creates a loader that does not load the trades of finished days into memory. They are read
-    /// from `store` when needed, so `store` must contain the same records that this loader is
-    /// given.
+    /// Creates a loader that keeps finished records out of memory. The loaded ledger reads them from
+    /// `store`, which must then contain the records that this loader is given. The loader itself
+    /// never reads the store.
     #[must_use]
-    pub fn with_eviction(store: DayStore) -> Self {
-        Self { store: Some(store), ..Self::default() }
+    pub fn with_eviction(store: RecordStore) -> Self {
+        let mut ledger = Ledger::new();
+        ledger.attach_store(&store);
+        Self { ledger, store: Some(store), ..Self::default() }
     }
 
-    /// Evicts ended pledges, repos and vouchers to `file` while they are loaded. The loaded ledger
-    /// continues to use that file. Call this before adding the first record.
+    /// Uses summaries in place of [some records](Summaries::replaced_keys), which must then not be
+    /// added. Call this before adding the first record, and only for a loader with a store.
     #[must_use]
-    pub fn with_spill_file(mut self, file: Arc<dyn SpillFile>) -> Self {
-        self.ledger.spill_to(file);
-        self
+    pub fn with_summaries(self, summaries: Summaries) -> Self {
+        Self { summaries, ..self }
     }
 
     /// Seeds the index of request ids with a secret, so that clients cannot choose ids that collide
@@ -86,7 +83,7 @@ impl Loader {
         self.previous.clear();
         self.previous.extend_from_slice(key);
         self.read(record, value, hash).map_err(refuse)?;
-        self.sums.of(record).add(hash);
+        self.sums.change(record, |sum| sum.add(hash));
         Ok(())
     }
 
@@ -108,8 +105,8 @@ impl Loader {
         if let RecordKey::Clock(_) = record {
             self.next_ordinal = ledger.answers.next_ordinal;
         }
-        if ledger.newly_ended() >= ENDED_PER_WRITE {
-            ledger.evict_loaded();
+        if self.store.is_some() {
+            record.evict(ledger);
         }
         Ok(())
     }
@@ -119,7 +116,15 @@ impl Loader {
     /// # Errors
     /// Fails if an account's balances or a response record are missing.
     pub fn finish(self) -> Result<Ledger, CorruptRecord> {
-        let Self { mut ledger, sums, next_ordinal, balances, .. } = self;
+        let Self { mut ledger, mut sums, next_ordinal, balances, summaries, .. } = self;
+        for (date, summary) in &summaries.days {
+            ledger.load_trades_summary(*date, summary).map_err(|it| corrupt_day(*date, it))?;
+            sums.state.add(&summary.records.digest().0);
+        }
+        if let Some(archived) = summaries.archives {
+            sums.state.add(&archived.digest().0);
+            sums.archived = archived;
+        }
         if balances < ledger.account_count() {
             let missing = record::Balances(AccountId(balances.saturating_add(1)));
             return Err(corrupt(&RecordKey::from(missing).to_bytes(), "is missing".to_owned()));
@@ -130,8 +135,7 @@ impl Loader {
             return Err(corrupt(&RecordKey::from(missing).to_bytes(), "is missing".to_owned()));
         }
         answers.next_ordinal = next_ordinal;
-        answers.pack();
-        ledger.evict_loaded();
+        ledger.request_summaries(&summaries);
         ledger.rebuild_balance_indexes();
         ledger.rebuild_day_indexes();
         ledger.set_sealed(sums);
@@ -155,12 +159,6 @@ impl Ledger {
             loader.add(key, value)?;
         }
         loader.finish()
-    }
-
-    fn evict_loaded(&mut self) {
-        if let Some(ended) = self.take_ended() {
-            self.evict_ended(ended.write());
-        }
     }
 }
 

@@ -28,8 +28,8 @@ pub(crate) use rows::{KeyPart, record_keys, tables};
 pub(crate) use seal::Digests;
 pub use seal::Sealed;
 pub(crate) use table::{
-    Key, Marked, Opens, Record, Recorded, Removable, TYPICAL_RECORD_BYTES, Table, TableRecord,
-    single_value,
+    Key, Kind, Marked, Opens, Record, Recorded, Removable, TYPICAL_RECORD_BYTES, Table,
+    TableRecord, single_value,
 };
 
 /// The format tag (first byte) of most record values.

@@ -119,9 +119,13 @@ macro_rules! tables {
             use $crate::Ledger;
             use $crate::encoding::codec::{Problem, Reader, Writer};
             use $crate::encoding::stored::Stored;
+            use $crate::eviction::{RecordStore, Residence};
             use $crate::records::{Marked, Record, Table, TableRecord};
 
             impl Record for record::$name {
+                const RESIDENCE: Residence =
+                    <<Self as TableRecord>::Table as Table<Self>>::RESIDENCE;
+
                 fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
                     let value = &*Table::fetch(Self::table(ledger), self)?;
                     $(if *value == Default::$default() {
@@ -149,6 +153,20 @@ macro_rules! tables {
 
                 fn expected_bytes(self, _: &Ledger) -> usize {
                     <<Self as TableRecord>::Table as Table<Self>>::EXPECTED_BYTES
+                }
+
+                fn attach(ledger: &mut Ledger, store: &RecordStore) {
+                    Table::<Self>::attach(Self::table_mut(ledger).open(&Marked::NOTHING), store);
+                }
+
+                fn evict(self, ledger: &mut Ledger) {
+                    if Self::RESIDENCE != Residence::Memory {
+                        Self::table_mut(ledger).open(&Marked::NOTHING).evict(self);
+                    }
+                }
+
+                fn evictable_in_memory(ledger: &Ledger) -> usize {
+                    Table::<Self>::evictable_in_memory(Self::table(ledger))
                 }
             }
         };
@@ -226,6 +244,10 @@ macro_rules! kinds {
                     Self::$name(key)
                 }
             }
+
+            impl Kind for record::$name {
+                const NUMBER: u8 = $number;
+            }
         )+
 
         impl RecordKey {
@@ -280,6 +302,35 @@ macro_rules! kinds {
                 match self {
                     $(Self::$name(key) => key.expected_bytes(ledger),)+
                 }
+            }
+
+            pub(crate) fn residence(self) -> Residence {
+                match self {
+                    $(Self::$name(_) => <record::$name as Record>::RESIDENCE,)+
+                }
+            }
+
+            /// Returns the numbers of the kinds that reside in the store, in order.
+            pub(crate) fn archived_kinds() -> Vec<u8> {
+                let kinds = [$(($number, <record::$name as Record>::RESIDENCE),)+].into_iter();
+                kinds.filter(|(_, of)| *of == Residence::Store).map(|(kind, _)| kind).collect()
+            }
+
+            pub(crate) fn attach_all(ledger: &mut Ledger, store: &RecordStore) {
+                $(<record::$name as Record>::attach(ledger, store);)+
+            }
+
+            /// Removes the record from memory if it is finished. The store must have its current
+            /// value.
+            pub(crate) fn evict(self, ledger: &mut Ledger) {
+                match self {
+                    $(Self::$name(key) => key.evict(ledger),)+
+                }
+            }
+
+            pub(crate) fn evictable_in_memory(ledger: &Ledger) -> usize {
+                let counts = [$(<record::$name as Record>::evictable_in_memory(ledger),)+];
+                counts.into_iter().fold(0, usize::saturating_add)
             }
 
             /// Iterates over the keys of all records that may exist, in order.

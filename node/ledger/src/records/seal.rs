@@ -6,9 +6,9 @@
 use super::changes::Changes;
 use super::dirty::DirtySet;
 use super::kinds::{RecordKey, record};
-use super::table::Marked;
 use crate::collections::digest::{Digest, HashSum, hash_of};
 use crate::encoding::codec::Writer;
+use crate::eviction::Residence;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::types::AccountId;
 
@@ -49,8 +49,10 @@ impl Digests {
 /// time.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Sums {
-    state: HashSum,
+    pub(super) state: HashSum,
     answers: HashSum,
+    /// The part of `state` that comes from the tables that reside in the store.
+    pub(super) archived: HashSum,
 }
 
 /// Digests after one log entry.
@@ -63,10 +65,12 @@ pub struct Sealed {
 }
 
 impl Sums {
-    /// Returns the running hash sum that includes this record: the sum for the state digest, or the
-    /// sum for the digest of stored responses.
-    pub(super) fn of(&mut self, record: RecordKey) -> &mut HashSum {
-        if record.is_of_answers() { &mut self.answers } else { &mut self.state }
+    /// Applies `change` to each sum that includes this record.
+    pub(super) fn change(&mut self, record: RecordKey, change: impl Fn(&mut HashSum)) {
+        change(if record.is_of_answers() { &mut self.answers } else { &mut self.state });
+        if record.residence() == Residence::Store {
+            change(&mut self.archived);
+        }
     }
 }
 
@@ -94,7 +98,7 @@ impl Ledger {
         self.seal_balances();
         for record in self.digests.dirty.take() {
             if let Some(hash) = self.hash(record) {
-                self.digests.sums.of(record).add(&hash);
+                self.digests.sums.change(record, |sum| sum.add(&hash));
                 if let Some(sum) = self.sum_of_trades(record) {
                     sum.add(&hash);
                 }
@@ -123,9 +127,24 @@ impl Ledger {
         }
         self.digests.rounds = self.digests.rounds.saturating_add(1);
         let records = self.digests.changed.take_sorted();
-        let changes = Changes::of(self, &records);
-        self.answers.open(&Marked::NOTHING).pack();
+        let mut changes = Changes::of(self, &records);
+        let (before, behind) = records.others();
+        (changes.round, changes.summaries) = self.begin_round(before.iter().chain(behind).copied());
         changes
+    }
+
+    pub(crate) fn has_unsealed_changes(&self) -> bool {
+        self.digests.dirty.len() > 0 || !self.is_sealed()
+    }
+
+    /// Returns whether an evictable record has changed since the last `take_changes`.
+    pub(crate) fn has_changed_since_round(&self, record: RecordKey) -> bool {
+        self.digests.dirty.contains_rare(record) || self.digests.changed.contains_rare(record)
+    }
+
+    /// Returns the sum of the hashes of the tables that reside in the store, as of the last seal.
+    pub(crate) fn archived_sum(&self) -> HashSum {
+        self.digests.sealed.archived
     }
 
     /// Returns the digest of the state, as of the last call of `seal`. It excludes stored responses
@@ -148,7 +167,7 @@ impl Ledger {
         let mut scratch = Writer::default();
         for record in RecordKey::all(self) {
             if let Some(hash) = record.hash_with(self, &mut scratch) {
-                sums.of(record).add(&hash);
+                sums.change(record, |sum| sum.add(&hash));
             }
         }
         (sums.state.digest(), sums.answers.digest())
@@ -161,7 +180,7 @@ impl Ledger {
         } else if self.digests.dirty.insert(record)
             && let Some(hash) = self.hash(record)
         {
-            self.digests.sums.of(record).subtract(&hash);
+            self.digests.sums.change(record, |sum| sum.subtract(&hash));
             if let Some(sum) = self.sum_of_trades(record) {
                 sum.subtract(&hash);
             }

@@ -18,6 +18,7 @@ use std::ops::Deref;
 use super::kinds::RecordKey;
 use crate::collections::shared::{Share, Shared};
 use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::eviction::{RecordStore, Residence};
 use crate::ledger::Ledger;
 
 /// Typical size of a record's key and value, in bytes.
@@ -88,6 +89,8 @@ impl<T: fmt::Debug> fmt::Debug for Recorded<T> {
 /// A kind of record. Its row in `tables!` generates the implementation, unless the row is marked `by
 /// hand`.
 pub(crate) trait Record: Copy + Into<RecordKey> {
+    const RESIDENCE: Residence = Residence::Memory;
+
     /// Writes the value. Returns `None` and writes nothing if the record does not exist.
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()>;
 
@@ -102,6 +105,22 @@ pub(crate) trait Record: Copy + Into<RecordKey> {
     fn expected_bytes(self, _ledger: &Ledger) -> usize {
         TYPICAL_RECORD_BYTES
     }
+
+    /// Gives the records' table access to the store.
+    fn attach(_ledger: &mut Ledger, _store: &RecordStore) {}
+
+    /// Removes the record from memory if it is finished. The store must have its current value.
+    fn evict(self, _ledger: &mut Ledger) {}
+
+    /// Returns how many records of this kind are in memory, or 0 if they are never evicted.
+    fn evictable_in_memory(_ledger: &Ledger) -> usize {
+        0
+    }
+}
+
+/// The key type of a kind of record, with the kind's number.
+pub(crate) trait Kind: Key + Ord + Into<RecordKey> {
+    const NUMBER: u8;
 }
 
 /// A kind of record whose values are stored in one `Table` of the ledger.
@@ -119,11 +138,12 @@ pub(crate) trait Table<K: Copy> {
     type Value: Clone;
     /// Typical size of a record's key and value, in bytes.
     const EXPECTED_BYTES: usize = TYPICAL_RECORD_BYTES;
+    const RESIDENCE: Residence = Residence::Memory;
 
     /// Returns a value from memory. A table that evicts values panics if this value is evicted.
     fn get(&self, key: K) -> Option<&Self::Value>;
 
-    /// Returns a value, reading it from the spill file if it is evicted.
+    /// Returns a value, reading it from the store if it is evicted.
     fn fetch(&self, key: K) -> Option<Cow<'_, Self::Value>> {
         self.get(key).map(Cow::Borrowed)
     }
@@ -147,6 +167,17 @@ pub(crate) trait Table<K: Copy> {
     fn load(&mut self, key: K, value: Self::Value) -> Result<(), Problem> {
         self.put(key, value);
         Ok(())
+    }
+
+    /// Implements [`Record::attach`].
+    fn attach(&mut self, _store: &RecordStore) {}
+
+    /// Implements [`Record::evict`].
+    fn evict(&mut self, _key: K) {}
+
+    /// Implements [`Record::evictable_in_memory`].
+    fn evictable_in_memory(&self) -> usize {
+        0
     }
 }
 

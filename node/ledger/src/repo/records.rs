@@ -3,10 +3,9 @@
 use super::{Repo, RepoId, RepoState, RepoTerms};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_struct};
+use crate::eviction::EntryPage;
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
-use crate::records::Marked;
-use crate::spill::{Entries, EntryPage};
 use crate::types::AccountId;
 
 stored_struct!(
@@ -93,16 +92,5 @@ impl Ledger {
         limit: usize,
     ) -> Vec<Repo> {
         self.repo_page(account, state, after, limit).read_or_panic()
-    }
-}
-
-impl Ledger {
-    /// Gives the eviction access to the repos. It must not change their content.
-    pub(crate) fn evictable_repos(&mut self) -> &mut Entries<Repo> {
-        &mut self.repo.repos.open(&Marked::NOTHING).entries
-    }
-
-    pub(crate) fn repo_entries(&self) -> &Entries<Repo> {
-        &self.repo.repos.entries
     }
 }

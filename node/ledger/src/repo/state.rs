@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Repo, RepoId, RepoState, record};
 use crate::collections::number_index::NumberIndex;
 use crate::encoding::codec::Problem;
+use crate::eviction::{Entries, Evictable, evicts_ended_entries};
 use crate::records::{RecordKey, Table};
-use crate::spill::{Entries, Evictable};
 use crate::types::{AccountId, LedgerTime, Quantity};
 
 /// All repos.
@@ -155,6 +155,8 @@ impl Repos {
 
 impl Table<record::Repo> for Repos {
     type Value = Repo;
+
+    evicts_ended_entries!(entries, record::Repo, |key| key.0.0);
 
     fn get(&self, record::Repo(id): record::Repo) -> Option<&Repo> {
         self.entries.get_open(id.0)

@@ -1,7 +1,10 @@
 //! The index from a request to its stored response.
 //!
-//! It uses hash tables because a lookup reads two cache lines, where a tree would read five. The
-//! tables are never iterated, so their random seed cannot affect any response.
+//! An entry has eight bytes: a part of the request's hash, and a part of its record's sequence
+//! number. Two requests rarely share that hash, so the caller must find the request in the record.
+//!
+//! The index uses hash tables because a lookup reads two cache lines, where a tree would read five.
+//! The tables are never iterated, so their random seed cannot affect any response.
 
 use hashbrown::HashTable;
 use sha2::{Digest as _, Sha256};
@@ -27,8 +30,22 @@ impl RequestKey {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestIndex {
     /// The hash tables. Empty until the first key is inserted.
-    parts: Vec<HashTable<(RequestKey, u64)>>,
+    parts: Vec<HashTable<Slot>>,
     seed: Seed,
+}
+
+/// One request. With the number of its table, it has 40 bits of the request's hash. If 100 million
+/// responses are stored, one new request in 11,000 therefore reads a record in vain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Slot {
+    tag: u32,
+    /// The low bits of the record's sequence number. Fewer than 2^32 records are stored at a time.
+    ordinal: u32,
+}
+
+/// Returns the hash that places a tag in its table, which uses the lowest and the highest bits.
+fn place(tag: u32) -> u64 {
+    u64::from(tag).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
 /// The secret of the hash function. An attacker with the seed could search for ids that collide in
@@ -45,8 +62,7 @@ impl Seed {
     }
 }
 
-/// Selects one of the hash tables. It uses bits of the hash that a table does not use to place its
-/// entries.
+/// Selects one of the hash tables. It uses bits of the hash that are not in the tag.
 fn part_of(hash: u64) -> usize {
     usize::from(hash.to_le_bytes()[5])
 }
@@ -60,30 +76,38 @@ impl RequestIndex {
         self.parts.iter().map(HashTable::len).fold(0, usize::saturating_add)
     }
 
-    pub(crate) fn get(&self, key: RequestKey) -> Option<u64> {
+    /// Returns the number of a key's table, and the key's tag.
+    fn locate(&self, key: RequestKey) -> (usize, u32) {
         let hash = self.seed.hash(key);
-        let found = self.parts.get(part_of(hash))?.find(hash, |(known, _)| *known == key);
-        found.map(|(_, ordinal)| *ordinal)
+        (part_of(hash), hash as u32)
+    }
+
+    /// Iterates over the sequence numbers of the records that may have the key. All sequence numbers
+    /// in the index are below `end`.
+    pub(crate) fn candidates(&self, key: RequestKey, end: u64) -> impl Iterator<Item = u64> {
+        let (part, tag) = self.locate(key);
+        let slots = self.parts.get(part).map(|part| part.iter_hash(place(tag)));
+        let slots = slots.into_iter().flatten().filter(move |slot| slot.tag == tag);
+        slots.map(move |slot| end.saturating_sub((end as u32).wrapping_sub(slot.ordinal).into()))
     }
 
     pub(crate) fn insert(&mut self, key: RequestKey, ordinal: u64) {
         self.parts.resize_with(PARTS, HashTable::new);
-        let (seed, hash) = (self.seed, self.seed.hash(key));
-        let rehash = |(known, _): &(RequestKey, u64)| seed.hash(*known);
-        self.parts[part_of(hash)]
-            .entry(hash, |(known, _)| *known == key, rehash)
-            .insert((key, ordinal));
+        let (part, tag) = self.locate(key);
+        let slot = Slot { tag, ordinal: ordinal as u32 };
+        self.parts[part].insert_unique(place(tag), slot, |slot| place(slot.tag));
     }
 
     /// Removes a key, and shrinks its table if the table is nearly empty.
-    pub(crate) fn remove(&mut self, key: RequestKey) {
-        let (seed, hash) = (self.seed, self.seed.hash(key));
-        let Some(part) = self.parts.get_mut(part_of(hash)) else { return };
-        if let Ok(found) = part.find_entry(hash, |(known, _)| *known == key) {
+    pub(crate) fn remove(&mut self, key: RequestKey, ordinal: u64) {
+        let (part, tag) = self.locate(key);
+        let Some(part) = self.parts.get_mut(part) else { return };
+        let slot = Slot { tag, ordinal: ordinal as u32 };
+        if let Ok(found) = part.find_entry(place(tag), |known| *known == slot) {
             found.remove();
         }
         if part.len() < part.capacity() / 8 {
-            part.shrink_to(part.len().saturating_mul(2), |(known, _)| seed.hash(*known));
+            part.shrink_to(part.len().saturating_mul(2), |slot| place(slot.tag));
         }
     }
 }
@@ -100,17 +124,29 @@ mod tests {
     fn every_seed_finds_the_same_and_room_goes_with_the_keys() {
         for seed in [[0, 0], [1, u64::MAX], [0x9e37_79b9_7f4a_7c15, 42]] {
             let mut index = RequestIndex::seeded(seed);
-            assert_eq!(index.get(key(0)), None);
+            assert_eq!(index.candidates(key(0), 0).next(), None);
             (0..20_000).for_each(|number| index.insert(key(number), number));
             assert_eq!(index.len(), 20_000);
-            (0..19_900).for_each(|number| index.remove(key(number)));
+            (0..19_900).for_each(|number| index.remove(key(number), number));
             for number in 0..20_100 {
                 let kept = (19_900..20_000).contains(&number);
-                assert_eq!(index.get(key(number)), kept.then_some(number));
+                assert!(index.candidates(key(number), 20_000).eq(kept.then_some(number)));
             }
             let room: usize = index.parts.iter().map(HashTable::capacity).sum();
             assert!(index.len() == 100 && room < 4_000, "room for {room}");
         }
+    }
+
+    #[test]
+    fn requests_with_the_same_hash_are_both_found_across_the_overflow_of_a_slot() {
+        let (mut index, last) = (RequestIndex::default(), u64::from(u32::MAX));
+        [last, last + 1].into_iter().for_each(|ordinal| index.insert(key(7), ordinal));
+        let found = |index: &RequestIndex| {
+            index.candidates(key(7), last + 2).collect::<std::collections::BTreeSet<_>>()
+        };
+        assert_eq!(found(&index), [last, last + 1].into());
+        index.remove(key(7), last);
+        assert_eq!(found(&index), [last + 1].into());
     }
 
     #[test]

@@ -7,20 +7,19 @@
 
 pub(crate) mod index;
 pub(crate) mod messages;
+mod responses;
+mod usage;
 
-use std::borrow::Cow;
-use std::collections::VecDeque;
-use std::ops::Range;
+pub(crate) use responses::Answers;
 
-use crate::encoding::codec::Writer;
-use crate::encoding::packed::Bytes;
+use crate::encoding::codec::Problem;
 use crate::entry::Request;
 use crate::ledger::Ledger;
 use crate::receipt::Answer;
 use crate::records::answer::{SHARED_FORMAT, StoredAnswer, head};
 use crate::records::{FORMAT, Marked, Opens, record_keys};
 use crate::rejection::{Reason, Rejection};
-use crate::requests::index::{RequestIndex, RequestKey};
+use crate::requests::index::RequestKey;
 use crate::rules::COMPACT_RECORD_UPDATES;
 use crate::types::LedgerTime;
 
@@ -40,92 +39,6 @@ const SHORT_BYTES: usize = 256;
 /// retry decodes the whole record.
 const FULL_BYTES: usize = 4_096;
 
-/// The stored responses.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Answers {
-    /// The records of responses that are stored for retries, oldest first. They stay encoded,
-    /// because a response is rarely read again.
-    records: VecDeque<Bytes>,
-    /// The newest record, which is kept apart from `records` so that more responses can be appended
-    /// to it. Empty if there is no such record.
-    newest: Writer,
-    /// How many records at the end of `records` have not yet been considered for compression by
-    /// `pack`.
-    fresh: usize,
-    /// The sequence number (ordinal) of the next response record. Ordinals are never reused.
-    pub(crate) next_ordinal: u64,
-    pub(crate) by_request: RequestIndex,
-    /// A reusable buffer for encoding a response. The encoded length decides whether the response
-    /// gets its own record or is packed with others.
-    scratch: Writer,
-}
-
-impl Answers {
-    /// Returns the response record with this sequence number, if it is still stored.
-    pub(crate) fn record(&self, ordinal: u64) -> Option<Cow<'_, [u8]>> {
-        let at = usize::try_from(ordinal.checked_sub(self.first_ordinal())?).ok()?;
-        let newest = || (at < self.len()).then(|| self.newest.as_slice().into());
-        self.records.get(at).map(Bytes::unpacked).or_else(newest)
-    }
-
-    /// Returns the range of sequence numbers of the stored response records.
-    pub(crate) fn ordinals(&self) -> Range<u64> {
-        self.first_ordinal()..self.next_ordinal
-    }
-
-    /// Iterates over the stored response records with their sequence numbers.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (u64, Cow<'_, [u8]>)> {
-        self.ordinals().filter_map(|ordinal| Some((ordinal, self.record(ordinal)?)))
-    }
-
-    /// Compresses long responses after they have been persisted, because they are rarely read
-    /// again. Records that hold several short responses are skipped, because they are mostly ids
-    /// and hashes, which do not compress.
-    pub(crate) fn pack(&mut self) {
-        let fresh = self.records.iter_mut().rev().take(std::mem::take(&mut self.fresh));
-        fresh.filter(|record| record.start().first() == Some(&FORMAT)).for_each(Bytes::pack);
-    }
-
-    /// Returns the number of records.
-    pub(crate) fn len(&self) -> usize {
-        self.records.len().saturating_add((!self.newest.as_slice().is_empty()).into())
-    }
-
-    /// Returns the sequence number (ordinal) of the oldest response record. Ordinals have no gaps,
-    /// because records expire in order.
-    fn first_ordinal(&self) -> u64 {
-        self.next_ordinal.saturating_sub(u64::try_from(self.len()).unwrap_or(u64::MAX))
-    }
-
-    /// Starts a new response record that begins with `bytes`.
-    ///
-    /// This increments `next_ordinal`, which is stored in the `Clock` record. The `_clock` token
-    /// proves that the caller has marked that record as dirty.
-    pub(crate) fn begin_record(&mut self, _clock: &Marked<impl Opens<LedgerTime>>, bytes: &[u8]) {
-        if !self.newest.as_slice().is_empty() {
-            self.records.push_back(Bytes::Whole(self.newest.as_slice().into()));
-            self.fresh = self.fresh.saturating_add(1);
-        }
-        self.newest.clear();
-        self.newest.raw(bytes);
-        self.next_ordinal = self.next_ordinal.saturating_add(1);
-    }
-
-    /// Returns the ledger time of the oldest record.
-    fn oldest_at(&self) -> Option<LedgerTime> {
-        let first = self.records.front().map_or(self.newest.as_slice(), Bytes::start);
-        if first.is_empty() { None } else { StoredAnswer::decided_at(first).ok() }
-    }
-
-    /// Removes the oldest response record. `stored` is the list of responses in that record.
-    fn pop(&mut self, stored: &[StoredAnswer]) {
-        if self.records.pop_front().is_none() {
-            self.newest.clear();
-        }
-        stored.iter().for_each(|stored| self.by_request.remove(stored.key()));
-    }
-}
-
 record_keys! {
     /// Ledger time, and the sequence number of the next response record.
     Clock();
@@ -143,13 +56,33 @@ impl Ledger {
     /// that inject a bug on purpose.
     #[cfg(feature = "planted")]
     pub fn forget_requests(&mut self) {
-        self.answers.open(&Marked::NOTHING).by_request = RequestIndex::default();
+        self.answers.open(&Marked::NOTHING).by_request = index::RequestIndex::default();
     }
 
     /// Returns whether a response is stored for this actor and request id.
     #[must_use]
     pub fn has_answered(&self, actor: &str, request_id: &str) -> bool {
-        self.answers.by_request.get(RequestKey::of(actor, request_id)).is_some()
+        self.stored_answer(RequestKey::of(actor, request_id), actor, request_id).is_some()
+    }
+
+    /// Returns how many records of responses are in memory.
+    #[must_use]
+    pub fn response_records_in_memory(&self) -> usize {
+        self.answers.in_memory()
+    }
+
+    /// Finds the response to a request. The result is an error if its record does not decode.
+    fn stored_answer(
+        &self,
+        key: RequestKey,
+        actor: &str,
+        id: &str,
+    ) -> Option<Result<StoredAnswer, Problem>> {
+        self.answers.candidates(key).find_map(|ordinal| {
+            let is_it = |it: &StoredAnswer| it.request_id == id && it.actor == actor;
+            let all = StoredAnswer::decode(&self.answers.record(ordinal)?);
+            all.map(|all| all.into_iter().find(is_it)).transpose()
+        })
     }
 
     /// Returns the stored response for an actor's request id.
@@ -158,10 +91,8 @@ impl Ledger {
     /// Rejects an invalid request id.
     pub fn answer_to(&self, actor: &str, request_id: &str) -> Result<Option<Answer>, Rejection> {
         check_id(request_id)?;
-        let ordinal = self.answers.by_request.get(RequestKey::of(actor, request_id));
-        let record = ordinal.and_then(|ordinal| self.answers.record(ordinal));
-        let mut all = record.iter().flat_map(|record| StoredAnswer::decode(record)).flatten();
-        Ok(all.find(|it| it.request_id == request_id && it.actor == actor).map(|it| it.answer))
+        let stored = self.stored_answer(RequestKey::of(actor, request_id), actor, request_id);
+        Ok(stored.and_then(Result::ok).map(|it| it.answer))
     }
 
     /// Returns the stored response to this request, if any. Rejects a request id that is invalid or
@@ -173,16 +104,12 @@ impl Ledger {
         request: &Request,
     ) -> Result<Option<Answer>, Rejection> {
         check_id(&request.id)?;
-        let ordinal = self.answers.by_request.get(key);
-        let Some(record) = ordinal.and_then(|ordinal| self.answers.record(ordinal)) else {
-            return Ok(None);
-        };
+        let Some(stored) = self.stored_answer(key, actor, &request.id) else { return Ok(None) };
         // Accept both fingerprints of the request. Since version 5 of the rules, a response is
         // stored under the hash of the request's canonical form. Older responses use the hash of
         // the bytes as sent.
         let known = [request.fingerprint, self.fingerprint_of(request)];
-        let mut all = StoredAnswer::decode(&record).into_iter().flatten();
-        match all.find(|stored| stored.request_id == request.id && stored.actor == actor) {
+        match stored.ok() {
             Some(stored) if known.contains(&stored.fingerprint) => Ok(Some(stored.answer)),
             stored => Err(reused(&request.id, stored.map(|stored| stored.answer))),
         }
@@ -213,6 +140,7 @@ impl Ledger {
         let answers = self.answers.open(&marked);
         answers.newest.raw(written.as_slice());
         answers.by_request.insert(key, ordinal);
+        answers.usage.add(actor, answer.ledger_time, written.as_slice().len());
         answers.scratch = written;
     }
 

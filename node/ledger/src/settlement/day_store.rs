@@ -1,11 +1,12 @@
 //! Evicts the trades of finished days from memory, and loads them from the store on demand.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::fmt;
+use std::collections::VecDeque;
+use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use crate::collections::digest::{Digest, HashSum};
 use crate::encoding::codec::CorruptRecord;
+use crate::eviction::RecordStore;
 use crate::ledger::Ledger;
 use crate::query::views::TradeRecord;
 use crate::records::{Marked, corrupt_day};
@@ -13,7 +14,7 @@ use crate::settlement::day::Day;
 use crate::settlement::places::TradesByAccount;
 use crate::settlement::trade_records::{read_trades, trade_prefixes};
 use crate::settlement::trades::{DayTrades, LoadedDay};
-use crate::types::{AccountId, Date, DayState};
+use crate::types::{AccountId, Date, DayState, Trade};
 
 /// Maximum total number of trades in the cache of loaded days. A trade takes about 70 bytes.
 const CACHED_TRADES_LIMIT: u64 = 1 << 17;
@@ -24,33 +25,13 @@ const MIN_CACHED_DAYS: usize = 2;
 /// and the index takes four bytes for every account of the registry.
 const LARGEST_SCANNED_DAY: u64 = 1 << 15;
 
-/// Read access to the records that were persisted from [`Ledger::take_changes`]. The ledger reloads
-/// evicted trades through it.
-pub trait StoredRecords: fmt::Debug + Send + Sync {
-    /// Passes each record whose key starts with `prefix` to `take`, in order of key.
-    ///
-    /// # Errors
-    /// Fails if the records cannot be read.
-    fn read(&self, prefix: &[u8], take: &mut dyn FnMut(&[u8], &[u8])) -> Result<(), String>;
-}
+/// The sums of an evicted day stay in memory until this many later days exist. A carry-over reads
+/// the sums of up to two years for every firm.
+const DAYS_WITH_SUMS: usize = 520;
 
-/// An in-memory store.
-impl StoredRecords for BTreeMap<Vec<u8>, Vec<u8>> {
-    fn read(&self, prefix: &[u8], take: &mut dyn FnMut(&[u8], &[u8])) -> Result<(), String> {
-        let from_first = self.range(prefix.to_vec()..);
-        let beginning = from_first.take_while(|(key, _)| key.starts_with(prefix));
-        beginning.for_each(|(key, value)| take(key, value));
-        Ok(())
-    }
-}
-
-/// Loads and caches the days that a ledger has evicted. Cheap to clone.
-#[derive(Clone, Debug)]
-pub struct DayStore(Arc<Inner>);
-
-#[derive(Debug)]
-struct Inner {
-    records: Box<dyn StoredRecords>,
+/// The evicted days that have been loaded again.
+#[derive(Debug, Default)]
+pub(crate) struct DayCache {
     /// Held while a query loads a day, so that concurrent queries load it only once. A command never
     /// takes this lock, because it would wait behind the queries.
     reading: Mutex<()>,
@@ -61,14 +42,7 @@ struct Inner {
     at_hand: Mutex<VecDeque<Arc<Day>>>,
 }
 
-impl DayStore {
-    /// Creates a store that loads days from `records`.
-    #[must_use]
-    pub fn new(records: impl StoredRecords + 'static) -> Self {
-        let (reading, fetched, at_hand) = Default::default();
-        Self(Arc::new(Inner { records: Box::new(records), reading, fetched, at_hand }))
-    }
-
+impl RecordStore {
     /// Returns an evicted day with its trades, from the cache or the store. An evicted day never
     /// changes.
     pub(crate) fn day(&self, away: &Day) -> Result<Arc<Day>, CorruptRecord> {
@@ -89,21 +63,21 @@ impl DayStore {
         let day = match self.at_hand(away) {
             Some(day) => day,
             None => {
-                let _turn = self.0.reading.lock().unwrap_or_else(PoisonError::into_inner);
+                let _turn = self.days.reading.lock().unwrap_or_else(PoisonError::into_inner);
                 self.day(away)?
             }
         };
-        let mut fetched = self.0.fetched.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut fetched = self.days.fetched.lock().unwrap_or_else(PoisonError::into_inner);
         fetched.retain(|other| other.strong_count() > 0 && other.as_ptr() != Arc::as_ptr(&day));
         fetched.push(Arc::downgrade(&day));
         Ok(day)
     }
 
     fn at_hand(&self, away: &Day) -> Option<Arc<Day>> {
-        let mut days = self.0.at_hand.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut days = self.days.at_hand.lock().unwrap_or_else(PoisonError::into_inner);
         let is_it = |day: &Arc<Day>| day.date == away.date && day.records == away.records;
         let Some(at) = days.iter().position(is_it) else {
-            let fetched = self.0.fetched.lock().unwrap_or_else(PoisonError::into_inner);
+            let fetched = self.days.fetched.lock().unwrap_or_else(PoisonError::into_inner);
             return fetched.iter().filter_map(Weak::upgrade).find(is_it);
         };
         let day = days.remove(at)?;
@@ -114,7 +88,7 @@ impl DayStore {
     fn keep(&self, day: &Arc<Day>) {
         // Freeing a large day takes time, so that happens after the cache is unlocked.
         let mut removed = Vec::new();
-        let mut days = self.0.at_hand.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut days = self.days.at_hand.lock().unwrap_or_else(PoisonError::into_inner);
         days.retain(|other| other.date != day.date);
         days.push_back(Arc::clone(day));
         let trades = |days: &VecDeque<Arc<Day>>| {
@@ -130,12 +104,10 @@ impl DayStore {
         let mut day = Day { trades, records, ..away.clone() };
         for prefix in trade_prefixes(away.date) {
             let mut read = Ok(());
-            let mut take = |key: &[u8], value: &[u8]| {
-                if read.is_ok() {
-                    read = read_trades(&mut day, key, value);
-                }
-            };
-            let stored = self.0.records.read(&prefix, &mut take);
+            let stored = self.records.scan(&prefix, &mut |key, value| {
+                read = read_trades(&mut day, key, value);
+                if read.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            });
             stored.map_err(|problem| corrupt_day(away.date, problem))?;
             read?;
         }
@@ -150,7 +122,7 @@ impl DayStore {
 #[derive(Clone, Debug)]
 pub struct EvictedDay {
     day: Day,
-    store: DayStore,
+    store: RecordStore,
 }
 
 /// Identifies the trades of a finished day.
@@ -218,6 +190,10 @@ impl FetchedDay {
         LoadedDay::ReadBack(Arc::clone(&self.0)).trades_of(account)
     }
 
+    pub(crate) fn settled_trades(&self) -> impl Iterator<Item = &Trade> {
+        self.0.trades.slots.iter().filter(|slot| slot.status.is_settled()).map(|slot| &slot.trade)
+    }
+
     /// Calls `take` for each account that traded, in order of account. It gets the account's trades
     /// in order of acceptance, including voided trades.
     ///
@@ -249,11 +225,18 @@ impl Ledger {
     ///
     /// `store` must already contain all changes from [`Ledger::take_changes`] up to the day's
     /// finalization.
-    pub fn evict_trades(&mut self, date: Date, store: &DayStore) {
+    pub fn evict_trades(&mut self, date: Date, store: &RecordStore) {
         let is_last = self.settlement.days.last_key_value().is_none_or(|(last, _)| *last == date);
         let days = self.settlement.days.open(&Marked::NOTHING);
         if let Some(day) = days.get_mut(&date).filter(|_| !is_last) {
             day.evict_trades(store);
+        }
+        for day in days.values_mut().rev().skip(DAYS_WITH_SUMS) {
+            if let DayTrades::Away(away) = &mut day.trades
+                && away.sales.get().is_some()
+            {
+                away.sales = Arc::default();
+            }
         }
     }
 

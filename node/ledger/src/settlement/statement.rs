@@ -126,6 +126,7 @@ impl Ledger {
         self.fix_delivered_prices(date);
         self.change(record::Day(date), |day| day.state = DayState::Final);
         self.record(SettlementEvent::DayFinal { date }, Vec::new());
+        self.accrue_trading_fees(date);
         self.watch_pledges_at_margin_prices(date);
         self.day_receipt(date)
     }

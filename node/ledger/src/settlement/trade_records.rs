@@ -3,12 +3,13 @@
 use std::ops::Range;
 
 use super::day::{Batch, ChunkMark, Day, Slot};
-use super::day_store::DayStore;
 use super::record;
 use super::trades::{Away, DayTrades, Trades};
 use crate::collections::digest::{HashSum, record_hash};
 use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer, known};
+use crate::encoding::stored::stored_struct;
 use crate::encoding::trades::{read_trade, status_from_number, status_number};
+use crate::eviction::RecordStore;
 use crate::formats::{TRADE_BYTES, TradesHasher, trade_bytes};
 use crate::ledger::Ledger;
 use crate::records::{
@@ -179,6 +180,30 @@ pub(crate) fn trade_prefixes(date: Date) -> [Vec<u8>; 2] {
     })
 }
 
+/// Returns the keys of the batch records and of the status records of all days up to `last`.
+pub(crate) fn trade_keys_through(last: Date) -> [Range<Vec<u8>>; 2] {
+    // A record's number has four bytes, so the end follows every key of the last day.
+    trade_prefixes(last).map(|day| day[..1].to_vec()..[&day[..], &[u8::MAX; 5]].concat())
+}
+
+/// Everything that a ledger keeps in memory about the trades of an evicted day.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TradesSummary {
+    count: u64,
+    chunks: u32,
+    /// The sum of the hashes of the day's batch records and status records.
+    pub(crate) records: HashSum,
+}
+
+stored_struct!(TradesSummary: count, chunks, records);
+
+impl Day {
+    pub(crate) fn trades_summary(&self) -> TradesSummary {
+        let (count, chunks) = (self.trades.count(), self.trades.chunk_count());
+        TradesSummary { count, chunks, records: self.records }
+    }
+}
+
 /// Loads the next batch or status record of a day.
 pub(crate) fn read_trades(day: &mut Day, key: &[u8], value: &[u8]) -> Result<(), CorruptRecord> {
     let refuse = |problem| corrupt(key, problem);
@@ -268,10 +293,24 @@ impl Ledger {
     }
 
     /// Marks the latest loaded day as evicted, so that its trades are not loaded into memory.
-    pub(crate) fn evict_last_loaded_day(&mut self, store: &DayStore) {
+    pub(crate) fn evict_last_loaded_day(&mut self, store: &RecordStore) {
         if let Some(mut day) = self.settlement.days.open(&Marked::NOTHING).last_entry() {
             day.get_mut().evict_trades(store);
         }
+    }
+
+    /// Loads the summary of an evicted day in place of its trades.
+    pub(crate) fn load_trades_summary(
+        &mut self,
+        date: Date,
+        summary: &TradesSummary,
+    ) -> Result<(), Problem> {
+        let day = self.settlement.days.open(&Marked::NOTHING).loaded(date)?;
+        let DayTrades::Away(away) = &mut day.trades else {
+            return Err(crate::diagnostic!("has a summary of its trades, but is not finished"));
+        };
+        (away.count, away.chunks, day.records) = (summary.count, summary.chunks, summary.records);
+        Ok(())
     }
 
     /// Rebuilds the hashers and indexes of the days in memory, after loading.

@@ -52,7 +52,7 @@ impl Ledger {
             for (key, asked) in keys.iter_mut().zip(few) {
                 *key = RequestKey::of(asked.actor, asked.request_id);
             }
-            let known = keys.iter().take(few.len()).map(|key| self.answers.by_request.get(*key));
+            let known = keys.iter().take(few.len()).map(|key| self.answers.candidates(*key));
             std::hint::black_box(known.flatten().count());
             for (key, asked) in keys.into_iter().zip(few) {
                 asked.write_into(&mut entry);

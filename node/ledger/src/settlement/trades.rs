@@ -6,10 +6,10 @@ use std::sync::{Arc, OnceLock};
 
 use crate::collections::segmented::Segmented;
 use crate::compliance::NetSales;
+use crate::eviction::RecordStore;
 use crate::formats::TradesHasher;
 use crate::query::views::TradeRecord;
 use crate::settlement::day::{Batch, ChunkMark, Day, Slot};
-use crate::settlement::day_store::DayStore;
 use crate::settlement::numbers::NumberIndex;
 use crate::settlement::places::TradesByAccount;
 use crate::settlement::places_so_far::LazyTradesByAccount;
@@ -58,7 +58,7 @@ pub(crate) struct Away {
     /// Number of chunks that the day accepted.
     pub(crate) chunks: u32,
     /// The store from which the trades are reloaded.
-    pub(crate) store: DayStore,
+    pub(crate) store: RecordStore,
     /// Each account's net sales, computed on first use. Clones of the day share the result, so a
     /// query can compute it without locking the ledger.
     pub(crate) sales: Arc<OnceLock<NetSales>>,
@@ -183,7 +183,7 @@ impl Day {
 
     /// Evicts the day's trades from memory if the day is finalized. Call it only when a later day
     /// exists, because the latest day is still queried often.
-    pub(crate) fn evict_trades(&mut self, store: &DayStore) {
+    pub(crate) fn evict_trades(&mut self, store: &RecordStore) {
         if self.state != DayState::Final || self.is_evicted() {
             return;
         }

@@ -95,3 +95,41 @@ fn two_officers_pay_fees_and_reserve_out_of_the_market() {
     assert_eq!([controls.reserve.0, controls.fees.0, controls.withdrawn.0], [30, 0, 120]);
     assert_eq!(bank.balance.0, before - 120);
 }
+
+/// Settles one trade on each of these days.
+fn trading_on<W: Plays>(world: W, days: &[&str]) -> W {
+    days.iter().fold(world, |world, day| world.day(day, &[trade(1)], DayState::Final))
+}
+
+const LATER_DAYS: [&str; 4] = ["2021-12-17", "2021-12-20", "2021-12-21", "2021-12-22"];
+
+#[test]
+fn a_charge_reads_only_the_days_after_its_own_last_day() {
+    let mut world = trading_on(at_least(16, traded(DayState::Final)), &LATER_DAYS);
+    world.ledger.seal();
+    let disk = Disk::of(&world.ledger);
+    world.ledger = disk.load();
+    let mut fee_and_reads = |command| match of_market(world.ok(command)) {
+        MarketReceipt::FeesCharged { fee, .. } => (fee.0, disk.take_reads()),
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(fee_and_reads(charge(POOR, ICBC, "2021-12-17")), (0, 0), "it has never traded");
+    assert_eq!(fee_and_reads(charge(BUYER, ICBC, "2021-12-22")), (5 * 1_077, 0));
+    // The 21st is read in two scans, one for its trades and one for their statuses.
+    assert_eq!(fee_and_reads(charge(SELLER, ABC, "2021-12-20")), (3 * 1_077, 2));
+    assert_eq!(fee_and_reads(charge(SELLER, ABC, "2021-12-22")), (2 * 1_077, 0));
+}
+
+#[test]
+fn the_days_from_before_accrual_are_charged_once() {
+    let old = || {
+        let world = trading_on(traded(DayState::Final), &LATER_DAYS[..2]);
+        world.after([charge(BUYER, ICBC, "2021-12-17")])
+    };
+    for it in versions_15_and_16(old) {
+        let mut it = trading_on(it, &LATER_DAYS[2..]);
+        assert_eq!(charged(&mut it, charge(SELLER, ABC, "2021-12-16")), 1_077);
+        assert_eq!(charged(&mut it, charge(BUYER, ICBC, "2021-12-22")), 3 * 1_077);
+        assert_eq!(charged(&mut it, charge(SELLER, ABC, "2021-12-22")), 4 * 1_077);
+    }
+}

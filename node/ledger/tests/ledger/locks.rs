@@ -43,7 +43,8 @@ fn locked() -> World {
 
 /// The lock, what its holder has registered and pending out, and what it says was taken.
 fn stands(world: &World) -> (LockState, [i64; 3]) {
-    let (lock, held) = (world.ledger.locks_after(None, 0, 1)[0], holding(world, POOR, cea()));
+    let (lock, held) =
+        (world.ledger.locks_after(None, 0, 1).remove(0), holding(world, POOR, cea()));
     assert_eq!(lock.quantity, held.pending_out);
     (lock.state, [held.registered.0, held.pending_out.0, lock.taken.0])
 }
@@ -108,6 +109,14 @@ fn the_house_releases_and_takes_in_parts_until_nothing_is_left() {
     for (command, state, tonnes) in steps {
         it.play(command);
         assert_eq!(stands(&it.world), (state, tonnes));
+        for party in [None, Some(POOR), Some(FUND), Some(BUYER)] {
+            let open = it.lean.open_lock_page(party, 0, 9).read().unwrap();
+            assert_eq!(
+                open.len(),
+                usize::from(state != LockState::Ended && party != Some(BUYER)),
+                "{party:?}"
+            );
+        }
     }
     assert_eq!([FUND, BUYER].map(|of| holding(&it.world, of, cea()).registered.0), [20, 30]);
     let listed = [POOR, FUND, BUYER].map(|of| it.world.ledger.locks_after(Some(of), 0, 9).len());

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use registry_ledger::{
-    AccountId, Answer, Chunk, Command, Date, DayState, DayStore, Ledger, LedgerTime, Loader, Price,
-    Quantity, Receipt, StatusFilter, StoredRecords, Trade, TradeNumber, calendar,
+    AccountId, Answer, Chunk, Command, Date, DayState, Ledger, LedgerTime, Loader, Price, Quantity,
+    Receipt, RecordStore, StatusFilter, StoredRecords, Trade, TradeNumber, Visitor, calendar,
 };
 
 use crate::compliance::{carry, sold};
@@ -205,7 +205,7 @@ proptest! {
         }
         twins.compare();
         // A start reads no trades of finished days, and goes on the same way.
-        let mut loader = Loader::with_eviction(DayStore::new(twins.records.clone()));
+        let mut loader = Loader::with_eviction(RecordStore::new(twins.records.clone()));
         for (key, value) in &twins.records {
             loader.add(key, value).unwrap();
         }
@@ -237,11 +237,15 @@ fn carry_over_counts_what_was_sold_on_days_that_are_put_away() {
 struct Broken(Records);
 
 impl StoredRecords for Broken {
-    fn read(&self, prefix: &[u8], take: &mut dyn FnMut(&[u8], &[u8])) -> Result<(), String> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, String> {
+        StoredRecords::get(&self.0, key)
+    }
+
+    fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) -> Result<(), String> {
         if self.0.is_empty() {
             return Err("no such disk".to_owned());
         }
-        self.0.read(prefix, take)
+        self.0.scan(prefix, visit)
     }
 }
 
@@ -252,7 +256,7 @@ fn a_day_that_is_not_what_was_put_away_is_told() {
     twins.settle(next, &trades_on(next, &[(2, 2, 100, 4_306)]));
     let told = |records: Records| {
         let mut lean = twins.whole.ledger.clone();
-        lean.evict_trades(today(), &DayStore::new(Broken(records)));
+        lean.evict_trades(today(), &RecordStore::new(Broken(records)));
         lean.evicted_day(today()).unwrap().fetch().unwrap_err().to_string()
     };
     let prefix = |kind: u8| [&[kind][..], &today().yyyymmdd().to_be_bytes()].concat();
@@ -279,7 +283,7 @@ fn a_day_that_is_not_what_was_put_away_is_told() {
 #[test]
 fn only_finished_days_are_put_away() {
     let mut world = World::with_trades(&[trade(1)], DayState::Delivered);
-    let store = DayStore::new(Records::new());
+    let store = RecordStore::new(Records::new());
     assert_eq!(world.ledger.finished_days(), []);
     world.advance(DayState::Final);
     // People look at it until the next one opens.

@@ -93,10 +93,7 @@ impl Stored {
             state_digest: ledger.state_digest().0.to_vec().into(),
             answers_digest: ledger.answers_digest().0.to_vec().into(),
         };
-        let written = store
-            .flush(LedgerWrite { changes, events, mark, finished: Vec::new() })
-            .await
-            .expect("queued");
+        let written = store.flush(LedgerWrite { changes, events, mark }).await.expect("queued");
         written.finished().await.expect("written");
         drop((store, log));
         tokio::task::spawn_blocking(move || threads.join()).await.expect("closed");

@@ -9,18 +9,25 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::consensus_types::LogId;
 use crate::raft::consensus::Consensus;
+use crate::storage::{LogStore, SnapshotStore};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Monitors the log's growth until the node stops.
-pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) {
+pub(in crate::raft) async fn run(
+    consensus: Consensus,
+    snapshots: SnapshotStore,
+    snapshot_log_bytes: u64,
+) {
+    let earlier_bytes = bytes_after_snapshot(&consensus.inner.log, &snapshots);
+    drop(snapshots);
     let mut tick = interval(CHECK_INTERVAL);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut wish = SnapshotTarget { every_bytes: snapshot_log_bytes, since_bytes: 0, up_to: None };
     loop {
         tick.tick().await;
         let log = &consensus.inner.log;
-        let appended_bytes = log.counters().appended_bytes.load(Ordering::Relaxed);
+        let appended_bytes = earlier_bytes + log.counters().appended_bytes.load(Ordering::Relaxed);
         let (newest, purged) = newest_and_purged(&consensus);
         let wanted = wish.look(appended_bytes, log.last().last_index, newest);
         let applied = *consensus.inner.applied.index.borrow();
@@ -29,6 +36,14 @@ pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) 
             return;
         }
     }
+}
+
+/// Estimates the log that earlier processes wrote after the newest snapshot. Otherwise a node that
+/// is restarted regularly would never take a snapshot.
+fn bytes_after_snapshot(log: &LogStore, snapshots: &SnapshotStore) -> u64 {
+    // The scrubber reports an unreadable snapshot. Counting the whole log replaces it sooner.
+    let newest = snapshots.latest().ok().flatten().and_then(|it| it.mark.last_applied);
+    log.bytes_from(newest.map_or(0, |last| last.index + 1)).unwrap_or(0)
 }
 
 /// The log index that the next snapshot must cover, which may not be applied yet. It is stored so

@@ -55,6 +55,12 @@ codes! {
     /// The node cannot read part of its data folder, so the safety copy before a recovery would
     /// fail.
     DataFolderNotCopyable "DATA_FOLDER_NOT_COPYABLE" "disk";
+    /// The node uses more memory than `limits.memory_budget_bytes`, or more than 80% of the limit of
+    /// its container or systemd unit.
+    MemoryHigh "MEMORY_HIGH" "memory";
+    /// The responses to one caller's writes of the last 30 days take at least half of that caller's
+    /// limit.
+    ResponsesPileUp "RESPONSES_PILE_UP" "memory";
     /// A file of this node's log, ledger or snapshot is damaged, and has not been repaired yet.
     DataDamaged "DATA_DAMAGED" "data-damaged";
     /// This node is being refilled from its peers. It neither votes nor serves until then.

@@ -105,6 +105,11 @@ registry_ledger::messages! {
          minute were late or lost (`registryctl runbook link-unstable`)";
     disk_low(gib: Integer) =
         "the disk of the data folder has {gib} GiB free, less than 5% of its size";
+    memory_high(mib: Integer, budget: Integer) =
+        "this node uses {mib} MiB of memory, more than its budget of {budget} MiB";
+    responses_pile_up(caller: Text, kib: Integer, limit: Integer) =
+        "the stored responses of {caller} take {kib} KiB, and its new writes are refused from \
+         {limit} KiB on";
     data_folder_not_copyable(error: Text) =
         "a recovery would fail to copy the data directory: {error}; make that file or folder \
          readable for the node, or move it elsewhere";

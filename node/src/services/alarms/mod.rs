@@ -10,6 +10,7 @@ mod code;
 mod damage;
 mod days;
 mod members;
+mod memory;
 pub(crate) mod messages;
 mod network;
 mod node;
@@ -89,10 +90,12 @@ pub(super) async fn of(
     alarms.extend(members::fenced_member_alarms(config.node.id, replica, raft));
     alarms.extend(members::peer_alarms(config, directory, raft));
     alarms.extend(node::of(config, certificates, raft));
+    alarms.extend(memory::of_process(config));
     alarms.extend(quotas.recent_refusal().map(|why| Alarm::new(Code::LimitReached, why.message())));
     // These alarms do not apply to a read-only copy, whose state never changes.
     if let Replica::Member(consensus) = replica {
         alarms.extend(network::of(consensus));
+        alarms.extend(memory::of_callers(consensus));
         alarms.extend(clocks::of(&consensus.clock_report().await, raft.clock_behind_ms.is_some()));
         alarms.extend(revocation::of(consensus));
         alarms.extend(proofs::of(consensus).await);

@@ -52,7 +52,10 @@ impl CarryOverService for CarryOvers {
         let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
             let account = fields::any_account(asked.account_id, "account_id")?;
             let filter = EntryFilter { account, province: None };
-            let found = ledger.applications_after(filter, asked.after_id, limit);
+            let found = match asked.open_only {
+                true => ledger.open_applications_after(filter, asked.after_id, limit),
+                false => ledger.applications_after(filter, asked.after_id, limit),
+            };
             Ok(found.into_iter().map(application).collect())
         });
         let Page { stamp, entries: applications, next_after: next_after_id } = page.await?;

@@ -205,8 +205,12 @@ impl ComplianceService for Compliance {
         &self,
         request: Request<proto::ListComplianceRequest>,
     ) -> Reply<proto::ListSurrendersReply> {
+        let open_only = request.get_ref().open_only;
         let page = self.page(&request, |ledger, asked| {
-            let found = ledger.surrenders_after(asked.filter, asked.after, asked.limit);
+            let found = match open_only {
+                true => ledger.open_surrenders_after(asked.filter, asked.after, asked.limit),
+                false => ledger.surrenders_after(asked.filter, asked.after, asked.limit),
+            };
             found.into_iter().map(obligations::surrender).collect()
         });
         let (stamp, surrenders, more) = page.await?;

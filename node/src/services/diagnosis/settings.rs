@@ -55,7 +55,9 @@ pub(super) fn in_use(config: &Config) -> Vec<NodeSetting> {
             connections_per_caller,
             open_calls_per_caller,
             streams_per_caller,
-            buffered_bytes_per_caller
+            buffered_bytes_per_caller,
+            stored_bytes_per_caller,
+            memory_budget_bytes
         },
         &config.limits
     );

@@ -1,15 +1,17 @@
 //! Converts journal events to proto messages.
 
 use bytes::Bytes;
+use registry_ledger::Message;
 use registry_ledger::amount::format_yuan;
 use registry_ledger::journal::{
-    CashControl, CashPosition, Event, EventKind, GoodsControl, Position, Posting,
+    CashControl, CashPosition, ClusterEvent, Event, EventKind, GoodsControl, Position, Posting,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::event::What;
 use registry_proto::registry::posting::Line;
 
 use crate::services::encode::wire_field::OnWire as _;
+use crate::services::rpc::status::message_parts;
 
 /// Encodes a complete event, for callers that may see all of it.
 pub(in crate::services) fn event(event: &Event, canonical: Vec<u8>) -> proto::Event {
@@ -20,8 +22,16 @@ pub(in crate::services) fn event(event: &Event, canonical: Vec<u8>) -> proto::Ev
         actor: event.actor.clone(),
         postings: event.postings.iter().map(posting).collect(),
         canonical: Bytes::from(canonical),
+        note_parts: note(&event.what).as_ref().map(message_parts).unwrap_or_default(),
         what: Some(what(&event.what)),
     }
+}
+
+fn note(what: &EventKind) -> Option<Message> {
+    let EventKind::Cluster(ClusterEvent::ClusterChanged { change, note, .. }) = what else {
+        return None;
+    };
+    change.decode_note(note)
 }
 
 /// Maps a topic's events to their proto messages, in rows of the form

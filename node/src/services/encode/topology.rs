@@ -5,6 +5,7 @@ use registry_proto::registry as proto;
 
 use crate::raft::Directory;
 use crate::services::encode;
+use crate::services::rpc::status::message_parts;
 
 /// Encodes the cluster and log position from which this registry was restored.
 pub(in crate::services) fn restoration(of: &Restoration) -> proto::Restoration {
@@ -63,6 +64,11 @@ pub(in crate::services) fn topology(topology: &Topology, directory: &Directory) 
             since_ms: one.since.0,
             document: one.document.clone(),
             returning: one.returning,
+            document_parts: topology
+                .failover_document()
+                .as_ref()
+                .map(message_parts)
+                .unwrap_or_default(),
         }),
         recovery_epoch: topology.recovery_epoch,
         recovery_city: topology.recovery_city.clone(),

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use crate::config::Config;
+use crate::env::memory;
 use crate::raft::{CityLink, RaftStatus, Replica, time};
 use crate::security::Certificates;
 use crate::services::alarms::{self, Alarm, Code};
@@ -227,7 +228,7 @@ fn of_node(text: &mut Text, config: &Config, certificates: &Certificates, starte
         (
             "process_resident_memory_bytes",
             "Resident memory of this process, or 0 if the operating system does not report it.",
-            resident_bytes().unwrap_or(0) as f64,
+            memory::resident_bytes().unwrap_or(0) as f64,
         ),
         (
             "process_start_time_seconds",
@@ -344,24 +345,5 @@ fn of_requests(text: &mut Text, requests: &Requests) {
             let labels = format!("{{method=\"{}\",kind=\"{kind}\"}}", method.name);
             text.line("request_errors_total", &labels, count as f64);
         }
-    }
-}
-
-/// Returns the current resident memory of this process.
-fn resident_bytes() -> Option<u64> {
-    let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-    let kib: u64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
-    kib.checked_mul(1_024)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn this_process_knows_its_memory() {
-        let bytes = resident_bytes().expect("Linux tells");
-        assert!((1 << 20..1 << 40).contains(&bytes), "{bytes}");
     }
 }

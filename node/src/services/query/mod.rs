@@ -10,7 +10,7 @@ pub(super) mod indexer;
 pub(super) mod price;
 pub(super) mod publication;
 mod request_outcome;
-mod source;
+pub(super) mod source;
 mod statement;
 mod unlocked;
 mod waiting;

@@ -4,9 +4,9 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use registry_ledger::history::Source;
+use registry_ledger::history::{AccountBalances, Source, period_version};
 use registry_ledger::journal::{Event, Subject};
-use registry_ledger::{AccountId, DayVersion, Ledger, Rejection, TradeRecord};
+use registry_ledger::{AccountId, Date, DayVersion, Ledger, Rejection, TradeRecord};
 use registry_proto::registry::Stamp;
 use tokio::time::Instant;
 use tonic::Status;
@@ -17,7 +17,7 @@ use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::scheduler::{QueryKind, Turn};
 use crate::services::rpc::status;
-use crate::storage::{Journal, StorageError};
+use crate::storage::{Journal, StatementIndex, StorageError};
 
 /// How long a query works before it checks its budget again.
 const WORK_INTERVAL: Duration = Duration::from_millis(1);
@@ -165,6 +165,18 @@ impl Source for LiveHistory {
     ) -> Result<Option<Vec<TradeRecord>>, HistoryError> {
         self.pace()?;
         Ok(self.gateway.statements.trades_of(day, account))
+    }
+
+    fn saved_balances(
+        &self,
+        dates: &[Date],
+        first: usize,
+        account: AccountId,
+    ) -> Result<Option<(usize, AccountBalances)>, HistoryError> {
+        let at = first.max(1).next_multiple_of(StatementIndex::PERIOD_DAYS);
+        let Some(next_day) = dates.get(at) else { return Ok(None) };
+        let period = period_version(self, *next_day)?;
+        Ok(self.gateway.statements.balances_of(period, account).map(|balances| (at, balances)))
     }
 
     fn event(&self, ordinal: u64) -> Result<Event, HistoryError> {

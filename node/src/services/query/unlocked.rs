@@ -25,7 +25,7 @@ impl Gateway {
         history.read(move |_| Ok::<_, HistoryError>(work())).await
     }
 
-    /// Reads a page of repos or vouchers, some of which may be evicted.
+    /// Reads a page of repos, locks or vouchers, some of which may be evicted.
     pub(in crate::services) async fn read_entries<T: Send + 'static>(
         &self,
         page: EntryPage<T>,
@@ -44,7 +44,7 @@ impl Gateway {
 
 fn unreadable(corrupt: CorruptRecord) -> Status {
     status::fault(&text!(
-        "this node cannot read an ended pledge, repo or voucher from its spill file ({corrupt}); \
-         use another node, and ask an operator to restart this node"
+        "this node cannot read a finished record from its disk ({corrupt}); use another node, and \
+         ask an operator to restart this node"
     ))
 }

@@ -518,6 +518,12 @@ pub(crate) fn unavailable(
             &[NOT_APPLIED],
             messages::overloaded(),
         ),
+        Unavailable::ResponsesAtLimit { limit_bytes } => status(
+            Code::ResourceExhausted,
+            transport::OVERLOADED,
+            &[NOT_APPLIED],
+            messages::responses_at_limit(limit_bytes >> 10),
+        ),
         Unavailable::Stopped => status(
             Code::Unavailable,
             transport::SHUTTING_DOWN,

@@ -23,8 +23,7 @@ fn store(db: &SharedDb, events: &[Arc<SealedEvent>]) {
     let (changes, mark) = Default::default();
     let guard = db.read();
     let open = guard.as_ref().expect("open");
-    write(open, &LedgerWrite { changes, events: events.to_vec(), mark, finished: Vec::new() })
-        .expect("written");
+    write(open, &LedgerWrite { changes, events: events.to_vec(), mark }).expect("written");
     flush(open).expect("flushed");
 }
 
@@ -56,7 +55,7 @@ fn a_trade_s_place_finds_the_event_that_covers_it_wherever_it_lies() {
     let events = journal.take_unflushed();
     let (changes, mark) = Default::default();
     let guard = db.read();
-    let write_all = LedgerWrite { changes, events: events.clone(), mark, finished: Vec::new() };
+    let write_all = LedgerWrite { changes, events: events.clone(), mark };
     write(guard.as_ref().expect("open"), &write_all).expect("written");
     check(None);
     journal.written(&events);

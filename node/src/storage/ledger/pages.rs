@@ -89,6 +89,25 @@ pub(crate) fn records(
     Ok(())
 }
 
+/// Returns the key of the page that holds a record with a dense number.
+pub(super) fn page_key(key: &[u8]) -> Vec<u8> {
+    let mut page = Vec::new();
+    set_page_key(&mut page, key);
+    page
+}
+
+/// Returns the value of a record, if its page has the record.
+pub(super) fn find(page: &[u8], key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+    let place = key.last_chunk().map(|number| u32::from_be_bytes(*number) % SLOTS);
+    for slot in slots(page) {
+        let slot = slot.ok_or_else(|| unfit(key, "is in a malformed page"))?;
+        if Some(slot.place.into()) == place {
+            return Ok(Some(slot.value.to_vec()));
+        }
+    }
+    Ok(None)
+}
+
 /// The RocksDB merge operator, which combines a page with later writes. `None` means that an
 /// operand is corrupt.
 pub(in crate::storage) fn join(

@@ -1,39 +1,41 @@
-//! Writes the ledger's records to RocksDB, and loads all of them at startup.
+//! Writes the ledger's records to RocksDB, and reads single records back.
 //!
 //! A record is stored under its key with the prefix `r`, or in a page (`pages`). Each write
 //! atomically includes the applied-state marker (`AppliedMark`), which holds the last applied log
 //! entry and the digests of the records. A node refuses to start if its records do not match those
 //! digests. Records are encoded when they are flushed, not for every log entry.
+//!
+//! The ledger's summaries are stored with the prefix `c`. Older releases ignore them, because they
+//! read only the keys from `r` on.
 
 use std::fs;
-use std::hash::{BuildHasher as _, RandomState};
 use std::io::ErrorKind;
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::mpsc::{SyncSender, sync_channel};
-use std::thread;
 
 use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{
-    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, Changes, CorruptRecord, DATED_PARAMETERS, Date,
-    FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS, Ledger, Loader, ORDERS_CAN_RESERVE, PROOFS, RULES_V9,
-    TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES, is_dense, record_hash,
+    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, Changes, DATED_PARAMETERS, FINANCIAL_CONTROLS,
+    FREEZES_HAVE_TERMS, Ledger, ORDERS_CAN_RESERVE, PROOFS, RULES_V9, TIME_CAN_BE_SET_BACK,
+    Visitor, YEAR_FROM_FILES, is_dense,
 };
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
-    BlockBasedOptions, DB, DBCompressionType, Direction, FlushOptions, IngestExternalFileOptions,
-    IteratorMode, MemtableFactory, Options, PrefixRange, ReadOptions, SliceTransform,
+    BlockBasedOptions, Cache, DB, DBCompressionType, Direction, FlushOptions,
+    IngestExternalFileOptions, IteratorMode, Options, PrefixRange, ReadOptions, SliceTransform,
     SstFileWriter, WriteBatch, WriteOptions,
 };
 
-use super::journal::{self, JOURNAL_FAMILY, has_event, put_events};
+use super::journal::{self, JOURNAL_FAMILY, put_events};
 use super::pages::{self, Step};
 use crate::env::simulation;
 use crate::storage::{StorageError, direct_io, io_error};
 
-const RECORD_PREFIX: u8 = b'r';
-const MARK_KEY: &[u8] = b"mark";
+pub(super) const RECORD_PREFIX: u8 = b'r';
+pub(super) const SUMMARY_PREFIX: u8 = b'c';
+pub(super) const MARK_KEY: &[u8] = b"mark";
 /// The newest storage format that this release writes and reads. It is used from version 16 of the
 /// rules on, because an older release would report that version's new records as corruption.
 pub(crate) const MARK_FORMAT: u32 = 14;
@@ -80,14 +82,17 @@ const PACKED_LEVELS: [DBCompressionType; 7] = [
 /// Size of the memtable. Large writes bypass it and become tables directly, and an idle node
 /// flushes it.
 const WRITE_BUFFER_BYTES: usize = 64 << 20;
-/// Length of the key prefix of a day's trades: the record prefix, the record kind and the date.
-const DAY_PREFIX_BYTES: usize = 6;
-/// Bloom filter bits per key prefix, which gives about 1% false positives.
+/// Size of the cache through which the ledger reads evicted records and stored responses.
+const CACHE_BYTES: usize = 32 << 20;
+/// Length of the key prefix that a scan usually has: the record prefix, the record kind, and a date
+/// or an account.
+const SCAN_PREFIX_BYTES: usize = 6;
+/// Bloom filter bits per key and per key prefix, which gives about 1% false positives.
 const FILTER_BITS: f64 = 10.0;
 /// File name prefix of a table that the database has not ingested yet.
 const ARRIVING: &str = "arriving-";
 const TABLE: &str = "write a table of ledger records";
-const READ: &str = "read ledger records";
+pub(super) const READ: &str = "read ledger records";
 /// A write with at least this many records bypasses the memtable, and is written directly as table
 /// files.
 pub(in crate::storage) const MANY_RECORDS: usize = 20_000;
@@ -100,16 +105,6 @@ pub(crate) struct LedgerWrite {
     pub(crate) changes: Changes,
     pub(crate) events: Vec<Arc<SealedEvent>>,
     /// The last applied log entry and the ledger's digests after these changes.
-    pub(crate) mark: AppliedMark,
-    /// Days whose trades the ledger may evict from memory after this write.
-    pub(crate) finished: Vec<Date>,
-}
-
-/// The ledger as found on disk.
-pub(crate) struct OpenedLedger {
-    pub(crate) ledger: Ledger,
-    /// The last applied log entry and the digests that were stored with the records. A new database
-    /// has the default value.
     pub(crate) mark: AppliedMark,
 }
 
@@ -187,26 +182,28 @@ fn database_options(folder: &Path) -> Options {
     options
 }
 
-fn record_options() -> Options {
+/// Returns options for tables with a Bloom filter. Without it, reading a finished day or a single
+/// record would search all files.
+fn filtered_options() -> Options {
     let mut options = Options::default();
+    options.set_prefix_extractor(SliceTransform::create_fixed_prefix(SCAN_PREFIX_BYTES));
+    let mut tables = BlockBasedOptions::default();
+    tables.set_bloom_filter(FILTER_BITS, false);
+    tables.set_block_cache(&Cache::new_lru_cache(CACHE_BYTES));
+    options.set_block_based_table_factory(&tables);
+    options
+}
+
+fn record_options() -> Options {
+    let mut options = filtered_options();
     // There is no write-ahead log, so records and events must become durable
     // together.
     options.set_atomic_flush(true);
     options.set_write_buffer_size(WRITE_BUFFER_BYTES);
     // Recent data is soon rewritten, so only the lower levels are compressed.
     options.set_compression_per_level(&PACKED_LEVELS);
-    // While the node runs, it reads this database only for the trades of finished days. The
-    // memtable therefore need not be sorted, and many files may accumulate before compaction.
     options.set_merge_operator_associative("registry.page", pages::join);
-    // Without a prefix filter, reading a finished day's trades would search all files. The filter
-    // skips the files that have no trades of that day.
-    options.set_prefix_extractor(SliceTransform::create_fixed_prefix(DAY_PREFIX_BYTES));
-    let mut tables = BlockBasedOptions::default();
-    tables.set_bloom_filter(FILTER_BITS, false);
-    tables.set_whole_key_filtering(false);
-    options.set_block_based_table_factory(&tables);
-    options.set_memtable_factory(MemtableFactory::Vector);
-    options.set_allow_concurrent_memtable_write(false);
+    // The filters keep reads quick, so many files may accumulate before compaction.
     options.set_level_zero_file_num_compaction_trigger(L0_FILES);
     options.set_max_bytes_for_level_base(L0_BYTES);
     options.set_level_zero_slowdown_writes_trigger(2 * L0_FILES);
@@ -225,10 +222,7 @@ pub(in crate::storage) fn is_many(records: usize, bytes: usize) -> bool {
 }
 
 /// Writes a small number of records through the memtable.
-fn put(
-    db: &DB,
-    LedgerWrite { changes, events, mark, .. }: &LedgerWrite,
-) -> Result<(), StorageError> {
+fn put(db: &DB, LedgerWrite { changes, events, mark }: &LedgerWrite) -> Result<(), StorageError> {
     let room = changes.size_bytes() + changes.len() * FRAME_BYTES + MARK_BYTES;
     let mut batch = WriteBatch::with_capacity_bytes(room);
     let mut key = Vec::with_capacity(64);
@@ -241,6 +235,9 @@ fn put(
         }
         Ok(())
     })?;
+    for (key, value) in changes.summaries() {
+        batch.put(summary_key(key), value);
+    }
     batch.put(MARK_KEY, mark.encode_to_vec());
     put_events(&mut batch, journal::family(db)?, events);
     write_batch(db, batch)
@@ -256,7 +253,7 @@ fn write_batch(db: &DB, batch: WriteBatch) -> Result<(), StorageError> {
 /// and writing them twice.
 fn ingest(
     db: &DB,
-    LedgerWrite { changes, events, mark, .. }: &LedgerWrite,
+    LedgerWrite { changes, events, mark }: &LedgerWrite,
 ) -> Result<(), StorageError> {
     // There is no write-ahead log, so the events must be flushed from the memtable before the new
     // table files become durable. After a crash, the stored events may then be newer than the
@@ -267,11 +264,12 @@ fn ingest(
     flush(db)?;
     let options = table_options();
     let mut tables = ArrivingTables::new(db.path(), &options);
-    // A table's keys must be added in order, and `MARK_KEY` sorts before every record's key.
-    tables
-        .of_kind(None)?
-        .put(MARK_KEY, mark.encode_to_vec())
-        .map_err(StorageError::rocks(TABLE))?;
+    // A table's keys must be added in order: the summaries, the marker, and then the records.
+    let first = tables.of_kind(None)?;
+    for (key, value) in changes.summaries() {
+        first.put(summary_key(key), value).map_err(StorageError::rocks(TABLE))?;
+    }
+    first.put(MARK_KEY, mark.encode_to_vec()).map_err(StorageError::rocks(TABLE))?;
     let mut key = Vec::with_capacity(64);
     pages::steps(changes, |record, step| {
         stored_key(&mut key, record);
@@ -298,7 +296,7 @@ pub(crate) fn flush(db: &DB) -> Result<(), StorageError> {
 }
 
 fn table_options() -> Options {
-    let mut options = Options::default();
+    let mut options = filtered_options();
     options.set_compression_type(DBCompressionType::None);
     options
 }
@@ -354,6 +352,10 @@ impl<'a> ArrivingTables<'a> {
     }
 }
 
+fn summary_key(key: &[u8]) -> Vec<u8> {
+    [&[SUMMARY_PREFIX], key].concat()
+}
+
 fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
     key.clear();
     key.push(RECORD_PREFIX);
@@ -363,19 +365,19 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
 /// Returns the oldest format that can represent this ledger, so that any release that reads that
 /// format can load it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
-    match (ledger.rules_version(), ledger.has_payments()) {
-        (TIME_CAN_BE_SET_BACK.., _) => MARK_FORMAT,
-        (YEAR_FROM_FILES, _) => MARK_FORMAT_OF_FILES,
-        (ORDERS_CAN_RESERVE, _) => MARK_FORMAT_OF_RESERVATIONS,
-        (FREEZES_HAVE_TERMS, _) => MARK_FORMAT_OF_FREEZE_TERMS,
-        (FINANCIAL_CONTROLS, _) => MARK_FORMAT_OF_CONTROLS,
-        (PROOFS, _) => MARK_FORMAT_OF_PROOFS,
-        (COMPACT_RECORD_UPDATES, _) => MARK_FORMAT_OF_FEWER_RECORDS,
-        (RULES_V9, _) => MARK_FORMAT_OF_RULES_V9,
-        (ACCOUNT_LIFECYCLE, _) => MARK_FORMAT_WITH_HOLDERS,
-        (DATED_PARAMETERS, _) => MARK_FORMAT_WITH_PARAMETERS,
-        (_, true) => MARK_FORMAT_WITH_PAYMENTS,
-        (_, false) => MARK_FORMAT_BEFORE_PAYMENTS,
+    match ledger.rules_version() {
+        TIME_CAN_BE_SET_BACK.. => MARK_FORMAT,
+        YEAR_FROM_FILES => MARK_FORMAT_OF_FILES,
+        ORDERS_CAN_RESERVE => MARK_FORMAT_OF_RESERVATIONS,
+        FREEZES_HAVE_TERMS => MARK_FORMAT_OF_FREEZE_TERMS,
+        FINANCIAL_CONTROLS => MARK_FORMAT_OF_CONTROLS,
+        PROOFS => MARK_FORMAT_OF_PROOFS,
+        COMPACT_RECORD_UPDATES => MARK_FORMAT_OF_FEWER_RECORDS,
+        RULES_V9 => MARK_FORMAT_OF_RULES_V9,
+        ACCOUNT_LIFECYCLE => MARK_FORMAT_WITH_HOLDERS,
+        DATED_PARAMETERS => MARK_FORMAT_WITH_PARAMETERS,
+        _ if ledger.has_payments() => MARK_FORMAT_WITH_PAYMENTS,
+        _ => MARK_FORMAT_BEFORE_PAYMENTS,
     }
 }
 
@@ -396,112 +398,8 @@ pub(in crate::storage) fn check_format(mark: &AppliedMark, what: &str) -> Result
     })
 }
 
-/// Loads the whole ledger into memory.
-pub(crate) fn load(db: &DB) -> Result<OpenedLedger, StorageError> {
-    load_with(db, Loader::default())
-}
-
-/// Loads the ledger with `loader`, and fails if its records do not match their digests.
-pub(in crate::storage) fn load_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
-    let opened = read_with(db, loader)?;
-    match damage(db, &opened)? {
-        None => Ok(opened),
-        Some(why) => Err(corrupt(why)),
-    }
-}
-
-fn corrupt(why: String) -> StorageError {
-    StorageError::Corrupt { what: "the ledger database".into(), why }
-}
-
-/// Loads the ledger without checking its records against their digests.
-pub(in crate::storage) fn read(db: &DB) -> Result<OpenedLedger, StorageError> {
-    read_with(db, Loader::default())
-}
-
-/// Reads the marker of the last applied log entry.
-pub(in crate::storage) fn stored_mark(db: &DB) -> Result<AppliedMark, StorageError> {
-    match db
-        .get(MARK_KEY)
-        .map_err(StorageError::rocks("read the ledger's marker of the last applied log entry"))?
-    {
-        None => Ok(AppliedMark { format: MARK_FORMAT, ..Default::default() }),
-        Some(bytes) => AppliedMark::decode(&bytes[..]).map_err(|e| corrupt(e.to_string())),
-    }
-}
-
-fn read_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
-    let mark = stored_mark(db)?;
-    check_format(&mark, "the ledger database")?;
-    let secret = RandomState::new();
-    let loader = loader.with_seed([0, 1].map(|half| secret.hash_one(half)));
-    Ok(OpenedLedger { ledger: load_records(db, loader)?, mark })
-}
-
-/// Checks the loaded ledger against the digests that were stored with it, and checks that its last
-/// event exists. Returns a description of the damage, or `None` if there is no damage.
-pub(in crate::storage) fn damage(
-    db: &DB,
-    OpenedLedger { ledger, mark }: &OpenedLedger,
-) -> Result<Option<String>, StorageError> {
-    let digests = [ledger.state_digest().0, ledger.answers_digest().0];
-    let expected = [&mark.state_digest, &mark.answers_digest];
-    if mark.last_applied.is_some()
-        && digests.iter().zip(expected).any(|(found, marked)| found[..] != marked[..])
-    {
-        let why = "the ledger's records do not match the digest that was written with them";
-        return Ok(Some(why.to_owned()));
-    }
-    let events = ledger.journal().leaves();
-    if events > 0 && !has_event(db, events)? {
-        return Ok(Some(format!("event {events} is missing")));
-    }
-    Ok(None)
-}
-
-/// Records and their hashes, with all keys and values in one buffer.
-#[derive(Default)]
-struct HashedRecords {
-    bytes: Vec<u8>,
-    /// For each record, the end offsets of its key and value, and its hash.
-    items: Vec<(usize, usize, [u8; 32])>,
-}
-
-impl HashedRecords {
-    fn push(&mut self, key: &[u8], value: &[u8]) {
-        self.bytes.extend_from_slice(key);
-        let key_end = self.bytes.len();
-        self.bytes.extend_from_slice(value);
-        self.items.push((key_end, self.bytes.len(), record_hash(key, value)));
-    }
-}
-
-/// Builds the ledger on this thread, while a second thread reads and hashes the records.
-fn load_records(db: &DB, mut loader: Loader) -> Result<Ledger, StorageError> {
-    const BATCHES_AHEAD: usize = 16;
-    let corrupt = |e: CorruptRecord| corrupt(e.to_string());
-    thread::scope(|scope| {
-        let (sender, batches) = sync_channel(BATCHES_AHEAD);
-        let reader = scope.spawn(move || read_records(db, &sender));
-        for batch in batches {
-            let mut start = 0;
-            for (key_end, value_end, hash) in &batch.items {
-                let (key, value) =
-                    (&batch.bytes[start..*key_end], &batch.bytes[*key_end..*value_end]);
-                loader.add_hashed(key, value, hash).map_err(corrupt)?;
-                start = *value_end;
-            }
-        }
-        match reader.join() {
-            Ok(read) => read?,
-            Err(panic) => std::panic::resume_unwind(panic),
-        }
-        loader.finish().map_err(corrupt)
-    })
-}
-
 /// Returns the read options for a single full scan.
-fn full_scan_options() -> ReadOptions {
+pub(super) fn full_scan_options() -> ReadOptions {
     let mut options = ReadOptions::default();
     options.set_readahead_size(4 << 20);
     options.fill_cache(false);
@@ -523,26 +421,37 @@ pub(in crate::storage) fn read_through(folder: &Path) -> Result<(), StorageError
     Ok(())
 }
 
-/// Reads the records whose keys begin with `prefix`, in order.
-pub(in crate::storage) fn read_beginning(
-    db: &DB,
-    prefix: &[u8],
-    take: &mut dyn FnMut(&[u8], &[u8]),
-) -> Result<(), StorageError> {
+/// Reads the value that is stored under a record's key or a page's key.
+pub(super) fn get(db: &DB, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+    db.get([&[RECORD_PREFIX], key].concat()).map_err(StorageError::rocks(READ))
+}
+
+/// Visits the records whose keys begin with `prefix`, in order.
+pub(super) fn scan(db: &DB, prefix: &[u8], visit: &mut Visitor<'_>) -> Result<(), StorageError> {
     let first = [&[RECORD_PREFIX], prefix].concat();
     let mut options = ReadOptions::default();
     options.set_iterate_range(PrefixRange(&first[..]));
     options.fill_cache(false);
+    // The filters would skip files that have records with a shorter prefix.
+    options.set_total_order_seek(first.len() < SCAN_PREFIX_BYTES);
+    let mut flow = ControlFlow::Continue(());
     for item in db.iterator_opt(IteratorMode::From(&first, Direction::Forward), options) {
         let (key, value) = item.map_err(StorageError::rocks(READ))?;
-        each_record(&key, &value, take)?;
+        each_record(&key, &value, &mut |key, value| {
+            if flow.is_continue() {
+                flow = visit(key, value);
+            }
+        })?;
+        if flow.is_break() {
+            break;
+        }
     }
     Ok(())
 }
 
 /// Calls `take` once for each record in a stored value, which is either one record or a page of
 /// records.
-fn each_record(
+pub(super) fn each_record(
     stored: &[u8],
     value: &[u8],
     take: &mut dyn FnMut(&[u8], &[u8]),
@@ -554,21 +463,4 @@ fn each_record(
     }
     pages::records(key, value, take)
         .map_err(|why| StorageError::Corrupt { what: format!("page {key:02x?}"), why: why.into() })
-}
-
-fn read_records(db: &DB, batches: &SyncSender<HashedRecords>) -> Result<(), StorageError> {
-    const BATCH_BYTES: usize = 1 << 20;
-    let from_first = IteratorMode::From(&[RECORD_PREFIX], Direction::Forward);
-    let mut batch = HashedRecords::default();
-    for item in db.iterator_opt(from_first, full_scan_options()) {
-        let (key, value) = item.map_err(StorageError::rocks(READ))?;
-        each_record(&key, &value, &mut |key, value| batch.push(key, value))?;
-        if batch.bytes.len() >= BATCH_BYTES && batches.send(std::mem::take(&mut batch)).is_err() {
-            // The loader has stopped because of an error, and reports that error itself.
-            return Ok(());
-        }
-    }
-    // If the loader has stopped, it reports the error.
-    drop(batches.send(batch));
-    Ok(())
 }

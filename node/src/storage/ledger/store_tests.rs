@@ -11,10 +11,10 @@ use registry_ledger::{
 use registry_proto::storage::AppliedMark;
 use rocksdb::DB;
 
+use super::load::load;
 use super::pages::SLOTS;
 use super::records::{
-    LedgerWrite, MANY_RECORDS, MARK_FORMAT, check_format, flush, load, mark_format, open_database,
-    write,
+    LedgerWrite, MANY_RECORDS, MARK_FORMAT, check_format, flush, mark_format, open_database, write,
 };
 use crate::consensus_types::wire;
 use crate::consensus_types::{LeaderId, LogId};
@@ -108,8 +108,7 @@ impl Written {
         };
         let count = changes.len();
         let events = self.ledger.take_events().into_iter().map(Arc::new).collect();
-        write(&self.db, &LedgerWrite { changes, events, mark, finished: Vec::new() })
-            .expect("written");
+        write(&self.db, &LedgerWrite { changes, events, mark }).expect("written");
         count
     }
 

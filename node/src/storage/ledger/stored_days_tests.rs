@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use registry_ledger::formats::TradesHasher;
 use registry_ledger::{
-    AccountId, AccountKind, BankId, Chunk, Command, Date, Entry, Fen, Genesis, InstrumentCode,
-    Ledger, LedgerTime, Manifest, Member, OpeningBooks, OpeningHolding, Price, Quantity, Trade,
-    TradeKind, TradeNumber, calendar, uscc,
+    AccountId, AccountKind, BankId, Chunk, ClusterCommand, Command, Date, Entry, Fen, Genesis,
+    InstrumentCode, Ledger, LedgerTime, Manifest, Member, OpeningBooks, OpeningHolding, Price,
+    Quantity, Trade, TradeKind, TradeNumber, calendar, uscc,
 };
 use registry_proto::storage::AppliedMark;
 
@@ -84,8 +84,15 @@ impl Books {
         assert_eq!(self.lean.seal(), self.whole.seal());
     }
 
+    pub(super) fn activate_rules_up_to(&mut self, version: u32) {
+        for rules_version in self.whole.rules_version() + 1..=version {
+            let document = "decision".to_owned();
+            self.apply(Command::Cluster(ClusterCommand::ActivateRules { rules_version, document }));
+        }
+    }
+
     /// A day from its opening to its end.
-    fn settle(&mut self, date: Date) {
+    pub(super) fn settle(&mut self, date: Date) {
         self.settle_many(date, TRADES);
     }
 
@@ -129,7 +136,6 @@ impl Books {
     }
 
     pub(super) fn changed(&mut self) -> LedgerWrite {
-        let finished = self.lean.finished_days();
         LedgerWrite {
             changes: self.lean.take_changes(),
             events: self.lean.take_events().into_iter().map(Arc::new).collect(),
@@ -140,12 +146,11 @@ impl Books {
                 state_digest: self.lean.state_digest().0.to_vec().into(),
                 answers_digest: self.lean.answers_digest().0.to_vec().into(),
             },
-            finished,
         }
     }
 
     /// Which days are on the disk alone; of those and all others everybody is told the same.
-    fn check(&self) -> Vec<Date> {
+    pub(super) fn check(&self) -> Vec<Date> {
         assert_eq!(self.lean.recompute_digests(), self.whole.recompute_digests());
         for date in (0..5).map(day) {
             let trades = |of: &Ledger| of.trades_after(date, None, 0, usize::MAX);
@@ -171,20 +176,20 @@ async fn finished_days_are_on_the_disk_alone_and_nobody_can_tell() {
     books.settle(day(0));
     books.settle(day(1));
     assert_eq!(books.lean.finished_days(), [day(0)]);
-    store.evict_finished_days(&mut books.lean);
+    store.evict_written(&mut books.lean);
     assert_eq!(books.check(), [], "nothing is written yet");
 
     // What lies in the database's memory counts as well.
     let snapshot = folder.path().join("snapshot");
     let made = store.checkpoint(books.changed(), snapshot.clone()).await.expect("queued");
     made.finished().await.expect("made");
-    store.evict_finished_days(&mut books.lean);
+    store.evict_written(&mut books.lean);
     assert_eq!(books.check(), [day(0)]);
 
     books.settle(day(2));
     let written = store.flush(books.changed()).await.expect("queued");
     written.finished().await.expect("written");
-    store.evict_finished_days(&mut books.lean);
+    store.evict_written(&mut books.lean);
     assert_eq!(books.check(), [day(0), day(1)]);
     drop(store);
     tokio::task::spawn_blocking(move || threads.join()).await.expect("closed");
@@ -216,7 +221,7 @@ async fn the_statement_index_never_returns_wrong_trades_whichever_byte_is_damage
     let mut books = Books::new(ledger);
     (0..3).for_each(|number| books.settle(day(number)));
     store.flush(books.changed()).await.expect("queued").finished().await.expect("written");
-    store.evict_finished_days(&mut books.lean);
+    store.evict_written(&mut books.lean);
     let [first, second] =
         [0, 1].map(|number| books.lean.evicted_day(day(number)).expect("evicted"));
     let (index, version) = (StatementIndex::new(folder.path()), first.version());
@@ -258,7 +263,7 @@ async fn a_day_that_a_query_holds_needs_no_disk_although_other_queries_displace_
     (0..3).for_each(|number| books.settle_many(day(number), 45_000));
     books.settle(day(3));
     store.flush(books.changed()).await.expect("queued").finished().await.expect("written");
-    store.evict_finished_days(&mut books.lean);
+    store.evict_written(&mut books.lean);
     let fetch = |number| books.lean.evicted_day(day(number)).expect("evicted").fetch();
     let held = fetch(0).expect("stored");
     [1, 2].into_iter().for_each(|number| drop(fetch(number).expect("stored")));

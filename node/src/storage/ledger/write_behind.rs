@@ -6,19 +6,17 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use parking_lot::RwLock;
 use registry_ledger::{Ledger, Loader};
 use rocksdb::DB;
 use rocksdb::checkpoint::Checkpoint;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
 
-use super::journal::{Journal, SharedDb};
-use super::records::{self, LedgerWrite, OpenedLedger, flush, load_with, open_database, write};
-use super::spill::{SpillQueue, UnnamedFile};
-use super::stored_days::StoredDays;
+use super::database::{LedgerDatabase, stopped};
+use super::journal::Journal;
+use super::load::{OpenedLedger, load_with};
+use super::records::{self, LedgerWrite, flush, open_database};
 use crate::storage::backup_store::remove_if_there;
 use crate::storage::{StorageError, StorageThreads, io_error, repair, sync_folder};
 
@@ -43,8 +41,7 @@ enum Job {
 pub(crate) struct LedgerStore {
     jobs: Sender<Job>,
     journal: Journal,
-    days: StoredDays,
-    ended: SpillQueue,
+    database: LedgerDatabase,
 }
 
 impl LedgerStore {
@@ -61,26 +58,21 @@ impl LedgerStore {
     ) -> Result<(Self, OpenedLedger), StorageError> {
         finish_replacement(folder)?;
         remove_if_there(&sibling(folder, ARRIVING))?;
-        let db: SharedDb = Arc::new(RwLock::new(Some(open_database(folder)?)));
-        let days = StoredDays::new(&db);
-        let load = |db: &DB| load_with(db, evicting_loader(folder, &days));
-        let opened = db.read().as_ref().map_or_else(|| Err(stopped()), load)?;
+        let database = LedgerDatabase::open(folder)?;
+        let opened = database.load_quickly()?;
         #[cfg(feature = "planted")]
         let opened = without_requests(opened, crate::planted::Bug::AnswersForgotten);
         let (jobs, receiver) = channel(QUEUE);
-        let journal = Journal::new(Arc::clone(&db), opened.ledger.journal().leaves());
-        let ended = SpillQueue::default();
+        let journal = Journal::new(database.shared(), opened.ledger.journal().leaves());
         let writer = Writer {
             folder: folder.to_owned(),
-            db,
+            database: database.clone(),
             journal: journal.clone(),
-            days: days.clone(),
-            ended: ended.clone(),
         };
         threads
             .spawn("ledger-writer", writer.run(receiver))
             .map_err(|e| io_error("start the ledger writer for", folder, e))?;
-        Ok((Self { jobs, journal, days, ended }, opened))
+        Ok((Self { jobs, journal, database }, opened))
     }
 
     /// Returns the journal of events.
@@ -88,15 +80,9 @@ impl LedgerStore {
         &self.journal
     }
 
-    /// Evicts finished days from the ledger's memory, if their trades are in the database.
-    pub(crate) fn evict_finished_days(&self, ledger: &mut Ledger) {
-        self.days.evict_trades(ledger);
-    }
-
-    /// Evicts the ended pledges, repos and vouchers that are in the spill file from the ledger's
-    /// memory. Entries that have ended since the last call go to the file with the next write.
-    pub(crate) fn evict_ended(&self, ledger: &mut Ledger) {
-        self.ended.exchange(ledger);
+    /// Removes the finished records that are in the database from the ledger's memory.
+    pub(crate) fn evict_written(&self, ledger: &mut Ledger) {
+        self.database.evict_written(ledger);
     }
 
     /// Returns whether a write would be queued without waiting.
@@ -170,21 +156,12 @@ impl<T> PendingJob<T> {
     }
 }
 
-fn stopped() -> StorageError {
-    StorageError::Corrupt {
-        what: "the ledger writer".into(),
-        why: "the writer's thread has stopped".into(),
-    }
-}
-
 /// The only thread that writes to the database.
 struct Writer {
     folder: PathBuf,
     /// The database, which other threads only read.
-    db: SharedDb,
+    database: LedgerDatabase,
     journal: Journal,
-    days: StoredDays,
-    ended: SpillQueue,
 }
 
 impl Writer {
@@ -192,14 +169,12 @@ impl Writer {
         while let Some(job) = jobs.recv().await {
             match job {
                 Job::Write(changed) => {
-                    if let Err(error) = self.with_db(|db| write(db, &changed)) {
+                    if let Err(error) = self.database.write(&changed) {
                         tracing::error!(%error, "ledger records could not be written; stopping this node");
                         repair::request_if_damaged(&self.folder, &error);
                         std::process::abort();
                     }
                     self.journal.written(&changed.events);
-                    self.days.written(&changed.finished);
-                    self.ended.write();
                 }
                 Job::Checkpoint { into, done } => {
                     let make = |db: &DB| {
@@ -207,49 +182,37 @@ impl Writer {
                             .and_then(|checkpoint| checkpoint.create_checkpoint(&into))
                             .map_err(StorageError::rocks("create a checkpoint"))
                     };
-                    drop(done.send(self.with_db(make)));
+                    drop(done.send(self.database.with_db(make)));
                 }
-                Job::Flush { done } => drop(done.send(self.with_db(flush))),
+                Job::Flush { done } => drop(done.send(self.database.with_db(flush))),
                 Job::Prepare { from, done } => drop(done.send(self.prepare(&from))),
                 Job::Replace { last_event, done } => drop(done.send(self.replace(last_event))),
             }
         }
     }
 
-    fn with_db<T>(
-        &self,
-        work: impl FnOnce(&DB) -> Result<T, StorageError>,
-    ) -> Result<T, StorageError> {
-        self.db.read().as_ref().map_or_else(|| Err(stopped()), work)
-    }
-
     /// Loads the ledger of a snapshot.
     ///
-    /// The loaded ledger reads finished days from this node's database, not from the snapshot. That
+    /// The loaded ledger reads evicted records from this node's database, not from the snapshot. That
     /// is safe, because the snapshot's records replace the database before the ledger is used.
     fn prepare(&self, from: &Path) -> Result<OpenedLedger, StorageError> {
-        prepare(&self.folder, from, evicting_loader(&self.folder, &self.days))
+        prepare(&self.folder, from, self.database.loader())
     }
 
     fn replace(&self, last_event: u64) -> Result<(), StorageError> {
-        let mut open = self.db.write();
-        *open = None;
-        *open = Some(replace(&self.folder)?);
-        self.journal.replaced(last_event);
-        Ok(())
+        self.database.replace(|| {
+            let db = replace(&self.folder)?;
+            self.journal.replaced(last_event);
+            Ok(db)
+        })
     }
 }
 
 impl Drop for Writer {
     fn drop(&mut self) {
         // Readers may still hold the handle, so close the database explicitly.
-        *self.db.write() = None;
+        self.database.close();
     }
-}
-
-/// Returns a loader that keeps finished days and ended entries out of memory.
-fn evicting_loader(folder: &Path, days: &StoredDays) -> Loader {
-    Loader::with_eviction(days.store.clone()).with_spill_file(UnnamedFile::next_to(folder))
 }
 
 /// Returns whether a snapshot's records are replacing the records in `folder` right now.

@@ -7,7 +7,8 @@ use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 
 use super::{Pace, corrupt, read, read_whole};
-use crate::storage::ledger::records::{open_read_only, stored_mark};
+use crate::storage::ledger::load::stored_mark;
+use crate::storage::ledger::records::open_read_only;
 use crate::storage::snapshot::decode_manifest;
 use crate::storage::{MANIFEST, SnapshotStore, StorageError};
 

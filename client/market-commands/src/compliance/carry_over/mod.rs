@@ -235,6 +235,7 @@ impl Applications {
             after_id: self.paging.after,
             page_size: self.paging.page_size,
             consistency: global.consistency(),
+            open_only: false,
         };
         let reply = global.reads()?.list_carry_over_applications(request).await?;
         let list = Page::default().list("applications", &reply.applications, view::application);

@@ -173,7 +173,7 @@ pub(super) fn or_notice(effects: Effects) -> Vec<String> {
     effects.unwrap_or_else(|error| vec![sentence!("the advances cannot be looked up now: {error}")])
 }
 
-fn vintage(instrument: &str) -> Option<u32> {
+pub(crate) fn vintage(instrument: &str) -> Option<u32> {
     instrument.strip_prefix("CEA-")?.parse().ok()
 }
 

@@ -7,7 +7,7 @@
 mod application;
 mod bank_order;
 mod day;
-mod entitlement;
+pub(crate) mod entitlement;
 mod factor;
 mod freeze;
 mod goods;

@@ -41,7 +41,7 @@ impl Ledger {
         };
         let found = self.compliance_file(province, id).ok().and_then(|file| {
             let part = file.applied_parts.saturating_add(1);
-            Some((file.clone(), part, self.compliance.file_parts.get(&(id, part))?.rows.clone()))
+            Some((file.clone(), part, self.stored_part(id, part)?.rows.clone()))
         });
         let Some((mut file, part, rows)) = found else {
             self.remove(record::ApplyingFile(approval));

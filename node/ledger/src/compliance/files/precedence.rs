@@ -2,6 +2,7 @@
 //!
 //! Precedence is decided row by row, so a file about some firms never cancels the rows of other firms.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::{ComplianceFile, ComplianceStep, FileState, FirmRow, RowResult};
@@ -17,22 +18,21 @@ use crate::validation::text::comparable;
 const SUPERSEDED: Reason = Reason::FileState;
 
 /// A row together with its file.
-#[derive(Clone, Copy)]
 pub(super) struct FiledRow<'a> {
     pub(super) file: &'a ComplianceFile,
-    pub(super) row: &'a FirmRow,
+    pub(super) row: Cow<'a, FirmRow>,
     /// `None` until the row's part is applied.
-    pub(super) result: Option<&'a RowResult>,
+    pub(super) result: Option<Cow<'a, RowResult>>,
 }
 
 impl FiledRow<'_> {
     pub(super) fn is_booked(&self) -> bool {
-        self.result.is_some_and(|it| it.refusal.is_none())
+        self.result.as_ref().is_some_and(|it| it.refusal.is_none())
     }
 
     /// Returns whether another row of the same firm and step would overwrite this row's figures.
     pub(super) fn contradicts(&self, other: &FirmRow) -> bool {
-        let own = self.row;
+        let own = &*self.row;
         match self.file.header.step {
             ComplianceStep::Emitters => {
                 let keyed = |it: &Installation| {
@@ -151,13 +151,14 @@ impl Ledger {
         let (mut first, mut last) = (1_u32, file.uploaded_parts);
         while first <= last {
             let middle = first.midpoint(last);
-            let part = self.compliance.file_parts.get(&(file.id, middle))?;
+            let part = self.stored_part(file.id, middle)?;
             match part
                 .rows
                 .binary_search_by(|it| (it.uscc.as_str(), it.surrender).cmp(&(uscc, surrender)))
             {
                 Ok(index) => {
-                    let (row, result) = (part.rows.get(index)?, part.results.get(index));
+                    let row = Cow::Owned(part.rows.get(index)?.clone());
+                    let result = part.results.get(index).cloned().map(Cow::Owned);
                     return Some(FiledRow { file, row, result });
                 }
                 Err(0) => last = middle.saturating_sub(1),

@@ -58,7 +58,7 @@ impl Ledger {
         part: u32,
     ) -> Result<FilePartView, Rejection> {
         let file = self.compliance_file(province, id)?;
-        let Some(stored) = self.compliance.file_parts.get(&(id, part)) else {
+        let Some(stored) = self.stored_part(id, part) else {
             return Err(Rejection::new(
                 Reason::UnknownFile,
                 "part",

@@ -2,6 +2,7 @@
 //!
 //! A review is computed from the current books and is never stored, so it is not part of the rules.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::plausibility::{differ_by_factor, has_usual_capacity, name_key};
@@ -201,9 +202,9 @@ impl Ledger {
             let mut review = RowReview::default();
             if part.is_applied {
                 review.books_differ = self.books_differ(&file.header, row, &plan);
-                if let Some(task) =
-                    self.unresolved_task(FiledRow { file, row, result: Some(result) }, &plan)
-                {
+                let result = Some(Cow::Borrowed(result));
+                let filed = FiledRow { file, row: Cow::Borrowed(row), result };
+                if let Some(task) = self.unresolved_task(&filed, &plan) {
                     review.find(FindingKind::Unresolved, task);
                 }
                 if let Some(newer) = self.waiting_successor(file, row) {
@@ -266,7 +267,7 @@ impl Ledger {
             return Some(messages::row_confirms_allocation());
         }
         let latest = self.related_rows(file, row, 0).find(|it| it.result.is_some())?;
-        self.unresolved_task(latest, plan).map(|_| messages::row_confirms(latest.file.id))
+        self.unresolved_task(&latest, plan).map(|_| messages::row_confirms(latest.file.id))
     }
 
     fn review_emitter(

@@ -12,10 +12,10 @@ impl Ledger {
     /// Returns what is left to do about an applied row, unless a newer file has dealt with the firm.
     pub(super) fn unresolved_task(
         &self,
-        filed: FiledRow<'_>,
+        filed: &FiledRow<'_>,
         plan: &AllocationPlan,
     ) -> Option<Message> {
-        let (FiledRow { file, row, .. }, result) = (filed, filed.result?);
+        let (FiledRow { file, row, .. }, result) = (filed, filed.result.as_ref()?);
         let message = if result.has_failed() {
             self.books_differ(&file.header, row, plan).then(messages::row_still_refused)
         } else {
@@ -76,14 +76,15 @@ impl Ledger {
         });
         let rows = files.filter_map(|it| self.find_row(it, &uscc, 0)).filter(FiledRow::is_booked);
         match rows.max_by_key(|it| it.file.id) {
-            Some(filed) => self.is_outdated(filed),
+            Some(filed) => self.is_outdated(&filed),
             // A carried allocation is taken to precede every correction in this registry.
             None => self.has_lost_basis((account, year), 0, due, None),
         }
     }
 
-    fn is_outdated(&self, FiledRow { file, row, result }: FiledRow<'_>) -> bool {
-        let result = result.filter(|_| file.header.step == ComplianceStep::FinalAllocation);
+    fn is_outdated(&self, FiledRow { file, row, result }: &FiledRow<'_>) -> bool {
+        let result =
+            result.as_ref().filter(|_| file.header.step == ComplianceStep::FinalAllocation);
         let Some((Some(account), computed)) = result.map(|it| (it.account, it.recomputed)) else {
             return false;
         };

@@ -1,5 +1,7 @@
 //! Beginning, uploading, discarding and approving a compliance file.
 
+use std::sync::Arc;
+
 use sha2::{Digest as _, Sha256};
 
 use super::{
@@ -78,7 +80,7 @@ impl Ledger {
         rows: &[FirmRow],
     ) -> Result<Receipt, Rejection> {
         let mut file = self.compliance_file(province, id)?.clone();
-        if self.compliance.file_parts.get(&(id, part)).is_some_and(|stored| stored.rows == rows) {
+        if self.stored_part(id, part).is_some_and(|stored| stored.rows == rows) {
             return Ok(receipt(id));
         }
         let next = file.uploaded_parts.saturating_add(1);
@@ -92,11 +94,8 @@ impl Ledger {
             return Err(Rejection::new(Reason::FileState, "part", message));
         }
         file.count_rows(rows)?;
-        let mut previous = self
-            .compliance
-            .file_parts
-            .get(&(id, file.uploaded_parts))
-            .and_then(|it| it.rows.last());
+        let last_part = self.stored_part(id, file.uploaded_parts);
+        let mut previous = last_part.as_ref().and_then(|it| it.rows.last());
         for (index, row) in rows.iter().enumerate() {
             let checked = row.check(file.header.step).and_then(|()| row.check_follows(previous));
             checked.map_err(|refused| refused.inside(&format!("rows[{index}]")))?;
@@ -117,6 +116,10 @@ impl Ledger {
         self.put(record::FilePart(id, part), FilePart { rows: rows.clone(), results: Vec::new() });
         self.record(ComplianceEvent::FilePartUploaded { file: id, part, rows }, Vec::new());
         Ok(receipt(id))
+    }
+
+    pub(super) fn stored_part(&self, file: u64, part: u32) -> Option<Arc<FilePart>> {
+        self.compliance.file_parts.find(record::FilePart(file, part))
     }
 
     pub(super) fn discard_file(

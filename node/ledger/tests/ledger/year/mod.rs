@@ -202,7 +202,7 @@ impl World {
         let outcome = self.ledger.apply(&entry).outcome;
         self.ledger.seal();
         let MarketReceipt::Declared { first } = of_market(outcome?) else { panic!("not declared") };
-        Ok(self.ledger.declarations_after(FIRM, year(of), first - 1).cloned().collect())
+        Ok(self.ledger.declarations_after(FIRM, year(of), first - 1).collect())
     }
 
     fn registered_2025(&self, account: AccountId) -> i64 {

@@ -201,7 +201,7 @@ fn an_ended_lock_gets_back_only_the_reversed_taking() {
     let mut it = Checked::new(stocked());
     let reversal = book(&mut it, take(FUND, 30, BUYER));
     let mut it = it.after([take(FUND, 20, BUYER), release(FUND, 50), reversal]);
-    let lock = it.world.ledger.locks_after(None, 0, 1)[0];
+    let lock = it.world.ledger.locks_after(None, 0, 1).remove(0);
     assert_eq!((lock.state, lock.quantity.0, lock.taken.0), (LockState::Locked, 30, 20));
     assert_eq!(it.refused(close(FUND, None)).reason, Reason::AccountInUse);
     assert_eq!(holding(&it.after([release(FUND, 30)]).world, POOR, cea()).registered, Quantity(80));

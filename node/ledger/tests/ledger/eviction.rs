@@ -1,14 +1,11 @@
-//! Ended pledges, repos and vouchers leave memory, and no command or query can tell.
+//! Finished records and stored responses leave memory, and no command or query can tell.
 
-use std::collections::BTreeSet;
-use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicUsize};
-use std::sync::{Arc, Mutex};
+use std::collections::{BTreeSet, VecDeque};
 
 use registry_ledger::{
     AccountId, Command, ControlsCommand, DayState, EntryFilter, Fen, InclusiveCommand, Ledger,
-    Loader, ParameterName, PledgeCommand, PledgeFilter, PledgeId, Price, ProofCommand, Quantity,
-    RepoState, RepoTerms, SpillFile, SurrenderState, VoucherFilter, VoucherStatus,
+    ParameterName, PledgeCommand, PledgeFilter, PledgeId, Price, ProofCommand, Quantity, Reason,
+    RepoState, RepoTerms, Request, SurrenderState, VoucherFilter, VoucherStatus,
 };
 
 use crate::compliance::{self, correct, record};
@@ -23,35 +20,12 @@ use crate::repo;
 
 const FIRMS: u32 = 10;
 
-/// A spill file that counts its reads and can be full.
-#[derive(Debug, Default)]
-struct Disk {
-    bytes: Mutex<Vec<u8>>,
-    reads: AtomicUsize,
-    is_full: AtomicBool,
-}
-
-impl SpillFile for Disk {
-    fn append(&self, bytes: &[u8]) -> Option<u64> {
-        if self.is_full.load(Relaxed) { None } else { self.bytes.append(bytes) }
-    }
-
-    fn read(&self, offset: u64, bytes: &mut [u8]) -> Result<(), String> {
-        self.reads.fetch_add(1, Relaxed);
-        self.bytes.read(offset, bytes)
-    }
-}
-
-fn load(ledger: &Ledger, disk: &Arc<Disk>) -> Ledger {
-    let mut loader = Loader::default().with_spill_file(disk.clone());
-    ledger.records().iter().for_each(|(key, value)| loader.add(key, value).unwrap());
-    loader.finish().unwrap()
-}
-
-fn evict(ledger: &mut Ledger) {
-    if let Some(ended) = ledger.take_ended() {
-        ledger.evict_ended(ended.write());
-    }
+/// Replaces a world's ledger with a ledger that evicts to the returned disk.
+fn evicting(world: &mut World) -> Disk {
+    world.ledger.seal();
+    let disk = Disk::of(&world.ledger);
+    world.ledger = disk.load();
+    disk
 }
 
 fn open_entries(ledger: &Ledger) -> usize {
@@ -163,21 +137,35 @@ fn play(mut world: World, seed: u64) -> Ledger {
     let mut random = Random(seed);
     world.ledger.seal();
     world.ledger.take_events();
-    let mut lean = load(&world.ledger, &Arc::default());
+    let disk = Disk::of(&world.ledger);
+    let (mut lean, mut unwritten, mut sent) = (disk.load(), VecDeque::new(), Vec::new());
     for step in 1..=500 {
         let Some((actor, command)) = any_command(&mut world, &mut random) else { continue };
-        let entry = world.entry(&actor, command);
-        assert_eq!(lean.apply(&entry), world.ledger.apply(&entry), "{entry:?}");
-        assert_eq!(lean.seal(), world.ledger.seal(), "{entry:?}");
-        assert_eq!(lean.take_events(), world.ledger.take_events(), "{entry:?}");
-        evict(&mut lean);
+        let mut entry = world.entry(&actor, command);
+        entry.request = Some(Request::new(format!("r{step}"), [7; 32]));
+        sent.push(entry.clone());
+        let retry = sent[random.below(sent.len())].clone();
+        for entry in [entry, retry] {
+            assert_eq!(lean.apply(&entry), world.ledger.apply(&entry), "{entry:?}");
+            assert_eq!(lean.seal(), world.ledger.seal(), "{entry:?}");
+            assert_eq!(lean.take_events(), world.ledger.take_events(), "{entry:?}");
+        }
+        // The disk lags by a random number of rounds, as a node's disk does.
+        unwritten.extend(random.percent(60).then(|| lean.take_changes()));
+        let due = if step % 100 == 0 { unwritten.len() } else { random.below(unwritten.len() + 1) };
+        for changes in unwritten.drain(..due) {
+            disk.write(&changes);
+            lean.evict_written(changes.round());
+        }
         if step % 100 == 0 {
+            disk.evict(&mut lean);
             assert_eq!(lean.entries_in_memory(), open_entries(&world.ledger));
+            assert_eq!(lean.response_records_in_memory(), 1);
             assert_eq!(lean.records(), world.ledger.records());
             assert_eq!(lean.check_invariants().unwrap(), world.ledger.check_invariants().unwrap());
             check_lists(&lean);
             if random.percent(50) {
-                lean = load(&lean, &Arc::default());
+                lean = disk.start(&lean).0;
                 assert_eq!(lean.entries_in_memory(), open_entries(&world.ledger));
             }
         }
@@ -210,11 +198,11 @@ fn reached(ledger: &Ledger) -> Vec<String> {
 
 #[test]
 fn eviction_and_indexes_change_no_result_of_random_commands() {
-    let only = std::env::var("REGISTRY_SPILL_SEED").ok().map(|seed| seed.parse().unwrap());
+    let only = std::env::var("REGISTRY_EVICTION_SEED").ok().map(|seed| seed.parse().unwrap());
     let (world, mut states) = (market(), BTreeSet::new());
     for seed in only.map_or(0..24, |seed| seed..seed + 1) {
         eprintln!(
-            "replay: REGISTRY_SPILL_SEED={seed} cargo test -p registry-ledger --test ledger spill"
+            "replay: REGISTRY_EVICTION_SEED={seed} cargo test -p registry-ledger --test ledger eviction"
         );
         states.extend(reached(&play(world.clone(), seed)));
     }
@@ -239,8 +227,8 @@ fn with_ended_entries() -> World {
 
 #[test]
 fn a_settlement_day_an_overview_and_making_pages_read_no_evicted_entry() {
-    let (mut world, disk) = (with_ended_entries(), Arc::default());
-    world.ledger = load(&world.ledger, &disk);
+    let mut world = with_ended_entries();
+    let disk = evicting(&mut world);
     assert_eq!(world.ledger.entries_in_memory(), 1);
     let world = world.after([Command::ExpireDue]).day("2021-12-17", &[trade(1)], DayState::Final);
     let ledger = &world.ledger;
@@ -251,69 +239,103 @@ fn a_settlement_day_an_overview_and_making_pages_read_no_evicted_entry() {
     let vouchers = ledger.voucher_page(VoucherFilter::default(), 0, 9);
     assert!(pledges.needs_disk() && repos.needs_disk() && vouchers.needs_disk());
     assert!(!ledger.pledge_page(&[PledgeId(2)]).needs_disk());
-    assert_eq!(disk.reads.load(Relaxed), 0);
+    assert_eq!(disk.take_reads(), 0);
 
     drop(world);
     let lengths = (pledges.read().unwrap().len(), repos.read().unwrap().len());
     assert_eq!((lengths, vouchers.read().unwrap().len()), ((2, 1), 1));
-    assert_eq!(disk.reads.load(Relaxed), 3);
+    assert_eq!(disk.take_reads(), 3);
 }
 
 #[test]
-fn entries_stay_in_memory_while_the_disk_is_full() {
-    let (mut world, disk) = (with_ended_entries(), Arc::<Disk>::default());
-    let records = world.ledger.records();
-    disk.is_full.store(true, Relaxed);
-    world.ledger = load(&world.ledger, &disk);
-    assert_eq!((world.ledger.entries_in_memory(), world.ledger.records()), (4, records));
-
-    disk.is_full.store(false, Relaxed);
-    let mut world = world.after([burn(1, ICBC, 5, HOUR_MS), redeem(ICBC, 2)]);
-    evict(&mut world.ledger);
-    assert_eq!(world.ledger.entries_in_memory(), 4);
-    check_lists(&world.ledger);
+fn a_page_with_a_lost_entry_is_an_error() {
+    let mut world = with_ended_entries();
+    evicting(&mut world).records().clear();
+    assert!(world.ledger.pledge_page(&[PledgeId(1)]).read().is_err());
+    assert!(world.ledger.repo_page(None, None, 0, 9).read().is_err());
+    assert!(world.ledger.voucher_page(VoucherFilter::default(), 0, 9).read().is_err());
 }
 
 #[test]
-fn every_corrupt_byte_of_the_spill_file_is_detected() {
-    let disk = Arc::<Disk>::default();
-    let ledger = load(&with_ended_entries().ledger, &disk);
-    let failures = || {
-        let pledges = ledger.pledge_page(&[PledgeId(1)]).read().is_err();
-        let repos = ledger.repo_page(None, None, 0, 9).read().is_err();
-        let vouchers = ledger.voucher_page(VoucherFilter::default(), 0, 9).read().is_err();
-        [pledges, repos, vouchers].into_iter().filter(|has_failed| *has_failed).count()
-    };
-    let length = disk.bytes.lock().unwrap().len();
-    for at in 0..length {
-        disk.bytes.lock().unwrap()[at] ^= 1;
-        assert_eq!(failures(), 1, "byte {at}");
-        disk.bytes.lock().unwrap()[at] ^= 1;
-    }
-    assert_eq!(failures(), 0);
-    disk.bytes.lock().unwrap().clear();
-    assert_eq!(failures(), 3);
-}
-
-#[test]
-#[should_panic(expected = "restart the node to rebuild its spill file")]
+#[should_panic(expected = "cannot read an evicted record")]
 fn a_command_stops_the_ledger_if_its_entry_is_lost() {
-    let (mut world, disk) = (with_ended_entries(), Arc::<Disk>::default());
-    world.ledger = load(&world.ledger, &disk);
-    disk.bytes.lock().unwrap().clear();
+    let mut world = with_ended_entries();
+    evicting(&mut world).records().clear();
     world.apply_as(OFFICER, redeem(ICBC, 1));
 }
 
+fn payment(reference: &str) -> Command {
+    let reference = registry_ledger::BankReference::parse(reference).unwrap();
+    let booking = Box::new(Command::Deposit { account: BUYER, bank: ICBC, amount: Fen(1) });
+    Command::Payment { reference, booking }
+}
+
 #[test]
-fn entries_in_the_file_of_a_replaced_ledger_are_not_evicted() {
-    let mut world = with_ended_entries();
-    world.ledger = load(&world.ledger, &Arc::default());
-    let mut world = world.after([burn(1, ICBC, 5, HOUR_MS), redeem(ICBC, 2)]);
-    let written = world.ledger.take_ended().unwrap().write();
-    let full = Arc::new(Disk { is_full: true.into(), ..Disk::default() });
-    let mut replacement = load(&world.ledger, &full);
-    replacement.evict_ended(written);
-    assert_eq!(replacement.records(), world.ledger.records());
+fn a_start_skips_finished_days_and_payments_once_they_have_summaries() {
+    let world = market().day("2021-12-17", &[trade(1)], DayState::Final);
+    let mut world = world.after([payment("A1"), payment("A2")]);
+    let disk = evicting(&mut world);
+    let whole = Ledger::load(world.ledger.records()).unwrap();
+    assert_eq!(disk.start(&whole).1, 0, "an older release wrote no summaries");
+
+    disk.evict(&mut world.ledger);
+    let (started, skipped) = disk.start(&whole);
+    // Each of the two finished days has one batch of trades and one page of statuses.
+    assert_eq!((skipped, started.entries_in_memory()), (2 * 2 + 2, 0));
+    assert_eq!(
+        (started.state_digest(), started.records()),
+        (whole.state_digest(), whole.records())
+    );
+    world.ledger = started;
+    assert_eq!(
+        world.apply_as(OFFICER, payment("A1")).outcome.unwrap_err().reason,
+        Reason::PaymentBooked
+    );
+
+    // An older release changes the records, and leaves the summaries as they are.
+    let mut world = world.after([payment("A3")]);
+    world.ledger.seal();
+    let records = world.ledger.records();
+    disk.records().extend(records);
+    let (started, skipped) = disk.start(&world.ledger);
+    assert_eq!((skipped, started.state_digest()), (2 * 2, world.ledger.state_digest()));
+}
+
+#[test]
+fn evicted_responses_are_replayed_and_expire_as_those_in_memory_do() {
+    let mut world = market();
+    world.ledger.seal();
+    let disk = Disk::of(&world.ledger);
+    let mut lean = disk.load();
+    for step in 0..400 {
+        world.now.0 += 3 * HOUR_MS;
+        // Each id is used again after 10 days, and in the end also after its response has expired.
+        let mut entry = world.entry("firm/1", withdraw(SELLER, ICBC, Fen(i64::MAX / 2)));
+        entry.request = Some(Request::new(format!("r{}", step % 80), [7; 32]));
+        assert_eq!(lean.apply(&entry), world.ledger.apply(&entry), "{step}");
+        assert_eq!(lean.seal(), world.ledger.seal(), "{step}");
+        disk.evict(&mut lean);
+        assert_eq!(lean.response_records_in_memory(), 1);
+    }
+    assert_eq!(lean.records(), world.ledger.records());
+    assert!(lean.answer_to("firm/1", "r0").unwrap().unwrap().log_index > world.log_index - 200);
+}
+
+#[test]
+fn a_callers_responses_count_for_thirty_days_also_after_a_restart() {
+    let mut world = market();
+    for step in 0..50 {
+        let mut entry = world.entry("firm/1", withdraw(SELLER, ICBC, Fen(i64::MAX / 2)));
+        entry.request = Some(Request::new(format!("r{step}"), [7; 32]));
+        world.ledger.apply(&entry);
+    }
+    let heavy = |world: &World| world.ledger.heavy_callers(2_500).contains_key("firm/1");
+    assert!(heavy(&world));
+    evicting(&mut world);
+    let world = world.later(29 * 24 * HOUR_MS).after([Command::ExpireDue]);
+    assert!(heavy(&world));
+    assert!(world.ledger.heavy_callers(50_000).is_empty());
+    assert!(!heavy(&world.later(2 * 24 * HOUR_MS).after([Command::ExpireDue])));
 }
 
 #[test]
@@ -326,18 +348,19 @@ fn a_reversed_sale_reopens_its_pledge_at_every_stage_of_the_eviction() {
     let mut expected = sold(pledge::enforcing()).after([reversal.clone()]);
     for stage in ["ended", "written", "evicted"] {
         let mut world = pledge::enforcing();
-        world.ledger = load(&world.ledger, &Arc::default());
+        let disk = evicting(&mut world);
         let mut world = sold(world);
-        let written = (stage == "written").then(|| world.ledger.take_ended().unwrap().write());
+        world.ledger.seal();
+        let written = (stage == "written").then(|| world.ledger.take_changes());
+        written.iter().for_each(|changes| disk.write(changes));
         if stage == "evicted" {
-            evict(&mut world.ledger);
+            disk.evict(&mut world.ledger);
             assert_eq!(world.ledger.entries_in_memory(), 0);
         }
         world.ok(reversal.clone());
-        if let Some(written) = written {
-            world.ledger.evict_ended(written);
-        }
-        evict(&mut world.ledger);
+        written.iter().for_each(|changes| world.ledger.evict_written(changes.round()));
+        assert!(pledge::pledge(&world).state.is_open(), "{stage}");
+        disk.evict(&mut world.ledger);
         assert_eq!(
             (world.ledger.entries_in_memory(), open_entries(&world.ledger)),
             (1, 1),
@@ -347,7 +370,7 @@ fn a_reversed_sale_reopens_its_pledge_at_every_stage_of_the_eviction() {
         check_lists(&world.ledger);
 
         pledge::done(&mut world, PLEDGEE, pledge::release(7, None));
-        evict(&mut world.ledger);
+        disk.evict(&mut world.ledger);
         assert_eq!(
             (world.ledger.entries_in_memory(), pledge::pledge(&world).version),
             (0, 8),
