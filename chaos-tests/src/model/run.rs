@@ -129,6 +129,10 @@ impl Run {
     /// # Errors
     /// The first difference.
     pub fn steer(&mut self, choices: &[u8]) -> Result<(), Box<Failure>> {
+        // A clone of a run shares the original's disk, so it first loads its own.
+        if self.disk.is_some() {
+            self.check().map_err(|difference| self.failure(None, difference))?;
+        }
         self.workload.rng().steer(choices);
         while self.workload.rng().is_steered() {
             self.step()?;

@@ -150,6 +150,7 @@ topic! { inbox:
 }
 
 topic! { inclusive:
+    a_persons_credits_explain_the_balance
     a_platform_sees_only_its_own_persons
     a_voucher_is_redeemed_once_or_expires
     a_wrong_quota_or_voucher_changes_nothing

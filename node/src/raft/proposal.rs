@@ -46,14 +46,6 @@ impl Consensus {
         self.inner.applied.response_quota.heavy_callers()
     }
 
-    /// Returns whether the ledger has a response to the command's request id. It never waits, and
-    /// returns `false` while an entry is being applied. The caller then tries again.
-    fn is_retry(&self, command: &LogCommand) -> bool {
-        let Ok((Some(request), _)) = decode_command(command) else { return false };
-        let view = self.inner.applied.view.try_read();
-        view.is_ok_and(|view| view.ledger.has_answered(&command.actor, &request.id))
-    }
-
     /// See [`Proposal::of_one`].
     pub(crate) fn propose(
         &self,
@@ -70,6 +62,24 @@ impl Proposal<'_> {
         Self { leader: Err(why), commands: Commands::default() }
     }
 
+    /// Refuses a new request of a caller whose stored responses have reached their limit. A retry
+    /// passes, because it stores nothing.
+    ///
+    /// # Errors
+    /// The check never waits. While an entry is being applied, it cannot recognise a retry, so it
+    /// fails with `Overloaded` and the caller tries again.
+    pub(crate) fn check_quota(&self, command: &LogCommand) -> Result<(), Unavailable> {
+        let Ok((leader, _)) = self.leader else { return Ok(()) };
+        let applied = &leader.inner.applied;
+        let Some(limit_bytes) = applied.response_quota.reached_limit(&command.actor) else {
+            return Ok(());
+        };
+        let Ok((Some(request), _)) = decode_command(command) else { return Ok(()) };
+        let view = applied.view.try_read().map_err(|_| Unavailable::Overloaded)?;
+        let is_retry = view.ledger.has_answered(&command.actor, &request.id);
+        if is_retry { Ok(()) } else { Err(Unavailable::ResponsesAtLimit { limit_bytes }) }
+    }
+
     /// Adds a command, which gets its own response.
     ///
     /// # Errors
@@ -78,12 +88,6 @@ impl Proposal<'_> {
     pub(crate) fn add(&mut self, command: &LogCommand) -> Result<(), Rejection> {
         let decoded = check_command(command)?;
         let Ok((leader, rules)) = self.leader else { return Ok(()) };
-        if let Some(limit_bytes) = leader.inner.applied.response_quota.reached_limit(&command.actor)
-            && !leader.is_retry(command)
-        {
-            self.leader = Err(Unavailable::ResponsesAtLimit { limit_bytes });
-            return Ok(());
-        }
         match rules::check_proposal(command, &decoded, rules) {
             Ok(()) => self.commands.push(command),
             // This new leader has not yet applied all entries of earlier terms, and one of them may
@@ -134,6 +138,9 @@ impl Proposal<'_> {
         mut self,
         command: &LogCommand,
     ) -> Result<impl Future<Output = Result<Answer, Unavailable>> + Send + use<>, Rejection> {
+        if let Err(reason) = self.check_quota(command) {
+            self.leader = Err(reason);
+        }
         self.add(command)?;
         let answers = self.send();
         Ok(async move { answers.await?.pop().ok_or(Unavailable::OutcomeUnknown) })

@@ -1,5 +1,6 @@
 //! The emissions service: installations, declarations, factors and forecasts.
 
+use registry_ledger::history::Source as _;
 use registry_ledger::{
     AccountId, EntryFilter, FirmIdentity, Forecast, Ledger, MarketReceipt, Receipt, Rejection,
 };
@@ -14,8 +15,10 @@ use crate::security::Caller;
 use crate::services::encode::events::events;
 use crate::services::encode::wire_field::OnWire as _;
 use crate::services::parameters::today;
+use crate::services::query::source::LiveHistory;
 use crate::services::rpc::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::rpc::page::Page;
+use crate::services::rpc::reading::Basis;
 
 type Reply<T> = Result<Response<T>, Status>;
 
@@ -161,19 +164,19 @@ impl EmissionsService for Emissions {
             let year = fields::year(asked.year, "year")?;
             let (firms, next) =
                 firms(ledger, [asked.account_id, asked.after_account_id], asked.province, limit)?;
-            let inputs: Vec<_> =
-                firms.iter().map(|it| ledger.forecast_input(it.account, year)).collect();
-            Ok((firms, inputs, ledger.allocation_plan(year), next))
+            Ok((firms, year, ledger.allocation_plan(year), next))
         };
-        let (stamp, (firms, inputs, plan, next_after_account_id)) =
+        let (stamp, (firms, year, plan, next_after_account_id)) =
             self.0.read(asked.consistency, look).await?;
-        let compute = move || {
-            let forecasts = firms.iter().zip(inputs);
-            forecasts
-                .map(|(firm, input)| forecast(firm, asked.year, input.forecast(&plan)))
-                .collect()
-        };
-        let forecasts = self.0.unlocked(true, compute).await?;
+        // Declarations are read from disk, so the ledger is locked for one firm at a time.
+        let forecasts = LiveHistory::of(&self.0, Basis::OwnState).read(move |history| {
+            let forecasts = firms.iter().map(|firm| {
+                let input = history.ledger(|ledger| ledger.forecast_input(firm.account, year));
+                forecast(firm, asked.year, input.forecast(&plan))
+            });
+            Ok(forecasts.collect())
+        });
+        let forecasts = forecasts.await?;
         Ok(Response::new(proto::ListForecastsReply {
             stamp: Some(stamp),
             forecasts,

@@ -77,9 +77,15 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, TempDir> for Builder {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn stores_pass_the_consensus_librarys_conformance_suite() {
-    Box::pin(Suite::test_all(Builder)).await.expect("conformance");
+#[test]
+fn stores_pass_the_consensus_librarys_conformance_suite() {
+    let run = || {
+        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+        runtime.block_on(Box::pin(Suite::test_all(Builder))).expect("conformance");
+    };
+    // Without optimization, two of the suite's functions need 1 MiB of stack each.
+    let thread = std::thread::Builder::new().stack_size(16 << 20).spawn(run).expect("a thread");
+    thread.join().expect("the suite passes");
 }
 
 pub(crate) fn log_id(term: u64, index: u64) -> LogId {

@@ -60,6 +60,8 @@ const NOT_HEARD: &[&str] = &[
     "/encoding",
     "/codec",
     "/records",
+    "/eviction/store",
+    "/cluster/notes",
     "_records",
     "/account_trades",
     "/consensus_types",

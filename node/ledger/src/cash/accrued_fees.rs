@@ -15,8 +15,8 @@ use crate::rules::FEES_ARE_ACCRUED;
 use crate::settlement::day::Day;
 use crate::types::{AccountId, Date, Fen};
 
-/// A finalization accrues no further day after it has read this many trades. Only a registry that
-/// charged fees under earlier rules has more than one day to accrue.
+/// A finalization accrues no further day after it has read this many trades. It always accrues two
+/// days, so that a backlog shrinks. Only a registry that charged fees under earlier rules has one.
 const ACCRUED_TRADES_LIMIT: u64 = 250_000;
 
 impl Ledger {
@@ -28,14 +28,14 @@ impl Ledger {
         let due: Vec<Date> =
             self.days_with_fee(*self.cash.fees_accrued, last).map(|day| day.date).collect();
         let mut trades = 0_u64;
-        for date in due {
+        for (earlier_days, date) in due.into_iter().enumerate() {
             // After an overflow, the days from this one on are summed by each charge instead.
             let Some(day) = self.all_days().get(&date) else { return };
             let Some(sums) = self.sums_with_day(day) else { return };
             trades = trades.saturating_add(day.last_sequence());
             sums.into_iter().for_each(|(account, sum)| self.set_accrued_fee(account, sum));
             self.put(record::FeesAccrued(), date);
-            if trades >= ACCRUED_TRADES_LIMIT {
+            if earlier_days > 0 && trades >= ACCRUED_TRADES_LIMIT {
                 return;
             }
         }
@@ -136,7 +136,7 @@ impl Ledger {
             let (accrued, summed) =
                 (self.accrued_fee(account), self.summed_fees(account, charged, last));
             ensure(summed == Some(accrued), || {
-                format!("account {} has accrued {accrued:?}, its trades give {summed:?}", account.0)
+                crate::diagnostic!("{account:?} has accrued {accrued:?} instead of {summed:?}")
             })?;
         }
         Ok(())

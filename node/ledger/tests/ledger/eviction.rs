@@ -280,8 +280,9 @@ fn a_start_skips_finished_days_and_payments_once_they_have_summaries() {
 
     disk.evict(&mut world.ledger);
     let (started, skipped) = disk.start(&whole);
-    // Each of the two finished days has one batch of trades and one page of statuses.
-    assert_eq!((skipped, started.entries_in_memory()), (2 * 2 + 2, 0));
+    // The finished day has one batch of trades and one page of statuses. The other records are the
+    // two payments and two instructed payments.
+    assert_eq!((skipped, started.entries_in_memory()), (2 + 4, 0));
     assert_eq!(
         (started.state_digest(), started.records()),
         (whole.state_digest(), whole.records())
@@ -298,7 +299,7 @@ fn a_start_skips_finished_days_and_payments_once_they_have_summaries() {
     let records = world.ledger.records();
     disk.records().extend(records);
     let (started, skipped) = disk.start(&world.ledger);
-    assert_eq!((skipped, started.state_digest()), (2 * 2, world.ledger.state_digest()));
+    assert_eq!((skipped, started.state_digest()), (2, world.ledger.state_digest()));
 }
 
 #[test]

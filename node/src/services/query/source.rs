@@ -113,6 +113,10 @@ impl LiveHistory {
     ) -> Result<T, Status> {
         let (gateway, basis, waiting) = (self.gateway.clone(), self.basis, Arc::new(()));
         let (turn, caller) = (gateway.scheduler.turn(kind).await, Arc::downgrade(&waiting));
+        // A simulation runs `read` on its only thread, where it cannot wait for the lock.
+        while crate::env::simulation().is_some() && gateway.replica.ledger().try_read().is_err() {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
         let found = blocking(move || {
             let query =
                 Arc::new(RunningQuery { turn, working_since: Instant::now().into(), caller });

@@ -3,9 +3,11 @@
 
 use std::convert::Infallible;
 use std::future::ready;
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use registry_proof::request::HEADER as SIGNATURE;
 use registry_wording::text;
@@ -209,6 +211,13 @@ async fn wait_for_turn(pace: &RateLimiter) -> bool {
     turn != Turn::Never
 }
 
+/// Answers with an internal fault if the handler panics, as it does when a stored record is damaged.
+fn fault_on_panic(answer: impl Future<Output = Answered>) -> impl Future<Output = Answered> {
+    AssertUnwindSafe(answer).catch_unwind().map(|answered| {
+        answered.unwrap_or_else(|_| Ok(status::fault("the request's handler panicked").into_http()))
+    })
+}
+
 impl<S> Service<http::Request<Body>> for Gate<S>
 where
     S: Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible>,
@@ -248,7 +257,7 @@ where
             request = request.map(|body| quota.request(body));
         }
         let call = self.requests.as_ref().map(|requests| Call::begin(requests, place));
-        let answer = Counted::new(self.services.call(request), call);
+        let answer = Counted::new(fault_on_panic(self.services.call(request)), call);
         Box::pin(async move {
             let response = match &pace {
                 Some(pace) if !wait_for_turn(pace).await => {

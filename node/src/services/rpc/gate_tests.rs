@@ -252,3 +252,12 @@ fn a_health_check_is_exempt_from_its_callers_rate_limit() {
     assert!(is_paced("registry.v1.CashService/ListBanks"));
     assert!(!is_paced("grpc.health.v1.Health/Check") && !is_paced("grpc.health.v1.Health/Watch"));
 }
+
+#[tokio::test]
+async fn a_handler_that_panics_is_answered_with_a_fault() {
+    let handler = futures::future::lazy(|_| panic!("cannot read an evicted record"));
+    let response = super::fault_on_panic(handler).await.unwrap();
+    let status = tonic::Status::from_header_map(response.headers()).unwrap();
+    assert_eq!(status.code(), Code::Internal);
+    assert_eq!(status.get_details_error_info().unwrap().reason, super::status::transport::FAULT);
+}

@@ -116,8 +116,11 @@ impl Trades {
                     break;
                 }
             }
-            let refused = proposal.add(&command).err();
-            let outcome = refused.map(|rejection| outcome(Err(status::rejected(&rejection))));
+            let refused = match proposal.check_quota(&command) {
+                Ok(()) => proposal.add(&command).err().map(|it| status::rejected(&it)),
+                Err(reason) => Some(self.gateway.unavailable(&reason)),
+            };
+            let outcome = refused.map(|status| outcome(Err(status)));
             replies.push(SettleTradesReply { request_id: take_id(&mut command), outcome });
         }
         self.unanswered += replies.len();
