@@ -58,7 +58,8 @@ export function notifierAcrossCities() {
     revive(WUHAN);
     await serving();
     await decline('third-decision');
-    await until('the last notice', () => count('third-decision'));
+    // Both notices can be waiting at once, and the notifier may send either of them first.
+    await until('the last two notices', () => count('second-decision') && count('third-decision'));
     assert.deepEqual(['first', 'second', 'third'].map((word) => count(`${word}-decision`)), [1, 1, 1]);
   });
 }
