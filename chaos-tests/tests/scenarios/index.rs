@@ -24,6 +24,7 @@ topic! { bank_import:
     a_lone_part_of_a_settlement_payment_waits
     a_payment_that_may_be_booked_waits_for_review
     a_reference_in_another_form_is_not_booked_again
+    a_reference_of_an_earlier_year_is_found
     a_reference_that_restarts_is_booked_each_day
     a_reversed_booking_explains_no_entry
     a_settlement_payment_is_counted_once

@@ -46,22 +46,50 @@ impl Booker {
         &mut self,
         items: &mut [Item<'_>],
         history: &mut History,
+        is_continuous: &[bool],
     ) -> Result<()> {
         let total = items.iter().filter(|item| item.outcome.is_booking()).count();
         let bar = progress::bar("payments");
         bar.set_length(total as u64);
         for (done, item) in items.iter_mut().filter(|item| item.outcome.is_booking()).enumerate() {
-            self.book_once(item, history).await.map_err(|error| {
-                let stopped = say!("the import stopped after {done} of {total} new payments");
-                error.context(stopped).context(item.entry.position.place())
-            })?;
+            self.book_once(item, history, is_continuous[item.statement]).await.map_err(
+                |error| {
+                    let stopped = say!("the import stopped after {done} of {total} new payments");
+                    error.context(stopped).context(item.entry.position.place())
+                },
+            )?;
             bar.inc(1);
         }
         bar.finish_and_clear();
         Ok(())
     }
 
-    async fn book_once(&mut self, item: &mut Item<'_>, history: &mut History) -> Result<()> {
+    async fn book_once(
+        &mut self,
+        item: &mut Item<'_>,
+        history: &mut History,
+        is_continuous: bool,
+    ) -> Result<()> {
+        loop {
+            let error = match self.send_dated(item).await {
+                Err(error) if error.is_rejected_with("PAYMENT_BOOKED") => error,
+                result => return Ok(result?),
+            };
+            // Either somebody else has booked the payment since the history was read, or a payment
+            // before the events that were read has the same reference.
+            history.journal.read_all().await?;
+            let refused_reference = item.dated_reference.clone();
+            if history.mark_if_booked(item, is_continuous) {
+                return Ok(());
+            }
+            if item.dated_reference == refused_reference {
+                return Err(error.into());
+            }
+        }
+    }
+
+    /// Books a payment with its bank date, or without that date if the registry does not accept it.
+    async fn send_dated(&mut self, item: &mut Item<'_>) -> Result<(), ClientError> {
         let (date, account) = (item.entry.date.to_string(), self.bank_account.clone());
         let entry = self.sends_dates.then_some(BankEntry { date, account });
         let mut result = self.send(item, entry).await;
@@ -77,14 +105,7 @@ impl Booker {
                 result = self.send(item, None).await;
             }
         }
-        match result {
-            // Somebody else has booked the payment since the history was read.
-            Err(error) if error.is_rejected_with("PAYMENT_BOOKED") => {
-                history.journal.catch_up().await?;
-                if history.mark_if_booked(item, false) { Ok(()) } else { Err(error.into()) }
-            }
-            result => Ok(result?),
-        }
+        result
     }
 
     /// Books a payment as a deposit to the account that it names. Books it to suspense if no

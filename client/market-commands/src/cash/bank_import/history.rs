@@ -33,7 +33,12 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) async fn read(reads: ReadClient, bank: u32, items: &[Item<'_>]) -> Result<Self> {
+    pub(super) async fn read(
+        reads: ReadClient,
+        bank: u32,
+        items: &[Item<'_>],
+        needs_account: bool,
+    ) -> Result<Self> {
         let request =
             GetReconciliationRequest { bank_id: bank, page_size: 1, ..Default::default() };
         let reply = reads.get_reconciliation(request).await?;
@@ -52,7 +57,7 @@ impl History {
         }
 
         Ok(Self {
-            journal: Journal::read(reads, bank, items).await?,
+            journal: Journal::read(reads, bank, items, needs_account).await?,
             open_withdrawals,
             reported,
             difference_fen,

@@ -1,5 +1,8 @@
 //! Reads a bank's bookings, payouts and balance reports from the journal. Only the payments that
 //! share a reference or an amount with an imported entry are stored.
+//!
+//! No booking of an entry is older than the entry, so an import reads only recent events. It reads
+//! the earlier events only if it needs something that the recent events lack.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::RangeInclusive;
@@ -10,7 +13,9 @@ use registry_bank_statements::plan::Item;
 use registry_client::amount::parse_signed_fen;
 use registry_client::proto::event::What;
 use registry_client::proto::posting::Line;
-use registry_client::proto::{CashPot, Consistency, Event, EventFilter, event_filter};
+use registry_client::proto::{
+    CashPot, Consistency, Event, EventFilter, ListEventsRequest, event_filter,
+};
 use registry_client::sample::BEIJING;
 use registry_client::{ClientError, ReadClient};
 use time::macros::format_description;
@@ -19,6 +24,10 @@ use time::{Date, Duration, OffsetDateTime};
 /// Maximum delay between a bank's payment of a withdrawal and its confirmation. A week covers the
 /// longest public holiday.
 const CONFIRMATION_DELAY: Duration = Duration::days(7);
+
+/// How long before its oldest entry an import starts to read. The events then include the previous
+/// use of a reference if a bank restarts its references every year.
+const LOOK_BACK: Duration = Duration::days(400);
 
 /// A payment into or out of the market that the registry has booked.
 #[derive(Debug)]
@@ -56,6 +65,8 @@ impl Booking {
 pub(super) struct Journal {
     reads: ReadClient,
     bank: u32,
+    /// The events up to this number were skipped.
+    skipped: u64,
     last_event: u64,
     /// The stored bookings, keyed by event number.
     bookings: BTreeMap<u64, Booking>,
@@ -72,13 +83,25 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub(super) async fn read(reads: ReadClient, bank: u32, items: &[Item<'_>]) -> Result<Self> {
+    /// Reads the events that concern `items`. `needs_account` says whether the import will compare
+    /// `bank_account` with the account of its statements.
+    pub(super) async fn read(
+        reads: ReadClient,
+        bank: u32,
+        items: &[Item<'_>],
+        needs_account: bool,
+    ) -> Result<Self> {
         let entries = || items.iter().map(|item| item.entry);
+        let today = OffsetDateTime::now_utc().date();
+        let oldest = entries().map(|entry| entry.date).min().unwrap_or(today);
+        let from = oldest.saturating_sub(LOOK_BACK);
+        let skipped = last_old_event(|after| is_next_before(&reads, bank, after, from)).await?;
         let references = entries().flat_map(|of| of.reference.iter().chain(&of.related_reference));
         let mut journal = Self {
             reads,
             bank,
-            last_event: 0,
+            skipped,
+            last_event: skipped,
             bookings: BTreeMap::new(),
             by_reference: references.map(|reference| (reference.clone(), Vec::new())).collect(),
             by_amount: entries().map(|entry| (entry.fen, Vec::new())).collect(),
@@ -87,14 +110,27 @@ impl Journal {
             bank_account: None,
         };
         journal.catch_up().await?;
+        if !journal.has_bank_dates || (needs_account && journal.bank_account.is_none()) {
+            journal.read_all().await?;
+        }
         Ok(journal)
     }
 
+    /// Reads the events that were skipped, and the events since the previous call.
+    pub(super) async fn read_all(&mut self) -> Result<()> {
+        if self.skipped > 0 {
+            (self.skipped, self.last_event) = (0, 0);
+            self.bookings.clear();
+            self.reports.clear();
+            self.by_reference.values_mut().chain(self.by_amount.values_mut()).for_each(Vec::clear);
+        }
+        self.catch_up().await
+    }
+
     /// Reads the bank's events since the previous call.
-    pub(super) async fn catch_up(&mut self) -> Result<()> {
-        let filter = EventFilter { about: Some(event_filter::About::BankId(self.bank)) };
-        let mut events =
-            self.reads.all_events(self.last_event, Some(filter), Consistency::Linearizable);
+    async fn catch_up(&mut self) -> Result<()> {
+        let filter = Some(about(self.bank));
+        let mut events = self.reads.all_events(self.last_event, filter, Consistency::Linearizable);
         // A reference and a date follow their booking as separate events. They can also follow an
         // allocation or a reversal, and must then change no earlier booking.
         let mut current: Option<Booking> = None;
@@ -180,6 +216,43 @@ impl Journal {
     }
 }
 
+fn about(bank: u32) -> EventFilter {
+    EventFilter { about: Some(event_filter::About::BankId(bank)) }
+}
+
+/// Returns whether the bank's first event after the number `after` was recorded before `date`.
+async fn is_next_before(reads: &ReadClient, bank: u32, after: u64, date: Date) -> Result<bool> {
+    let filter = Some(about(bank));
+    let request =
+        ListEventsRequest { after_event: after, page_size: 1, filter, ..Default::default() };
+    match reads.list_events(request).await {
+        Ok(reply) => {
+            reply.events.first().map_or(Ok(false), |it| Ok(day(it.ledger_time_ms)? < date))
+        }
+        Err(error) if error.is_rejected_with("POSITION_AHEAD") => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Returns an event number up to which all events are old, and after which one event at most is old.
+/// `is_old` says whether the first event after a number exists and is old.
+async fn last_old_event<F: Future<Output = Result<bool>>>(
+    is_old: impl Fn(u64) -> F,
+) -> Result<u64> {
+    if !is_old(0).await? {
+        return Ok(0);
+    }
+    let (mut old, mut recent) = (0, 4_096);
+    while is_old(recent).await? {
+        (old, recent) = (recent, recent * 16);
+    }
+    while recent - old > 1 {
+        let middle = old.midpoint(recent);
+        if is_old(middle).await? { old = middle } else { recent = middle }
+    }
+    Ok(old)
+}
+
 /// Returns the payment that an event booked, or `None` if no money entered or left the market.
 fn booking(event: &Event, bank: u32) -> Result<Option<Booking>> {
     let fen = -posted(event, CashPot::Deposited, bank)? - posted(event, CashPot::Withdrawn, bank)?;
@@ -214,4 +287,25 @@ pub(super) fn parse_date(text: &str) -> Result<Date> {
 pub(super) fn day(time_ms: i64) -> Result<Date> {
     let moment = OffsetDateTime::from_unix_timestamp(time_ms / 1_000);
     Ok(moment.map_err(|error| ClientError::Protocol(error.to_string()))?.to_offset(BEIJING).date())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_search_skips_no_recent_event_and_needs_few_calls() {
+        for old_events in [0, 1, 2, 4_096, 4_097, 100_000, 50_000_000] {
+            let calls = Cell::new(0);
+            let is_old = |after| {
+                calls.set(calls.get() + 1);
+                std::future::ready(Ok(after < old_events))
+            };
+            let skipped = last_old_event(is_old).await.expect("no call fails");
+            assert_eq!(skipped, old_events.max(1) - 1);
+            assert!(calls.get() <= 35, "{} calls for {old_events} events", calls.get());
+        }
+    }
 }

@@ -78,7 +78,8 @@ impl Import {
 
         let bank = own::bank(self.bank, global)?;
         statements.iter().try_for_each(|statement| statement.check_issuer(bank))?;
-        let mut history = History::read(global.reads()?, bank, &items).await?;
+        let names_account = statements.iter().any(|it| it.bank_account.is_some());
+        let mut history = History::read(global.reads()?, bank, &items, names_account).await?;
         let gap =
             registry_bank_statements::continuity::gap_after_report(&statements, history.reported);
         self.tolerate(gap, &mut notes)?;
@@ -92,7 +93,7 @@ impl Import {
         Instructions::read(&global.reads()?, bank, &items).await?.apply(&mut items, &evidence);
 
         let mut booker = Booker::new(global, bank, bank_account)?;
-        booker.book(&mut items, &mut history).await?;
+        booker.book(&mut items, &mut history, &is_continuous).await?;
         let is_the_bank = global.holder()?.is_some_and(|holder| holder.role == "bank");
         let balance = match registry_bank_statements::continuity::closing_to_report(
             &statements,
