@@ -9,6 +9,7 @@ use std::ops::Range;
 use crate::books::Books;
 use crate::journal::code::{HolderKind, PositionPart};
 use crate::lock::Locks;
+use crate::state::daily_sums::DailySums;
 use crate::state::stored_books::kept;
 
 /// Tonnes by account and vintage.
@@ -25,9 +26,12 @@ pub(crate) struct CutOffs {
     /// The keys are the snapshot's first day and then the trade date. A snapshot made by an older
     /// release has no entry.
     delivered_later: BTreeMap<i64, BTreeMap<i64, Held>>,
+    /// The earlier trade dates of `delivered_later` in a compact form, by the snapshot's first day,
+    /// account and vintage. A registry that catches up on many days would otherwise fill the memory.
+    delivered_earlier: BTreeMap<(i64, u64, u64), DailySums>,
 }
 
-kept!(CutOffs: passed; added delivered_later);
+kept!(CutOffs: passed; added delivered_later; then delivered_earlier);
 
 /// An account's holding at a carry-over cut-off, in tonnes.
 #[derive(Clone, Copy, Debug)]
@@ -70,6 +74,7 @@ impl CutOffs {
             *first < today
         });
         self.delivered_later.retain(|first, _| *first < today);
+        self.delivered_earlier.retain(|(first, ..), _| *first < today);
     }
 
     /// Takes the trades from `books.just_delivered`, and records those that were made on or before
@@ -79,6 +84,15 @@ impl CutOffs {
         let Some(date) = books.trading_day.filter(|_| !trades.is_empty()) else { return };
         for (first, ..) in self.passed.iter().filter(|(_, end, _)| date.days() < *end) {
             let Some(by_date) = self.delivered_later.get_mut(first) else { continue };
+            for (day, bought) in by_date.range_mut(..date.days()) {
+                bought.retain(|&(account, vintage), tonnes| {
+                    let Ok(tonnes) = i64::try_from(*tonnes) else { return true };
+                    let sums = self.delivered_earlier.entry((*first, account, vintage));
+                    sums.or_default().push(*day, tonnes);
+                    false
+                });
+            }
+            by_date.retain(|_, bought| !bought.is_empty());
             let bought = by_date.entry(date.days()).or_default();
             for trade in &trades {
                 let Some(vintage) = trade.instrument.vintage() else { continue };
@@ -98,6 +112,35 @@ impl CutOffs {
         };
         let later = self.delivered_later.get(first)?.range(..=day);
         let (booked, bought) = (sum(held), later.map(|(_, bought)| sum(bought)).sum::<i128>());
-        Some(Holding { booked, with_late_trades: (booked + bought).max(0) })
+        let earlier = self.delivered_earlier.range((*first, account, 0)..(*first, account, before));
+        let earlier: i128 = earlier.map(|(_, sums)| sums.sum_of_days(&(i64::MIN..=day))).sum();
+        Some(Holding { booked, with_late_trades: (booked + bought + earlier).max(0) })
     }
+}
+
+#[test]
+fn late_trades_of_earlier_dates_are_compact_and_count_up_to_the_cut_off() {
+    use crate::journal::code::{Date, Instrument};
+    use crate::journal::trade::TradeLine;
+
+    let (mut cut_offs, mut books) = (CutOffs::default(), Books::default());
+    cut_offs.pass(20_000..20_100, &books, &Locks::default());
+    let instrument = Instrument::of_vintage(2025);
+    for day in 20_001..=20_050 {
+        books.trading_day = Date::from_days(day);
+        books.just_delivered = vec![TradeLine {
+            buyer: 1,
+            seller: 2,
+            instrument,
+            tonnes: 3,
+            ..crate::tests::fixture::trade(1, 1)
+        }];
+        cut_offs.note_deliveries(&mut books);
+    }
+    assert_eq!(cut_offs.delivered_later[&20_000].len(), 1);
+    let held = |before, day| cut_offs.held(1, before, day).map(|it| it.with_late_trades);
+    assert_eq!(
+        [held(2026, 20_010), held(2026, 20_099), held(2025, 20_099)],
+        [30, 150, 0].map(Some)
+    );
 }

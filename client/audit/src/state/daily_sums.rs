@@ -25,7 +25,8 @@ impl DailySums {
         self.push(date.days(), amount);
     }
 
-    fn push(&mut self, day: i64, amount: i64) {
+    /// Like [`Self::add`], for a day in days since 1970-01-01.
+    pub(crate) fn push(&mut self, day: i64, amount: i64) {
         (day.wrapping_sub(self.last_day), amount).put(&mut self.entries);
         self.last_day = day;
     }
@@ -50,7 +51,11 @@ impl DailySums {
     }
 
     pub(crate) fn sum(&self, dates: &RangeInclusive<Date>) -> i128 {
-        let days = dates.start().days()..=dates.end().days();
+        self.sum_of_days(&(dates.start().days()..=dates.end().days()))
+    }
+
+    /// Like [`Self::sum`], for days since 1970-01-01.
+    pub(crate) fn sum_of_days(&self, days: &RangeInclusive<i64>) -> i128 {
         let counted = self.iter().filter(|(day, _)| days.contains(day));
         counted.map(|(_, amount)| i128::from(amount)).sum()
     }

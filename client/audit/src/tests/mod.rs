@@ -11,7 +11,7 @@ mod entrusted;
 mod exceptions;
 mod file;
 mod financial_controls;
-mod fixture;
+pub(crate) mod fixture;
 mod help;
 mod inclusive;
 mod life;
