@@ -382,9 +382,9 @@ impl Model {
 
 /// The applications, and how each open firm with a limit stands.
 pub(super) fn compare_carry_overs(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
-    let expected: Vec<_> = model.carrying.applications.iter().collect();
+    let expected = &model.carrying.applications;
     let found = ledger.applications_after(EntryFilter::default(), 0, usize::MAX);
-    same(|| "applications to carry over".to_owned(), &expected, &found)?;
+    same(|| "applications to carry over".to_owned(), expected, &found)?;
     for limit in model.carrying.limits.iter().filter(|it| !model.is_closed(it.figures.account)) {
         let (account, to) = (limit.figures.account, limit.to);
         let [from, cut_off] = [Name::CarryOverSalesFrom, Name::CarryOverCutOff]

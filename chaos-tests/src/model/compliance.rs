@@ -580,7 +580,7 @@ pub(super) fn compare_compliance(model: &Model, ledger: &Ledger) -> Result<(), D
     let all = EntryFilter::default();
     macro_rules! entries {
         ($($entries:ident: $found:ident, $also_of:expr;)+) => {$(
-            let found: Vec<_> = ledger.$found(all, 0, usize::MAX).into_iter().cloned().collect();
+            let found: Vec<_> = ledger.$found(all, 0, usize::MAX);
             same(|| stringify!($entries).to_owned(), &book.$entries, &found)?;
             if let Some(middle) = book.$entries.get(book.$entries.len() / 2) {
                 let account = Some(middle.account);
@@ -590,7 +590,7 @@ pub(super) fn compare_compliance(model: &Model, ledger: &Ledger) -> Result<(), D
                 });
                 let expected: Vec<_> = own.take(2).cloned().collect();
                 let filter = EntryFilter { account, ..all };
-                let found: Vec<_> = ledger.$found(filter, 0, 2).into_iter().cloned().collect();
+                let found: Vec<_> = ledger.$found(filter, 0, 2);
                 same(|| format!("{} of {account:?}", stringify!($entries)), &expected, &found)?;
             }
         )+};
@@ -614,8 +614,7 @@ pub(super) fn compare_compliance(model: &Model, ledger: &Ledger) -> Result<(), D
         let of_province = EntryFilter { province: Some(province), ..all };
         let expected: Vec<_> =
             book.surrenders.iter().filter(|entry| entry.province == province).cloned().collect();
-        let found: Vec<_> =
-            ledger.surrenders_after(of_province, 0, usize::MAX).into_iter().cloned().collect();
+        let found: Vec<_> = ledger.surrenders_after(of_province, 0, usize::MAX);
         same(|| format!("surrenders of province {province}"), &expected, &found)?;
     }
     Ok(())

@@ -227,16 +227,19 @@ impl Model {
 
 pub(super) fn compare_offsets(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     let (book, all) = (&model.offsets, EntryFilter::default());
-    let expected: Vec<_> = book.received.iter().collect();
-    same(|| "offsets".to_owned(), &expected, &ledger.offsets_after(all, 0, usize::MAX))?;
+    same(|| "offsets".to_owned(), &book.received, &ledger.offsets_after(all, 0, usize::MAX))?;
     for account in (1..=model.last_account().0).map(AccountId) {
-        let expected: Vec<_> = model.offsets_of(account).collect();
+        let expected: Vec<_> = model.offsets_of(account).cloned().collect();
         let found =
             ledger.offsets_after(EntryFilter { account: Some(account), ..all }, 0, usize::MAX);
         same(|| format!("offsets of {}", account.0), &expected, &found)?;
     }
-    let mut expected: Vec<_> = book.instructions.iter().collect();
+    let mut expected = book.instructions.clone();
     same(|| "instructions".to_owned(), &expected, &ledger.instructions_after(all, 0, usize::MAX))?;
     expected.retain(|instruction| instruction.state == InstructionState::Open);
-    same(|| "open instructions".to_owned(), &expected, &ledger.open_instructions(0).collect())
+    same(
+        || "open instructions".to_owned(),
+        &expected,
+        &ledger.open_instructions(0).cloned().collect(),
+    )
 }

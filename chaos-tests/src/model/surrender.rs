@@ -313,12 +313,12 @@ pub(super) fn compare_surrenders(model: &Model, ledger: &Ledger) -> Result<(), D
         let waits = |entry: &&Surrender| {
             WAITING.contains(&entry.state) && [entry.account, source(entry)].contains(&account)
         };
-        let expected: Vec<_> = model.surrenders().iter().filter(waits).collect();
+        let expected: Vec<_> = model.surrenders().iter().filter(waits).cloned().collect();
         let found = ledger.surrenders_waiting(account, usize::MAX);
         same(|| format!("surrenders that wait of account {}", account.0), &expected, &found)?;
         let own =
             |entry: &&Surrender| entry.account == account || helper_of(entry) == Some(account);
-        let expected: Vec<_> = model.surrenders().iter().filter(own).collect();
+        let expected: Vec<_> = model.surrenders().iter().filter(own).cloned().collect();
         let filter = EntryFilter { account: Some(account), province: None };
         let found = ledger.surrenders_after(filter, 0, usize::MAX);
         same(|| format!("surrenders of account {}", account.0), &expected, &found)?;

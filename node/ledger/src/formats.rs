@@ -1,8 +1,7 @@
 //! Canonical encodings and hashes that third parties also compute. They are specified in
 //! `docs/formats.md`.
 
-use sha2::{Digest as _, Sha256};
-
+use crate::collections::sha256::Sha256;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade, TradeKind};
 
 /// Size of one trade in every canonical format, in bytes.
@@ -39,7 +38,7 @@ impl TradesHasher {
     /// Returns the hash of the day's trades. The exchange's manifest must state the same hash.
     #[must_use]
     pub fn finish(self) -> [u8; 32] {
-        self.0.finalize().into()
+        self.0.finalize()
     }
 }
 
@@ -174,7 +173,7 @@ impl ClearingHasher {
     }
 
     pub(crate) fn finish(self) -> [u8; 32] {
-        self.0.finalize().into()
+        self.0.finalize()
     }
 }
 

@@ -89,6 +89,7 @@ pub use cluster::{
     Recovery, Restoration, SealedOverride, Standing, Topology, VoterSets, next_voters,
 };
 pub use collections::digest::{Digest, record_hash};
+pub use collections::sha256::Sha256;
 pub use command::Command;
 pub use compliance::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceCommand, ComplianceReceipt,

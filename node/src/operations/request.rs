@@ -1,10 +1,9 @@
 //! Builds the ledger's record of a client request: its id and a hash of its content.
 
 use prost::Message;
-use registry_ledger::{Command, Rejection, Request};
+use registry_ledger::{Command, Rejection, Request, Sha256};
 use registry_proto::registry::{SettleTradeRequest, SubmitTradesRequest};
 use registry_proto::storage::{AdmitNode, Approve, CertifyStatement, IssuePledgeCertificate};
-use sha2::{Digest as _, Sha256};
 
 use super::control;
 use crate::decode::settlement::{self, chunk};
@@ -31,7 +30,7 @@ pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Requ
 /// The tag distinguishes commands that share a message type, such as clearing a day and finalizing
 /// it.
 pub(super) fn fingerprint(tag: u32, content: &[u8]) -> [u8; 32] {
-    Sha256::new().chain_update(tag.to_be_bytes()).chain_update(content).finalize().into()
+    Sha256::new().chain_update(tag.to_be_bytes()).chain_update(content).finalize()
 }
 
 /// Decodes a chunk of trades. The request's hash covers the chunk's bytes, which can be large and

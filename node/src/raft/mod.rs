@@ -87,6 +87,7 @@ pub(crate) use membership::link_quality::CityLink;
 pub(crate) use membership::own_record::OtherFolder;
 pub use peers::incarnation::RunsTwice;
 pub(crate) use proofs::checkpoints::Collected;
+pub(crate) use proposal::Refusal;
 pub(crate) use reads::freshness::whole_ms;
 pub(crate) use reads::read_gate::ReadPriority;
 pub(crate) use recovery::plan::{RecoveryError, TERM_STEP};

@@ -65,10 +65,9 @@ impl Proposal<'_> {
     /// Refuses a new request of a caller whose stored responses have reached their limit. A retry
     /// passes, because it stores nothing.
     ///
-    /// # Errors
     /// The check never waits. While an entry is being applied, it cannot recognise a retry, so it
     /// fails with `Overloaded` and the caller tries again.
-    pub(crate) fn check_quota(&self, command: &LogCommand) -> Result<(), Unavailable> {
+    fn check_quota(&self, command: &LogCommand) -> Result<(), Unavailable> {
         let Ok((leader, _)) = self.leader else { return Ok(()) };
         let applied = &leader.inner.applied;
         let Some(limit_bytes) = applied.response_quota.reached_limit(&command.actor) else {
@@ -83,10 +82,11 @@ impl Proposal<'_> {
     /// Adds a command, which gets its own response.
     ///
     /// # Errors
-    /// Fails if the command is malformed, or if the rules in force do not support it. The command
-    /// is then not added.
-    pub(crate) fn add(&mut self, command: &LogCommand) -> Result<(), Rejection> {
-        let decoded = check_command(command)?;
+    /// Fails if the command is malformed, if the rules in force do not support it, or if its caller
+    /// has too many stored responses. The command is then not added.
+    pub(crate) fn add(&mut self, command: &LogCommand) -> Result<(), Refusal> {
+        let decoded = check_command(command).map_err(Refusal::Rejected)?;
+        self.check_quota(command).map_err(Refusal::Unavailable)?;
         let Ok((leader, rules)) = self.leader else { return Ok(()) };
         match rules::check_proposal(command, &decoded, rules) {
             Ok(()) => self.commands.push(command),
@@ -98,7 +98,8 @@ impl Proposal<'_> {
             // Check again, because the rules may have been activated since this proposal was
             // started.
             Err(_) => {
-                rules::check_proposal(command, &decoded, leader.rules())?;
+                rules::check_proposal(command, &decoded, leader.rules())
+                    .map_err(Refusal::Rejected)?;
                 self.commands.push(command);
             }
         }
@@ -133,16 +134,23 @@ impl Proposal<'_> {
     /// Adds a single command and sends it.
     ///
     /// # Errors
-    /// Fails immediately in the same cases as [`Proposal::add`].
+    /// Fails immediately if [`Proposal::add`] rejects the command.
     pub(crate) fn of_one(
         mut self,
         command: &LogCommand,
     ) -> Result<impl Future<Output = Result<Answer, Unavailable>> + Send + use<>, Rejection> {
-        if let Err(reason) = self.check_quota(command) {
-            self.leader = Err(reason);
+        match self.add(command) {
+            Ok(()) => {}
+            Err(Refusal::Rejected(rejection)) => return Err(rejection),
+            Err(Refusal::Unavailable(reason)) => self.leader = Err(reason),
         }
-        self.add(command)?;
         let answers = self.send();
         Ok(async move { answers.await?.pop().ok_or(Unavailable::OutcomeUnknown) })
     }
+}
+
+/// Why a command was not added to a proposal.
+pub(crate) enum Refusal {
+    Rejected(Rejection),
+    Unavailable(Unavailable),
 }

@@ -37,7 +37,8 @@ impl ResponseQuota {
     /// Returns an actor's limit. Operators and nodes have none, because they must be able to repair
     /// the cluster.
     fn limit_of(&self, actor: &str) -> Option<u64> {
-        let is = |role: Role| actor.split('/').next() == Some(&role.to_string());
+        let own_role = actor.split('/').next();
+        let is = |role: Role| own_role == Some(role.as_str());
         if is(Role::Operator) || is(Role::Node) {
             return None;
         }

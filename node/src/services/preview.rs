@@ -20,7 +20,7 @@ use tonic::{Request, Response, Status};
 
 use crate::env::blocking;
 use crate::operations::{self, access};
-use crate::raft::{Unavailable, now_ms};
+use crate::raft::{Refusal, Unavailable, now_ms};
 use crate::security::{Caller, Port, Role};
 use crate::services::controls::maker_checker::check_before_approval;
 use crate::services::messages;
@@ -127,7 +127,10 @@ impl PreviewService for Previews {
         gateway.replica.leading().map_err(unavailable)?;
         let command = self.command_of(request).await?;
         gateway.barrier().await?;
-        gateway.replica.proposal().add(&command).map_err(rejected)?;
+        gateway.replica.proposal().add(&command).map_err(|refusal| match refusal {
+            Refusal::Rejected(rejection) => rejected(rejection),
+            Refusal::Unavailable(reason) => unavailable(reason),
+        })?;
         let approval = self.approval_of(role, &command).await;
         let mut entry = entry_of(0, 0, &command).map_err(rejected)?;
 

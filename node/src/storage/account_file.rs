@@ -6,8 +6,7 @@ use std::io::{self, BufWriter, ErrorKind, Write as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
-use registry_ledger::{AccountId, Digest};
-use sha2::{Digest as _, Sha256};
+use registry_ledger::{AccountId, Digest, Sha256};
 
 /// The format's name and version, which every checksum covers.
 const FORMAT: &[u8] = b"registry-statement-index-1";

@@ -3,15 +3,14 @@
 use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use parking_lot::RwLock;
+use registry_ledger::Loader;
 use rustix::fs::{FlockOperation, fcntl_lock};
 use rustix::io::Errno;
 
+use super::ledger::database::LedgerDatabase;
 use super::ledger::journal::Journal;
 use super::ledger::load::{OpenedLedger, damage, read};
-use super::ledger::records::open_read_only;
 use super::snapshot::{MANIFEST, SnapshotFolder};
 use super::{LogExtent, StorageError, io_error};
 
@@ -120,15 +119,18 @@ impl FolderCopy {
         locks: Vec<File>,
         despite_damage: bool,
     ) -> Result<Self, CopyError> {
-        let db = open_read_only(records)?;
-        let opened = read(&db)?;
-        let damage = damage(&db, &opened)?;
+        let database = LedgerDatabase::open_read_only(records)?;
+        // An evicted record that cannot be read back fails its query, so damaged records stay in
+        // memory, where an audit can examine them.
+        let loader = if despite_damage { Loader::default() } else { database.loader() };
+        let opened = database.with_db(|db| read(db, loader))?;
+        let damage = database.with_db(|db| damage(db, &opened))?;
         let damage = damage.or_else(|| log.and_then(|log| gap_before_log(&opened, log)));
         if let Some(why) = damage.as_ref().filter(|_| !despite_damage) {
             return Err(CopyError::Altered(why.clone()));
         }
         let last_event = opened.ledger.journal().leaves();
-        let journal = Journal::new(Arc::new(RwLock::new(Some(db))), last_event);
+        let journal = Journal::new(database.shared(), last_event);
         Ok(Self { opened, journal, log, storage_id, damage, locks })
     }
 }

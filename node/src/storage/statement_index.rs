@@ -10,7 +10,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use registry_ledger::history::{AccountBalances, PeriodBalances};
+use registry_ledger::history::{PeriodBalances, SavedAccount};
 use registry_ledger::{
     AccountId, DayVersion, FetchedDay, TradeRecord, decode_trades, encode_trades,
 };
@@ -65,14 +65,14 @@ impl StatementIndex {
         read(&self.trades_path(day), day, trades)
     }
 
-    /// Returns an account's balances at the end of a period, if the period has a usable file.
-    pub(crate) fn balances_of(
+    /// Returns an account as it was at the end of a period, if the period has a usable file.
+    pub(crate) fn saved_account(
         &self,
         period: DayVersion,
         account: AccountId,
-    ) -> Option<AccountBalances> {
+    ) -> Option<SavedAccount> {
         read(&self.balances_path(period), period, |file| {
-            AccountBalances::decode(&file.block_of(account)?).map_err(damaged)
+            SavedAccount::decode(&file.block_of(account)?).map_err(damaged)
         })
     }
 

@@ -92,7 +92,11 @@ pub(super) fn compare_figures(model: &Model, ledger: &Ledger) -> Result<(), Diff
     for &(account, year) in book.verified.keys() {
         let expected = model.verified_figures(account, year);
         let found = ledger.verified_figures(account, year);
-        same(|| format!("verified figures of {} in {year:?}", account.0), &expected, &found)?;
+        same(
+            || format!("verified figures of {} in {year:?}", account.0),
+            &expected,
+            &found.as_slice(),
+        )?;
     }
     for (&(account, year), expected) in &book.declarations {
         let found = ledger.declarations_after(account, year, 0).collect();

@@ -1,8 +1,7 @@
 //! Payment instructions: the amounts that one bank must pay and receive for a delivered day.
 
-use sha2::{Digest as _, Sha256};
-
 use crate::cash::ControlPayments;
+use crate::collections::sha256::Sha256;
 use crate::formats::count_bytes;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -170,5 +169,5 @@ fn payments_sha256(date: Date, bank: BankId, lines: &[PaymentLine]) -> [u8; 32] 
         bytes[1] = line.net.0.to_be_bytes();
         hasher.update(bytes.as_flattened());
     }
-    hasher.finalize().into()
+    hasher.finalize()
 }

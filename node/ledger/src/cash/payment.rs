@@ -1,10 +1,9 @@
 //! Deduplicates payments by the bank's own reference. A payment is booked only once, even if
 //! different callers submit it under different request ids.
 
-use sha2::{Digest as _, Sha256};
-
 use super::{AMOUNT, CashEvent, messages, minus, record};
 use crate::calendar::beijing_date;
+use crate::collections::sha256::Sha256;
 use crate::command::Command;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{stored_enum, stored_struct};

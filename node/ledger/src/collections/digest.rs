@@ -7,7 +7,8 @@
 use std::fmt;
 
 use data_encoding::HEXLOWER;
-use sha2::{Digest as _, Sha256};
+
+use crate::collections::sha256::Sha256;
 
 /// A digest of a set of records. Two sets have the same digest only if they contain the same
 /// records.
@@ -43,12 +44,12 @@ pub fn record_hash(key: &[u8], value: &[u8]) -> [u8; 32] {
     hasher.update(u32::try_from(key.len()).unwrap_or(u32::MAX).to_be_bytes());
     hasher.update(key);
     hasher.update(value);
-    hasher.finalize().into()
+    hasher.finalize()
 }
 
 /// Like `record_hash`, for a record that is already laid out as key length, key and value.
 pub(crate) fn hash_of(record: &[u8]) -> [u8; 32] {
-    Sha256::digest(record).into()
+    Sha256::digest(record)
 }
 
 /// A sum modulo 2^256 of hashes read as big-endian numbers.

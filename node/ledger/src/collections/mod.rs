@@ -4,5 +4,6 @@ pub(crate) mod dense_set;
 pub(crate) mod digest;
 pub(crate) mod number_index;
 pub(crate) mod segmented;
+pub(crate) mod sha256;
 pub(crate) mod shared;
 pub(crate) mod shared_log;

@@ -120,7 +120,7 @@ impl Ledger {
         number: u64,
         reason: &str,
     ) -> Result<Receipt, Rejection> {
-        let open = self.pending_application(number, Some(account), "application_id")?.clone();
+        let open = self.pending_application(number, Some(account), "application_id")?;
         text::check_line(reason, "reason")?;
 
         let application = self.end_application(&open, CarryOverState::Declined, reason);
@@ -155,7 +155,7 @@ impl Ledger {
                 let message = messages::application_repeated(number);
                 return Err(Rejection::new(Reason::Malformed, field, message));
             }
-            let CarryOverApplication { account, from, to, quantity, .. } = *application;
+            let CarryOverApplication { account, from, to, quantity, .. } = application;
             self.check_outflow(Outflow::new(account, Purpose::CarryOver), &field)?;
             self.require_may_carry_over(account, check_vintages(from, to)?)
                 .map_err(|refused| Rejection { field: field.clone(), ..refused })?;
@@ -234,7 +234,7 @@ impl Ledger {
         number: u64,
         of: Option<AccountId>,
         field: &str,
-    ) -> Result<&CarryOverApplication, Rejection> {
+    ) -> Result<CarryOverApplication, Rejection> {
         let found = self.compliance.books.applications.get(number);
         let (reason, message) = match found.filter(|it| of.is_none_or(|of| it.account == of)) {
             Some(found) if found.state == CarryOverState::Pending => {

@@ -21,7 +21,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         const FIELD: &str = "surrender_id";
         let is_returnable =
-            |it: &&Surrender| it.state == SurrenderState::Approved && it.offset().is_none();
+            |it: &Surrender| it.state == SurrenderState::Approved && it.offset().is_none();
         let Some(surrender) = self.compliance.books.surrenders.get(number).filter(is_returnable)
         else {
             let message = messages::unknown_approved_surrender(number);

@@ -46,7 +46,7 @@ impl Ledger {
         positive_quantity(quantity, QUANTITY)?;
         require_allowance(instrument)?;
         self.check_application(account, year, instrument, quantity, QUANTITY)?;
-        let is_own = |of: &&Surrender| of.account == account && of.state == SurrenderState::Asked;
+        let is_own = |of: &Surrender| of.account == account && of.state == SurrenderState::Asked;
         let asked = self.surrenders_waiting(account, usize::MAX).into_iter().filter(is_own).count();
         if asked >= HELP_ASKED_LIMIT {
             let message = messages::too_many_help_requests(account.0, asked);
@@ -134,9 +134,7 @@ impl Ledger {
 
     /// Declines the requests for help to an account that is being closed.
     pub(crate) fn decline_help_requests(&mut self, helper: AccountId, reason: &str) {
-        for asked in
-            Vec::from_iter(self.surrenders_waiting(helper, usize::MAX).into_iter().cloned())
-        {
+        for asked in self.surrenders_waiting(helper, usize::MAX) {
             let surrender = self.decide(&asked, SurrenderState::Declined, reason);
             self.record(declined(&surrender), Vec::new());
         }
@@ -158,7 +156,7 @@ impl Ledger {
     /// firm nor the helper, the request is reported as unknown.
     fn asked_help(&self, party: AccountId, number: u64) -> Result<Surrender, Rejection> {
         self.require_dated_parameters()?;
-        let is_of_party = |found: &&Surrender| {
+        let is_of_party = |found: &Surrender| {
             found.helper().is_some_and(|of| [of, found.account].contains(&party))
         };
         let Some(found) = self.compliance.books.surrenders.get(number).filter(is_of_party) else {
@@ -169,7 +167,7 @@ impl Ledger {
             let message = messages::help_request_closed(number);
             return Err(Rejection::new(Reason::SurrenderClosed, SURRENDER, message));
         }
-        Ok(found.clone())
+        Ok(found)
     }
 }
 

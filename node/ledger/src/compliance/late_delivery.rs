@@ -5,7 +5,7 @@
 //! With 30 days of grace, those 100 t of its obligation are due on 3 February.
 
 use super::delays::Delays;
-use super::{AllocationKind, ComplianceYear, EntryFilter, record};
+use super::{AllocationKind, ComplianceYear, record};
 use crate::calendar::{beijing_date, beijing_day_end};
 use crate::ledger::Ledger;
 use crate::rules::{DELAYS_ARE_EXCUSED, LATE_ALLOCATIONS_ARE_EXCUSED};
@@ -81,8 +81,7 @@ impl Ledger {
         if self.rules_version() < LATE_ALLOCATIONS_ARE_EXCUSED {
             return None;
         }
-        let own = EntryFilter { account: Some(account), province: None };
-        let mut late = self.allocations_after(own, 0, usize::MAX);
+        let mut late = self.compliance.books.allocations.of_year(account, Some(year));
         late.retain(|it| {
             it.instrument == year.vintage()
                 && it.kind != AllocationKind::Recall

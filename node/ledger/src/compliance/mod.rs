@@ -132,8 +132,6 @@ pub(crate) struct Compliance {
     /// Index of offsets by their normalized reference (see `text::comparable`). If several offsets
     /// share a normalized reference, the first offset is listed.
     offsets_by_comparable_reference: BTreeMap<String, u64>,
-    /// Index of the instructions that await the CCER registry's response.
-    open_instructions: BTreeSet<u64>,
     /// The time and the number of the latest instruction to cancel that the CCER registry refused.
     last_refusal: Option<(LedgerTime, u64)>,
 }

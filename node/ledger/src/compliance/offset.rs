@@ -55,7 +55,7 @@ impl Ledger {
         });
         if let Some(known) = known.and_then(|number| self.compliance.books.offsets.get(*number)) {
             if known.item == *item {
-                return Ok(MarketReceipt::Offset { offset: known.clone() }.into());
+                return Ok(MarketReceipt::Offset { offset: known }.into());
             }
             let message = messages::offset_conflict(known.number);
             return Err(Rejection::new(Reason::OffsetConflict, "item.reference", message));
@@ -183,7 +183,7 @@ impl Ledger {
             let message = messages::offset_short(offset.left.0, number, quantity.0);
             return Err(Rejection::new(Reason::InsufficientHolding, QUANTITY, message));
         }
-        Ok(Offset { left: minus(offset.left, quantity)?, ..offset.clone() })
+        Ok(Offset { left: minus(offset.left, quantity)?, ..offset })
     }
 }
 

@@ -41,7 +41,7 @@ impl Ledger {
 
     /// Returns the offset that a surrender uses, if any.
     pub(super) fn offset_of(&self, surrender: &Surrender) -> Option<Offset> {
-        self.compliance.books.offsets.get(surrender.offset()?).cloned()
+        self.compliance.books.offsets.get(surrender.offset()?)
     }
 
     /// Instructs the CCER registry to cancel or release `quantity` of an offset. Also increments
@@ -99,7 +99,7 @@ impl Ledger {
         text::check_line(answer, "answer")?;
         let state = if is_refused { InstructionState::Refused } else { InstructionState::Done };
         if known.state == state {
-            return Ok(MarketReceipt::Instruction { instruction: known.clone() }.into());
+            return Ok(MarketReceipt::Instruction { instruction: known }.into());
         }
         if known.state != InstructionState::Open {
             let message = messages::instruction_conflict(number);
@@ -111,9 +111,9 @@ impl Ledger {
             OffsetInstruction { state, answer: answer.clone(), answered_at, ..known.clone() };
         let cancelled =
             instruction.surrender.filter(|_| instruction.kind == InstructionKind::Cancel);
-        let waiting = cancelled.and_then(|of| self.compliance.books.surrenders.get(of)).cloned();
+        let waiting = cancelled.and_then(|of| self.compliance.books.surrenders.get(of));
         let account =
-            self.compliance.books.offsets.get(instruction.offset).and_then(Offset::holder);
+            self.compliance.books.offsets.get(instruction.offset).and_then(|it| it.holder());
 
         self.put(record::OffsetInstruction(number), instruction.clone());
         match waiting {
@@ -138,13 +138,12 @@ impl Ledger {
     /// Iterates over the instructions that the CCER registry has not answered yet, in order,
     /// starting after number `after`.
     pub fn open_instructions(&self, after: u64) -> impl Iterator<Item = &OffsetInstruction> {
-        let open = self.compliance.books.open_instructions.range(after.saturating_add(1)..);
-        open.filter_map(|number| self.compliance.books.instructions.get(*number))
+        self.compliance.books.instructions.open_after(super::EntryFilter::default(), after)
     }
 
     /// Returns the latest instruction to cancel that the CCER registry has refused.
     #[must_use]
-    pub fn last_refused_cancellation(&self) -> Option<&OffsetInstruction> {
+    pub fn last_refused_cancellation(&self) -> Option<OffsetInstruction> {
         self.compliance.books.instructions.get(self.compliance.books.last_refusal?.1)
     }
 }

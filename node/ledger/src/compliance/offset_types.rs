@@ -160,6 +160,10 @@ impl Entry for Offset {
 }
 
 impl Entry for OffsetInstruction {
+    fn is_open(&self) -> bool {
+        self.state == InstructionState::Open
+    }
+
     fn account(&self) -> AccountId {
         NOBODY
     }

@@ -12,7 +12,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{ComplianceYear, EntryFilter, Obligation, Surrender, SurrenderState, record};
+use super::{ComplianceYear, Obligation, Surrender, SurrenderState, record};
 use crate::calendar::{beijing_date, beijing_day_end, days_after};
 use crate::ledger::Ledger;
 use crate::parameters::SurrenderTerms;
@@ -122,10 +122,10 @@ impl Ledger {
     fn dues(&self, (account, year): FirmYear, today: Date) -> Vec<(Date, i64)> {
         let (deadline, end) =
             (self.surrender_terms_on(year, today).deadline, beijing_day_end(today));
-        let filter = EntryFilter { account: Some(account), province: None };
-        let entries = self.emissions_after(filter, 0, usize::MAX).into_iter().rev();
+        let entries =
+            self.compliance.books.emissions.of_year(account, Some(year)).into_iter().rev();
         let mut lowest = i64::MAX;
-        let dues = entries.filter(|it| it.year == year && it.recorded_at < end).map(|entry| {
+        let dues = entries.filter(|it| it.recorded_at < end).map(|entry| {
             lowest = lowest.min(entry.verified.0);
             let recorded_on = self.date_of(entry.recorded_at);
             // Under `basic` controls, the first entry of a firm's emissions for a year gets no
@@ -146,7 +146,6 @@ impl Ledger {
         today: Date,
     ) -> Vec<Application> {
         let end = beijing_day_end(today);
-        let filter = EntryFilter { account: Some(account), province: None };
         // Ignore a request that another holder surrender for the firm, if the firm withdrew it or
         // that holder declined it. No allowances were ever set aside for such a request.
         let counts = |it: &&Surrender| {
@@ -157,7 +156,7 @@ impl Ledger {
                     || it.helper().is_none()
                     || self.compliance.refused_help.contains_key(&it.number))
         };
-        let own = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(counts);
+        let own = self.compliance.books.surrenders.of_year(account, Some(year));
         let application = |it: &Surrender| {
             let declined_at =
                 it.decided_at.filter(|at| it.state == SurrenderState::Declined && *at < end);
@@ -173,7 +172,7 @@ impl Ledger {
                 declined: declined_at.map(|at| (at, self.end_of_grace(self.date_of(at)))),
             }
         };
-        own.map(application).collect()
+        own.iter().filter(counts).map(application).collect()
     }
 
     fn date_of(&self, time: LedgerTime) -> Date {
@@ -190,7 +189,7 @@ impl Ledger {
         let now = self.now();
         let all = self.compliance.books.surrenders.iter();
         let late = all.filter(|it| it.applied_at > now || it.decided_at > Some(now));
-        for mut surrender in late.cloned().collect::<Vec<_>>() {
+        for mut surrender in late.collect::<Vec<_>>() {
             surrender.applied_at = surrender.applied_at.min(now);
             surrender.decided_at = surrender.decided_at.min(Some(now));
             self.put(record::Surrender(surrender.number), surrender);

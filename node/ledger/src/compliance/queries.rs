@@ -9,16 +9,23 @@ use super::{
     Emissions, EntryFilter, Obligation, Offset, OffsetInstruction, ProvinceCode, ProvinceView,
     Retired, Surrender, YearLine, messages,
 };
+use crate::eviction::EntryPage;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, InstrumentCode};
 
 macro_rules! pages {
-    ($($(#[$doc:meta])+ $name:ident: $book:ident -> $entry:ident;)+) => {$(
+    ($($(#[$doc:meta])+ $page:ident, $read:ident: $book:ident -> $entry:ident;)+) => {$(
         $(#[$doc])+
         #[must_use]
-        pub fn $name(&self, filter: EntryFilter, after: u64, limit: usize) -> Vec<&$entry> {
-            self.compliance.books.$book.after(filter, after, limit)
+        pub fn $page(&self, filter: EntryFilter, after: u64, limit: usize) -> EntryPage<$entry> {
+            self.compliance.books.$book.page(filter, after, limit)
+        }
+
+        #[doc = concat!("Like [`Ledger::", stringify!($page), "`], but reads the entries.")]
+        #[must_use]
+        pub fn $read(&self, filter: EntryFilter, after: u64, limit: usize) -> Vec<$entry> {
+            self.$page(filter, after, limit).read_or_panic()
         }
     )+};
 }
@@ -26,26 +33,26 @@ macro_rules! pages {
 impl Ledger {
     pages! {
         /// Returns a page of allocations and recalls with numbers greater than `after`.
-        allocations_after: allocations -> Allocation;
+        allocation_page, allocations_after: allocations -> Allocation;
         /// Returns a page of entries of verified emissions with numbers greater than `after`.
-        emissions_after: emissions -> Emissions;
+        emissions_page, emissions_after: emissions -> Emissions;
         /// Returns a page of surrender applications with numbers greater than `after`.
-        surrenders_after: surrenders -> Surrender;
+        surrender_page, surrenders_after: surrenders -> Surrender;
         /// Returns a page of voluntary cancellations with numbers greater than `after`. A filter by
         /// province matches no cancellation.
-        cancellations_after: cancellations -> Cancellation;
+        cancellation_page, cancellations_after: cancellations -> Cancellation;
         /// Returns a page of carry-overs with numbers greater than `after`. A filter by province
         /// matches no carry-over.
-        carry_overs_after: carry_overs -> CarryOver;
+        carry_over_page, carry_overs_after: carry_overs -> CarryOver;
         /// Returns a page of carry-over applications with numbers greater than `after`. A filter by
         /// province matches no application.
-        applications_after: applications -> CarryOverApplication;
+        application_page, applications_after: applications -> CarryOverApplication;
         /// Returns a page of offsets with numbers greater than `after`. A filter by province
         /// matches no offset.
-        offsets_after: offsets -> Offset;
+        offset_page, offsets_after: offsets -> Offset;
         /// Returns a page of instructions to the CCER registry with numbers greater than `after`.
         /// Instructions cannot be filtered by account or province.
-        instructions_after: instructions -> OffsetInstruction;
+        instruction_page, instructions_after: instructions -> OffsetInstruction;
     }
 
     /// Returns the province of an account, if it has one.
@@ -119,31 +126,37 @@ impl Ledger {
 
     /// Returns up to `limit` matching undecided surrenders with numbers above `after`, in order.
     #[must_use]
-    pub fn open_surrenders_after(
+    pub fn open_surrender_page(
         &self,
         filter: EntryFilter,
         after: u64,
         limit: usize,
-    ) -> Vec<&Surrender> {
-        self.compliance.books.surrenders.open_after(filter, after, limit)
+    ) -> EntryPage<Surrender> {
+        self.compliance.books.surrenders.open_page(filter, after, limit)
     }
 
     /// Returns up to `limit` matching pending carry-over applications with numbers above `after`, in
     /// order.
     #[must_use]
-    pub fn open_applications_after(
+    pub fn open_application_page(
         &self,
         filter: EntryFilter,
         after: u64,
         limit: usize,
-    ) -> Vec<&super::CarryOverApplication> {
-        self.compliance.books.applications.open_after(filter, after, limit)
+    ) -> EntryPage<CarryOverApplication> {
+        self.compliance.books.applications.open_page(filter, after, limit)
+    }
+
+    /// Returns up to `limit` open instructions with numbers above `after`, in order.
+    #[must_use]
+    pub fn open_instruction_page(&self, after: u64, limit: usize) -> EntryPage<OffsetInstruction> {
+        self.compliance.books.instructions.open_page(EntryFilter::default(), after, limit)
     }
 
     /// Returns up to `limit` undecided surrenders, in order, in which the account either has the
     /// obligation or provides the allowances.
     #[must_use]
-    pub fn surrenders_waiting(&self, account: AccountId, limit: usize) -> Vec<&Surrender> {
+    pub fn surrenders_waiting(&self, account: AccountId, limit: usize) -> Vec<Surrender> {
         let all = (account, 0)..=(account, u64::MAX);
         let numbers = self.compliance.books.waiting.range(all).map(|(_, number)| *number);
         numbers

@@ -1,5 +1,8 @@
 //! The stored form of the records of yearly compliance.
 
+use std::borrow::Cow;
+
+use super::book::Entry as _;
 use super::types::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceYear, Emissions, ProvinceCode,
     Surrender, SurrenderState,
@@ -11,10 +14,11 @@ use super::{
 use crate::compliance::InstructionKind;
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::{Stored, stored_struct};
+use crate::eviction::{Evictable, evicts_ended_entries};
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
-use crate::records::{FORMAT, Marked, Record, Table};
+use crate::records::{FORMAT, Marked, Record, RecordKey, Table};
 
 impl Stored for ProvinceCode {
     fn write(&self, writer: &mut Writer) {
@@ -103,18 +107,38 @@ impl Stored for Surrender {
 /// disk update the indexes through the same code.
 macro_rules! books {
     ($($record:ident: $book:ident, $count:expr;)+) => {$(
+        impl Evictable for $record {
+            fn key(number: u64) -> Vec<u8> {
+                RecordKey::from(record::$record(number)).to_bytes()
+            }
+
+            fn number(&self) -> u64 {
+                self.number
+            }
+
+            fn has_ended(&self) -> bool {
+                !self.is_open()
+            }
+        }
+
         impl Table<record::$record> for Compliance {
             type Value = $record;
 
+            evicts_ended_entries!($book.entries, record::$record, |key| key.0);
+
             fn get(&self, record::$record(number): record::$record) -> Option<&$record> {
-                self.$book.get(number)
+                self.$book.entries.get_open(number)
+            }
+
+            fn fetch(&self, record::$record(number): record::$record) -> Option<Cow<'_, $record>> {
+                self.$book.entries.get(number)
             }
 
             fn put(&mut self, record::$record(number): record::$record, entry: $record) {
                 let count: fn(&mut Self, Option<&$record>, &$record) = $count;
-                let before = self.$book.get(number).cloned();
+                let before = self.$book.get(number);
                 count(self, before.as_ref(), &entry);
-                self.$book.put(number, entry);
+                self.$book.put(entry);
             }
 
             fn keys(&self) -> impl Iterator<Item = record::$record> {
@@ -176,10 +200,6 @@ books! {
         all.offsets_by_comparable_reference.entry(comparable).or_insert(entry.number);
     };
     OffsetInstruction: instructions, |all, _, entry| {
-        match entry.state == InstructionState::Open {
-            true => all.open_instructions.insert(entry.number),
-            false => all.open_instructions.remove(&entry.number),
-        };
         if (entry.kind, entry.state) == (InstructionKind::Cancel, InstructionState::Refused) {
             all.last_refusal = all.last_refusal.max(entry.answered_at.zip(Some(entry.number)));
         }

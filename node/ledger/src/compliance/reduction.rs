@@ -27,7 +27,7 @@ impl Ledger {
         let number = reduced.number;
         let approved = self.compliance.books.surrenders.get(number);
         if self.rules_version() >= REVERSALS_ARE_COMPLETE
-            && let Some(&Surrender { decided_at: Some(approved_at), quantity: before, .. }) =
+            && let Some(Surrender { decided_at: Some(approved_at), quantity: before, .. }) =
                 approved
         {
             let reduction =
@@ -74,7 +74,7 @@ impl Ledger {
         end: LedgerTime,
     ) -> bool {
         let Some(entry) = self.compliance.books.surrenders.get(surrender) else { return false };
-        let first_approval = self.reductions_of(entry).next().map(|it| it.approved_at);
+        let first_approval = self.reductions_of(&entry).next().map(|it| it.approved_at);
         entry.year == year
             && first_approval.or(entry.decided_at).is_some_and(|at| at < end)
             && !self.compliance.surrender_reductions.contains_key(&(surrender, event))

@@ -96,9 +96,9 @@ impl Ledger {
         let has_left = move |account: AccountId, former: ProvinceCode| {
             let both = EntryFilter { account: Some(account), province };
             self.compliance.former_provinces.contains_key(&(account, u32::from(former.code())))
-                || !self.emissions_after(both, 0, 1).is_empty()
-                || !self.allocations_after(both, 0, 1).is_empty()
-                || !self.surrenders_after(both, 0, 1).is_empty()
+                || self.compliance.books.emissions.has_any(both)
+                || self.compliance.books.allocations.has_any(both)
+                || self.compliance.books.surrenders.has_any(both)
         };
         let assigned = self.compliance.books.provinces.range((Excluded(after), Unbounded));
         assigned.filter_map(move |(&account, &current)| {
@@ -112,12 +112,12 @@ impl Ledger {
     pub(crate) fn redate_allocations_and_emissions(&mut self) {
         let now = self.now();
         let future = self.compliance.books.allocations.iter().filter(|it| it.decided_at > now);
-        for mut entry in future.cloned().collect::<Vec<_>>() {
+        for mut entry in future.collect::<Vec<_>>() {
             entry.decided_at = now;
             self.put(super::record::Allocation(entry.number), entry);
         }
         let future = self.compliance.books.emissions.iter().filter(|it| it.recorded_at > now);
-        for mut entry in future.cloned().collect::<Vec<_>>() {
+        for mut entry in future.collect::<Vec<_>>() {
             entry.recorded_at = now;
             self.put(super::record::Emissions(entry.number), entry);
         }
@@ -126,12 +126,11 @@ impl Ledger {
     /// Returns a firm's figures for a year and its vintage, as they were at the end of `date`.
     #[must_use]
     pub fn year_as_of(&self, account: AccountId, year: ComplianceYear, date: Date) -> YearAsOf {
-        let (own, end) =
-            (EntryFilter { account: Some(account), province: None }, beijing_day_end(date));
+        let (books, end) = (&self.compliance.books, beijing_day_end(date));
         let add = |sum: &mut Quantity, more: Quantity| sum.0 = sum.0.saturating_add(more.0);
         let mut figures = YearAsOf::default();
         let vintage = year.vintage();
-        for entry in self.allocations_after(own, 0, usize::MAX) {
+        for entry in books.allocations.of_year(account, Some(year)) {
             if entry.instrument == vintage && entry.decided_at < end {
                 let sum = match entry.kind {
                     AllocationKind::PreAllocation => &mut figures.pre_allocated,
@@ -141,15 +140,14 @@ impl Ledger {
                 add(sum, entry.quantity);
             }
         }
-        for entry in self.surrenders_after(own, 0, usize::MAX) {
+        for entry in books.surrenders.of_year(account, Some(year)) {
             if (entry.account, entry.year) == (account, year) {
-                let quantity = self.surrendered_before(entry, end);
+                let quantity = self.surrendered_before(&entry, end);
                 add(figures.surrendered.part_mut(entry.instrument), quantity);
             }
         }
-        let mut emissions = self.emissions_after(own, 0, usize::MAX).into_iter().rev();
-        figures.obligation =
-            emissions.find(|it| it.year == year && it.recorded_at < end).map(|it| it.verified);
+        let mut emissions = books.emissions.of_year(account, Some(year)).into_iter().rev();
+        figures.obligation = emissions.find(|it| it.recorded_at < end).map(|it| it.verified);
         figures.shortfall =
             left_of(figures.obligation.unwrap_or_default(), figures.surrendered.total());
         if self.surrender_terms_on(year, date).is_late {

@@ -4,8 +4,8 @@
 //! quantity, so that reports about earlier dates keep their figures.
 
 use super::{
-    Allocation, AllocationKind, ComplianceEvent, ComplianceStep, EntryFilter, Surrender,
-    SurrenderState, into_control_account, messages, minus, more_of, negative, plus, record,
+    Allocation, AllocationKind, ComplianceEvent, ComplianceStep, Surrender, SurrenderState,
+    into_control_account, messages, minus, more_of, negative, plus, record,
 };
 use crate::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
 use crate::journal::{EventKind, GoodsControl, Position, Posting};
@@ -20,9 +20,9 @@ impl Ledger {
         &self,
         account: AccountId,
         instrument: InstrumentCode,
-    ) -> impl Iterator<Item = &Allocation> {
-        let own = EntryFilter { account: Some(account), province: None };
-        self.allocations_after(own, 0, usize::MAX).into_iter().filter(move |it| {
+    ) -> impl Iterator<Item = Allocation> {
+        let own = self.compliance.books.allocations.of_year(account, instrument.vintage_year());
+        own.into_iter().filter(move |it| {
             it.instrument == instrument
                 && it.quantity.0 > 0
                 && !self.compliance.reversed_allocations.contains_key(&it.number)
@@ -142,7 +142,6 @@ impl Ledger {
     fn stated_allocation(&self, booking: AllowanceBooking, number: u64) -> Option<Allocation> {
         self.allocations_in_force(booking.account, booking.instrument)
             .find(|it| (it.number, it.quantity) == (number, booking.quantity))
-            .cloned()
     }
 
     /// Checks that a firm can return an allocation. Returns its entry and the firm's debit.
@@ -198,18 +197,16 @@ impl Ledger {
         let surrender = found.ok_or_else(UndoneBooking::mismatch)?;
         let (account, year) = (surrender.account, u32::from(surrender.year));
         self.known_balances(account, "account_id")?;
-        if self.compliance.issued_documents.contains_key(&(
-            account,
-            year,
-            ComplianceStep::Certificates as u32,
-        )) {
+        let certificate =
+            record::IssuedDocument(account, year, ComplianceStep::Certificates as u32);
+        if self.compliance.issued_documents.find(certificate).is_some() {
             return Err(Rejection::new(
                 Reason::NotReversible,
                 "event",
                 messages::surrender_certified(account.0, year),
             ));
         }
-        Ok(surrender.clone())
+        Ok(surrender)
     }
 
     /// Appends the negative entry for an allocation or a recall, and returns its event.

@@ -3,9 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    ComplianceYear, EntryFilter, Obligation, ProvinceCode, Surrender, SurrenderState, messages,
-};
+use super::{ComplianceYear, Obligation, ProvinceCode, Surrender, SurrenderState, messages};
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -64,8 +62,8 @@ impl Ledger {
         if has_grace {
             return self.missed_tonnes((line.account, line.year), today) > 0;
         }
-        let filter = EntryFilter { account: Some(line.account), province: None };
-        let in_time = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(|it| {
+        let own = self.compliance.books.surrenders.of_year(line.account, Some(line.year));
+        let in_time = own.into_iter().filter(|it| {
             (it.account, it.year) == (line.account, line.year)
                 && it.applied_at < beijing_day_end(terms.deadline)
                 && !matches!(it.state, SurrenderState::Declined | SurrenderState::Asked)
@@ -88,14 +86,13 @@ impl Ledger {
     ) -> Result<YearStanding, Rejection> {
         let obligation = self.obligation(account, year, asked_by)?;
         let deadline = beijing_day_end(self.surrender_terms(year).deadline);
-        let filter = EntryFilter { account: Some(account), province: None };
         let mut surrendered: BTreeMap<_, i64> = BTreeMap::new();
         let is_punctual = self.rules_version() >= FIRMS_STAY_PUNCTUAL
             && !self.has_missed(&obligation, self.today());
         let (mut in_time, mut last_approved_at) = (0_i64, None);
-        for entry in self.surrenders_after(filter, 0, usize::MAX) {
+        for entry in self.compliance.books.surrenders.of_year(account, Some(year)) {
             if (entry.account, entry.year, entry.state) != (account, year, SurrenderState::Approved)
-                || self.is_emptied(entry)
+                || self.is_emptied(&entry)
             {
                 continue;
             }

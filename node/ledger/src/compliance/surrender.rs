@@ -288,12 +288,13 @@ impl Ledger {
         }
         let holder = self.known_balances(found.holder(), "account_id")?;
         // An offset's CCER stay in the CCER registry, so nothing is reserved here.
-        if self.offset_of(found).is_none() {
+        if self.offset_of(&found).is_none() {
             let (claim, of) =
                 (|| messages::surrender_claim(number), (found.holder(), found.instrument));
             self.require_reserved(claim, of, Position::PendingOut, found.quantity)?;
         }
-        Ok((found.clone(), holder.holding(found.instrument)))
+        let holding = holder.holding(found.instrument);
+        Ok((found, holding))
     }
 
     pub(super) fn decide(

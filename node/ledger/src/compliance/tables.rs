@@ -55,7 +55,7 @@ tables! {
         in final_allocations: BTreeMap<(AccountId, InstrumentCode), Quantity>;
     /// The entry of verified emissions for which a notice or a certificate was last issued.
     IssuedDocument(account: AccountId, year: u32, step: u32)
-        in issued_documents: BTreeMap<(AccountId, u32, u32), u64>;
+        in issued_documents: Archive<record::IssuedDocument, u64>;
     /// For a reversed allocation or recall, the number of the entry that reversed it.
     ReversedAllocation(number: u64) in reversed_allocations: BTreeMap<u64, u64>;
     /// The part of a pending recall that a recall collected, by the number of the recall's entry.

@@ -6,11 +6,10 @@
 
 use std::sync::Arc;
 
-use sha2::{Digest as _, Sha256};
-
 use super::bank_orders::check_bank_deciders;
 use super::{ControlsEvent, messages, record};
 use crate::collections::digest::Digest;
+use crate::collections::sha256::Sha256;
 use crate::command::Command;
 use crate::controls::proposals::Share;
 use crate::entry::Entry;
@@ -100,7 +99,7 @@ impl Ledger {
         let number =
             self.controls.counters.proposals.checked_add(1).ok_or_else(|| overflow(FIELD))?;
         let id = ProposalId(number);
-        let content_sha256 = Sha256::digest(content).into();
+        let content_sha256 = Sha256::digest(content);
         let expires_at = LedgerTime(self.now().0.saturating_add(time_to_live_ms));
 
         self.change(record::Counters(), |counters| counters.proposals = number);

@@ -1,9 +1,8 @@
 //! Records the identities that belong to one person, so that nobody can approve their own proposal
 //! with a second TLS certificate.
 
-use sha2::{Digest as _, Sha256};
-
 use super::{ControlsCommand, ControlsEvent, messages, record};
+use crate::collections::sha256::Sha256;
 use crate::command::Command;
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
@@ -25,7 +24,7 @@ pub(crate) struct PersonOf {
 stored_struct!(PersonOf: identity, person);
 
 fn key_of(identity: &str) -> [u8; 32] {
-    Sha256::digest(identity).into()
+    Sha256::digest(identity)
 }
 
 impl Ledger {

@@ -1,9 +1,8 @@
 //! The stored form of proposals.
 
-use sha2::{Digest as _, Sha256};
-
 use super::maker_checker::{Counters, Proposal};
 use super::record;
+use crate::collections::sha256::Sha256;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
 use crate::ledger::Ledger;
@@ -38,7 +37,7 @@ impl Record for record::Proposal {
             let (proposed_at, expires_at) = (LedgerTime(reader.i64()?), LedgerTime(reader.i64()?));
             let length = usize::try_from(reader.u32()?).map_err(|e| e.to_string())?;
             let content = reader.take(length)?.to_vec();
-            let content_sha256 = Sha256::digest(&content).into();
+            let content_sha256 = Sha256::digest(&content);
             Ok(Proposal { id: self.0, maker, proposed_at, expires_at, content, content_sha256 })
         })?;
         Self::table_mut(ledger).open(&Marked::NOTHING).load(self, proposal)

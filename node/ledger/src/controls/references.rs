@@ -1,9 +1,8 @@
 //! Prevents double issuance and double allocation. Under `strict` controls, each document can be
 //! used only once for the same account and instrument.
 
-use sha2::{Digest as _, Sha256};
-
 use super::{messages, record};
+use crate::collections::sha256::Sha256;
 use crate::compliance::AllocationKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -13,7 +12,7 @@ use crate::validation::text::comparable;
 
 fn issuance_key(account: AccountId, instrument: InstrumentCode, document: &str) -> [u8; 32] {
     let hasher = Sha256::new().chain_update(account.0.to_be_bytes());
-    hasher.chain_update(instrument.to_bytes()).chain_update(comparable(document)).finalize().into()
+    hasher.chain_update(instrument.to_bytes()).chain_update(comparable(document)).finalize()
 }
 
 impl Ledger {

@@ -134,7 +134,7 @@ impl Ledger {
         account: AccountId,
         year: ComplianceYear,
     ) -> Vec<InstallationActivity> {
-        let mut figures = self.recorded_figures(account, year).to_vec();
+        let mut figures = self.recorded_figures(account, year);
         if self.verified_figures(account, year).is_empty()
             && let Some(total) = self.verified_total(account, year)
             && let Some(share) = Figure::from(total).divided_by(total_emissions(&figures).into())

@@ -187,11 +187,13 @@ impl Ledger {
         &self,
         account: AccountId,
         year: ComplianceYear,
-    ) -> &[InstallationActivity] {
+    ) -> Vec<InstallationActivity> {
         let recorded = self.recorded_figures(account, year);
         let is_superseded = self.rules_version() >= FIGURES_FOLLOW_THEIR_SOURCE
-            && self.verified_total(account, year).is_some_and(|total| !adds_up_to(recorded, total));
-        if is_superseded { &[] } else { recorded }
+            && self
+                .verified_total(account, year)
+                .is_some_and(|total| !adds_up_to(&recorded, total));
+        if is_superseded { Vec::new() } else { recorded }
     }
 
     /// Returns the figures of a firm's installations as they were recorded, even if superseded.
@@ -199,8 +201,9 @@ impl Ledger {
         &self,
         account: AccountId,
         year: ComplianceYear,
-    ) -> &[InstallationActivity] {
-        self.emissions.verified_figures.get(&(account, year.into())).map_or(&[], Vec::as_slice)
+    ) -> Vec<InstallationActivity> {
+        let key = record::VerifiedFigures(account, year.into());
+        self.emissions.verified_figures.find(key).map(|it| it.to_vec()).unwrap_or_default()
     }
 
     pub(crate) fn known_installation(

@@ -163,8 +163,8 @@ impl Ledger {
         plan: &AllocationPlan,
     ) -> Option<Intensity> {
         let is_own = |of: InstallationClass| certified_as(of) == class;
-        let verified = self.verified_figures(account, year).iter();
-        let verified: Vec<_> = verified.filter(|it| is_own(it.class)).collect();
+        let verified = self.verified_figures(account, year);
+        let verified: Vec<_> = verified.iter().filter(|it| is_own(it.class)).collect();
         if [first, last] == [1, 12] && !verified.is_empty() {
             let value = intensity_of(&verified, plan)?;
             return Some(Intensity {

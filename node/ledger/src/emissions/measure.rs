@@ -92,7 +92,7 @@ impl Ledger {
         }
         let plan = self.allocation_plan(year);
         let intensity = |year| {
-            let mut verified = self.verified_figures(account, year).iter();
+            let mut verified = self.verified_figures(account, year).into_iter();
             let found =
                 verified.find(|it| it.installation == measure.installation).and_then(|it| {
                     it.activity.emissions.divided_by(plan.equivalent_output(it.class, &it.activity))

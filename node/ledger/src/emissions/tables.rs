@@ -15,7 +15,7 @@ tables! {
     Installations(account: AccountId) in installations: BTreeMap<AccountId, Vec<Installation>>;
     /// The verified figures of a firm's installations.
     VerifiedFigures(account: AccountId, year: u32)
-        in verified_figures: BTreeMap<(AccountId, u32), Vec<InstallationActivity>>;
+        in verified_figures: Archive<record::VerifiedFigures, Vec<InstallationActivity>>;
     Declaration(account: AccountId, year: u32, number: u32)
         in declarations: Archive<record::Declaration, Declaration>;
     /// A factor that officers set, keyed by the event that set it.

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use super::store::decode;
 use super::{RecordStore, Residence, lost};
-use crate::encoding::codec::{CorruptRecord, Reader};
+use crate::encoding::codec::Reader;
 use crate::encoding::stored::Stored;
 use crate::records::{Kind, RecordKey, Removable, Table, corrupt};
 
@@ -81,7 +81,7 @@ impl<K: Kind, V: Stored> Archive<K, V> {
             changed.filter_map(|(key, value)| Some((*key, value.clone()?))).collect();
         self.scan_unchanged(&prefix, |key, value| {
             if keys.contains(&key) {
-                found.insert(key, Arc::new(value));
+                found.insert(key, Arc::new(value()));
             }
             ControlFlow::Continue(())
         });
@@ -95,7 +95,7 @@ impl<K: Kind, V: Stored> Archive<K, V> {
         let mut found = changed.map(|(key, _)| *key);
         if found.is_none() {
             self.scan_unchanged(&[K::NUMBER], |key, value| {
-                found = is_wanted(&value).then_some(key);
+                found = is_wanted(&value()).then_some(key);
                 if found.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             });
         }
@@ -103,17 +103,19 @@ impl<K: Kind, V: Stored> Archive<K, V> {
     }
 
     /// Visits the stored records with this prefix that have not changed since they were written.
-    fn scan_unchanged(&self, prefix: &[u8], mut visit: impl FnMut(K, V) -> ControlFlow<()>) {
+    /// `visit` gets each key, and a function that decodes the value.
+    fn scan_unchanged(
+        &self,
+        prefix: &[u8],
+        mut visit: impl FnMut(K, &dyn Fn() -> V) -> ControlFlow<()>,
+    ) {
         let Some(store) = &self.store else { return };
-        let read = |key: &[u8], value: &[u8]| -> Result<(K, V), CorruptRecord> {
-            let parts = K::read_parts(&mut Reader::new(key.get(1..).unwrap_or_default()));
-            Ok((parts.map_err(|problem| corrupt(key, problem))?, decode(key, value)?))
-        };
-        let scanned = store.records.scan(prefix, &mut |key, value| {
-            let (key, value) = read(key, value).unwrap_or_else(|it| lost(&it));
+        let scanned = store.records.scan(prefix, &mut |bytes, value| {
+            let key = K::read_parts(&mut Reader::new(bytes.get(1..).unwrap_or_default()));
+            let key = key.unwrap_or_else(|problem| lost(&corrupt(bytes, problem)));
             match self.changed.contains_key(&key) {
                 true => ControlFlow::Continue(()),
-                false => visit(key, value),
+                false => visit(key, &|| decode(bytes, value).unwrap_or_else(|it| lost(&it))),
             }
         });
         scanned.unwrap_or_else(|problem| lost(&corrupt(prefix, problem)));

@@ -120,20 +120,20 @@ impl Ledger {
 
 /// Implements the eviction of a `Table` whose entries are in `$entries`.
 macro_rules! evicts_ended_entries {
-    ($entries:ident, $key:ty, $number:expr) => {
+    ($($entries:ident).+, $key:ty, $number:expr) => {
         const RESIDENCE: $crate::eviction::Residence = $crate::eviction::Residence::WhileOpen;
 
         fn attach(&mut self, store: &$crate::eviction::RecordStore) {
-            self.$entries.attach(store);
+            self.$($entries).+.attach(store);
         }
 
         fn evict(&mut self, key: $key) {
             let number: fn($key) -> u64 = $number;
-            self.$entries.evict_if_ended(number(key));
+            self.$($entries).+.evict_if_ended(number(key));
         }
 
         fn evictable_in_memory(&self) -> usize {
-            self.$entries.in_memory()
+            self.$($entries).+.in_memory()
         }
     };
 }

@@ -72,14 +72,16 @@ impl RecordStore {
 
     /// Returns the bytes of a record that must exist.
     pub(crate) fn bytes(&self, key: &[u8]) -> Result<Vec<u8>, CorruptRecord> {
-        let value = self.records.get(key).map_err(|problem| corrupt(key, problem))?;
-        value.ok_or_else(|| corrupt(key, "is missing".to_owned()))
+        self.find(key)?.ok_or_else(|| corrupt(key, "is missing".to_owned()))
     }
 
     /// Returns a record's decoded value, if the record exists.
     pub(super) fn value<T: Stored>(&self, key: &[u8]) -> Result<Option<T>, CorruptRecord> {
-        let value = self.records.get(key).map_err(|problem| corrupt(key, problem))?;
-        value.map(|value| decode(key, &value)).transpose()
+        self.find(key)?.map(|value| decode(key, &value)).transpose()
+    }
+
+    fn find(&self, key: &[u8]) -> Result<Option<Vec<u8>>, CorruptRecord> {
+        self.records.get(key).map_err(|problem| corrupt(key, problem))
     }
 }
 

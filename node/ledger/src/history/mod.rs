@@ -18,6 +18,7 @@ pub(crate) mod messages;
 mod moment;
 mod periods;
 mod statement;
+mod status_events;
 mod trade;
 mod year_report;
 
@@ -34,7 +35,7 @@ pub use carry_over::{carry_over_standing, held_for_carry_over};
 pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
 pub use holder::former_code_and_name;
 pub use moment::{Edge, End, Moment, through};
-pub use periods::{PeriodBalances, period_version};
+pub use periods::{PeriodBalances, SavedAccount, period_version};
 pub use statement::{OwnTrades, index_day};
 pub use trade::{TradeStep, own_trade_steps, trade_events, trade_steps};
 pub use year_report::{YearReportPage, YearReportQuery, YearReportRow, year_report};
@@ -103,6 +104,20 @@ pub trait Source {
         _first: usize,
         _account: AccountId,
     ) -> Result<Option<(usize, AccountBalances)>, Self::Error> {
+        Ok(None)
+    }
+
+    /// Returns a recent day among `dates`, with the numbers of all events before its opening that
+    /// changed an account's [status](SavedAccount). With `None`, the query reads all of the account's
+    /// events instead.
+    ///
+    /// # Errors
+    /// Fails if the query must end.
+    fn saved_status_events(
+        &self,
+        _dates: &[Date],
+        _account: AccountId,
+    ) -> Result<Option<(Date, Vec<u64>)>, Self::Error> {
         Ok(None)
     }
 

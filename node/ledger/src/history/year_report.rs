@@ -1,14 +1,14 @@
 //! A year's report as it stood at the end of a date.
 //!
-//! The report starts from each firm's current state, and undoes the firm's later events. It reads
+//! The report starts from each firm's current state, and undoes its later status events. It reads
 //! earlier events only for a firm whose province, sectors or carried tonnes have changed since.
 
-use super::days::SubjectEvents;
+use super::status_events::StatusEvents;
 use super::{AccountBalances, Edge, End, Moment, Source, balances_at, through};
 use crate::calendar::beijing_day_end;
 use crate::compliance::{ComplianceEvent, ComplianceYear, FirmIdentity, ProvinceCode, YearAsOf};
 use crate::holder::HolderEvent;
-use crate::journal::{Event, EventKind, Posting, Subject};
+use crate::journal::{Event, EventKind, Posting};
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// Selects a page of a year's report.
@@ -70,24 +70,25 @@ pub fn year_report<S: Source>(
         (accounts.iter().filter_map(read).collect::<Vec<_>>(), end, moment)
     });
     let event = through(source, end, moment, Edge::Closing, "as_of_date")?;
+    let dates: Vec<Date> = source.ledger(|ledger| ledger.all_days().keys().copied().collect());
     let mut rows = Vec::new();
     for (mut firm, mut figures, entitlement) in firms {
         let key = (firm.account, year.vintage());
         let (mut carried, mut inherited) =
             (Some(entitlement.carried.given), entitlement.inherited.given);
-        let later = SubjectEvents::new(source, Subject::Account(firm.account));
+        let changes = StatusEvents::of(source, &dates, firm.account)?;
         let mut stale = StaleFields::default();
-        for number in later.between(event, end.event)?.into_iter().rev() {
-            let change = source.event(number)?;
+        for change in changes.between(event, end.event)? {
             undo_return(source, query, &change, firm.account, &mut figures);
             carried = carried.filter(|_| carried_by(&change, key).is_none());
             inherited.0 = inherited.0.saturating_sub(inherited_by(&change, key));
             stale.undo(change.what, &mut firm);
         }
-        if stale.restore(source, event, &mut firm)? && province.is_none_or(|it| it == firm.province)
+        if stale.restore(&changes, event, &mut firm)?
+            && province.is_none_or(|it| it == firm.province)
         {
             let balances = balances_at(source, firm.account, event)?;
-            let carried = carried.map_or_else(|| carried_at(source, key, event), Ok)?;
+            let carried = carried.map_or_else(|| carried_at(&changes, key, event), Ok)?;
             rows.push(YearReportRow { firm, year: figures, carried, inherited, balances });
         }
     }
@@ -109,17 +110,11 @@ fn carried_by(event: &Event, key: (AccountId, InstrumentCode)) -> Option<Quantit
 }
 
 fn carried_at<S: Source>(
-    source: &S,
+    changes: &StatusEvents<'_, S>,
     key: (AccountId, InstrumentCode),
     event: u64,
 ) -> Result<Quantity, S::Error> {
-    let earlier = SubjectEvents::new(source, Subject::Account(key.0)).between(0, event)?;
-    for number in earlier.into_iter().rev() {
-        if let Some(given) = carried_by(&source.event(number)?, key) {
-            return Ok(given);
-        }
-    }
-    Ok(Quantity(0))
+    Ok(changes.between(0, event)?.iter().find_map(|it| carried_by(it, key)).unwrap_or_default())
 }
 
 /// Returns the given tonnes that an event passes to a firm. They are negative for the sender.
@@ -184,17 +179,15 @@ impl StaleFields {
     /// Restores the fields' values at `event`. Returns whether the firm had a province then.
     fn restore<S: Source>(
         mut self,
-        source: &S,
+        changes: &StatusEvents<'_, S>,
         event: u64,
         firm: &mut FirmIdentity,
     ) -> Result<bool, S::Error> {
         if !self.province && !self.sectors {
             return Ok(true);
         }
-        let mut earlier =
-            SubjectEvents::new(source, Subject::Account(firm.account)).between(0, event)?;
-        while let Some(number) = earlier.pop().filter(|_| self.province || self.sectors) {
-            let EventKind::Compliance(what) = source.event(number)?.what else { continue };
+        for earlier in changes.between(0, event)? {
+            let EventKind::Compliance(what) = earlier.what else { continue };
             if self.province
                 && let ComplianceEvent::ProvinceAssigned { province, .. } = what
             {

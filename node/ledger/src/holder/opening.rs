@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sha2::{Digest as _, Sha256};
-
 use super::{HolderEvent, messages};
 use crate::balances::{Balances, BalancesView};
 use crate::cash::bank::from_outside;
+use crate::collections::sha256::Sha256;
 use crate::entry::{OpeningBooks, OpeningHolding};
 use crate::holder::account::{Account, overflow};
 use crate::instrument::from_issuance;
@@ -68,7 +67,7 @@ impl Ledger {
             self.set_deposited(id, before.checked_add(deposited).unwrap_or_default());
         }
         let count = u32::try_from(books.len()).unwrap_or(u32::MAX);
-        let (accounts_sha256, document) = (hasher.finalize().into(), document.to_owned());
+        let (accounts_sha256, document) = (hasher.finalize(), document.to_owned());
         self.record(
             HolderEvent::AccountsLoaded { first, count, accounts_sha256, document },
             postings,

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use sha2::{Digest as _, Sha256};
-
 use super::state::PersonAccount;
 use super::{
     Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, messages,
     record,
 };
+use crate::collections::sha256::Sha256;
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -65,7 +64,7 @@ impl Ledger {
             platform.accounts = platform.accounts.saturating_add(count);
         });
         let first = InclusiveAccountId(last.saturating_add(1));
-        let owners_sha256 = hasher.finalize().into();
+        let owners_sha256 = hasher.finalize();
         let opened = EventKind::Inclusive(InclusiveEvent::InclusiveAccountsOpened {
             platform,
             first,

@@ -1,13 +1,12 @@
 //! Batches in which a carbon inclusion platform credits emission reductions to its users.
 
-use sha2::{Digest as _, Sha256};
-
 use super::credit_lines::{StoredBatch, StoredLine};
 use super::{
     Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, PlatformId, check_count,
     messages, positive_grams, record,
 };
 use crate::collections::digest::Digest;
+use crate::collections::sha256::Sha256;
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -53,7 +52,7 @@ pub fn credit_sha256(number: u64, lines: &[CreditLine]) -> [u8; 32] {
         grams.copy_from_slice(&line.grams.0.to_be_bytes());
         hasher.update(bytes);
     }
-    hasher.finalize().into()
+    hasher.finalize()
 }
 
 impl Ledger {

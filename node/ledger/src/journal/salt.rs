@@ -3,7 +3,7 @@
 //!
 //! The salt is part of the event, so only readers who may see the event know it.
 
-use sha2::{Digest as _, Sha256};
+use crate::collections::sha256::Sha256;
 
 /// Length of an event's salt, in bytes.
 pub(crate) const SALT_BYTES: usize = 16;

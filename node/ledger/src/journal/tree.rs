@@ -1,16 +1,16 @@
 //! The Merkle tree over all events (RFC 6962). Its root hash depends on every event and on their
 //! order. The ledger stores only the hashes along the tree's right edge, which is enough to append.
 
-use sha2::{Digest as _, Sha256};
+use crate::collections::sha256::Sha256;
 
 /// Returns the leaf hash of an event's bytes.
 #[must_use]
 pub fn leaf_hash(event: &[u8]) -> [u8; 32] {
-    Sha256::new().chain_update([0]).chain_update(event).finalize().into()
+    Sha256::new().chain_update([0]).chain_update(event).finalize()
 }
 
 fn node_hash(left: &[u8; 32], right: &[u8; 32]) -> [u8; 32] {
-    Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
+    Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize()
 }
 
 /// An append-only Merkle tree, stored as the roots of its complete subtrees, largest first.
@@ -56,7 +56,7 @@ impl Tree {
     pub fn root(&self) -> [u8; 32] {
         let mut subtrees = self.edge.iter().rev();
         match subtrees.next() {
-            None => Sha256::digest([]).into(),
+            None => Sha256::digest([]),
             Some(last) => subtrees.fold(*last, |right, left| node_hash(left, &right)),
         }
     }
@@ -73,7 +73,7 @@ mod tests {
     /// Computes the root as RFC 6962, section 2.1, defines it.
     fn root_by_definition(leaves: &[Vec<u8>]) -> [u8; 32] {
         match leaves {
-            [] => Sha256::digest([]).into(),
+            [] => Sha256::digest([]),
             [leaf] => leaf_hash(leaf),
             leaves => {
                 let split = (leaves.len() - 1).ilog2();

@@ -3,9 +3,8 @@
 //! An order's reservation is a part of its account's total. Only a release that names the order
 //! reduces it, because a trade does not say which order it fills.
 
-use sha2::{Digest as _, Sha256};
-
 use super::{Asset, PreTradeEvent, messages, record};
+use crate::collections::sha256::Sha256;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::ledger::Ledger;
@@ -118,7 +117,7 @@ impl Ledger {
         if !is_request_id(order) {
             return Err(Rejection::new(Reason::Malformed, ORDER, messages::invalid_order_id()));
         }
-        Ok(Sha256::digest(order).into())
+        Ok(Sha256::digest(order))
     }
 
     fn store_order(&mut self, key: record::Order, order: &str, asset: Asset) {
@@ -153,7 +152,7 @@ impl Ledger {
     }
 
     pub(super) fn forget_orders(&mut self, account: AccountId) {
-        let keys = self.orders_of(account).map(|it| Sha256::digest(&it.order).into());
+        let keys = self.orders_of(account).map(|it| Sha256::digest(&it.order));
         for key in keys.collect::<Vec<_>>() {
             self.remove(record::Order(account, key));
         }

@@ -6,9 +6,8 @@
 
 use std::borrow::Cow;
 
-use sha2::{Digest as _, Sha256};
-
 use super::{ProofEvent, messages, record};
+use crate::collections::sha256::Sha256;
 use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
 use crate::emissions::IntensityPeriod;
 use crate::encoding::codec::Writer;
@@ -158,7 +157,7 @@ impl Ledger {
         };
         let ((key, content_sha256), at) =
             (self.identify_certificate(actor, about, &what), self.now());
-        if let Some(last) = self.proof.certificates.get(&key)
+        if let Some(last) = self.proof.certificates.find(record::Certificate(key.0, key.1))
             && last.content_sha256 == content_sha256
             && (0..CERTIFICATE_REUSE_INTERVAL_MS).contains(&at.0.saturating_sub(last.at.0))
         {
@@ -192,7 +191,7 @@ impl Ledger {
         let mut content = Writer::new();
         actor.to_owned().write(&mut content);
         compared.write(&mut content);
-        (key, Sha256::digest(content.finish()).into())
+        (key, Sha256::digest(content.finish()))
     }
 
     pub(crate) fn code_and_name(&self, id: AccountId) -> Result<(String, String), Rejection> {

@@ -34,8 +34,6 @@ pub use signing::{Signed, SigningKey, SigningRole};
 
 /// The signing policies, keyed by the number of the event that set each policy.
 pub(crate) type Policies = BTreeMap<u64, SigningPolicy>;
-/// The most recent proof certificate of each subject.
-pub(crate) type Certificates = BTreeMap<(u32, u64), LastCertificate>;
 
 /// A command about signing policies, proof certificates or participants' keys.
 #[derive(Clone, Debug, PartialEq, Eq)]

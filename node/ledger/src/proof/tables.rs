@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Certificates, Policies, SigningKeys};
+use super::{LastCertificate, Policies, SigningKeys};
 use crate::claims::{ClaimCheck, Claimant};
+use crate::eviction::Archive;
 use crate::records::tables;
 use crate::types::Date;
 
@@ -15,7 +16,7 @@ tables! {
     /// The most recent proof certificate of a subject. The key is the number of the certificate's
     /// `EventKind` variant, and the subject's id.
     /// From version 16 of the rules, a hash of that id and the caller replaces the id.
-    Certificate(kind: u32, number: u64) in certificates: Certificates;
+    Certificate(kind: u32, number: u64) in certificates: Archive<record::Certificate, LastCertificate>;
     SigningKey(key: [u8; 32]) in signing_keys: SigningKeys;
     /// The day from which a role must sign its requests.
     Demand(role: u32) in demands: BTreeMap<u32, Date>;

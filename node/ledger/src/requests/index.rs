@@ -7,7 +7,8 @@
 //! The tables are never iterated, so their random seed cannot affect any response.
 
 use hashbrown::HashTable;
-use sha2::{Digest as _, Sha256};
+
+use crate::collections::sha256::Sha256;
 
 /// Number of hash tables. Many small tables grow at different times, so no single rehash takes
 /// long.

@@ -13,11 +13,10 @@ mod tables;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sha2::{Digest as _, Sha256};
-
 pub use self::application::{Applicant, Application, NewPerson};
 pub use self::events::RosterEvent;
 pub(crate) use self::tables::{RosterTables, record};
+use crate::collections::sha256::Sha256;
 use crate::correction::Correction;
 use crate::encoding::stored::stored_struct;
 use crate::facts::Facts;
@@ -88,7 +87,7 @@ pub fn participant_of(identity: &str) -> Option<&str> {
 
 fn key_of(identity: &str) -> Option<record::Roster> {
     let participant = Sha256::digest(participant_of(identity)?);
-    Some(record::Roster(participant.into(), Sha256::digest(identity).into()))
+    Some(record::Roster(participant, Sha256::digest(identity)))
 }
 
 fn number_of<T: std::str::FromStr>(identity: &str, role: &str) -> Option<T> {
@@ -148,7 +147,7 @@ impl Ledger {
 
     /// Iterates over the persons of a participant such as `firm/17`, in no particular order.
     pub fn roster(&self, participant: &str) -> impl Iterator<Item = &RosterEntry> {
-        self.roster.persons.of_participant(Sha256::digest(participant).into())
+        self.roster.persons.of_participant(Sha256::digest(participant))
     }
 
     /// Returns the person whose latest approved application has this hash.

@@ -36,6 +36,7 @@ fn open_entries(ledger: &Ledger) -> usize {
         + ledger.vouchers_after(vouchers, 0, usize::MAX).len()
         + repos(RepoState::Proposed)
         + repos(RepoState::Open)
+        + ledger.open_surrender_page(EntryFilter::default(), 0, usize::MAX).read().unwrap().len()
 }
 
 /// Ten firms with allowances and money, a settled close, and persons on two platforms.
@@ -182,7 +183,7 @@ fn reached(ledger: &Ledger) -> Vec<String> {
     names.extend(repos.iter().map(|it| format!("repo {:?}", it.state)));
     names.extend(vouchers.iter().map(|it| format!("voucher {:?} {}", it.status, it.platform.0)));
     let surrenders = ledger.surrenders_after(EntryFilter::default(), 0, usize::MAX);
-    let is_reduced = |it: &&registry_ledger::Surrender| {
+    let is_reduced = |it: &registry_ledger::Surrender| {
         it.state == SurrenderState::Approved && ![10, 50, 100].contains(&it.quantity.0)
     };
     let figures = ledger.public_figures(year(2020), date("2022-03-01"));
@@ -245,6 +246,17 @@ fn a_settlement_day_an_overview_and_making_pages_read_no_evicted_entry() {
     let lengths = (pledges.read().unwrap().len(), repos.read().unwrap().len());
     assert_eq!((lengths, vouchers.read().unwrap().len()), ((2, 1), 1));
     assert_eq!(disk.take_reads(), 3);
+}
+
+#[test]
+fn a_years_figures_read_only_the_entries_of_that_year() {
+    let mut world = market().after([2019, 2020, 2021].map(|year| record(SELLER, year, 100)));
+    world =
+        world.after([compliance::apply(SELLER, 2020, cea(), 10), compliance::approve(hubei(), 1)]);
+    let disk = evicting(&mut world);
+    assert_eq!(world.ledger.entries_in_memory(), 0);
+    let figures = world.ledger.year_as_of(SELLER, year(2021), date("2022-03-01"));
+    assert_eq!((figures.obligation, disk.take_reads()), (Some(Quantity(100)), 1));
 }
 
 #[test]

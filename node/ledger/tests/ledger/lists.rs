@@ -218,14 +218,18 @@ fn check_obligations(ledger: &Ledger, year: ComplianceYear) {
     let firms = accounts(ledger).into_iter().flatten();
     let all: Vec<_> = firms.filter_map(|firm| ledger.obligation(firm, year, None).ok()).collect();
     let surrenders = ledger.surrenders_after(EntryFilter::default(), 0, usize::MAX);
-    let of = |it: &&registry_ledger::Surrender| {
+    let of = |it: &registry_ledger::Surrender| {
         [(None, None), (Some(it.account), None), (None, Some(it.province))]
     };
     for (account, province) in surrenders.iter().take(4).flat_map(of) {
         let filter = EntryFilter { account, province };
         let mut open = ledger.surrenders_after(filter, 1, usize::MAX);
         open.retain(|it| it.decided_at.is_none());
-        assert_eq!(ledger.open_surrenders_after(filter, 1, usize::MAX), open, "{filter:?}");
+        assert_eq!(
+            ledger.open_surrender_page(filter, 1, usize::MAX).read().unwrap(),
+            open,
+            "{filter:?}"
+        );
     }
     for province in [None, Some(hubei()), Some(shanghai())] {
         for short in [false, true] {

@@ -70,7 +70,7 @@ pub(super) async fn of(
         let mut market = banks::of(ledger);
         market.extend(calendar::of(ledger, today(ledger)));
         let refused = ledger.last_refused_cancellation();
-        market.extend(refused.and_then(|it| offsets::of_refusal(it, LedgerTime(now_ms()))));
+        market.extend(refused.and_then(|it| offsets::of_refusal(&it, LedgerTime(now_ms()))));
         let fault = ledger
             .inconsistency()
             .map(|what| Alarm::new(Code::LedgerInconsistent, messages::ledger_inconsistent(what)));

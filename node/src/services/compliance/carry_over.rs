@@ -48,17 +48,18 @@ impl CarryOverService for CarryOvers {
     ) -> Result<Response<proto::ListCarryOverApplicationsReply>, Status> {
         let asked = *request.get_ref();
         let _caller = Caller::of_account(request.extensions(), asked.account_id)?;
-        let number = |entry: &proto::CarryOverApplication| entry.application_id;
-        let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
-            let account = fields::any_account(asked.account_id, "account_id")?;
-            let filter = EntryFilter { account, province: None };
-            let found = match asked.open_only {
-                true => ledger.open_applications_after(filter, asked.after_id, limit),
-                false => ledger.applications_after(filter, asked.after_id, limit),
-            };
-            Ok(found.into_iter().map(application).collect())
-        });
-        let Page { stamp, entries: applications, next_after: next_after_id } = page.await?;
+        let number = |entry: &CarryOverApplication| entry.number;
+        let page =
+            self.0.entry_page(asked.consistency, asked.page_size, number, |ledger, limit| {
+                let account = fields::any_account(asked.account_id, "account_id")?;
+                let filter = EntryFilter { account, province: None };
+                Ok(match asked.open_only {
+                    true => ledger.open_application_page(filter, asked.after_id, limit),
+                    false => ledger.application_page(filter, asked.after_id, limit),
+                })
+            });
+        let Page { stamp, entries, next_after: next_after_id } = page.await?;
+        let applications = entries.iter().map(application).collect();
         Ok(Response::new(proto::ListCarryOverApplicationsReply {
             stamp,
             applications,

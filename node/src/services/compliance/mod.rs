@@ -10,10 +10,10 @@ pub(super) mod offset;
 mod report;
 
 use registry_ledger::{
-    AccountId, ComplianceReceipt, EntryFilter, Holding, InstrumentCode, Ledger, Rejection,
+    AccountId, ComplianceReceipt, EntryFilter, EntryPage, Holding, InstrumentCode, Ledger,
+    Rejection,
 };
 use registry_proto::registry as proto;
-use registry_proto::registry::Stamp;
 use registry_proto::registry::compliance_service_server::ComplianceService;
 use registry_proto::storage::log_command::Command;
 use tonic::{Request, Response, Status};
@@ -24,6 +24,7 @@ use crate::security::Caller;
 use crate::services::encode::{self, obligations};
 use crate::services::holder;
 use crate::services::rpc::gateway::{Gateway, page_size, unexpected};
+use crate::services::rpc::page::Page;
 use crate::services::rpc::writes;
 use crate::services::rpc::writes::writes;
 
@@ -192,12 +193,9 @@ impl ComplianceService for Compliance {
         &self,
         request: Request<proto::ListComplianceRequest>,
     ) -> Reply<proto::ListEmissionsReply> {
-        let page = self.page(&request, |ledger, asked| {
-            let found = ledger.emissions_after(asked.filter, asked.after, asked.limit);
-            found.into_iter().map(obligations::emissions).collect()
-        });
-        let (stamp, emissions, more) = page.await?;
-        let next_after_id = next(more, emissions.last().map(|entry| entry.emissions_id));
+        let Page { stamp, entries, next_after: next_after_id } =
+            self.page(&request, Ledger::emissions_page, |it| it.number).await?;
+        let emissions = entries.iter().map(obligations::emissions).collect();
         Ok(Response::new(proto::ListEmissionsReply { stamp, emissions, next_after_id }))
     }
 
@@ -205,16 +203,13 @@ impl ComplianceService for Compliance {
         &self,
         request: Request<proto::ListComplianceRequest>,
     ) -> Reply<proto::ListSurrendersReply> {
-        let open_only = request.get_ref().open_only;
-        let page = self.page(&request, |ledger, asked| {
-            let found = match open_only {
-                true => ledger.open_surrenders_after(asked.filter, asked.after, asked.limit),
-                false => ledger.surrenders_after(asked.filter, asked.after, asked.limit),
-            };
-            found.into_iter().map(obligations::surrender).collect()
-        });
-        let (stamp, surrenders, more) = page.await?;
-        let next_after_id = next(more, surrenders.last().map(|entry| entry.surrender_id));
+        let look = match request.get_ref().open_only {
+            true => Ledger::open_surrender_page,
+            false => Ledger::surrender_page,
+        };
+        let Page { stamp, entries, next_after: next_after_id } =
+            self.page(&request, look, |it| it.number).await?;
+        let surrenders = entries.iter().map(obligations::surrender).collect();
         Ok(Response::new(proto::ListSurrendersReply { stamp, surrenders, next_after_id }))
     }
 
@@ -222,12 +217,9 @@ impl ComplianceService for Compliance {
         &self,
         request: Request<proto::ListComplianceRequest>,
     ) -> Reply<proto::ListAllocationsReply> {
-        let page = self.page(&request, |ledger, asked| {
-            let found = ledger.allocations_after(asked.filter, asked.after, asked.limit);
-            found.into_iter().map(obligations::allocation).collect()
-        });
-        let (stamp, allocations, more) = page.await?;
-        let next_after_id = next(more, allocations.last().map(|entry| entry.allocation_id));
+        let Page { stamp, entries, next_after: next_after_id } =
+            self.page(&request, Ledger::allocation_page, |it| it.number).await?;
+        let allocations = entries.iter().map(obligations::allocation).collect();
         Ok(Response::new(proto::ListAllocationsReply { stamp, allocations, next_after_id }))
     }
 
@@ -236,14 +228,12 @@ impl ComplianceService for Compliance {
         request: Request<proto::ListCarryOversRequest>,
     ) -> Reply<proto::ListCarryOversReply> {
         let _caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
-        let message = request.into_inner();
-        let list = List::of_account(message.account_id, message.after_id, message.page_size);
-        let page = self.read_page(message.consistency, list, |ledger, asked| {
-            let found = ledger.carry_overs_after(asked.filter, asked.after, asked.limit);
-            found.into_iter().map(obligations::carry_over).collect()
-        });
-        let (stamp, carry_overs, more) = page.await?;
-        let next_after_id = next(more, carry_overs.last().map(|entry| entry.carry_over_id));
+        let asked = request.into_inner();
+        let list = List::of_account(asked.account_id, asked.after_id, asked.page_size);
+        let Page { stamp, entries, next_after: next_after_id } = self
+            .read_page(asked.consistency, list, Ledger::carry_over_page, |it| it.number)
+            .await?;
+        let carry_overs = entries.iter().map(obligations::carry_over).collect();
         Ok(Response::new(proto::ListCarryOversReply { stamp, carry_overs, next_after_id }))
     }
 
@@ -252,17 +242,16 @@ impl ComplianceService for Compliance {
         request: Request<proto::ListCancellationsRequest>,
     ) -> Reply<proto::ListCancellationsReply> {
         let _caller = Caller::of(request.extensions())?;
-        let message = request.into_inner();
-        let list = List::of_account(message.account_id, message.after_id, message.page_size);
-        let page = self.read_page(message.consistency, list, |ledger, asked| {
-            let found = ledger.cancellations_after(asked.filter, asked.after, asked.limit);
-            let named = found.into_iter().map(|entry| {
-                obligations::cancellation(entry, holder::public_name(ledger, entry.account))
-            });
-            named.collect()
-        });
-        let (stamp, cancellations, more) = page.await?;
-        let next_after_id = next(more, cancellations.last().map(|entry| entry.cancellation_id));
+        let asked = request.into_inner();
+        let list = List::of_account(asked.account_id, asked.after_id, asked.page_size);
+        let Page { stamp, entries, next_after: next_after_id } = self
+            .read_page(asked.consistency, list, Ledger::cancellation_page, |it| it.number)
+            .await?;
+        let ledger = &self.0.replica.ledger().read().await.ledger;
+        let cancellations = entries
+            .iter()
+            .map(|it| obligations::cancellation(it, holder::public_name(ledger, it.account)))
+            .collect();
         Ok(Response::new(proto::ListCancellationsReply { stamp, cancellations, next_after_id }))
     }
 
@@ -271,14 +260,13 @@ impl ComplianceService for Compliance {
         request: Request<proto::ListReorganisationsRequest>,
     ) -> Reply<proto::ListReorganisationsReply> {
         let _caller = Caller::of(request.extensions())?;
-        let message = request.into_inner();
-        let list = List::of_account(0, message.after_id, message.page_size);
-        let page = self.read_page(message.consistency, list, |ledger, asked| {
-            let found = ledger.reorganisations_after(asked.after).take(asked.limit);
-            found.map(|entry| holder::reorganisation(ledger, entry)).collect()
+        let asked = request.into_inner();
+        let number = |entry: &proto::Reorganisation| entry.reorganisation_id;
+        let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
+            let found = ledger.reorganisations_after(asked.after_id).take(limit);
+            Ok(found.map(|entry| holder::reorganisation(ledger, entry)).collect())
         });
-        let (stamp, reorganisations, more) = page.await?;
-        let next_after_id = next(more, reorganisations.last().map(|it| it.reorganisation_id));
+        let Page { stamp, entries: reorganisations, next_after: next_after_id } = page.await?;
         Ok(Response::new(proto::ListReorganisationsReply { stamp, reorganisations, next_after_id }))
     }
 }
@@ -298,51 +286,41 @@ impl List {
     }
 }
 
-/// A validated list request. `limit` is one more than the page size, to detect a further page.
-struct PageQuery {
-    filter: EntryFilter,
-    after: u64,
-    limit: usize,
-}
+/// Selects the matching entries after a number, up to a limit.
+type PageQuery<T> = fn(&Ledger, EntryFilter, u64, usize) -> EntryPage<T>;
 
 impl Compliance {
     /// Reads one page of a list. A province sees only its own firms, and a firm only its own
     /// account.
-    async fn page<T: Send>(
+    async fn page<T: Send + 'static>(
         &self,
         request: &Request<proto::ListComplianceRequest>,
-        look: impl Fn(&Ledger, &PageQuery) -> Vec<T> + Sync,
-    ) -> Result<(Option<Stamp>, Vec<T>, bool), Status> {
+        look: PageQuery<T>,
+        number: fn(&T) -> u64,
+    ) -> Result<Page<T>, Status> {
         let asked = *request.get_ref();
         let (account, province) = (asked.account_id, asked.province);
         let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
         let (after, page_size) = (asked.after_id, asked.page_size);
         let list = List { account_id: account, province, after, page_size };
-        self.read_page(asked.consistency, list, look).await
+        self.read_page(asked.consistency, list, look, number).await
     }
 
-    async fn read_page<T: Send>(
+    async fn read_page<T: Send + 'static>(
         &self,
         consistency: i32,
         list: List,
-        look: impl Fn(&Ledger, &PageQuery) -> Vec<T> + Sync,
-    ) -> Result<(Option<Stamp>, Vec<T>, bool), Status> {
-        let limit = page_size(list.page_size)?;
-        let (stamp, (found, more)) = self
-            .0
-            .read(consistency, |ledger| {
-                let filter = EntryFilter {
-                    account: optional(list.account_id, |id| fields::account(id, "account_id"))?,
-                    province: optional(list.province, |code| fields::province(code, "province"))?,
-                };
-                let mut found =
-                    look(ledger, &PageQuery { filter, after: list.after, limit: limit + 1 });
-                let more = found.len() > limit;
-                found.truncate(limit);
-                Ok((found, more))
-            })
-            .await?;
-        Ok((Some(stamp), found, more))
+        look: PageQuery<T>,
+        number: fn(&T) -> u64,
+    ) -> Result<Page<T>, Status> {
+        let page = self.0.entry_page(consistency, list.page_size, number, |ledger, limit| {
+            let filter = EntryFilter {
+                account: optional(list.account_id, |id| fields::account(id, "account_id"))?,
+                province: optional(list.province, |code| fields::province(code, "province"))?,
+            };
+            Ok(look(ledger, filter, list.after, limit))
+        });
+        page.await
     }
 }
 
@@ -352,8 +330,4 @@ fn optional<N: PartialEq + Default, T>(
     read: impl FnOnce(N) -> Result<T, Rejection>,
 ) -> Result<Option<T>, Rejection> {
     if number == N::default() { Ok(None) } else { read(number).map(Some) }
-}
-
-fn next(more: bool, last: Option<u64>) -> u64 {
-    if more { last.unwrap_or_default() } else { 0 }
 }

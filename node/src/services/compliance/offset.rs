@@ -52,25 +52,24 @@ impl OffsetService for Offsets {
         let asked = *request.get_ref();
         let _caller =
             Caller::of_account_in_province(request.extensions(), asked.account_id, asked.province)?;
-        let number = |offset: &proto::Offset| offset.offset_id;
-        let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
-            if asked.province != 0 {
-                let province = fields::province(asked.province, "province")?;
-                ledger
-                    .require_firm_of(province, fields::account(asked.account_id, "account_id")?)?;
-            }
-            let account = fields::any_account(asked.account_id, "account_id")?;
-            let filter = EntryFilter { account, province: None };
-            Ok(ledger
-                .offsets_after(filter, asked.after_id, limit)
-                .into_iter()
-                .map(offset)
-                .collect())
-        });
+        let number = |offset: &Offset| offset.number;
+        let page =
+            self.0.entry_page(asked.consistency, asked.page_size, number, |ledger, limit| {
+                if asked.province != 0 {
+                    let province = fields::province(asked.province, "province")?;
+                    ledger.require_firm_of(
+                        province,
+                        fields::account(asked.account_id, "account_id")?,
+                    )?;
+                }
+                let account = fields::any_account(asked.account_id, "account_id")?;
+                let filter = EntryFilter { account, province: None };
+                Ok(ledger.offset_page(filter, asked.after_id, limit))
+            });
         let Page { stamp, entries, next_after } = page.await?;
         Ok(Response::new(proto::ListOffsetsReply {
             stamp,
-            offsets: entries,
+            offsets: entries.iter().map(offset).collect(),
             next_after_id: next_after,
         }))
     }
@@ -81,15 +80,16 @@ impl OffsetService for Offsets {
     ) -> Result<Response<proto::ListOffsetInstructionsReply>, Status> {
         let _caller = Caller::of(request.extensions())?;
         let asked = request.into_inner();
-        let number = |entry: &proto::OffsetInstruction| entry.instruction_id;
-        let page = self.0.page(asked.consistency, asked.page_size, number, |ledger, limit| {
-            let found = match asked.only_open {
-                true => ledger.open_instructions(asked.after_id).take(limit).collect(),
-                false => ledger.instructions_after(EntryFilter::default(), asked.after_id, limit),
-            };
-            Ok(found.into_iter().map(instruction).collect())
-        });
-        let Page { stamp, entries: instructions, next_after: next_after_id } = page.await?;
+        let number = |entry: &OffsetInstruction| entry.number;
+        let page =
+            self.0.entry_page(asked.consistency, asked.page_size, number, |ledger, limit| {
+                Ok(match asked.only_open {
+                    true => ledger.open_instruction_page(asked.after_id, limit),
+                    false => ledger.instruction_page(EntryFilter::default(), asked.after_id, limit),
+                })
+            });
+        let Page { stamp, entries, next_after: next_after_id } = page.await?;
+        let instructions = entries.iter().map(instruction).collect();
         Ok(Response::new(proto::ListOffsetInstructionsReply { stamp, instructions, next_after_id }))
     }
 }

@@ -20,6 +20,7 @@ const REST_FACTOR: u32 = 9;
 
 /// Keeps the index complete until the future is dropped.
 pub(in crate::services) async fn run(gateway: Gateway) {
+    let Some(index) = &gateway.statements else { return std::future::pending().await };
     let (mut newest, mut repaired_at) = (None, tokio::time::Instant::now());
     let mut checked_periods = 0;
     loop {
@@ -30,24 +31,28 @@ pub(in crate::services) async fn run(gateway: Gateway) {
         newest = days.first().map(|day| day.date).or(newest);
         let has_new_days = !days.is_empty();
         for version in days {
-            if let Err(error) = add_if_missing(&gateway, version).await {
+            if let Err(error) = add_if_missing(&gateway, index, version).await {
                 tracing::warn!(date = %version.date, %error, "cannot add a day to the statement index; statements of that day are slower");
             }
         }
         if has_new_days {
-            checked_periods = add_periods(&gateway, checked_periods).await;
+            checked_periods = add_periods(&gateway, index, checked_periods).await;
         }
         tokio::time::sleep(CHECK_INTERVAL).await;
     }
 }
 
-async fn add_if_missing(gateway: &Gateway, version: DayVersion) -> anyhow::Result<()> {
-    let index = gateway.statements.clone();
-    if blocking(move || index.has(version)).await? {
+async fn add_if_missing(
+    gateway: &Gateway,
+    index: &StatementIndex,
+    version: DayVersion,
+) -> anyhow::Result<()> {
+    let files = index.clone();
+    if blocking(move || files.has(version)).await? {
         return Ok(());
     }
     let evicted = gateway.replica.ledger().read().await.ledger.evicted_day(version.date);
-    let (Some(day), index) = (evicted, gateway.statements.clone()) else { return Ok(()) };
+    let (Some(day), index) = (evicted, index.clone()) else { return Ok(()) };
     let began = tokio::time::Instant::now();
     blocking(move || add(&index, &day)).await??;
     rest(gateway, began).await;
@@ -66,7 +71,7 @@ fn add(index: &StatementIndex, day: &EvictedDay) -> anyhow::Result<()> {
 
 /// Adds the finished periods after the first `checked`, oldest first. Returns how many periods are
 /// finished.
-async fn add_periods(gateway: &Gateway, checked: usize) -> usize {
+async fn add_periods(gateway: &Gateway, index: &StatementIndex, checked: usize) -> usize {
     // The first day of each period. A period ends when the next period's first day opens.
     let starts: Vec<Date> = {
         let days = gateway.replica.ledger().read().await.ledger.evicted_days_after(None);
@@ -74,7 +79,7 @@ async fn add_periods(gateway: &Gateway, checked: usize) -> usize {
     };
     for (number, period) in starts.windows(2).enumerate().skip(checked) {
         let (from, to) = (Some(period[0]).filter(|_| number > 0), period[1]);
-        let (index, began) = (gateway.statements.clone(), tokio::time::Instant::now());
+        let (index, began) = (index.clone(), tokio::time::Instant::now());
         let history = LiveHistory::of(gateway, Basis::OwnState);
         if let Err(status) = history.read(move |it| add_period(it, &index, from, to)).await {
             tracing::warn!(date = %to, error = status.message(), "cannot add a period to the statement index; earlier balances are slower");

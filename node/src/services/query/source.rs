@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use registry_ledger::history::{AccountBalances, Source, period_version};
+use registry_ledger::history::{AccountBalances, SavedAccount, Source, period_version};
 use registry_ledger::journal::{Event, Subject};
 use registry_ledger::{AccountId, Date, DayVersion, Ledger, Rejection, TradeRecord};
 use registry_proto::registry::Stamp;
@@ -143,6 +143,16 @@ impl LiveHistory {
         look(&self.running.as_ref().map_or_else(lock, |query| query.interrupt(lock)))
     }
 
+    /// Returns an account as it was before `next_day` opened, if the statement index has it.
+    fn saved_account(
+        &self,
+        next_day: Date,
+        account: AccountId,
+    ) -> Result<Option<SavedAccount>, HistoryError> {
+        let Some(index) = &self.gateway.statements else { return Ok(None) };
+        Ok(index.saved_account(period_version(self, next_day)?, account))
+    }
+
     /// Runs before each read from disk. It rests if the query has used up its budget, and ends a
     /// query whose caller has left.
     fn pace(&self) -> Result<(), HistoryError> {
@@ -168,7 +178,7 @@ impl Source for LiveHistory {
         account: AccountId,
     ) -> Result<Option<Vec<TradeRecord>>, HistoryError> {
         self.pace()?;
-        Ok(self.gateway.statements.trades_of(day, account))
+        Ok(self.gateway.statements.as_ref().and_then(|index| index.trades_of(day, account)))
     }
 
     fn saved_balances(
@@ -179,8 +189,21 @@ impl Source for LiveHistory {
     ) -> Result<Option<(usize, AccountBalances)>, HistoryError> {
         let at = first.max(1).next_multiple_of(StatementIndex::PERIOD_DAYS);
         let Some(next_day) = dates.get(at) else { return Ok(None) };
-        let period = period_version(self, *next_day)?;
-        Ok(self.gateway.statements.balances_of(period, account).map(|balances| (at, balances)))
+        Ok(self.saved_account(*next_day, account)?.map(|it| (at, it.balances)))
+    }
+
+    fn saved_status_events(
+        &self,
+        dates: &[Date],
+        account: AccountId,
+    ) -> Result<Option<(Date, Vec<u64>)>, HistoryError> {
+        // The file of the latest period may not be written yet.
+        for next_day in dates.iter().step_by(StatementIndex::PERIOD_DAYS).skip(1).rev().take(2) {
+            if let Some(saved) = self.saved_account(*next_day, account)? {
+                return Ok(Some((*next_day, saved.status_events)));
+            }
+        }
+        Ok(None)
     }
 
     fn event(&self, ordinal: u64) -> Result<Event, HistoryError> {

@@ -25,7 +25,7 @@ impl Gateway {
         history.read(move |_| Ok::<_, HistoryError>(work())).await
     }
 
-    /// Reads a page of repos, locks or vouchers, some of which may be evicted.
+    /// Reads a page of numbered entries, some of which may be evicted.
     pub(in crate::services) async fn read_entries<T: Send + 'static>(
         &self,
         page: EntryPage<T>,

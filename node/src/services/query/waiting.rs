@@ -16,7 +16,7 @@ pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply
     let obligations = ledger.obligations_of(account);
     to.obligations = obligations.iter().map(|line| obligations::obligation(ledger, line)).collect();
     let surrenders = ledger.surrenders_waiting(account, MOST);
-    to.surrenders = surrenders.into_iter().map(obligations::surrender).collect();
+    to.surrenders = surrenders.iter().map(obligations::surrender).collect();
     to.repos = ledger.repos_waiting(account, MOST).iter().map(repo::repo).collect();
     let owed = ledger.tonnes_owed_by(account).map(|(instrument, owed)| TonnesOwed {
         account_id: account.0.into(),

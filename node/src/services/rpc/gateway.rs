@@ -32,7 +32,8 @@ pub(in crate::services) struct Gateway {
     /// Becomes true when the node stops, which ends the clients' open streams.
     pub(in crate::services) stopping: watch::Receiver<bool>,
     pub(in crate::services) scheduler: Arc<QueryScheduler>,
-    pub(in crate::services) statements: StatementIndex,
+    /// A read-only copy has no index, because it writes no file.
+    pub(in crate::services) statements: Option<StatementIndex>,
 }
 
 impl Gateway {
@@ -46,7 +47,8 @@ impl Gateway {
         let trading = replica.clone();
         let scheduler =
             QueryScheduler::new(config.limits.query_ms_per_second, move || trading.is_trading());
-        let statements = StatementIndex::new(&config.node.data_dir);
+        let is_member = matches!(replica, Replica::Member(_));
+        let statements = is_member.then(|| StatementIndex::new(&config.node.data_dir));
         Self { config, certificates, replica, quotas, stopping, scheduler, statements }
     }
 

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use tonic::{Status, Streaming};
 
 use crate::decode::fields::REQUEST_ID_BYTES;
-use crate::raft::Unavailable;
+use crate::raft::{Refusal, Unavailable};
 use crate::security::Caller;
 use crate::services::encode;
 use crate::services::rpc::gateway::{Gateway, unexpected};
@@ -116,10 +116,10 @@ impl Trades {
                     break;
                 }
             }
-            let refused = match proposal.check_quota(&command) {
-                Ok(()) => proposal.add(&command).err().map(|it| status::rejected(&it)),
-                Err(reason) => Some(self.gateway.unavailable(&reason)),
-            };
+            let refused = proposal.add(&command).err().map(|refusal| match refusal {
+                Refusal::Rejected(rejection) => status::rejected(&rejection),
+                Refusal::Unavailable(reason) => self.gateway.unavailable(&reason),
+            });
             let outcome = refused.map(|status| outcome(Err(status)));
             replies.push(SettleTradesReply { request_id: take_id(&mut command), outcome });
         }

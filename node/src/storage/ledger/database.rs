@@ -24,7 +24,8 @@ use crate::storage::{StorageError, repair};
 pub(crate) struct LedgerDatabase(Arc<Inner>);
 
 struct Inner {
-    folder: PathBuf,
+    /// The folder in which damage is noted for the next start. A read-only copy has none.
+    repair_folder: Option<PathBuf>,
     db: SharedDb,
     /// The ledger's last round of changes that is in the database.
     written_round: AtomicU64,
@@ -51,16 +52,25 @@ pub(super) fn stopped() -> StorageError {
 
 impl LedgerDatabase {
     pub(crate) fn open(folder: &Path) -> Result<Self, StorageError> {
-        Ok(Self(Arc::new(Inner {
-            folder: folder.to_owned(),
-            db: Arc::new(RwLock::new(Some(open_database(folder)?))),
+        Ok(Self::of(open_database(folder)?, Some(folder.to_owned())))
+    }
+
+    /// Opens a database without ever changing its folder.
+    pub(in crate::storage) fn open_read_only(folder: &Path) -> Result<Self, StorageError> {
+        Ok(Self::of(records::open_read_only(folder)?, None))
+    }
+
+    fn of(db: DB, repair_folder: Option<PathBuf>) -> Self {
+        Self(Arc::new(Inner {
+            repair_folder,
+            db: Arc::new(RwLock::new(Some(db))),
             written_round: AtomicU64::new(0),
             generation: AtomicU64::new(0),
             last_page: Mutex::default(),
-        })))
+        }))
     }
 
-    pub(super) fn shared(&self) -> SharedDb {
+    pub(in crate::storage) fn shared(&self) -> SharedDb {
         Arc::clone(&self.0.db)
     }
 
@@ -72,7 +82,7 @@ impl LedgerDatabase {
     }
 
     /// Returns a loader whose ledger reads its finished records from this database.
-    pub(super) fn loader(&self) -> Loader {
+    pub(in crate::storage) fn loader(&self) -> Loader {
         Loader::with_eviction(RecordStore::new(self.clone()))
     }
 
@@ -127,7 +137,9 @@ impl LedgerDatabase {
     fn read<T>(&self, read: impl FnOnce(&DB) -> Result<T, StorageError>) -> Result<T, String> {
         let db = self.0.db.read();
         read(db.as_ref().ok_or("the ledger database is closed")?).map_err(|error| {
-            repair::request_if_damaged(&self.0.folder, &error);
+            if let Some(folder) = &self.0.repair_folder {
+                repair::request_if_damaged(folder, &error);
+            }
             error.to_string()
         })
     }

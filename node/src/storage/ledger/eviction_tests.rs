@@ -57,6 +57,11 @@ async fn ended_entries_leave_memory_and_are_read_back() {
     drop(store);
     tokio::task::spawn_blocking(move || threads.join()).await.expect("closed");
 
+    let copy = LedgerDatabase::open_read_only(&snapshot).expect("opened");
+    let copied = copy.load_verified().expect("intact").ledger;
+    assert_eq!((copied.entries_in_memory(), repos(&copied)), (1, repos(&books.whole)));
+    copy.close();
+
     let (threads, store, restarted) = open(folder.path());
     assert_eq!((restarted.entries_in_memory(), repos(&restarted)), (1, repos(&books.whole)));
     store.flush(books.changed()).await.expect("queued").finished().await.expect("written");

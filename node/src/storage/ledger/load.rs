@@ -62,8 +62,8 @@ fn corrupt(why: String) -> StorageError {
 }
 
 /// Loads the ledger without checking its records against their digests.
-pub(in crate::storage) fn read(db: &DB) -> Result<OpenedLedger, StorageError> {
-    read_with(db, Loader::default(), &[])
+pub(in crate::storage) fn read(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
+    read_with(db, loader, &[])
 }
 
 /// Reads the marker of the last applied log entry.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use bytes::Bytes;
-use sha2::{Digest as _, Sha256};
+use registry_ledger::Sha256;
 
 use super::{Pace, corrupt, read, read_whole};
 use crate::storage::ledger::load::stored_mark;

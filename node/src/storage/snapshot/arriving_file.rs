@@ -5,8 +5,8 @@ use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::PathBuf;
 use std::thread::{self, JoinHandle};
 
+use registry_ledger::Sha256;
 use registry_proto::storage::SnapshotFile;
-use sha2::{Digest as _, Sha256};
 
 use crate::storage::{StorageError, io_error};
 

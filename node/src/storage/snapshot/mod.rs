@@ -12,8 +12,8 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use prost::Message as _;
+use registry_ledger::Sha256;
 use registry_proto::storage::{AppliedMark, SnapshotFile, SnapshotManifest};
-use sha2::{Digest as _, Sha256};
 
 use super::ledger::records::{check_format, read_through};
 use super::snapshot::arriving::{Arrivals, is_half_arrived};
@@ -320,7 +320,7 @@ pub(super) fn sync_and_hash(path: &Path) -> Result<(u64, [u8; 32]), StorageError
         let mut hash = Sha256::new();
         // If the direct read fails, the ordinary read either succeeds or reports the error.
         if let Ok(length) = direct_io::read_all(path, |piece| hash.update(piece)) {
-            return Ok((length, hash.finalize().into()));
+            return Ok((length, hash.finalize()));
         }
     }
     hash(file, path)
@@ -333,7 +333,7 @@ pub(crate) fn hash(mut file: File, path: &Path) -> Result<(u64, [u8; 32]), Stora
     loop {
         let read = file.read(&mut buffer).map_err(|e| io_error("read", path, e))?;
         if read == 0 {
-            return Ok((length, hash.finalize().into()));
+            return Ok((length, hash.finalize()));
         }
         length += read as u64;
         hash.update(&buffer[..read]);

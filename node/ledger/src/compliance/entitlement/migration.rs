@@ -18,9 +18,9 @@ impl Ledger {
         let mut entitlement = Entitlement { finalized, ..Entitlement::default() };
         entitlement.booked.withheld = self.booked_withheld(account, instrument);
         let own = EntryFilter { account: Some(account), province: None };
-        for entry in self.allocations_after(own, 0, usize::MAX) {
+        for entry in self.compliance.books.allocations.of_year(account, instrument.vintage_year()) {
             if entry.instrument == instrument {
-                entitlement.count_entry(entry);
+                entitlement.count_entry(&entry);
             }
         }
         let counted = (account, instrument, SurrenderState::Approved);

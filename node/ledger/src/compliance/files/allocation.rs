@@ -69,7 +69,7 @@ impl Ledger {
         result.corrects = result.changes && replaced.is_some();
         let verified = self.verified_figures(account, header.year);
         if !verified.is_empty() {
-            match plan.allocation(verified) {
+            match plan.allocation(&verified) {
                 Ok(planned) => result.recomputed = Some(planned),
                 Err(missing) => result.missing_factors = missing,
             }
@@ -138,7 +138,7 @@ impl Ledger {
         let share = |sectors: &[_], tonnes: Quantity| {
             self.pre_allocation_share(year, sectors).of(tonnes.0.into())
         };
-        let planned = match self.verified_figures(account, latest.year) {
+        let planned = match self.verified_figures(account, latest.year).as_slice() {
             [] => share(self.sectors_of(account), latest.verified),
             figures => {
                 sector_emissions(figures).map(|(sector, tonnes)| share(&[sector], tonnes)).sum()

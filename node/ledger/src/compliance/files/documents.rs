@@ -22,12 +22,9 @@ impl Ledger {
         if header.step == ComplianceStep::Certificates {
             standing.require_met()?;
         }
-        let issued = self.compliance.issued_documents.get(&(
-            account,
-            header.year.into(),
-            header.step as u32,
-        ));
-        let changes = issued != Some(&obligation.emissions);
+        let key = record::IssuedDocument(account, header.year.into(), header.step as u32);
+        let changes =
+            self.compliance.issued_documents.find(key).as_deref() != Some(&obligation.emissions);
         Ok(RowResult { recomputed: Some(obligation.verified), ..RowResult::of(account, changes) })
     }
 
@@ -71,7 +68,7 @@ impl Ledger {
         account: AccountId,
     ) -> Result<RowResult, Rejection> {
         let found = self.compliance.books.surrenders.get(row.surrender);
-        let is_meant = |it: &&crate::compliance::Surrender| {
+        let is_meant = |it: &crate::compliance::Surrender| {
             (it.province, it.account, it.year) == (header.province, account, header.year)
         };
         let Some(surrender) = found.filter(is_meant) else {
@@ -94,7 +91,7 @@ impl Ledger {
             self.pending_surrender(header.province, row.surrender)?;
         }
         if !is_done && row.reason.is_empty() {
-            self.check_still_owed(surrender)?;
+            self.check_still_owed(&surrender)?;
         }
         Ok(RowResult { recomputed: Some(surrender.quantity), ..RowResult::of(account, !is_done) })
     }

@@ -288,7 +288,7 @@ impl Ledger {
         for new in &row.installations {
             let (name, old) = (&new.name, known.get(&comparable(&new.name)).copied());
             if let Some(old) = old {
-                review.compare_installation([old, new], figures, plan);
+                review.compare_installation([old, new], &figures, plan);
             } else if let Some(similar) = names.insert(key(new), name) {
                 review
                     .find(FindingKind::Implausible, messages::installation_similar(name, similar));
@@ -327,7 +327,7 @@ impl Ledger {
                 review.compare(ChangeSubject::Emissions, &new.installation, values, || None);
             }
         }
-        for old in recorded {
+        for old in &recorded {
             review.compare_figures(old, &figures, plan);
         }
         review.find_exemptions(&figures, plan);
@@ -366,7 +366,7 @@ impl Ledger {
         }
         if header.step == ComplianceStep::FinalAllocation {
             let figures = self.verified_figures(account, year);
-            review.find_exemptions(figures, plan);
+            review.find_exemptions(&figures, plan);
             if figures.is_empty() && !self.recorded_figures(account, year).is_empty() {
                 let total = self.verified_total(account, year).unwrap_or_default();
                 review.find(FindingKind::Implausible, messages::figures_superseded(total.0));

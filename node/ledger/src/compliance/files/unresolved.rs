@@ -107,6 +107,6 @@ impl Ledger {
         }
         // A correction is harmless if the plan gives what it gave before, or what was booked.
         let is_harmless = |planned| planned == due || Some(planned) == computed;
-        is_corrected && !self.allocation_plan(year).allocation(figures).is_ok_and(is_harmless)
+        is_corrected && !self.allocation_plan(year).allocation(&figures).is_ok_and(is_harmless)
     }
 }

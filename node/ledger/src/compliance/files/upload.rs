@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use sha2::{Digest as _, Sha256};
-
 use super::{
     ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileHeader, FilePart, FileState, FirmRow,
     OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT,
 };
+use crate::collections::sha256::Sha256;
 use crate::compliance::{ComplianceEvent, ProvinceCode, QUANTITY, messages, record};
 use crate::emissions::INSTALLATIONS_LIMIT;
 use crate::encoding::codec::Writer;
@@ -104,10 +103,8 @@ impl Ledger {
 
         let (rows, mut encoded) = (rows.to_vec(), Writer::new());
         rows.write(&mut encoded);
-        file.rows_sha256 = Sha256::new_with_prefix(file.rows_sha256)
-            .chain_update(encoded.finish())
-            .finalize()
-            .into();
+        file.rows_sha256 =
+            Sha256::new_with_prefix(file.rows_sha256).chain_update(encoded.finish()).finalize();
         file.uploaded_parts = part;
         if file.uploaded_rows == file.header.row_count {
             file.state = FileState::Uploaded;

@@ -26,7 +26,7 @@ impl Ledger {
         }
         let figures = self.figures_of_row(row, account)?;
         let recorded = self.emissions_in_force(header, account);
-        let changes = !recorded.is_some_and(|it| is_same_total(it, row))
+        let changes = !recorded.as_ref().is_some_and(|it| is_same_total(it, row))
             || figures != self.recorded_figures(account, header.year);
         Ok(RowResult {
             recomputed: (!figures.is_empty()).then(|| total_emissions(&figures)),
@@ -51,7 +51,7 @@ impl Ledger {
             None => {
                 drop(self.record_emissions(Some(province), account, year, row.quantity, &report)?)
             }
-            Some(recorded) if is_same_total(recorded, row) => {}
+            Some(recorded) if is_same_total(&recorded, row) => {}
             Some(recorded) => {
                 drop(self.correct_emissions(recorded.number, row.quantity, &report, document)?)
             }
@@ -60,7 +60,7 @@ impl Ledger {
         Ok(())
     }
 
-    fn emissions_in_force(&self, header: &FileHeader, account: AccountId) -> Option<&Emissions> {
+    fn emissions_in_force(&self, header: &FileHeader, account: AccountId) -> Option<Emissions> {
         self.compliance
             .books
             .emissions

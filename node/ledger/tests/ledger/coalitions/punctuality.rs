@@ -32,7 +32,7 @@ impl Market {
     fn applications(&self, state: SurrenderState) -> Vec<Surrender> {
         let filter = EntryFilter { account: Some(PUNCTUAL), province: None };
         let all = self.world.ledger.surrenders_after(filter, 0, usize::MAX);
-        all.into_iter().filter(|it| it.state == state).cloned().collect()
+        all.into_iter().filter(|it| it.state == state).collect()
     }
 
     pub(super) fn check_punctuality(&self) -> Result<(), String> {

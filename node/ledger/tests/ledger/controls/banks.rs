@@ -73,15 +73,19 @@ fn no_kind_of_movement_changes_the_balance_of_an_earlier_date() {
     let world = world.after([deposit(POOR, 7), withdraw(BUYER, ICBC, Fen(5)), offer]);
     let next_day = || Checked::new(world.clone()).on("2021-12-17");
     let movements = [
-        next_day().after([confirm(ICBC, 1)]),
-        next_day().after([suspense(ICBC, Fen(1))]),
-        next_day().after([fund(ICBC, Fen(1))]),
-        next_day().after([reverse_deposit(event, POOR, 7)]),
-        next_day().after([repo::accept(1, BUYER)]),
-        next_day().after([load(vec![books(20)])]),
-        next_day().day("2021-12-17", &[trade(1)], DayState::Final),
+        Some(confirm(ICBC, 1)),
+        Some(suspense(ICBC, Fen(1))),
+        Some(fund(ICBC, Fen(1))),
+        Some(reverse_deposit(event, POOR, 7)),
+        Some(repo::accept(1, BUYER)),
+        Some(load(vec![books(20)])),
+        None,
     ];
-    for (row, mut it) in movements.into_iter().enumerate() {
+    for (row, movement) in movements.into_iter().enumerate() {
+        let mut it = match movement {
+            Some(command) => next_day().after([command]),
+            None => next_day().day("2021-12-17", &[trade(1)], DayState::Final),
+        };
         assert_ne!(it.world.ledger.banks()[0].balance, Fen(MONEY.0 + 7), "row {row}");
         assert_eq!(difference(&mut it, ICBC, "2021-12-16", MONEY.0 + 7), 0, "row {row}");
         assert_eq!(difference(&mut it, ABC, "2021-12-16", 0), 0, "row {row}");

@@ -7,7 +7,8 @@ use registry_ledger::ObligationStatus::{InArrears, Met, MetLate};
 use registry_ledger::TransferCause::Merger;
 use registry_ledger::history::{Source as _, YearReportQuery, YearReportRow, year_report};
 use registry_ledger::{
-    AccountId, Command, Date, DayState, EntryFilter, ParameterName as Name, ProvinceCode, Sector,
+    AccountId, Command, Date, DayState, EntryFilter, Fen, ParameterName as Name, ProvinceCode,
+    Sector,
 };
 
 use super::delays::undelivered;
@@ -50,6 +51,7 @@ fn random_command(it: &Checked, random: &mut Random, kind: usize) -> Option<Comm
     let (ledger, firm) = (&it.world.ledger, random.pick(&[SELLER, BUYER]));
     let own = EntryFilter { account: Some(firm), province: None };
     let surrender = random.one_of(&ledger.surrenders_after(own, 0, 99));
+    let surrender = surrender.as_ref();
     let (any, tonnes) = (random.pick(&[firm, POOR]), random.pick(&[10, 50, 100]));
     Some(match kind {
         0 => rename(any, format!("Firm {}", random.below(1_000))),
@@ -143,6 +145,27 @@ fn the_journal_restores_names_provinces_and_returns_under_both_versions() {
         assert_eq!(reports(&it, date("2021-12-16")), filed);
         assert_eq!(report(&it, Some(shanghai()), date("2022-01-10"))[0].firm.name, "New");
     }
+}
+
+#[test]
+fn a_report_finds_later_changes_without_reading_later_payments() {
+    const DEPOSITS: usize = 40;
+    let it = Checked::new(surrendered());
+    let filed = report(&it, None, date("2021-12-16"));
+    let it = it.on("2021-12-20").day("2021-12-20", &[], DayState::Final);
+    let it = it.after([correct(1, 100), return_excess(1, 900), rename(SELLER, "New".to_owned())]);
+    let it = it.after([assign(SELLER, shanghai())]);
+    let it = it.on("2021-12-22").day("2021-12-22", &[], DayState::Final);
+    it.event_reads.set(0);
+    assert_eq!(report(&it, None, date("2021-12-16")), filed);
+    let reads = it.event_reads.take();
+    let it =
+        it.after(vec![Command::Deposit { account: SELLER, bank: ICBC, amount: Fen(1) }; DEPOSITS]);
+    let it = it.on("2021-12-24").day("2021-12-24", &[], DayState::Final);
+    it.event_reads.set(0);
+    assert_eq!(report(&it, None, date("2021-12-16")), filed);
+    // Finding the report's last event is a binary search, which may need a few more steps.
+    assert!(it.event_reads.get() < reads + 10, "{reads} and then {:?}", it.event_reads);
 }
 
 #[test]

@@ -57,8 +57,7 @@ fn a_reversal_restores_the_books_and_the_booking_can_be_made_again() {
         (
             [SELLER, BUYER, POOR, OWN, FUND].map(|of| holding(world, of, cea())),
             [SELLER, BUYER].map(|of| ledger.year_as_of(of, year(2020), date("2021-12-31"))),
-            [SELLER, BUYER]
-                .map(|of| Vec::from_iter(ledger.surrenders_waiting(of, 9).into_iter().cloned())),
+            [SELLER, BUYER].map(|of| ledger.surrenders_waiting(of, 9)),
             ledger.obligations_after(year(2020), Some(hubei()), true, AccountId(0), 9),
             ledger.locks_after(None, 0, 1)[0].clone(),
             ledger.instrument_totals(),
@@ -190,7 +189,7 @@ fn a_reversed_entrusted_surrender_counts_for_nothing_and_awaits_no_decision() {
     let mut it = Checked::new(owing());
     let reversal = book(&mut it, entrust(1_000));
     it.play(reversal);
-    let entry = it.world.ledger.surrenders_after(EntryFilter::default(), 0, 1)[0];
+    let entry = &it.world.ledger.surrenders_after(EntryFilter::default(), 0, 1)[0];
     assert_eq!((entry.state, entry.quantity), (SurrenderState::Approved, Quantity(0)));
     assert_eq!(status(&it, "2022-03-01"), InArrears);
     assert_eq!(it.refused(approve(hubei(), 1)).reason, Reason::SurrenderClosed);
