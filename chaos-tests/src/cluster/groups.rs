@@ -2,7 +2,31 @@
 
 use super::running::Cluster;
 
+/// The times after its launch at which a node is killed. They reach from the opening of its
+/// databases to its first write after an election.
+const START_INTERRUPTIONS_MS: [u64; 6] = [40, 100, 200, 400, 900, 1_600];
+
 impl Cluster {
+    /// Launches all nodes twice, and kills each node at another moment of its start. The nodes must
+    /// be down, and are down afterwards.
+    ///
+    /// # Errors
+    /// Fails if a node cannot be launched or killed.
+    pub async fn interrupt_starts(&mut self) -> anyhow::Result<()> {
+        let mut ids = self.node_ids();
+        for _ in 0..2 {
+            ids.iter().try_for_each(|id| self.launch_with(*id, &[]))?;
+            let launched = tokio::time::Instant::now();
+            for (at, id) in ids.iter().enumerate() {
+                let delay = START_INTERRUPTIONS_MS[at * START_INTERRUPTIONS_MS.len() / ids.len()];
+                tokio::time::sleep_until(launched + std::time::Duration::from_millis(delay)).await;
+                self.kill(*id)?;
+            }
+            ids.reverse();
+        }
+        Ok(())
+    }
+
     /// Kills these nodes.
     ///
     /// # Errors

@@ -62,10 +62,15 @@ async fn the_data_of_a_release_opens_and_adds_up() -> anyhow::Result<()> {
     let plan =
         scratch::plan("released-data", Layout::SingleCity, |_| {})?.of_cluster("released")?;
     let (folder, expected) = unpacked(&plan)?;
+    let data = plan.work_dir().join("data");
+    let mut cluster = Cluster::start(plan, Duration::ZERO).await?;
+    cluster.stop_all().await?;
+    fs::remove_dir_all(&data)?;
     for node in NODES {
-        scratch::copy(&folder.join("data").join(node), &plan.work_dir().join("data").join(node))?;
+        scratch::copy(&folder.join("data").join(node), &data.join(node))?;
     }
-    let cluster = Cluster::start(plan, Duration::ZERO).await?;
+    cluster.interrupt_starts().await?;
+    cluster.start_all(&cluster.node_ids()).await?;
     cluster.leader().await?;
     cluster.with_logs(adds_up(&cluster, &expected).await)?;
     cluster.with_logs(is_proven(&cluster, &expected).await)

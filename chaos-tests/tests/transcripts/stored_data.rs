@@ -31,11 +31,13 @@ pub(crate) async fn pack(
     start_again(cluster).await
 }
 
-/// Replaces the nodes' data with the data that a release stored.
+/// Replaces the nodes' data with the data that a release stored. The first starts are killed
+/// halfway, which must not affect what the nodes serve afterwards.
 pub(crate) async fn unpack(cluster: &mut Cluster, archive: &str) -> anyhow::Result<()> {
     cluster.stop_all().await?;
     fs::remove_dir_all(cluster.plan().work_dir().join("data"))?;
     run_tar(cluster.plan().work_dir(), "-xzf", archive, &[]).await?;
+    cluster.interrupt_starts().await?;
     start_again(cluster).await
 }
 
