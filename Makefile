@@ -11,7 +11,7 @@ SHARE := .ci/share-build $(CARGO_TARGET_DIR)
 CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -158,6 +158,9 @@ bench-national: build ## Settles a day of 5.2 million trades among 3.8 million a
 
 bench-persons: build ## Opens and credits the accounts of 2 million individuals on an inclusive platform
 	@$(BIN)/bench --cases persons $(ARGS)
+
+bench-decade: build ## Compares a registry of ten years with a registry of one year (needs half an hour and 15 GB of disk)
+	@$(BIN)/bench --cases decade $(ARGS)
 
 bench-readers: build ## Measures a statement for a year, and the exchange while 50 firms query the leader
 	@$(BIN)/bench --cases readers $(ARGS)

@@ -1,6 +1,5 @@
 //! Sends the same load to any system and checks what it left behind.
 
-use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
@@ -35,13 +34,11 @@ pub(crate) struct Batches {
     pub(crate) in_flight: usize,
 }
 
-/// How much is sent.
+/// How many trades every system gets.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Bounds {
     pub(crate) batched_trades: u64,
     pub(crate) single_trades: u64,
-    /// Nothing more is sent after that time.
-    pub(crate) longest: Duration,
 }
 
 /// Both cases, one after the other, on one freshly set up system.
@@ -58,8 +55,8 @@ pub(crate) async fn drive<L: Ledger>(
     for (kind, requests, count) in
         [(Kind::Single, one, bounds.single_trades), (Kind::Batches, batches, bounds.batched_trades)]
     {
-        driver.send(requests, WARM_UP_TRADES, bounds.longest).await.context("warming up")?;
-        let figures = driver.send(requests, count, bounds.longest).await;
+        driver.send(requests, WARM_UP_TRADES).await.context("warming up")?;
+        let figures = driver.send(requests, count).await;
         measured.push((kind, figures.with_context(|| kind.to_string())?));
         driver.check().await.with_context(|| format!("after {kind}"))?;
     }
@@ -75,31 +72,20 @@ struct Driver<'a, L> {
 }
 
 impl<L: Ledger> Driver<'_, L> {
-    /// Sends up to `count` new trades; then the first and the last request again.
-    async fn send(
-        &mut self,
-        requests: Batches,
-        count: u64,
-        longest: Duration,
-    ) -> anyhow::Result<Figures> {
+    /// Sends `count` new trades, and then the first and the last request again.
+    async fn send(&mut self, requests: Batches, count: u64) -> anyhow::Result<Figures> {
         let trades = trades(self.next_number, count)?;
-        let sent = Cell::new(0);
         let stretch = Stretch::begin(self.pids);
-        let within_time = trades
-            .chunks(requests.trades)
-            .take_while(|_| stretch.elapsed() < longest)
-            .inspect(|request| sent.set(sent.get() + request.len()));
-        let mut latencies: Vec<Duration> = futures::stream::iter(within_time)
+        let mut latencies: Vec<Duration> = futures::stream::iter(trades.chunks(requests.trades))
             .map(|request| self.request(requests, request))
             .buffer_unordered(requests.in_flight)
             .try_collect()
             .await?;
-        let sent = &trades[..sent.get()];
-        let figures = stretch.end(sent.len() as u64, &mut latencies);
+        let figures = stretch.end(count, &mut latencies);
 
-        sent.iter().for_each(|trade| self.books.settle(trade));
+        trades.iter().for_each(|trade| self.books.settle(trade));
         self.next_number += count;
-        let mut again = sent.chunks(requests.trades);
+        let mut again = trades.chunks(requests.trades);
         for request in again.next().into_iter().chain(again.next_back()) {
             self.request(requests, request).await.context("repeating a request")?;
         }
@@ -164,8 +150,7 @@ mod tests {
     }
 
     const BATCHES: Batches = Batches { trades: 64, in_flight: 2 };
-    const BOUNDS: Bounds =
-        Bounds { batched_trades: 1_000, single_trades: 100, longest: Duration::from_secs(60) };
+    const BOUNDS: Bounds = Bounds { batched_trades: 1_000, single_trades: 100 };
 
     #[tokio::test]
     async fn a_right_ledger_is_sent_every_trade() {
@@ -181,15 +166,5 @@ mod tests {
     async fn a_ledger_that_settles_repeats_again_is_found_out() {
         let error = drive(&Memory::new(true), &[], BATCHES, BOUNDS).await.expect_err("it is wrong");
         assert!(format!("{error:#}").contains("the books are wrong"), "{error:#}");
-    }
-
-    #[tokio::test]
-    async fn nothing_is_sent_after_the_time() {
-        let ledger = Memory::new(false);
-        let mut driver =
-            Driver { ledger: &ledger, pids: &[], books: Books::opening(), next_number: 1 };
-        let figures = driver.send(BATCHES, 1_000, Duration::ZERO).await.expect("nothing to do");
-        assert_eq!(figures.trades, 0);
-        driver.check().await.expect("nothing moved");
     }
 }

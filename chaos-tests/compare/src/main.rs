@@ -31,7 +31,6 @@ mod trades;
 use std::fmt;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Parser, ValueEnum, value_parser};
@@ -56,14 +55,11 @@ struct Args {
     /// Trades in batches, per system and round.
     #[arg(long, default_value_t = 200_000, value_parser = value_parser!(u64).range(1..))]
     trades: u64,
-    /// Trades one by one, per system and round; the registry's are the benchmark's.
+    /// Single trades, per system and round.
     #[arg(long, default_value_t = 20_000, value_parser = value_parser!(u64).range(1..))]
     single_trades: u64,
-    /// Nothing more is sent after so long in one case, the registry's excepted.
-    #[arg(long, default_value_t = 8, value_parser = value_parser!(u64).range(1..))]
-    seconds: u64,
     /// The systems take turns so often; the figures are medians.
-    #[arg(long, default_value_t = 2, value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, default_value_t = 3, value_parser = value_parser!(u32).range(1..))]
     rounds: u32,
     /// Also measures this `registry-node` of an earlier release, with the current client.
     #[arg(long, value_name = "PROGRAM")]
@@ -141,11 +137,7 @@ async fn main() -> anyhow::Result<()> {
 }
 
 async fn all_rounds(args: &Args, out: &Path) -> anyhow::Result<Rounds> {
-    let bounds = Bounds {
-        batched_trades: args.trades,
-        single_trades: args.single_trades,
-        longest: Duration::from_secs(args.seconds),
-    };
+    let bounds = Bounds { batched_trades: args.trades, single_trades: args.single_trades };
     let mut installed = Vec::new();
     let mut rounds = Rounds::default();
     for system in args.systems.iter().chain(args.released.as_ref().map(|_| &System::Released)) {

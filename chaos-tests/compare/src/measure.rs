@@ -37,13 +37,9 @@ impl<'a> Stretch<'a> {
         Self { pids, cpu_us: cpu_us(pids), client_cpu_us: own_cpu_us(), started: Instant::now() }
     }
 
-    pub(crate) fn elapsed(&self) -> Duration {
-        self.started.elapsed()
-    }
-
     /// The figures of `trades` settled in requests that took `latencies`.
     pub(crate) fn end(self, trades: u64, latencies: &mut [Duration]) -> Figures {
-        let elapsed = self.elapsed();
+        let elapsed = self.started.elapsed();
         let cpu_us = cpu_us(self.pids).saturating_sub(self.cpu_us);
         let client_cpu_us = own_cpu_us().saturating_sub(self.client_cpu_us);
         let count = trades as f64;

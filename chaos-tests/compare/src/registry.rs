@@ -16,7 +16,7 @@ use crate::servers::Servers;
 /// The benchmark's case of each kind: one city, as the others have one.
 const CASES: [(Kind, &str); 2] =
     [(Kind::Batches, "chunks-one-city"), (Kind::Single, "single-256-callers-one-city")];
-const TIMEOUT: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(600);
 /// The environment variable that tells the benchmark which node to start.
 const NODE_VARIABLE: &str = "REGISTRY_NODE_BIN";
 
@@ -75,6 +75,7 @@ pub(crate) async fn run(
         program.bench.display().to_string(),
         format!("--cases={}", CASES.map(|(_, name)| name).join(",")),
         format!("--trades={}", bounds.batched_trades),
+        format!("--single-trades={}", bounds.single_trades),
         format!("--out={}", out.display()),
     ];
     bench.start("bench", Path::new("env"), &arguments)?;

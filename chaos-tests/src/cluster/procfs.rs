@@ -25,7 +25,8 @@ impl ProcessUsage {
     }
 
     /// Reads a process that runs or waits to be reaped.
-    pub(crate) fn of(pid: u32) -> Option<Self> {
+    #[must_use]
+    pub fn of(pid: u32) -> Option<Self> {
         let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
         let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
         Some(Self {

@@ -24,7 +24,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// heartbeats alone.
 const REST_US: u64 = 100_000;
 /// By then a node has noticed that it is at rest, and given back what it does not need.
-const GIVEN_BACK: Duration = Duration::from_secs(15);
+pub(crate) const GIVEN_BACK: Duration = Duration::from_secs(15);
 const REST_LOOK: Duration = Duration::from_millis(500);
 const REST_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -137,15 +137,7 @@ impl Bed {
 
     /// Waits until the nodes have nothing left to do, or not much longer.
     pub(crate) async fn rest(&self) {
-        let nodes_us = || self.mark().used.nodes_us;
-        let before = Cell::new(nodes_us());
-        let resting = eventually("the nodes to rest", REST_TIMEOUT, || async {
-            tokio::time::sleep(REST_LOOK).await;
-            let used_us = nodes_us() - before.replace(nodes_us());
-            Ok((used_us <= REST_US).then_some(()))
-        });
-        // A node that never rests shows in the figures.
-        let _ = resting.await;
+        rest(&self.cluster).await;
     }
 
     /// Resident set of each node once it has given back what work took.
@@ -175,4 +167,17 @@ impl Bed {
     pub(crate) fn greatest_rss_mib(&self) -> f64 {
         self.peak_rss_mib().into_values().fold(0.0, f64::max)
     }
+}
+
+/// Waits until the nodes have nothing left to do, or at most a minute.
+pub(crate) async fn rest(cluster: &Cluster) {
+    let nodes_us = || cluster.usage().values().map(|usage| usage.cpu_us).sum::<u64>();
+    let before = Cell::new(nodes_us());
+    let resting = eventually("the nodes to rest", REST_TIMEOUT, || async {
+        tokio::time::sleep(REST_LOOK).await;
+        let used_us = nodes_us() - before.replace(nodes_us());
+        Ok((used_us <= REST_US).then_some(()))
+    });
+    // A node that never rests shows in the figures.
+    let _ = resting.await;
 }

@@ -9,6 +9,7 @@ mod audit;
 mod bed;
 mod cases;
 mod day;
+mod decade;
 mod guard;
 mod measure;
 mod national;
@@ -54,6 +55,8 @@ const PERSONS: &str = "persons";
 const SNAPSHOT: &str = "snapshot";
 /// A year of settlement days; only when it is named.
 const YEAR: &str = "year";
+/// A registry of one year beside a registry of ten years; only when it is named.
+const DECADE: &str = "decade";
 /// Statements for a year, and the exchange under a read load; only when it is named.
 const READERS: &str = "readers";
 /// An audit of single events; only when it is named.
@@ -68,12 +71,15 @@ const FLOOD: &str = "flood";
 #[command(version)]
 struct Args {
     /// The names of the cases to run. By default, all cases run except national-day, persons,
-    /// snapshot, year, readers, audit, proofs and flood.
+    /// snapshot, year, decade, readers, audit, proofs and flood.
     #[arg(long, value_delimiter = ',')]
     cases: Vec<String>,
     /// Trades of each case that sends chunks.
     #[arg(long, default_value_t = 400_000)]
     trades: u64,
+    /// Trades of each case with many callers. The default is long enough for a flush of their records.
+    #[arg(long, default_value_t = 200_000)]
+    single_trades: u64,
     /// Runs the national day too: 5.2 million trades between 3.8 million
     /// accounts, about 20 GB of disk and 12 GB of memory.
     #[arg(long)]
@@ -82,7 +88,7 @@ struct Args {
     #[arg(long, default_value_t = 1.0)]
     national_scale: f64,
     /// Runs everything with counts too small to measure, to see that it works.
-    #[arg(long, conflicts_with = "trades")]
+    #[arg(long, conflicts_with_all = ["trades", "single_trades"])]
     quick: bool,
     /// Only compare what a trade costs the nodes with what it cost this earlier `registry-node`.
     #[arg(long, value_name = "PROGRAM", conflicts_with_all = ["cases", "national"])]
@@ -104,6 +110,7 @@ struct Plan {
     persons: bool,
     snapshot: bool,
     year: bool,
+    decade: bool,
     readers: bool,
     audit: bool,
     proofs: Vec<&'static str>,
@@ -132,7 +139,8 @@ async fn main() -> anyhow::Result<()> {
 impl Plan {
     fn of(args: &Args) -> anyhow::Result<Self> {
         anyhow::ensure!(args.national_scale > 0.0, "--national-scale must be above 0");
-        let size = if args.quick { Size::smoke() } else { Size::full(args.trades) };
+        let size =
+            if args.quick { Size::smoke() } else { Size::full(args.trades, args.single_trades) };
         let chosen = |name: &str| args.cases.iter().any(|case| case == name);
         let all = args.cases.is_empty();
         let known: Vec<&str> = CASES
@@ -147,6 +155,7 @@ impl Plan {
                 PERSONS,
                 SNAPSHOT,
                 YEAR,
+                DECADE,
                 READERS,
                 AUDIT,
                 PROOFS,
@@ -178,6 +187,7 @@ impl Plan {
             persons,
             snapshot,
             year,
+            decade: chosen(DECADE),
             readers,
             audit,
             proofs,
@@ -247,6 +257,11 @@ async fn run(plan: &Plan, out: &Path) -> anyhow::Result<()> {
         say(&format!("{YEAR} ..."))?;
         let measured = Box::pin(year::run(out, size.smoke)).await;
         report.year = Some(measured.with_context(|| format!("case {YEAR}"))?);
+        report.write(&path)?;
+    }
+    if plan.decade {
+        say(&format!("{DECADE} ..."))?;
+        report.decade = Box::pin(decade::run(out, size.smoke)).await.context(DECADE)?;
         report.write(&path)?;
     }
     if plan.audit {

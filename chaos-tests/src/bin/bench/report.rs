@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use crate::audit::Audited;
 use crate::cases::Measured;
+use crate::decade;
 use crate::national::{Growth, National};
 use crate::persons::Persons;
 use crate::proofs;
@@ -41,6 +42,8 @@ pub(crate) struct Report {
     pub(crate) persons: Option<Persons>,
     pub(crate) snapshots: Option<Snapshots>,
     pub(crate) year: Option<Year>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) decade: Vec<decade::Row>,
     pub(crate) readers: Option<Readers>,
     pub(crate) audit: Option<Audited>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -101,6 +104,9 @@ impl Report {
         if let Some(measured) = &self.year {
             say(&format!("\n{}", measured.table()))?;
             say(&measured.questions())?;
+        }
+        if !self.decade.is_empty() {
+            say(&format!("\n{}", decade::table_of(&self.decade)))?;
         }
         if let Some(measured) = &self.readers {
             say(&format!("\n{}", measured.in_words()))?;

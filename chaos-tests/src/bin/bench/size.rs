@@ -35,12 +35,11 @@ pub(crate) struct Size {
 }
 
 impl Size {
-    pub(crate) fn full(trades: u64) -> Self {
+    pub(crate) fn full(trades: u64, single_trades: u64) -> Self {
         Self {
             firms: 4_000,
             trades,
-            // Long enough for a flush of their records.
-            single_trades: 200_000,
+            single_trades,
             light_trades: 1_000,
             pledges: 1_000,
             verifications: 200_000,
