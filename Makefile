@@ -11,7 +11,7 @@ SHARE := .ci/share-build $(CARGO_TARGET_DIR)
 CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot optimized-node bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -167,6 +167,9 @@ bench-readers: build ## Measures a statement for a year, and the exchange while 
 
 bench-snapshot: build ## Measures a snapshot transfer between the cities, with and without load, and the time to catch up
 	@$(BIN)/bench --cases snapshot $(ARGS)
+
+optimized-node: build ## Builds the node with link-time and profile-guided optimization, and prints its path (needs about an hour)
+	@. $(REGISTRY_CACHE)/build.env && .ci/optimized-node
 
 bench-parts: setup ## Runs microbenchmarks of the rules, the records, the chunk decoder and the log (cargo bench)
 	@$(CARGO) bench --locked -p registry-ledger -p registry-node --bench ledger --bench node $(ARGS)
