@@ -191,8 +191,10 @@ pub struct LimitsConfig {
     pub buffered_bytes_per_caller: u64,
     /// Maximum bytes of the responses that are stored for one participant's writes of the last 30
     /// days. The leader refuses new writes beyond it. Each representative has its own limit.
+    /// It is at least 16384.
     pub stored_bytes_per_caller: u64,
-    /// The node raises the alarm `MEMORY_HIGH` if it uses more memory than this.
+    /// The node raises the alarm `MEMORY_HIGH` if it uses more memory than this. It is at least
+    /// 1048576.
     pub memory_budget_bytes: u64,
 }
 

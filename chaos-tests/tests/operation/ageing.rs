@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
+use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, find_binary};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{Market, bank_of};
@@ -113,7 +114,14 @@ async fn a_flood_of_refused_requests_stops_only_its_caller() -> anyhow::Result<(
         Ok((refusal(&cluster, 1, 0).await?.details() == first.details()).then_some(()))
     })
     .await?;
-    cluster.await_alarm_text(NODE, "the stored responses of firm/1 ").await
+    cluster.await_alarm_text(NODE, "the stored responses of firm/1 ").await?;
+
+    // Nobody writes for a month, so ledger time stands still.
+    cluster.restart_at(beijing::now().0 + 32 * 24 * 3_600_000).await?;
+    eventually("the firm's responses to expire", DEADLINE, || async {
+        Ok((refusal(&cluster, 1, sent).await?.code() == first.code()).then_some(()))
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]

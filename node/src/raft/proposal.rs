@@ -5,10 +5,11 @@
 use std::collections::BTreeMap;
 use std::future::Future;
 
-use registry_ledger::{Answer, Rejection};
+use registry_ledger::{Answer, LedgerTime, Rejection};
 use registry_proto::storage::LogCommand;
 
 use super::batcher::Commands;
+use super::clocks::clock::now_ms;
 use super::consensus::{Consensus, Unavailable};
 use super::response_quota::HeavyCaller;
 use super::rules::{self, Rules};
@@ -76,7 +77,13 @@ impl Proposal<'_> {
         let Ok((Some(request), _)) = decode_command(command) else { return Ok(()) };
         let view = applied.view.try_read().map_err(|_| Unavailable::Overloaded)?;
         let is_retry = view.ledger.has_answered(&command.actor, &request.id);
-        if is_retry { Ok(()) } else { Err(Unavailable::ResponsesAtLimit { limit_bytes }) }
+        // Refused writes do not advance ledger time, so the leader's clock decides what has expired.
+        let stored_bytes = view.ledger.response_bytes_of(&command.actor, LedgerTime(now_ms()));
+        if is_retry || stored_bytes < limit_bytes {
+            Ok(())
+        } else {
+            Err(Unavailable::ResponsesAtLimit { limit_bytes })
+        }
     }
 
     /// Adds a command, which gets its own response.
