@@ -1,5 +1,6 @@
 //! The measurements on one aged registry. Each returns one figure.
 
+use std::fs;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -26,6 +27,18 @@ fn mib(kib: u64) -> f64 {
     kib as f64 / 1_024.0
 }
 
+/// Adds up the peak memory of a process and of its running children, in KiB. A restore, for example,
+/// does its work in a child process.
+fn peak_kib_with_children(pid: u32) -> u64 {
+    let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
+    let lists =
+        threads.filter_map(|thread| fs::read_to_string(thread.path().join("children")).ok());
+    let children = lists.collect::<Vec<_>>().join(" ");
+    let children = children.split_whitespace().filter_map(|child| child.parse().ok());
+    let own = ProcessUsage::of(pid).unwrap_or_default().peak_rss_kib;
+    own + children.map(peak_kib_with_children).sum::<u64>()
+}
+
 /// Runs `registryctl` in a folder, and returns its peak memory in MiB. The program keeps its state,
 /// such as the cache of the exceptions report, in that folder.
 pub(super) async fn run_registryctl(folder: &Path, arguments: &[&str]) -> anyhow::Result<f64> {
@@ -35,7 +48,7 @@ pub(super) async fn run_registryctl(folder: &Path, arguments: &[&str]) -> anyhow
     let (pid, mut peak_kib) = (child.id().context("registryctl has no process id")?, 0);
     let mut ended = Box::pin(child.wait_with_output());
     let output = loop {
-        peak_kib = peak_kib.max(ProcessUsage::of(pid).unwrap_or_default().peak_rss_kib);
+        peak_kib = peak_kib.max(peak_kib_with_children(pid));
         if let Ok(output) = tokio::time::timeout(MEMORY_POLL_INTERVAL, &mut ended).await {
             break output?;
         }
