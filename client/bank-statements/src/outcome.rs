@@ -143,7 +143,7 @@ impl ReviewReason {
                 sentence!(
                     "Event {event} booked this reference with another amount, account or date. \
                      Only if the bank confirms a second payment, book it with the date appended \
-                     to the reference, as in --bank-reference 0001@2027-01-05."
+                     to the reference, in the form --bank-reference REFERENCE@YYYY-MM-DD."
                 ),
             ),
             Self::BookedUnderOtherReference { reference } => (
@@ -166,7 +166,7 @@ impl ReviewReason {
                 sentence!(
                     "Event {event} may have booked this payment without its date, or under another \
                      reference. Only if that was a different payment, book this one with the date \
-                     appended to the reference, as in --bank-reference 0001@2027-01-05."
+                     appended to the reference, in the form --bank-reference REFERENCE@YYYY-MM-DD."
                 ),
             ),
             Self::PossiblySettlement { day } => (

@@ -351,8 +351,9 @@ fn backup_hint(error: &BackupError) -> String {
              archive with `backup create` and `backup follow --from-backup`"
         }
         BackupError::Signed { .. } => {
-            "check that --peer-ca is the CA of the nodes' peer port; if it is, do not restore \
-             from this backup"
+            "check that --peer-ca is the CA of the nodes' peer port; after a rotation, give \
+             issued/peer-ca.pem from the PKI folder, which also has the earlier CAs; if the check \
+             still fails, do not restore from this backup"
         }
         BackupError::OtherFormat { .. } => "use the release of registryctl that wrote the file",
         BackupError::Gap { .. } => {

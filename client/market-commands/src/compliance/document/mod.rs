@@ -110,8 +110,8 @@ impl Verify {
         let (said, signed_at_ms) = file::checked(&bytes, &authority).map_err(|why| Coded {
             reason: "REPORT_BROKEN",
             text: say!("do not rely on {path}: {why}"),
-            hint: "check that --peer-ca is the registry's peer CA; if it is, ask the sender for \
-                 the original file or for a new file",
+            hint: "check that --peer-ca is the registry's peer CA from the time of signing; if it \
+                 is, ask the sender for the original file or for a new file",
         })?;
         let headline = match said.kind() {
             Kind::Certificate => "genuine: a node certified by this CA signed this certificate",

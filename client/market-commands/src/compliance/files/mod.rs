@@ -55,8 +55,8 @@ pub enum YearCommand {
     Documents(documents::Documents),
     /// Report holdings, allocation, surrender and arrears by sector and province.
     ///
-    /// A firm in several sectors is counted once, under that combination of sectors. Each firm is
-    /// listed under its current name, province and sectors, even in a report for an earlier date.
+    /// A firm in several sectors is counted once, under that combination of sectors. A report for
+    /// an earlier date lists each firm under its name, province and sectors on that date.
     Report(report::Report),
 }
 
