@@ -35,8 +35,8 @@ fn verify_drill_report(report: &Value, path: &Path, peer_ca: &Path) -> Result<Pa
     let broken = |why: String| Coded {
         reason: "REPORT_BROKEN",
         text: say!("do not rely on {}: {why}", path.display()),
-        hint: "check that --peer-ca is the registry's peer CA; if it is, ask the sender for the \
-             original file or for a new file",
+        hint: "check that --peer-ca is the registry's peer CA from the time of signing; if it is, \
+               ask the sender for the original file or for a new file",
     };
     // The report of a local drill is checked against the CA inside it, which anyone can create.
     if report["target"] == signature::LOCAL {
