@@ -32,7 +32,7 @@ pub(crate) async fn pack(
 }
 
 /// Replaces the nodes' data with the data that a release stored. The first starts are killed
-/// halfway, which must not affect what the nodes serve afterwards.
+/// halfway, which must not affect the nodes' records or digests.
 pub(crate) async fn unpack(cluster: &mut Cluster, archive: &str) -> anyhow::Result<()> {
     cluster.stop_all().await?;
     fs::remove_dir_all(cluster.plan().work_dir().join("data"))?;

@@ -43,8 +43,10 @@ impl Consensus {
     }
 
     /// Returns the callers whose stored responses have reached half of their limit.
-    pub(crate) fn heavy_callers(&self) -> BTreeMap<String, HeavyCaller> {
-        self.inner.applied.response_quota.heavy_callers()
+    pub(crate) async fn heavy_callers(&self) -> BTreeMap<String, HeavyCaller> {
+        let applied = &self.inner.applied;
+        applied.response_quota.update(&applied.view.read().await.ledger, LedgerTime(now_ms()));
+        applied.response_quota.heavy_callers()
     }
 
     /// See [`Proposal::of_one`].
@@ -71,19 +73,19 @@ impl Proposal<'_> {
     fn check_quota(&self, command: &LogCommand) -> Result<(), Unavailable> {
         let Ok((leader, _)) = self.leader else { return Ok(()) };
         let applied = &leader.inner.applied;
-        let Some(limit_bytes) = applied.response_quota.reached_limit(&command.actor) else {
+        let reached_limit = || applied.response_quota.reached_limit(&command.actor);
+        if reached_limit().is_none() {
             return Ok(());
-        };
+        }
         let Ok((Some(request), _)) = decode_command(command) else { return Ok(()) };
         let view = applied.view.try_read().map_err(|_| Unavailable::Overloaded)?;
-        let is_retry = view.ledger.has_answered(&command.actor, &request.id);
-        // Refused writes do not advance ledger time, so the leader's clock decides what has expired.
-        let stored_bytes = view.ledger.response_bytes_of(&command.actor, LedgerTime(now_ms()));
-        if is_retry || stored_bytes < limit_bytes {
-            Ok(())
-        } else {
-            Err(Unavailable::ResponsesAtLimit { limit_bytes })
+        if view.ledger.has_answered(&command.actor, &request.id) {
+            return Ok(());
         }
+        // Refused writes do not advance ledger time, so the clock decides which responses count.
+        applied.response_quota.update(&view.ledger, LedgerTime(now_ms()));
+        reached_limit()
+            .map_or(Ok(()), |limit_bytes| Err(Unavailable::ResponsesAtLimit { limit_bytes }))
     }
 
     /// Adds a command, which gets its own response.

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use parking_lot::RwLock;
-use registry_ledger::Ledger;
+use registry_ledger::{Ledger, LedgerTime};
 
 use crate::security::Role;
 
@@ -20,7 +20,7 @@ pub(crate) struct HeavyCaller {
     pub(crate) limit_bytes: u64,
 }
 
-/// The callers that are near their limit, as of the ledger's last write to disk.
+/// The callers that are near their limit, as of the last [`Self::update`].
 #[derive(Debug)]
 pub(crate) struct ResponseQuota {
     participant_bytes: u64,
@@ -30,7 +30,7 @@ pub(crate) struct ResponseQuota {
 impl ResponseQuota {
     pub(super) fn new(participant_bytes: u64, ledger: &Ledger) -> Self {
         let quota = Self { participant_bytes, heavy: RwLock::default() };
-        quota.update(ledger);
+        quota.update(ledger, ledger.ledger_time());
         quota
     }
 
@@ -46,8 +46,9 @@ impl ResponseQuota {
         Some(self.participant_bytes.saturating_mul(factor))
     }
 
-    pub(super) fn update(&self, ledger: &Ledger) {
-        let candidates = ledger.heavy_callers(self.participant_bytes / 2).into_iter();
+    /// Counts the responses that have not expired at `now`.
+    pub(super) fn update(&self, ledger: &Ledger, now: LedgerTime) {
+        let candidates = ledger.heavy_callers(self.participant_bytes / 2, now).into_iter();
         let heavy = candidates.filter_map(|(actor, stored_bytes)| {
             let limit_bytes = self.limit_of(&actor).filter(|limit| stored_bytes >= limit / 2)?;
             Some((actor, HeavyCaller { stored_bytes, limit_bytes }))

@@ -251,7 +251,7 @@ impl StateMachine {
         let mut view = self.applied.view.write().await;
         let ledger = &mut view.ledger;
         self.store.evict_written(ledger);
-        self.applied.response_quota.update(ledger);
+        self.applied.response_quota.update(ledger, ledger.ledger_time());
         let changes = match LedgerStore::is_many(ledger.changed_records(), bytes) {
             true => in_place(|| ledger.take_changes()),
             false => ledger.take_changes(),

@@ -3,8 +3,8 @@
 use registry_ledger::amount::format_yuan;
 use registry_ledger::history::Source as _;
 use registry_ledger::{
-    Grams, InclusiveAccountView, PersonCredit, PlatformView, Rejection, Voucher, VoucherFilter,
-    VoucherStatus,
+    Grams, InclusiveAccountView, Ledger, PersonCredit, PlatformView, Rejection, Voucher,
+    VoucherFilter, VoucherStatus,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::inclusive_service_server::InclusiveService;
@@ -139,22 +139,15 @@ impl InclusiveService for Inclusive {
         let (bank, platform) = (asked.bank_id, asked.platform.as_str());
         let _caller = Caller::of_platform_at_bank(request.extensions(), platform, bank)?;
         let message = request.into_inner();
-        let limit = page_size(message.page_size)?;
-        let (stamp, page) = self
-            .0
-            .read(message.consistency, |ledger| {
-                let filter = filter(&message, ledger)?;
-                Ok(ledger.voucher_page(filter, message.after_voucher_id, limit + 1))
-            })
-            .await?;
-        let mut vouchers: Vec<_> = self.0.read_entries(page).await?.iter().map(voucher).collect();
-        let more = vouchers.len() > limit;
-        vouchers.truncate(limit);
-        let last = vouchers.last().map_or(0, |voucher| voucher.voucher_id);
+        let look = |ledger: &Ledger, limit| {
+            Ok(ledger.voucher_page(filter(&message, ledger)?, message.after_voucher_id, limit))
+        };
+        let id = |it: &Voucher| it.id.0.into();
+        let page = self.0.entry_page(message.consistency, message.page_size, id, look).await?;
         Ok(Response::new(proto::ListVouchersReply {
-            stamp: Some(stamp),
-            vouchers,
-            next_after_voucher_id: if more { last } else { 0 },
+            stamp: page.stamp,
+            vouchers: page.entries.iter().map(voucher).collect(),
+            next_after_voucher_id: u32::try_from(page.next_after).unwrap_or(u32::MAX),
         }))
     }
 }

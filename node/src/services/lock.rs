@@ -9,7 +9,7 @@ use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::encode::events::events;
 use crate::services::encode::wire_field::OnWire as _;
-use crate::services::rpc::gateway::{Gateway, page_size};
+use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
 
 pub(super) struct Locks(pub(super) Gateway);
@@ -30,17 +30,18 @@ impl LockService for Locks {
     ) -> Result<Response<proto::ListLocksReply>, Status> {
         let asked = *request.get_ref();
         let _caller = Caller::of_account_or_house(request.extensions(), asked.account_id)?;
-        let limit = page_size(asked.page_size)?;
-        let page = self.0.read(asked.consistency, |ledger| {
+        let look = |ledger: &Ledger, limit| {
             let account = fields::any_account(asked.account_id, "account_id")?;
             let page = if asked.open_only { Ledger::open_lock_page } else { Ledger::lock_page };
-            Ok(page(ledger, account, asked.after_id, limit + 1))
-        });
-        let (stamp, page) = page.await?;
-        let mut locks: Vec<_> = self.0.read_entries(page).await?.iter().map(lock).collect();
-        let next_after_id = if locks.len() > limit { locks[limit - 1].lock_id } else { 0 };
-        locks.truncate(limit);
-        Ok(Response::new(proto::ListLocksReply { stamp: Some(stamp), locks, next_after_id }))
+            Ok(page(ledger, account, asked.after_id, limit))
+        };
+        let page =
+            self.0.entry_page(asked.consistency, asked.page_size, |it| it.number, look).await?;
+        Ok(Response::new(proto::ListLocksReply {
+            stamp: page.stamp,
+            locks: page.entries.iter().map(lock).collect(),
+            next_after_id: page.next_after,
+        }))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The repo service: propose, accept, decline, return and list.
 
 use registry_ledger::amount::format_price;
-use registry_ledger::{LedgerTime, Rejection, Repo, RepoShortage, RepoState, RepoTerms};
+use registry_ledger::{Ledger, LedgerTime, Rejection, Repo, RepoShortage, RepoState, RepoTerms};
 use registry_proto::registry as proto;
 use registry_proto::registry::repo_service_server::RepoService;
 use tonic::{Request, Response, Status};
@@ -9,7 +9,7 @@ use tonic::{Request, Response, Status};
 use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::encode::events::events;
-use crate::services::rpc::gateway::{Gateway, page_size};
+use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
 
 type Reply<T> = Result<Response<T>, Status>;
@@ -31,24 +31,17 @@ impl RepoService for Repos {
     ) -> Reply<proto::ListReposReply> {
         let _caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
         let message = request.into_inner();
-        let limit = page_size(message.page_size)?;
-        let (stamp, page) = self
-            .0
-            .read(message.consistency, |ledger| {
-                let account = match message.account_id {
-                    0 => None,
-                    id => Some(fields::account(id, "account_id")?),
-                };
-                let state = state_in(message.state)?;
-                Ok(ledger.repo_page(account, state, message.after_repo_id, limit + 1))
-            })
-            .await?;
-        let mut repos: Vec<_> = self.0.read_entries(page).await?.iter().map(repo).collect();
-        let more = repos.len() > limit;
-        repos.truncate(limit);
-        let last = repos.last().map_or(0, |repo| repo.repo_id);
-        let next_after_repo_id = if more { last } else { 0 };
-        Ok(Response::new(proto::ListReposReply { stamp: Some(stamp), repos, next_after_repo_id }))
+        let look = |ledger: &Ledger, limit| {
+            let account = fields::any_account(message.account_id, "account_id")?;
+            Ok(ledger.repo_page(account, state_in(message.state)?, message.after_repo_id, limit))
+        };
+        let page =
+            self.0.entry_page(message.consistency, message.page_size, |it| it.id.0, look).await?;
+        Ok(Response::new(proto::ListReposReply {
+            stamp: page.stamp,
+            repos: page.entries.iter().map(repo).collect(),
+            next_after_repo_id: page.next_after,
+        }))
     }
 }
 

@@ -84,11 +84,12 @@ pub fn year_report<S: Source>(
             inherited.0 = inherited.0.saturating_sub(inherited_by(&change, key));
             stale.undo(change.what, &mut firm);
         }
-        if stale.restore(&changes, event, &mut firm)?
-            && province.is_none_or(|it| it == firm.province)
-        {
+        let needs_earlier = stale.province || stale.sectors || carried.is_none();
+        let earlier = if needs_earlier { changes.between(0, event)? } else { Vec::new() };
+        if stale.restore(&earlier, &mut firm) && province.is_none_or(|it| it == firm.province) {
             let balances = balances_at(source, firm.account, event)?;
-            let carried = carried.map_or_else(|| carried_at(&changes, key, event), Ok)?;
+            let carried_earlier = || earlier.iter().find_map(|it| carried_by(it, key));
+            let carried = carried.or_else(carried_earlier).unwrap_or_default();
             rows.push(YearReportRow { firm, year: figures, carried, inherited, balances });
         }
     }
@@ -107,14 +108,6 @@ fn carried_by(event: &Event, key: (AccountId, InstrumentCode)) -> Option<Quantit
         return None;
     };
     ((account, instrument) == key).then_some(given)
-}
-
-fn carried_at<S: Source>(
-    changes: &StatusEvents<'_, S>,
-    key: (AccountId, InstrumentCode),
-    event: u64,
-) -> Result<Quantity, S::Error> {
-    Ok(changes.between(0, event)?.iter().find_map(|it| carried_by(it, key)).unwrap_or_default())
 }
 
 /// Returns the given tonnes that an event passes to a firm. They are negative for the sender.
@@ -176,28 +169,21 @@ impl StaleFields {
         }
     }
 
-    /// Restores the fields' values at `event`. Returns whether the firm had a province then.
-    fn restore<S: Source>(
-        mut self,
-        changes: &StatusEvents<'_, S>,
-        event: u64,
-        firm: &mut FirmIdentity,
-    ) -> Result<bool, S::Error> {
-        if !self.province && !self.sectors {
-            return Ok(true);
-        }
-        for earlier in changes.between(0, event)? {
-            let EventKind::Compliance(what) = earlier.what else { continue };
+    /// Restores the fields' values from the earlier events, newest first. Returns whether the firm
+    /// had a province then.
+    fn restore(mut self, earlier: &[Event], firm: &mut FirmIdentity) -> bool {
+        for event in earlier {
+            let EventKind::Compliance(what) = &event.what else { continue };
             if self.province
                 && let ComplianceEvent::ProvinceAssigned { province, .. } = what
             {
-                (firm.province, self.province) = (province, false);
+                (firm.province, self.province) = (*province, false);
             } else if self.sectors
                 && let ComplianceEvent::SectorsSet { sectors, .. } = what
             {
-                (firm.sectors, self.sectors) = (sectors, false);
+                (firm.sectors, self.sectors) = (sectors.clone(), false);
             }
         }
-        Ok(!self.province)
+        !self.province
     }
 }

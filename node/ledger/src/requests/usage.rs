@@ -67,23 +67,17 @@ impl Usage {
 }
 
 impl Ledger {
-    /// Returns the size of an actor's responses of the 30 days before `now`. In an idle registry,
-    /// `now` can be far ahead of ledger time.
+    /// Returns each actor whose responses of the 30 days before `now` take at least `bytes`, with
+    /// their size. In an idle registry, `now` can be far ahead of ledger time.
     #[must_use]
-    pub fn response_bytes_of(&self, actor: &str, now: LedgerTime) -> u64 {
-        let periods = self.answers.usage.by_actor.get(actor).into_iter().flatten();
-        sum(periods.filter(|(period, _)| counts(*period, now.max(self.now()))))
-    }
-
-    /// Returns each actor whose responses of the last 30 days take at least `bytes`, with their size.
-    #[must_use]
-    pub fn heavy_callers(&self, bytes: u64) -> BTreeMap<String, u64> {
+    pub fn heavy_callers(&self, bytes: u64, now: LedgerTime) -> BTreeMap<String, u64> {
         let Usage { by_actor, total, .. } = &self.answers.usage;
         if *total < bytes {
             return BTreeMap::new();
         }
+        let now = now.max(self.now());
         let sizes = by_actor.iter().map(|(actor, periods)| {
-            (actor, sum(periods.iter().filter(|(period, _)| counts(*period, self.now()))))
+            (actor, sum(periods.iter().filter(|(period, _)| counts(*period, now))))
         });
         let heavy = sizes.filter(|(_, size)| *size >= bytes);
         heavy.map(|(actor, size)| (actor.to_string(), size)).collect()

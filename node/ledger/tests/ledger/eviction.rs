@@ -4,8 +4,8 @@ use std::collections::{BTreeSet, VecDeque};
 
 use registry_ledger::{
     AccountId, Command, ControlsCommand, DayState, EntryFilter, Fen, InclusiveCommand, Ledger,
-    ParameterName, PledgeCommand, PledgeFilter, PledgeId, Price, ProofCommand, Quantity, Reason,
-    RepoState, RepoTerms, Request, SurrenderState, VoucherFilter, VoucherStatus,
+    LedgerTime, ParameterName, PledgeCommand, PledgeFilter, PledgeId, Price, ProofCommand,
+    Quantity, Reason, RepoState, RepoTerms, Request, SurrenderState, VoucherFilter, VoucherStatus,
 };
 
 use crate::compliance::{self, correct, record};
@@ -342,12 +342,16 @@ fn a_callers_responses_count_for_thirty_days_also_after_a_restart() {
         entry.request = Some(Request::new(format!("r{step}"), [7; 32]));
         world.ledger.apply(&entry);
     }
-    let heavy = |world: &World| world.ledger.heavy_callers(2_500).contains_key("firm/1");
+    let heavy_at =
+        |world: &World, now| world.ledger.heavy_callers(2_500, now).contains_key("firm/1");
+    let heavy = |world: &World| heavy_at(world, world.ledger.ledger_time());
     assert!(heavy(&world));
+    let idle_month = LedgerTime(world.ledger.ledger_time().0 + 31 * 24 * HOUR_MS);
+    assert!(!heavy_at(&world, idle_month));
     evicting(&mut world);
     let world = world.later(29 * 24 * HOUR_MS).after([Command::ExpireDue]);
     assert!(heavy(&world));
-    assert!(world.ledger.heavy_callers(50_000).is_empty());
+    assert!(world.ledger.heavy_callers(50_000, world.ledger.ledger_time()).is_empty());
     assert!(!heavy(&world.later(2 * 24 * HOUR_MS).after([Command::ExpireDue])));
 }
 

@@ -23,8 +23,8 @@ fn over_budget(resident: u64, configured: u64, group_limit: Option<u64>) -> Opti
     (resident > budget).then(|| Alarm::new(Code::MemoryHigh, message()))
 }
 
-pub(super) fn of_callers(consensus: &Consensus) -> impl Iterator<Item = Alarm> {
-    let callers = consensus.heavy_callers().into_iter().take(NAMED_CALLERS_LIMIT);
+pub(super) async fn of_callers(consensus: &Consensus) -> impl Iterator<Item = Alarm> {
+    let callers = consensus.heavy_callers().await.into_iter().take(NAMED_CALLERS_LIMIT);
     callers.map(|(caller, HeavyCaller { stored_bytes, limit_bytes })| {
         let message = messages::responses_pile_up(caller, stored_bytes >> 10, limit_bytes >> 10);
         Alarm::new(Code::ResponsesPileUp, message)

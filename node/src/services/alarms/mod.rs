@@ -95,7 +95,7 @@ pub(super) async fn of(
     // These alarms do not apply to a read-only copy, whose state never changes.
     if let Replica::Member(consensus) = replica {
         alarms.extend(network::of(consensus));
-        alarms.extend(memory::of_callers(consensus));
+        alarms.extend(memory::of_callers(consensus).await);
         alarms.extend(clocks::of(&consensus.clock_report().await, raft.clock_behind_ms.is_some()));
         alarms.extend(revocation::of(consensus));
         alarms.extend(proofs::of(consensus).await);

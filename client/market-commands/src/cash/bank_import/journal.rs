@@ -92,6 +92,7 @@ impl Journal {
         needs_account: bool,
     ) -> Result<Self> {
         let entries = || items.iter().map(|item| item.entry);
+        // A wrong clock costs only time, because missing events are read afterwards.
         let today = OffsetDateTime::now_utc().date();
         let oldest = entries().map(|entry| entry.date).min().unwrap_or(today);
         let from = oldest.saturating_sub(LOOK_BACK);
