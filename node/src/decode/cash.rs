@@ -164,7 +164,7 @@ pub(super) fn positive(text: &str) -> Result<Fen, Rejection> {
     const FIELD: &str = "amount_yuan";
     let amount = amount::parse_yuan(text, FIELD)?;
     if amount.0 <= 0 {
-        return fields::not_positive(FIELD, amount.0);
+        return fields::not_positive(FIELD, text);
     }
     Ok(amount)
 }

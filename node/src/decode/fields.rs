@@ -241,9 +241,9 @@ pub(crate) fn missing<T>(field: &str) -> Result<T, Rejection> {
     Err(Rejection::new(Reason::FieldMissing, field, messages::missing(field)))
 }
 
-/// Rejects a value of zero or less.
-pub(crate) fn not_positive<T>(field: &str, value: i64) -> Result<T, Rejection> {
-    let message = messages::not_positive(field, value);
+/// Rejects a value of zero or less. Pass an amount as the caller's text, and not in fen.
+pub(crate) fn not_positive<T>(field: &str, value: impl ToString) -> Result<T, Rejection> {
+    let message = messages::not_positive(field, value.to_string());
     Err(Rejection::new(Reason::NotPositive, field, message))
 }
 

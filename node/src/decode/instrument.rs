@@ -19,7 +19,7 @@ pub(crate) fn register(message: &RegisterInstrumentRequest) -> Result<Command, R
     })?;
     let reference_price = amount::parse_price(&message.reference_price_yuan, PRICE)?;
     if reference_price.0 <= 0 {
-        return fields::not_positive(PRICE, reference_price.0);
+        return fields::not_positive(PRICE, &message.reference_price_yuan);
     }
     Ok(Command::RegisterInstrument { instrument, reference_price })
 }

@@ -1,14 +1,14 @@
 //! Decodes repo commands: propose, accept, decline and return.
 
 use registry_ledger::{
-    AccountId, Command, Quantity, Reason, Rejection, RepoCommand, RepoId, RepoTerms, amount,
+    AccountId, Command, Quantity, Rejection, RepoCommand, RepoId, RepoTerms, amount,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::{
     AcceptRepoRequest, DeclineRepoRequest, ProposeRepoRequest, ReturnRepoRequest,
 };
 
-use super::{fields, messages};
+use super::fields;
 
 /// Default grace period: one day, which covers the whole return date.
 pub(crate) const DEFAULT_GRACE_MS: i64 = 86_400_000;
@@ -24,8 +24,7 @@ fn terms(terms: &proto::RepoTerms) -> Result<RepoTerms, Rejection> {
     let price = |text: &str, field| {
         let price = amount::parse_price(text, field)?;
         if price.0 <= 0 {
-            let message = messages::not_positive(field, text);
-            return Err(Rejection::new(Reason::NotPositive, field, message));
+            return fields::not_positive(field, text);
         }
         Ok(price)
     };

@@ -149,23 +149,14 @@ pub(crate) fn sell(message: &proto::SellPledgedRequest) -> Decoded {
 
 pub(crate) fn pay_claim(message: &proto::PayClaimRequest) -> Decoded {
     let (pledge, version) = seen(message.pledge_id, message.version)?;
-    let amount = positive_amount(&message.amount_yuan)?;
+    let amount = super::cash::positive(&message.amount_yuan)?;
     Ok(Command::Pledge(PledgeCommand::PayClaim { pledge, version, amount }))
 }
 
 pub(crate) fn take_proceeds(message: &proto::TakeProceedsRequest) -> Decoded {
     let bank = fields::bank(message.bank_id, "bank_id")?;
-    let amount = positive_amount(&message.amount_yuan)?;
+    let amount = super::cash::positive(&message.amount_yuan)?;
     Ok(Command::Pledge(PledgeCommand::TakeProceeds { bank, amount }))
-}
-
-fn positive_amount(yuan: &str) -> Result<registry_ledger::Fen, Rejection> {
-    const AMOUNT: &str = "amount_yuan";
-    let amount = amount::parse_yuan(yuan, AMOUNT)?;
-    if amount.0 <= 0 {
-        return fields::not_positive(AMOUNT, amount.0);
-    }
-    Ok(amount)
 }
 
 pub(crate) fn activation(message: &proto::PledgeActivation) -> Decoded {

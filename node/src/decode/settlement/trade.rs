@@ -58,7 +58,7 @@ pub(crate) fn trade(message: &TradeFields<'_>) -> Result<Trade, Rejection> {
     }
     let price = amount::parse_price(message.price_yuan, PRICE)?;
     if price.0 <= 0 {
-        return fields::not_positive(PRICE, price.0);
+        return fields::not_positive(PRICE, message.price_yuan);
     }
     Ok(Trade {
         number: TradeNumber(message.trade_number),

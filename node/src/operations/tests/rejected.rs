@@ -302,3 +302,17 @@ fn a_proposal_has_nothing_that_the_checker_is_not_shown() {
     let refused = decode_command(&logged(wire)).expect_err("a field nobody knows");
     assert_eq!((refused.reason, &*refused.field), (Reason::Malformed, "content"));
 }
+
+#[test]
+fn a_refused_amount_is_quoted_as_the_caller_wrote_it() {
+    let deposit = proto::DepositRequest {
+        request_id: "r".into(),
+        account_id: 1,
+        bank_id: 102,
+        amount_yuan: "-12.34".into(),
+        bank_reference: "in-1".into(),
+        ..Default::default()
+    };
+    let rejection = decode_command(&logged(Wire::Deposit(deposit))).expect_err("it is negative");
+    assert!(rejection.to_string().contains("amount_yuan = -12.34:"), "{rejection}");
+}
