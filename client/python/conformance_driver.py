@@ -5,6 +5,8 @@ docs/integration/conformance.md defines the requests on standard input and their
 
 import json
 import sys
+from base64 import b64decode
+from collections.abc import Callable
 from contextlib import closing
 from decimal import Decimal
 from itertools import islice
@@ -24,7 +26,10 @@ from carbon_registry import (
     parse_yuan,
 )
 from carbon_registry.v1.event_pb2 import EventFilter
+from carbon_registry.v1.query_pb2 import RequestOutcome
+from carbon_registry.v1.settlement_pb2 import SettleTradeRequest, Trade
 
+CHUNK_TRADES = 4096
 Json = dict[str, Any]
 
 
@@ -38,13 +43,16 @@ class Driver:
     registry: Registry
     ids: RequestIds
 
+    def __init__(self, connect: Callable[..., Registry]) -> None:
+        self.connect = connect
+
     def open(self, request: Json) -> Json:
         self.close()
         signer = FileSigner(request["signing_key"]) if request.get("signing_key") else None
         identity = Identity(request["ca"], request["cert"], request["key"], signer=signer)
         attempt, call = request["attempt_timeout_ms"] / 1000, request["call_timeout_ms"] / 1000
         timeouts = Timeouts(call=call, attempt=attempt, stream_stall=max(attempt, 5))
-        self.registry = Registry(request["endpoints"], identity, timeouts=timeouts)
+        self.registry = self.connect(request["endpoints"], identity, timeouts=timeouts)
         self.ids = RequestIds(Path(request["state_dir"], "request-ids"))
         return {}
 
@@ -94,6 +102,48 @@ class Driver:
         )
         return {}
 
+    def release_pledge(self, request: Json) -> Json:
+        self.registry.pledge.release_part_of_pledge(
+            request_id=self.ids.get(request["payment"]),
+            pledge_id=request["pledge_id"],
+            version=request["version"],
+            quantity_tco2e=request["quantity_tco2e"],
+        )
+        return {}
+
+    def request_outcome(self, request: Json) -> Json:
+        write = self.ids.get(request["payment"])
+        reply = self.registry.query.get_request_outcome(write_request_id=write)
+        return {"state": RequestOutcome.Name(reply.outcome)}
+
+    def settle_trades(self, request: Json) -> Json:
+        date, trades = request["date"], trades_of(request)
+        ids = self.ids.get_many(f"{date}/{trade.trade_number}" for trade in trades)
+        results = self.registry.settlement.settle_trades(
+            SettleTradeRequest(request_id=request_id, date=date, trade=trade)
+            for request_id, trade in zip(ids, trades, strict=True)
+        )
+        return {"reasons": [it.reason if isinstance(it, RejectedError) else "" for it in results]}
+
+    def submit_trades(self, request: Json) -> Json:
+        date, trades = request["date"], trades_of(request)
+        for number, first in enumerate(range(0, len(trades), CHUNK_TRADES), start=1):
+            self.registry.settlement.submit_trades(
+                request_id=self.ids.get(f"{date}/chunk-{number}"),
+                date=date,
+                chunk_number=number,
+                trades=trades[first : first + CHUNK_TRADES],
+            )
+        return {}
+
+    def deliver_day(self, request: Json) -> Json:
+        replies = self.registry.settlement.deliver_day(date=request["date"])
+        return {"trade_numbers": [it.trade_number for reply in replies for it in reply.results]}
+
+
+def trades_of(request: Json) -> list[Trade]:
+    return [Trade.FromString(b64decode(trade)) for trade in request["trades"]]
+
 
 def perform(driver: Driver, request: Json) -> Json:
     try:
@@ -107,7 +157,11 @@ def perform(driver: Driver, request: Json) -> Json:
         return {"outcome": outcome, "reason": getattr(error, "reason", ""), "message": str(error)}
 
 
-if __name__ == "__main__":
-    with closing(Driver()) as driver:
+def main(connect: Callable[..., Registry]) -> None:
+    with closing(Driver(connect)) as driver:
         for line in sys.stdin.buffer:
             emit(perform(driver, json.loads(line)))
+
+
+if __name__ == "__main__":
+    main(Registry)

@@ -11,6 +11,7 @@ import re
 import subprocess
 import sys
 import textwrap
+from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -24,7 +25,7 @@ from google.protobuf.descriptor_pb2 import FieldDescriptorProto as Field
 
 READ_VERBS = ("Get", "List", "Find", "Verify")
 LEADER_READS = {"GetProof", "GetCheckpoint"}
-# The base classes in streams.py implement these calls.
+# The base classes in streams.py and aio/streams.py implement these calls.
 HAND_WRITTEN = {"SubmitTrades", "SubmitSignedTrades", "DeliverDay", "GetPaymentInstructions"}
 BASE_CLASSES = {"SettlementService": "SettlementStreams", "CashService": "CashStreams"}
 # The annotation and default value of each scalar type that is not an integer.
@@ -40,15 +41,46 @@ HEADER = '''"""One class per gRPC service. Generated from the .proto files: do n
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterable, Iterator, Mapping
+from collections.abc import AsyncGenerator, Generator, Iterable, Iterator, Mapping
 
 from carbon_registry.amounts import Amount
 from carbon_registry.errors import RejectedError
-from carbon_registry.streams import CashStreams, SettlementStreams
+from {package}.streams import CashStreams, SettlementStreams
 from carbon_registry.transport import feeds, paging, pipeline, unary
+from carbon_registry.transport.blocking_io import iterate, run
 from carbon_registry.transport.method import Kind, Method, build_request
 from carbon_registry.transport.session import Service
 '''
+
+
+@dataclass(frozen=True)
+class Style:
+    """The templates in which the blocking methods and the asyncio methods differ."""
+
+    package: str
+    call_keyword: str
+    call: str
+    stream: str
+    stream_type: str
+    pages_type: str
+
+
+BLOCKING = Style(
+    package="carbon_registry",
+    call_keyword="def",
+    call="run({})",
+    stream="iterate({})",
+    stream_type="Generator[{}, None, None]",
+    pages_type="Iterator[{}]",
+)
+ASYNCIO = Style(
+    package="carbon_registry.aio",
+    call_keyword="async def",
+    call="await {}",
+    stream="{}",
+    stream_type="AsyncGenerator[{}, None]",
+    pages_type="AsyncGenerator[{}, None]",
+)
 
 
 def snake_case(name: str) -> str:
@@ -125,8 +157,10 @@ class Protos:
 class Call:
     """Writes the Python methods of one gRPC call."""
 
-    def __init__(self, protos: Protos, service: str, method: MethodDescriptorProto) -> None:
-        self.protos, self.service, self.method = protos, service, method
+    def __init__(
+        self, protos: Protos, style: Style, service: str, method: MethodDescriptorProto
+    ) -> None:
+        self.protos, self.style, self.service, self.method = protos, style, service, method
         self.request = protos.messages[method.input_type]
         self.request_type = protos.python_names[method.input_type]
         self.reply_type = protos.python_names[method.output_type]
@@ -148,7 +182,7 @@ class Call:
 
     def methods(self) -> list[str]:
         name, reply = snake_case(self.method.name), self.reply_type
-        generator = f"Generator[{reply}, None, None]"
+        generator = self.style.stream_type.format(reply)
         if self.method.client_streaming:
             return [self._pipelined(name)]
         if self.method.server_streaming:
@@ -160,7 +194,7 @@ class Call:
             return [self._method(name, generator, "feeds.read_once")]
         methods = [self._method(name, reply, "unary.call")]
         if self.kind() == "READ" and (cursors := self.cursors("next_", "")):
-            pages = f"Iterator[{reply}]"
+            pages = self.style.pages_type.format(reply)
             methods.append(self._method(f"{name}_pages", pages, "paging.pages", repr(cursors)))
         return methods
 
@@ -186,14 +220,17 @@ class Call:
         values = ", ".join(f'"{field.name}": {parameter_name(field)}' for field in fields)
         request = f"build_request({self.request_type}, {{{values}}})"
         passed = ["self._session", self._descriptor(), request, *arguments]
+        is_call = function == "unary.call"
+        wrapper = self.style.call if is_call else self.style.stream
+        lines = "".join(f"            {argument},\n" for argument in passed)
         return (
-            f"    def {name}(\n"
+            f"    {self.style.call_keyword if is_call else 'def'} {name}(\n"
             + "".join(f"        {parameter},\n" for parameter in parameters)
             + f"    ) -> {returns}:\n"
             + docstring([self._comment(), paged, "\n".join(notes)], " " * 8)
-            + f"        return {function}(\n"
-            + "".join(f"            {argument},\n" for argument in passed)
-            + "        )\n"
+            + "        return "
+            + wrapper.format(f"{function}(\n{lines}        )")
+            + "\n"
         )
 
     def _pipelined(self, name: str) -> str:
@@ -205,17 +242,21 @@ class Call:
             )
         result = self.protos.python_names[outcomes[0].type_name]
         usage = "Yields one result per request, in order. Nothing is sent before you iterate."
+        body = (
+            f"pipeline.run(\n            self._session, {self._descriptor()},\n"
+            f"            requests, lambda reply: reply.{outcomes[0].name},\n        )"
+        )
         return (
             f"    def {name}(\n        self, requests: Iterable[{self.request_type}]\n"
-            f"    ) -> Generator[{result} | RejectedError, None, None]:\n"
+            f"    ) -> {self.style.stream_type.format(f'{result} | RejectedError')}:\n"
             + docstring([self._comment(), usage], " " * 8)
-            + f"        return pipeline.run(\n            self._session, {self._descriptor()},\n"
-            f"            requests, lambda reply: reply.{outcomes[0].name},\n        )\n"
+            + f"        return {self.style.stream.format(body)}\n"
         )
 
 
-def services_module(protos: Protos) -> str:
-    parts = [HEADER + "".join(f"from carbon_registry.v1 import {it}\n" for it in protos.modules)]
+def services_module(protos: Protos, style: Style) -> str:
+    imports = "".join(f"from carbon_registry.v1 import {it}\n" for it in protos.modules)
+    parts = [HEADER.format(package=style.package) + imports]
     properties = []
     for service in protos.services:
         name = service.name
@@ -224,7 +265,7 @@ def services_module(protos: Protos) -> str:
         parts.append(docstring(comment, " " * 4))
         for method in service.method:
             if method.name not in HAND_WRITTEN:
-                parts += Call(protos, name, method).methods()
+                parts += Call(protos, style, name, method).methods()
         properties.append(
             f"    @property\n    def {snake_case(name.removesuffix('Service'))}(self) -> {name}:\n"
             f"        return {name}(self._session)\n"
@@ -252,7 +293,8 @@ def main(proto_folder: Path, package: Path) -> None:
             )
             (package / "v1" / module.name).write_text(text, "utf-8")
     (package / "v1" / "__init__.py").write_text('"""The messages of registry.v1."""\n')
-    (package / "services.py").write_text(services_module(protos), "utf-8")
+    (package / "services.py").write_text(services_module(protos, BLOCKING), "utf-8")
+    (package / "aio" / "services.py").write_text(services_module(protos, ASYNCIO), "utf-8")
 
 
 if __name__ == "__main__":

@@ -1,11 +1,12 @@
 """Fixtures for the tests against mock nodes."""
 
-from collections.abc import Iterator
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any
 
 import pytest
+from asyncio_adapter import connect_with_asyncio
 from mocks import WAIT_TIMEOUT, Authority, Node, Nodes
 
 from carbon_registry import Identity, Registry, Timeouts
@@ -22,7 +23,10 @@ def nodes(tmp_path: Path) -> Iterator[Nodes]:
 class Connect:
     """Creates clients. No timeout expires on a busy machine, unless a test shortens it."""
 
-    def __init__(self, identity: Identity, clients: ExitStack) -> None:
+    def __init__(
+        self, identity: Identity, clients: ExitStack, create: Callable[..., Registry]
+    ) -> None:
+        self._create = create
         self.identity = identity
         self._clients = clients
 
@@ -37,11 +41,14 @@ class Connect:
             call=WAIT_TIMEOUT, connect=WAIT_TIMEOUT, attempt=attempt, stream_stall=stall
         )
         addresses = [node.address for node in nodes]
-        registry = Registry(addresses, self.identity, timeouts=timeouts, **options)
-        return self._clients.enter_context(registry)
+        registry = self._create(addresses, self.identity, timeouts=timeouts, **options)
+        return self._clients.enter_context(closing(registry))
 
 
-@pytest.fixture
-def connect(nodes: Nodes) -> Iterator[Connect]:
+@pytest.fixture(params=[Registry, connect_with_asyncio], ids=["blocking", "asyncio"])
+def connect(nodes: Nodes, request: pytest.FixtureRequest) -> Iterator[Connect]:
     with ExitStack() as clients:
-        yield Connect(nodes.authority.identity("bank-102"), clients)
+        yield Connect(nodes.authority.identity("bank-102"), clients, request.param)
+
+
+blocking_only = pytest.mark.parametrize("connect", [Registry], indirect=True, ids=["blocking"])

@@ -8,7 +8,7 @@ from decimal import Decimal
 from threading import main_thread
 
 import pytest
-from conftest import Connect
+from conftest import Connect, blocking_only
 from grpc import StatusCode
 from mocks import BROKEN, STORED_REJECTION, WAIT_TIMEOUT, Error, Nodes, Silence, Step, not_applied
 
@@ -169,6 +169,7 @@ def test_the_cluster_id_stays_and_the_epoch_only_rises(nodes: Nodes, connect: Co
     assert (registry.cluster_id, registry.recovery_epoch) == ("original", 2)
 
 
+@blocking_only
 def test_own_stubs_get_retries_and_headers_but_cannot_write(nodes: Nodes, connect: Connect) -> None:
     node = nodes.start(BROKEN, BOOKED)
     registry = connect(node, cluster_id="original")
@@ -179,6 +180,7 @@ def test_own_stubs_get_retries_and_headers_but_cannot_write(nodes: Nodes, connec
         registry.call(lambda channel: channel.unary_unary("/other.Service/Write"), DepositRequest())
 
 
+@blocking_only
 def test_an_interrupted_write_names_its_request_id(nodes: Nodes, connect: Connect) -> None:
     def interrupt(_: Iterator[bytes]) -> list[Step]:
         signal.pthread_kill(main_thread().ident or 0, signal.SIGUSR1)

@@ -1,6 +1,7 @@
 """An exclusive lock between threads and processes, which the system releases after a crash."""
 
 import errno
+import os
 import sys
 import threading
 import time
@@ -24,6 +25,14 @@ if sys.platform == "win32":
         msvcrt.locking(descriptor, msvcrt.LK_UNLCK, 1)
 else:
     import fcntl
+
+    # A fork waits until no thread is using a file. The child would otherwise inherit the lock, and a
+    # half-updated `RequestIds`, from a thread that does not exist in the child.
+    os.register_at_fork(
+        before=_thread_lock.acquire,
+        after_in_parent=_thread_lock.release,
+        after_in_child=_thread_lock.release,
+    )
 
     def _try_lock(descriptor: int) -> None:
         fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1)

@@ -5,6 +5,7 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from typing import Any
 
 import grpc
 
@@ -15,8 +16,8 @@ from carbon_registry.errors import (
     UnavailableError,
 )
 from carbon_registry.transport.failure import Failure
+from carbon_registry.transport.io import Headers, as_headers
 from carbon_registry.transport.method import Kind
-from carbon_registry.transport.nodes import Headers
 from carbon_registry.transport.session import Session
 
 _FIRST_RETRY_DELAY = 0.02
@@ -35,7 +36,7 @@ class Attempt:
     """One attempt of a call at one node."""
 
     address: str
-    channel: grpc.Channel
+    channel: Any
     timeout: float
     headers: Headers
 
@@ -47,6 +48,7 @@ class Attempts:
         self, session: Session, name: str, kind: Kind, request_ids: Sequence[str] = ()
     ) -> None:
         self.session = session
+        self.io = session.nodes.io
         self.request_ids = request_ids
         """The ids of the writes that have no result yet."""
         self.is_in_doubt = False
@@ -69,10 +71,10 @@ class Attempts:
     def time_left(self) -> float:
         return self._deadline - time.monotonic()
 
-    def next(self) -> Attempt:
+    async def next(self) -> Attempt:
         """Waits for the back-off delay, and returns the next attempt."""
         if self._failures:
-            self._nodes.closed.wait(max(0.0, min(self._delay, self.time_left)))
+            await self.io.pause(max(0.0, min(self._delay, self.time_left)), self._nodes.closed)
             if self.time_left <= _MIN_ATTEMPT_TIMEOUT:
                 raise self.give_up()
         picked = self._nodes.pick(self._needs_leader)
@@ -92,16 +94,18 @@ class Attempts:
                 raise self.give_up() from None
             raise
 
-    def responded(self, attempt: Attempt, call: grpc.Call) -> None:
+    def responded(self, attempt: Attempt, headers: Headers) -> None:
         """Records the headers of a node's response."""
-        self._nodes.learn(_pairs(call.initial_metadata()))
+        self._nodes.learn(headers)
         self._nodes.set_slow(attempt.address, False)
 
     def failed(self, attempt: Attempt, error: grpc.RpcError) -> None:
         """Records a failed attempt. Raises the call's error if another attempt cannot help."""
-        if isinstance(error, grpc.Call):
+        if isinstance(error, grpc.Call | grpc.aio.AioRpcError):
             # A refusal without a body has its headers among the trailers.
-            self._nodes.learn(_pairs(error.initial_metadata()) + _pairs(error.trailing_metadata()))
+            self._nodes.learn(
+                as_headers(error.initial_metadata()) + as_headers(error.trailing_metadata())
+            )
         failure = self._failures[attempt.address] = Failure.of_error(error)
         _log.debug("%s failed at %s: %s", self._name, attempt.address, failure)
         self._nodes.set_slow(attempt.address, failure.is_timeout)
@@ -198,7 +202,10 @@ class Attempts:
                 "have a new certificate issued"
             )
         elif all(failure.is_certificate_error for failure in failures):
-            problem = "check that these files belong to this registry, and check the clock"
+            problem = (
+                "check that these files belong to this registry, that your certificate is not "
+                "revoked, and that this computer's clock is right"
+            )
         else:
             return
         raise SetupError(
@@ -219,7 +226,3 @@ class Attempts:
         for address in self._nodes.addresses:
             groups.setdefault(str(self._failures.get(address, "not tried")), []).append(address)
         return "; ".join(f"{', '.join(nodes)}: {cause}" for cause, nodes in groups.items())
-
-
-def _pairs(metadata: object) -> list[tuple[str, str | bytes]]:
-    return list(metadata) if isinstance(metadata, tuple) else []

@@ -10,8 +10,10 @@ from google.rpc.status_pb2 import Status
 from grpc import StatusCode
 
 from carbon_registry.errors import DeniedError, RejectedError
+from carbon_registry.transport.io import as_headers
 from carbon_registry.v1.settlement_pb2 import Refusal
 
+_DETAILS = "grpc-status-details-bin"
 _CODES = {code.value[0]: code for code in StatusCode}
 _DENIALS = {StatusCode.UNAUTHENTICATED, StatusCode.PERMISSION_DENIED}
 _REJECTIONS = _DENIALS | {
@@ -37,6 +39,11 @@ _BAD_CERTIFICATE = (
     "Hostname Verification",
     "_ALERT_",
 )
+# In TLS 1.3, a node checks the caller's certificate after the caller has finished its handshake.
+# gRPC reports the node's alert as corrupt data.
+_ALERT_AFTER_HANDSHAKE = "TSI_DATA_CORRUPTED"
+# The end of the connection can overtake that alert, but it has other causes too.
+_CLOSED_EARLY = ("Socket closed", "Connection reset", "Broken pipe", "End of TCP stream")
 _RESET = ("RST_STREAM", "GOAWAY", "Stream removed")
 
 
@@ -46,6 +53,10 @@ class StreamEnded(grpc.RpcError):
 
 class StreamStalled(grpc.RpcError):
     """A stream delivered no message in time."""
+
+
+class ChannelClosed(grpc.RpcError):
+    """The client was closed during an attempt."""
 
 
 class RequestRefused(grpc.RpcError):
@@ -73,8 +84,9 @@ class Failure:
             return cls(StatusCode.UNAVAILABLE, "the node ended the stream early")
         if isinstance(error, StreamStalled):
             return cls(StatusCode.DEADLINE_EXCEEDED, "the stream delivered nothing in time")
-        trailers: Any = error.trailing_metadata() or ()
-        details = dict(trailers).get("grpc-status-details-bin", b"")
+        if isinstance(error, ChannelClosed):
+            return cls(StatusCode.CANCELLED, "the client was closed")
+        details: Any = dict(as_headers(error.trailing_metadata())).get(_DETAILS, b"")
         return cls._with_details(error.code(), error.details() or "", details)
 
     @classmethod
@@ -121,7 +133,10 @@ class Failure:
 
     @property
     def is_certificate_error(self) -> bool:
-        return self.was_not_sent and any(text in self.message for text in _BAD_CERTIFICATE)
+        return self._failed_to_connect_with(*_BAD_CERTIFICATE, _ALERT_AFTER_HANDSHAKE)
+
+    def _failed_to_connect_with(self, *texts: str) -> bool:
+        return self.was_not_sent and any(text in self.message for text in texts)
 
     @property
     def may_be_applied(self) -> bool:
@@ -147,4 +162,9 @@ class Failure:
         return is_malformed or is_reused or self.rejection(request_id).is_stored
 
     def __str__(self) -> str:
-        return f"{self.reason or self.code.name}: {self.message}"
+        text = f"{self.reason or self.code.name}: {self.message}"
+        if self._failed_to_connect_with(_ALERT_AFTER_HANDSHAKE):
+            return f"the node refused your TLS certificate ({text})"
+        if self._failed_to_connect_with(*_CLOSED_EARLY):
+            return f"{text} (the node is restarting, or it refused your TLS certificate)"
+        return text

@@ -1,6 +1,6 @@
 """Streams that a node sends in response to one request."""
 
-from collections.abc import Generator
+from collections.abc import AsyncGenerator
 from typing import Any
 
 import grpc
@@ -12,23 +12,23 @@ from carbon_registry.transport.failure import StreamEnded
 from carbon_registry.transport.method import Method, Reply, encode
 from carbon_registry.transport.paging import check_order
 from carbon_registry.transport.session import Session
-from carbon_registry.transport.stream import StreamIdle, open_stream
+from carbon_registry.transport.stream import Replies, StreamIdle
 from carbon_registry.v1.event_pb2 import WatchEventsReply, WatchEventsRequest
 
 
-def watch(
+async def watch(
     session: Session, method: Method[Reply], request: Message, start: str, end: str
-) -> Generator[Reply, None, None]:
+) -> AsyncGenerator[Reply, None]:
     """Yields a feed's messages without a gap or a duplicate, until the caller stops.
 
     A broken feed resumes with the request's field `start` set to the last message's field `end`.
     """
     attempts = Attempts(session, method.name, method.kind)
     while True:
-        attempt = attempts.next()
+        attempt = await attempts.next()
         try:
-            with open_stream(attempts, attempt, method, [encode(request)]) as replies:
-                for reply in replies:
+            with Replies(attempts, attempt, method, encode(request)) as replies:
+                async for reply in replies:
                     position = getattr(reply, end)
                     _check_continuity(request, reply, getattr(request, start), position)
                     setattr(request, start, position)
@@ -43,17 +43,17 @@ def watch(
             attempts.failed(attempt, error)
 
 
-def read_once(
+async def read_once(
     session: Session, method: Method[Reply], request: Message
-) -> Generator[Reply, None, None]:
+) -> AsyncGenerator[Reply, None]:
     """Yields the messages of a stream that cannot resume. It is retried until its first message."""
     attempts = Attempts(session, method.name, method.kind)
     has_started = False
     while not has_started:
-        attempt = attempts.next()
+        attempt = await attempts.next()
         try:
-            with open_stream(attempts, attempt, method, [encode(request)]) as replies:
-                for reply in replies:
+            with Replies(attempts, attempt, method, encode(request)) as replies:
+                async for reply in replies:
                     has_started = True
                     yield reply
                 return

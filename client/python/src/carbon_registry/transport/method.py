@@ -5,7 +5,6 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Any, Generic, TypeVar
 
-import grpc
 from google.protobuf.message import Message
 
 from carbon_registry.amounts import format_yuan
@@ -43,13 +42,6 @@ class Method(Generic[Reply]):
     @property
     def path(self) -> str:
         return f"/registry.v1.{self.service}/{self.name}"
-
-    def bind_unary(self, channel: grpc.Channel) -> "grpc.UnaryUnaryMultiCallable[bytes, Reply]":
-        return channel.unary_unary(self.path, None, self.reply_type.FromString)
-
-    def bind_stream(self, channel: grpc.Channel) -> "grpc.StreamStreamMultiCallable[bytes, Reply]":
-        """Binds any streaming call. On the wire, a single request is a stream of one message."""
-        return channel.stream_stream(self.path, None, self.reply_type.FromString)
 
 
 def encode(message: Message) -> bytes:

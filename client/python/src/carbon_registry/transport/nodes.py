@@ -5,16 +5,14 @@ import re
 import time
 from collections.abc import Iterable
 from threading import Event, Lock
-
-import grpc
+from typing import Any
 
 from carbon_registry.errors import SetupError
 from carbon_registry.identity import Identity
+from carbon_registry.transport.io import Headers, Io
 
 SERVER_NAME = "carbon-registry"
 """The DNS name in every node's TLS certificate."""
-
-Headers = tuple[tuple[str, str | bytes], ...]
 
 _MAX_NODES = 64
 # How long a node is tried last after it failed to respond in time.
@@ -47,6 +45,7 @@ class Nodes:
         self,
         addresses: list[str],
         identity: Identity,
+        io: Io,
         *,
         cluster_id: str | None,
         server_name: str,
@@ -62,6 +61,7 @@ class Nodes:
             raise SetupError(f"the cluster id {cluster_id!r} must be printable ASCII")
         self.addresses = tuple(dict.fromkeys(addresses))
         self.identity = identity
+        self.io = io
         self.cluster_id = cluster_id
         self.recovery_epoch = 0
         self.closed = Event()
@@ -73,13 +73,13 @@ class Nodes:
             ("grpc.min_reconnect_backoff_ms", max(100, int(connect_timeout * 1_000))),
         )
         self._lock = Lock()
-        self._channels: dict[str, grpc.Channel] = {}
-        self._replaced_channels: list[grpc.Channel] = []
+        self._channels: dict[str, Any] = {}
+        self._replaced_channels: list[Any] = []
         self._slow_until: dict[str, float] = {}
         # The node for the next read (False), and the presumed leader (True).
         self._current = {False: addresses[0], True: addresses[0]}
 
-    def pick(self, needs_leader: bool) -> tuple[str, grpc.Channel] | None:
+    def pick(self, needs_leader: bool) -> tuple[str, Any] | None:
         """Returns the node for the next attempt, or `None` if the client is closed."""
         with self._lock:
             if self.closed.is_set():
@@ -88,7 +88,7 @@ class Nodes:
             if not needs_leader and self._is_slow(address):
                 address = self._current[False] = self._after(address)
             if address not in self._channels:
-                self._channels[address] = grpc.secure_channel(
+                self._channels[address] = self.io.open_channel(
                     f"dns:///{address}", self.identity.credentials, self._options
                 )
             return address, self._channels[address]
@@ -132,13 +132,13 @@ class Nodes:
             self._replaced_channels += self._channels.values()
             self._channels = {}
 
-    def close(self) -> None:
+    async def close(self) -> None:
         with self._lock:
             self.closed.set()
             channels = [*self._channels.values(), *self._replaced_channels]
             self._channels, self._replaced_channels = {}, []
         for channel in channels:
-            channel.close()
+            await self.io.close_channel(channel)
 
     def _is_slow(self, address: str) -> bool:
         return time.monotonic() < self._slow_until.get(address, 0.0)

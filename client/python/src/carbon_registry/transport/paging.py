@@ -1,6 +1,6 @@
 """Reads every page of a list."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import AsyncGenerator, Iterable
 
 from google.protobuf.message import Message
 
@@ -11,12 +11,12 @@ from carbon_registry.transport.session import Session
 from carbon_registry.v1.event_pb2 import Event, ListEventsReply, ListEventsRequest
 
 
-def pages(
+async def pages(
     session: Session, method: Method[Reply], request: Message, cursors: list[str]
-) -> Iterator[Reply]:
+) -> AsyncGenerator[Reply, None]:
     """Yields pages until the reply's `next_<cursor>` fields are empty. Each page is one call."""
     while True:
-        reply = unary.call(session, method, request)
+        reply = await unary.call(session, method, request)
         if isinstance(request, ListEventsRequest) and isinstance(reply, ListEventsReply):
             _check_events(request, reply)
             # A node refuses this field in combination with the cursor.

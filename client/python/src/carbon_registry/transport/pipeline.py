@@ -1,11 +1,10 @@
 """Sends many independent requests over one stream, and resends those without a response."""
 
 from collections import deque
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import AsyncGenerator, Callable, Iterable
 from dataclasses import dataclass
 from itertools import islice
-from queue import SimpleQueue
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 from google.protobuf.message import Message
@@ -13,12 +12,11 @@ from google.protobuf.message import Message
 from carbon_registry.errors import RejectedError
 from carbon_registry.transport.attempts import Attempts
 from carbon_registry.transport.failure import Failure, RequestRefused, StreamEnded
+from carbon_registry.transport.io import Result
 from carbon_registry.transport.method import Kind, Method, Reply, encode
 from carbon_registry.transport.session import Session
-from carbon_registry.transport.stream import open_stream
+from carbon_registry.transport.stream import Replies
 from carbon_registry.transport.unary import request_id_of
-
-Result = TypeVar("Result")
 
 WINDOW = 256
 """The maximum number of requests that wait for their responses."""
@@ -37,7 +35,7 @@ def run(
     method: Method[Reply],
     requests: Iterable[Message],
     result_of: Callable[[Reply], Result],
-) -> Generator[Result | RejectedError, None, None]:
+) -> AsyncGenerator[Result | RejectedError, None]:
     """Yields each request's result or rejection, in the order of the requests."""
     pending = deque(_Pending(request_id_of(request), encode(request)) for request in requests)
     if method.kind == Kind.WRITE and not all(request.request_id for request in pending):
@@ -46,28 +44,27 @@ def run(
     return _exchange(Attempts(session, method.name, method.kind), method, pending, result_of)
 
 
-def _exchange(
+async def _exchange(
     attempts: Attempts,
     method: Method[Reply],
     pending: deque[_Pending],
     result_of: Callable[[Reply], Result],
-) -> Generator[Result | RejectedError, None, None]:
+) -> AsyncGenerator[Result | RejectedError, None]:
     attempts.progressed()
     _report_window(attempts, pending)
     while pending:
-        attempt = attempts.next()
-        outgoing: SimpleQueue[bytes | None] = SimpleQueue()
-        for request in islice(pending, WINDOW):
-            outgoing.put(request.message)
+        attempt = await attempts.next()
         has_replies = False
         try:
-            with open_stream(attempts, attempt, method, iter(outgoing.get, None)) as replies:
-                for reply in replies:
+            with Replies(attempts, attempt, method, None) as replies:
+                for request in islice(pending, WINDOW):
+                    replies.send(request.message)
+                async for reply in replies:
                     has_replies = True
                     rejection = _rejection(pending[0], reply)
                     pending.popleft()
                     if len(pending) >= WINDOW:
-                        outgoing.put(pending[WINDOW - 1].message)
+                        replies.send(pending[WINDOW - 1].message)
                     yield rejection or result_of(reply)
                     if not pending:
                         return
@@ -82,8 +79,6 @@ def _exchange(
                     request.is_in_doubt = True
             _report_window(attempts, pending)
             attempts.failed(attempt, error)
-        finally:
-            outgoing.put(None)
 
 
 def _report_window(attempts: Attempts, pending: deque[_Pending]) -> None:

@@ -1,11 +1,6 @@
 """One attempt of a streaming call, which is cancelled when it falls silent."""
 
-import time
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
-from threading import Event, Thread
-
-import grpc
+from typing import Generic, Self
 
 from carbon_registry.transport.attempts import Attempt, Attempts
 from carbon_registry.transport.failure import StreamStalled
@@ -16,56 +11,45 @@ class StreamIdle(StreamStalled):
     """A stream that the node had accepted delivered no message in time."""
 
 
-class _Watchdog(Thread):
-    """Cancels a call whose reader has waited too long. A slow reader does not count as silence."""
+class Replies(Generic[Reply]):
+    """Starts a stream and iterates over its replies. Leaving its `with` block cancels it."""
 
-    def __init__(self, call: grpc.Call, check_interval: float) -> None:
-        super().__init__(name="carbon-registry-watchdog", daemon=True)
-        self.deadline: float | None = None
-        self.has_fired = False
-        self.stopped = Event()
-        self._call = call
-        self._check_interval = check_interval
+    def __init__(
+        self,
+        attempts: Attempts,
+        attempt: Attempt,
+        method: Method[Reply],
+        only_request: bytes | None,
+    ) -> None:
+        self._attempts, self._attempt = attempts, attempt
+        self._is_accepted = False
+        with attempts.unless_closed():
+            self._stream = attempts.io.open_stream(
+                attempt.channel, method, only_request, None, attempt.headers
+            )
 
-    def run(self) -> None:
-        while not self.stopped.wait(self._check_interval):
-            deadline = self.deadline
-            if deadline is not None and time.monotonic() >= deadline:
-                self.has_fired = True
-                self._call.cancel()
-                return
+    def send(self, request: bytes) -> None:
+        self._stream.send(request)
 
+    def __enter__(self) -> Self:
+        return self
 
-@contextmanager
-def open_stream(
-    attempts: Attempts, attempt: Attempt, method: Method[Reply], requests: Iterable[bytes]
-) -> Iterator[Iterator[Reply]]:
-    """Starts a stream and provides its replies. Leaving the block cancels the stream."""
-    stall_timeout = attempts.session.timeouts.stream_stall
-    with attempts.unless_closed():
-        call = method.bind_stream(attempt.channel)(iter(requests), metadata=attempt.headers)
-    watchdog = _Watchdog(call, min(stall_timeout / 4, 0.25))
+    def __exit__(self, *_: object) -> None:
+        self._stream.cancel()
 
-    def replies() -> Iterator[Reply]:
-        watchdog.deadline = time.monotonic() + min(stall_timeout, attempts.time_left)
-        attempts.responded(attempt, call)
-        was_accepted = not watchdog.has_fired
-        while True:
-            watchdog.deadline = time.monotonic() + stall_timeout
-            try:
-                reply = next(call, None)
-            except grpc.RpcError:
-                if watchdog.has_fired:
-                    raise (StreamIdle if was_accepted else StreamStalled) from None
-                raise
-            watchdog.deadline = None
-            if reply is None:
-                return
-            yield reply
+    def __aiter__(self) -> Self:
+        return self
 
-    try:
-        watchdog.start()
-        yield replies()
-    finally:
-        watchdog.stopped.set()
-        call.cancel()
+    async def __anext__(self) -> Reply:
+        stall_timeout = self._attempts.session.timeouts.stream_stall
+        if not self._is_accepted:
+            headers = await self._stream.headers(min(stall_timeout, self._attempts.time_left))
+            self._attempts.responded(self._attempt, headers)
+            self._is_accepted = True
+        try:
+            reply = await self._stream.receive(stall_timeout)
+        except StreamStalled:
+            raise StreamIdle from None
+        if reply is None:
+            raise StopAsyncIteration
+        return reply
