@@ -16,7 +16,7 @@ install_wheel() {
 }
 
 # Builds the jar, and compiles the given sources with it. `java` then finds their classes.
-compile_with_jar() { # SOURCE...
+compile_with_jar() { # [OPTION...] SOURCE...
   local cache jar
   cache=$(.ci/setup-java)
   jar=$(client/java/build "$work/java")

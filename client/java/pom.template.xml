@@ -5,7 +5,7 @@
   <artifactId>carbon-registry-client</artifactId>
   <version>@VERSION@</version>
   <name>Carbon registry client</name>
-  <description>Java 17 client of the Shanghai and Wuhan carbon registry</description>
+  <description>Java client of the Shanghai and Wuhan carbon registry</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>

@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import registry.client.Identity;
 import registry.client.RegistryClient;
 import registry.client.RegistryException;
+import registry.client.RejectedException;
 import registry.client.RequestIds;
 import registry.client.TradingDay;
 import registry.v1.Settlement.ConfirmClearingRequest;
@@ -28,11 +29,16 @@ import registry.v1.Settlement.TradeResult;
 final class Exchange {
   public static void main(String[] args) throws IOException {
     TradingDay day = new TradingDay(LocalDate.parse(args[2]), TradeFile.read(Path.of(args[3])));
+    RequestIds ids = RequestIds.permanent(Path.of(args[4]));
     try (RegistryClient exchange = connect(args, "exchange-sh");
         RegistryClient registry = connect(args, "registry-officer-1")) {
-      settle(exchange, registry, new RequestIds(Path.of(args[4])), day);
+      settle(exchange, registry, ids, day);
       deliver(exchange, day.date());
     } catch (RegistryException error) {
+      if (error instanceof RejectedException rejection) {
+        // The next run must try this step again, but its old id would return the same rejection.
+        ids.renew(rejection);
+      }
       System.err.println(error.getMessage());
       System.err.println("Start again with the same arguments: nothing is done twice.");
       System.exit(1);

@@ -1,5 +1,5 @@
-import java.nio.file.Path;
-import java.util.List;
+import java.nio.file.Paths;
+import java.util.Arrays;
 import registry.client.Identity;
 import registry.client.RegistryClient;
 import registry.client.RegistryException;
@@ -18,7 +18,8 @@ final class ShortBank {
     String reference = args[6];
     try (RegistryClient client =
         RegistryClient.connect(
-            List.of(args[0].split(",")), Identity.fromPki(Path.of(args[1]), "bank-" + args[2]))) {
+            Arrays.asList(args[0].split(",")),
+            Identity.fromPki(Paths.get(args[1]), "bank-" + args[2]))) {
       DepositRequest deposit =
           DepositRequest.newBuilder()
               .setBankId(Integer.parseInt(args[2]))
@@ -26,7 +27,7 @@ final class ShortBank {
               .setAmountYuan(Yuan.format(Yuan.parse(args[5])))
               .setBankReference(reference)
               .build();
-      RequestIds ids = new RequestIds(Path.of(args[3]));
+      RequestIds ids = RequestIds.permanent(Paths.get(args[3]));
       DepositReply reply = client.cash().deposit(deposit, ids, "deposit/" + reference);
       String available = reply.getBalance().getAvailableYuan();
       System.out.println(reference + ": booked, " + available + " yuan available");

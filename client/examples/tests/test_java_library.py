@@ -6,7 +6,7 @@ from decimal import Decimal
 from pathlib import Path
 
 from suite.cluster import OFFICER, Cluster
-from suite.market import beijing_now
+from suite.market import BANK, beijing_now
 from trading import EXAMPLES, TradingMarket, example, moved, run
 
 TRADES = 500
@@ -47,3 +47,25 @@ def test_a_signed_day_with_immediate_trades_is_settled(tmp_path: Path) -> None:
         f"net {Decimal(moved(TRADES)[1]).scaleb(-2)}",
         "verified {UNKNOWN_PLEDGE=1, ok=1}",
     ]
+
+
+def test_a_program_runs_with_only_the_libraries_of_the_pom(tmp_path: Path) -> None:
+    jar, client = os.environ["CLASSPATH"].split(os.pathsep)[0], EXAMPLES.parent
+    source = EXAMPLES / "java" / "ShortBank.java"
+    classpath = run(client / "java/with-maven", jar, tmp_path / "bank", source).strip()
+    assert "tcnative" not in classpath
+    programs = Path(os.environ["REGISTRY_PROGRAMS"])
+    with Cluster(programs, tmp_path / "registry", {11: "sh-1"}) as cluster:
+        cluster.bootstrap()
+        market = TradingMarket(cluster)
+        market.populate()
+        account = market.open_account()
+        java8 = run(client / "java/java8-command", classpath, tmp_path / "java8")
+        for java in (["java", "-cp", classpath], [java8.strip()]):
+            output = run(
+                *java,
+                "ShortBank",
+                *(market.nodes[0], market.pki, BANK, tmp_path / "ids"),
+                *(account, "12.34", "in-1"),
+            )
+            assert output == "in-1: booked, 12.34 yuan available\n"

@@ -10,7 +10,14 @@ from decimal import Decimal
 from pathlib import Path
 
 import pytest
-from carbon_registry import Identity, Registry, RejectedError, RequestIds, parse_yuan
+from carbon_registry import (
+    Identity,
+    Registry,
+    RejectedError,
+    RequestIds,
+    SetupError,
+    parse_yuan,
+)
 from carbon_registry.amounts import from_fen
 from carbon_registry.hashes import amount_fen, clearing_sha256, trades_sha256
 from carbon_registry.proof import PledgeClaim, Policy, verify
@@ -143,6 +150,19 @@ def test_a_bank_verifies_a_pledge_online_and_its_certificate_offline(
     claim = verify(issued.certificate, Policy.from_file(policy)).claim
     assert isinstance(claim, PledgeClaim) and claim.recognised
     assert (claim.pledge_id, claim.pledgor_name) == (pledge, known.pledgor_name)
+
+
+def test_a_certificate_of_another_registry_is_not_reported_as_an_outage(
+    market: TradingMarket, tmp_path: Path
+) -> None:
+    market.cluster.offline("pki", "init", "--out", tmp_path / "rehearsal")
+    user = tmp_path / "rehearsal" / "users" / f"bank-{BANK}"
+    identity = Identity(market.pki / "client-ca.pem", f"{user}.pem", f"{user}.key")
+    with (
+        Registry(market.nodes, identity) as bank,
+        pytest.raises(SetupError, match="the node refused your TLS certificate"),
+    ):
+        bank.cash.list_banks()
 
 
 def changes_through(

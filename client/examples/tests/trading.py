@@ -48,13 +48,8 @@ class TradingMarket(Market):
     def pledge(self) -> int:
         """Makes an active pledge of the first firm to its bank, and returns its id."""
         pledge, version = self.offer_pledge()
-        accepted = self._step("accept", pledge, version)
-        self.approve(
-            self.ctl(
-                *(OFFICER, "pledge", "activate", "--pledge", pledge),
-                *("--version", accepted["version"], "--filing-reference", "filing 1"),
-            )
-        )
+        self._step("accept", pledge, version)
+        self.activate_pledge(pledge)
         return pledge
 
     def release(self, pledge: int) -> str:

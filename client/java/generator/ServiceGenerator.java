@@ -47,7 +47,7 @@ final class ServiceGenerator {
   private static final String SERVICES =
       """
       /** Leads to the calls of each gRPC service. */
-      public abstract sealed class Services permits RegistryClient {
+      public abstract class Services {
         final Calls calls;
 
         Services(Calls calls) {

@@ -38,7 +38,7 @@ final class RealNodes {
   public static void main(String[] args) throws IOException {
     TradingDay day = new TradingDay(LocalDate.parse(args[2]), TradeFile.read(Path.of(args[3])));
     String date = args[2];
-    RequestIds ids = new RequestIds(Path.of(args[4]));
+    RequestIds ids = RequestIds.permanent(Path.of(args[4]));
     try (RegistryClient exchange = connect(args, "exchange-sh");
         RegistryClient officer = connect(args, "registry-officer-1");
         RegistryClient bank = connect(args, "bank-102")) {

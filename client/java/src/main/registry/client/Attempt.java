@@ -156,7 +156,7 @@ final class Attempt<Q, A> implements AutoCloseable {
   /** Returns the responses that {@link #receive} has not returned. */
   List<A> responses() {
     synchronized (lock) {
-      return List.copyOf(inbox);
+      return Immutable.list(inbox);
     }
   }
 

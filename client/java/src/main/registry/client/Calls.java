@@ -5,8 +5,10 @@ import com.google.protobuf.Message;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
+import java.util.AbstractMap.SimpleImmutableEntry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,6 +16,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import registry.client.Nodes.Route;
 import registry.v1.Common.Consistency;
 import registry.v1.PledgeOuterClass.ReleasePledgeRequest;
@@ -28,18 +31,17 @@ final class Calls {
   /** When all nodes are slow, doubling every read would slow them further. */
   private static final int CONCURRENT_HEDGES_LIMIT = 16;
 
-  private static final Set<String> LEADER_READS = Set.of("GetProof", "GetCheckpoint");
+  private static final Set<String> LEADER_READS = Immutable.set("GetProof", "GetCheckpoint");
   private static final Metadata.Key<byte[]> SIGNATURE =
       Metadata.Key.of("signature-bin", Metadata.BINARY_BYTE_MARSHALLER);
-
-  /** One call's entry among the writes in flight. Two calls can have the same request id. */
-  private record Write(String requestId, Thread thread) {}
 
   final Nodes nodes;
   final Timeouts timeouts;
   final AtomicReference<Identity> identity;
   private final Semaphore hedges;
-  private final Set<Write> writes;
+
+  /** The request id and the thread of each write in flight. Two calls can have the same id. */
+  private final Set<Map.Entry<String, Thread>> writes;
 
   Calls(Nodes nodes, Timeouts timeouts, Identity identity) {
     this.nodes = nodes;
@@ -89,7 +91,7 @@ final class Calls {
     try {
       return write.apply(id);
     } catch (RejectedException rejected) {
-      if (rejected.needsNewRequestId()) {
+      if (ids.renewsAutomatically() && rejected.needsNewRequestId()) {
         try {
           ids.replace(key, id.value());
         } catch (SetupException unwritable) {
@@ -122,7 +124,7 @@ final class Calls {
       String warning =
           "releasePledge with a quantity of 0 releases all the collateral;"
               + " use releaseWholePledge or releasePartOfPledge";
-      System.getLogger("registry.client").log(System.Logger.Level.WARNING, warning);
+      Log.warning(warning);
     }
   }
 
@@ -168,15 +170,15 @@ final class Calls {
   }
 
   void track(String requestId) {
-    writes.add(new Write(requestId, Thread.currentThread()));
+    writes.add(new SimpleImmutableEntry<>(requestId, Thread.currentThread()));
   }
 
   void untrack(String requestId) {
-    writes.remove(new Write(requestId, Thread.currentThread()));
+    writes.remove(new SimpleImmutableEntry<>(requestId, Thread.currentThread()));
   }
 
   List<String> writesInFlight() {
-    return writes.stream().map(Write::requestId).distinct().toList();
+    return writes.stream().map(Map.Entry::getKey).distinct().collect(Collectors.toList());
   }
 
   private <Q, A> A single(Retries<Q, A> retries, Q request) {

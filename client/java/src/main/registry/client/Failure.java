@@ -1,5 +1,7 @@
 package registry.client;
 
+import static java.util.Collections.emptyMap;
+
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -18,18 +20,15 @@ import registry.v1.Settlement.Refusal;
 /**
  * Why one attempt failed. No other class decides whether an attempt can be retried, or whether it
  * may have been applied.
- *
- * @param reason the node's reason code, or an empty string if the status has no {@code ErrorInfo}
- * @param wasSent whether the request was handed to a connection
  */
-record Failure(Status status, String reason, Map<String, String> metadata, boolean wasSent) {
+final class Failure {
   private static final String ERROR_DOMAIN = "carbon-registry";
   private static final Metadata.Key<byte[]> DETAILS =
       Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   /** The ledger reports these rejections with a log index, but does not store them. */
   private static final Set<String> UNSTORED_REASONS =
-      Set.of("SIGNATURE_NEEDED", "SIGNATURE_WRONG", "UNKNOWN_KEY", "NOT_BOOTSTRAPPED");
+      Immutable.set("SIGNATURE_NEEDED", "SIGNATURE_WRONG", "UNKNOWN_KEY", "NOT_BOOTSTRAPPED");
 
   /** grpc-java uses these words when it derives a status from a reset or from an HTTP response. */
   private static final Pattern TRANSPORT_STATUS =
@@ -38,6 +37,36 @@ record Failure(Status status, String reason, Map<String, String> metadata, boole
   private static final Pattern PERMANENT_TLS_ALERT =
       Pattern.compile(
           "(?i)certificate|unknown.ca|handshake.failure|decrypt.error|protocol.version");
+
+  private final Status status;
+  private final String reason;
+  private final Map<String, String> metadata;
+  private final boolean wasSent;
+
+  Failure(Status status, String reason, Map<String, String> metadata, boolean wasSent) {
+    this.status = status;
+    this.reason = reason;
+    this.metadata = metadata;
+    this.wasSent = wasSent;
+  }
+
+  Status status() {
+    return status;
+  }
+
+  /** Returns the node's reason code, or an empty string if there is no {@code ErrorInfo}. */
+  String reason() {
+    return reason;
+  }
+
+  Map<String, String> metadata() {
+    return metadata;
+  }
+
+  /** Returns whether the request was handed to a connection. */
+  boolean wasSent() {
+    return wasSent;
+  }
 
   static Failure of(Status status, Metadata trailers, boolean wasSent) {
     byte[] details = trailers.get(DETAILS);
@@ -52,12 +81,12 @@ record Failure(Status status, String reason, Map<String, String> metadata, boole
   }
 
   static Failure broken(String why) {
-    return new Failure(Status.UNAVAILABLE.withDescription(why), "", Map.of(), true);
+    return new Failure(Status.UNAVAILABLE.withDescription(why), "", emptyMap(), true);
   }
 
   static Failure timedOut(boolean wasSent) {
     String why = wasSent ? "no response in time" : "no connection in time";
-    return new Failure(Status.DEADLINE_EXCEEDED.withDescription(why), "", Map.of(), wasSent);
+    return new Failure(Status.DEADLINE_EXCEEDED.withDescription(why), "", emptyMap(), wasSent);
   }
 
   // Older releases of Google's common protos have no class for ErrorInfo, and a copy in this jar
@@ -78,9 +107,9 @@ record Failure(Status status, String reason, Map<String, String> metadata, boole
           return new Failure(status, text(info, 1), metadata, wasSent);
         }
       }
-      return new Failure(status, "", Map.of(), wasSent);
+      return new Failure(status, "", emptyMap(), wasSent);
     } catch (InvalidProtocolBufferException damaged) {
-      return new Failure(status.withCause(damaged), "", Map.of(), wasSent);
+      return new Failure(status.withCause(damaged), "", emptyMap(), wasSent);
     }
   }
 
@@ -96,21 +125,23 @@ record Failure(Status status, String reason, Map<String, String> metadata, boole
 
   /** Returns whether a node refused the request, so that another attempt cannot help. */
   boolean isFinal() {
-    return switch (status.getCode()) {
-      // Without a reason code, RESOURCE_EXHAUSTED comes from a GOAWAY frame or from a proxy.
-      case RESOURCE_EXHAUSTED -> !reason.isEmpty() && !reason.equals("OVERLOADED");
-      // A node's gRPC library gives no reason code for an unknown call or an oversized request.
-      case UNAUTHENTICATED,
-          PERMISSION_DENIED,
-          INVALID_ARGUMENT,
-          NOT_FOUND,
-          ALREADY_EXISTS,
-          FAILED_PRECONDITION,
-          OUT_OF_RANGE,
-          UNIMPLEMENTED ->
-          !isFromTransport();
-      default -> false;
-    };
+    switch (status.getCode()) {
+      case RESOURCE_EXHAUSTED:
+        // Without a reason code, this status comes from a GOAWAY frame or from a proxy.
+        return !reason.isEmpty() && !reason.equals("OVERLOADED");
+      case UNAUTHENTICATED:
+      case PERMISSION_DENIED:
+      case INVALID_ARGUMENT:
+      case NOT_FOUND:
+      case ALREADY_EXISTS:
+      case FAILED_PRECONDITION:
+      case OUT_OF_RANGE:
+      case UNIMPLEMENTED:
+        // A node's gRPC library gives no reason code for an unknown call or an oversized request.
+        return !isFromTransport();
+      default:
+        return false;
+    }
   }
 
   private boolean isFromTransport() {
@@ -167,12 +198,12 @@ record Failure(Status status, String reason, Map<String, String> metadata, boole
   }
 
   /** Returns the exception for a final failure. */
-  RegistryException toException(String call) {
+  RegistryException toException(String call, String requestId) {
     String message = call + ": " + this;
-    return switch (status.getCode()) {
-      case UNAUTHENTICATED, PERMISSION_DENIED -> new DeniedException(message, reasonOrCode());
-      default -> new RejectedException(message, reasonOrCode(), status.getCode(), metadata);
-    };
+    Status.Code code = status.getCode();
+    return code == Status.Code.UNAUTHENTICATED || code == Status.Code.PERMISSION_DENIED
+        ? new DeniedException(message, reasonOrCode())
+        : new RejectedException(message, reasonOrCode(), code, metadata, requestId);
   }
 
   private String reasonOrCode() {

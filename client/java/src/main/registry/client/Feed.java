@@ -69,8 +69,9 @@ public final class Feed implements AutoCloseable {
     long last = lastInOrder(message.getEventsList(), after);
     if (through < last || (hasAllEvents && through != after + message.getEventsCount())) {
       throw new InvalidResponseException(
-          "the feed is inconsistent: %d events that end at event %d cannot follow event %d"
-              .formatted(message.getEventsCount(), through, after));
+          String.format(
+              "the feed is inconsistent: %d events that end at event %d cannot follow event %d",
+              message.getEventsCount(), through, after));
     }
   }
 

@@ -1,5 +1,7 @@
 package registry.client;
 
+import static java.util.Collections.emptyList;
+
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.io.ByteArrayInputStream;
@@ -82,7 +84,7 @@ public final class Identity {
                 new ByteArrayInputStream(PemFiles.encode("PRIVATE KEY", keys.subList(0, 1))));
     String description = "CA certificate " + ca + " and TLS certificate " + certificate;
     return new Identity(
-        description, authorities(ca), parse(certificate, chain), key, List.of(), null);
+        description, authorities(ca), parse(certificate, chain), key, emptyList(), null);
   }
 
   /** Takes the caller's TLS certificate and key from key managers, for example of a key store. */
@@ -90,7 +92,7 @@ public final class Identity {
     KeyManager[] copy = keyManagers.clone();
     String description = "CA certificate " + ca + " and the program's key manager";
     return new Identity(
-        description, authorities(ca), List.of(), it -> it.keyManager(copy), List.of(), null);
+        description, authorities(ca), emptyList(), it -> it.keyManager(copy), emptyList(), null);
   }
 
   private static List<X509Certificate> authorities(Path ca) {
@@ -151,10 +153,16 @@ public final class Identity {
     try {
       TlsChannelCredentials.Builder credentials = TlsChannelCredentials.newBuilder();
       key.addTo(credentials);
-      return credentials.trustManager(new NodeTrust(authorities, revocationLists)).build();
+      credentials.trustManager(new NodeTrust(authorities, revocationLists));
+      TlsChannelCredentials built = (TlsChannelCredentials) credentials.build();
+      return hasUnshadedNetty() ? JdkAlpn.whereNeeded(built) : built;
     } catch (IOException | GeneralSecurityException error) {
       throw new SetupException(description + " cannot be used: " + error.getMessage(), error);
     }
+  }
+
+  private static boolean hasUnshadedNetty() {
+    return Identity.class.getResource("/io/grpc/netty/GrpcSslContexts.class") != null;
   }
 
   /** Explains why the caller's TLS certificate is not valid now, which a TLS error often hides. */

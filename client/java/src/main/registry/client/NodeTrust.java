@@ -12,7 +12,9 @@ import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManagerFactory;
@@ -46,7 +48,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
     List<byte[]> encodings =
         text.contains("-----BEGIN")
             ? PemFiles.sections(file, text, "X509 CRL")
-            : List.of(PemFiles.bytes(file));
+            : Collections.singletonList(PemFiles.bytes(file));
     List<X509CRL> lists = new ArrayList<>();
     for (byte[] encoding : encodings) {
       X509CRL list;
@@ -61,8 +63,9 @@ final class NodeTrust extends X509ExtendedTrustManager {
       }
       if (signers.stream().noneMatch(signer -> hasSigned(signer, list))) {
         throw new SetupException(
-            "%s cannot be used: no trusted CA signed the revocation list of %s"
-                .formatted(file, list.getIssuerX500Principal()));
+            String.format(
+                "%s cannot be used: no trusted CA signed the revocation list of %s",
+                file, list.getIssuerX500Principal()));
       }
       lists.add(list);
     }
@@ -80,8 +83,11 @@ final class NodeTrust extends X509ExtendedTrustManager {
 
   /** Joins revocation lists, and drops a list only if its CA has issued a later edition. */
   static List<X509CRL> newestEditions(List<X509CRL> some, List<X509CRL> others) {
-    List<X509CRL> all = Stream.concat(some.stream(), others.stream()).distinct().toList();
-    return all.stream().filter(list -> all.stream().noneMatch(it -> supersedes(it, list))).toList();
+    List<X509CRL> all =
+        Stream.concat(some.stream(), others.stream()).distinct().collect(Collectors.toList());
+    return all.stream()
+        .filter(list -> all.stream().noneMatch(it -> supersedes(it, list)))
+        .collect(Collectors.toList());
   }
 
   private static boolean supersedes(X509CRL later, X509CRL earlier) {
@@ -94,7 +100,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
 
   private void checkRevocation(X509Certificate[] chain) throws CertificateException {
     // A node need not send an issuing CA that is in the CA file, but that CA can be revoked too.
-    List<X509Certificate> certificates = new ArrayList<>(List.of(chain));
+    List<X509Certificate> certificates = new ArrayList<>(Arrays.asList(chain));
     for (X509Certificate authority : getAcceptedIssuers()) {
       if (authority
           .getSubjectX500Principal()

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -68,12 +69,13 @@ final class Nodes {
         throw new SetupException("endpoint \"" + endpoint + "\" must have the form host:port");
       }
     }
-    this.addresses = new ArrayList<>(endpoints.stream().distinct().toList());
+    this.addresses = new ArrayList<>(new LinkedHashSet<>(endpoints));
     this.learnsNodes = learnsNodes;
     this.clusterId = clusterId;
     this.dialler = dialler;
     String first = addresses.get(0);
-    current.putAll(Map.of(Route.LEADER, first, Route.ANY, first));
+    current.put(Route.LEADER, first);
+    current.put(Route.ANY, first);
     // This reports unusable keys now, and loads gRPC's classes before any deadline starts.
     channels.put(first, dialler.apply(first));
   }
@@ -111,7 +113,7 @@ final class Nodes {
   }
 
   synchronized List<String> addresses() {
-    return List.copyOf(addresses);
+    return Immutable.list(addresses);
   }
 
   /** Returns the node for the next attempt. */
@@ -188,7 +190,7 @@ final class Nodes {
   synchronized void redial(Function<String, ManagedChannel> renewed) {
     renewed.apply(addresses.get(0)).shutdownNow();
     dialler = renewed;
-    Map.copyOf(channels).forEach(this::discard);
+    Immutable.map(channels).forEach(this::discard);
   }
 
   /** Returns the headers that make a node of another cluster or of an older epoch refuse a call. */

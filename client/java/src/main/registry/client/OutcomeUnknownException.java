@@ -19,9 +19,10 @@ public final class OutcomeUnknownException extends RegistryException {
     if (requestId.isEmpty()) {
       return call + ": the outcome is unknown, and it is safe to call again (" + why + ")";
     }
-    return ("%s: the outcome of request id %s is unknown, and the write may still be applied; "
-            + "retry with the same id and the same content (%s)")
-        .formatted(call, requestId, why);
+    return String.format(
+        "%s: the outcome of request id %s is unknown, and the write may still be applied; "
+            + "retry with the same id and the same content (%s)",
+        call, requestId, why);
   }
 
   /** Returns the id with which to repeat the write. It is empty for the delivery of a day. */

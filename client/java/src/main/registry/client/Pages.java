@@ -41,7 +41,7 @@ public final class Pages<A extends Message> implements Iterable<A> {
   /** Starts at the first page. After an exception, {@code next} asks for the same page again. */
   @Override
   public Iterator<A> iterator() {
-    return new Iterator<>() {
+    return new Iterator<A>() {
       private Message request = first;
 
       @Override
@@ -63,9 +63,10 @@ public final class Pages<A extends Message> implements Iterable<A> {
 
   /** Copies each field {@code next_X} into the request's field {@code X}. Null ends the list. */
   private static Message following(Message request, Message page) {
-    if (request instanceof ListEventsRequest events && page instanceof ListEventsReply reply) {
+    if (request instanceof ListEventsRequest && page instanceof ListEventsReply) {
       // A node refuses a request that has both kinds of position.
-      long next = reply.getNextAfterEvent();
+      ListEventsRequest events = (ListEventsRequest) request;
+      long next = ((ListEventsReply) page).getNextAfterEvent();
       return next <= events.getAfterEvent()
           ? null
           : events.toBuilder().clearAfterLogIndex().setAfterEvent(next).build();
@@ -93,9 +94,11 @@ public final class Pages<A extends Message> implements Iterable<A> {
    */
   @SuppressWarnings("unchecked") // The shortened page has the same class as the page.
   private static <A> A withoutGap(Message request, A page) {
-    if (!(request instanceof ListEventsRequest events && page instanceof ListEventsReply reply)) {
+    if (!(request instanceof ListEventsRequest && page instanceof ListEventsReply)) {
       return page;
     }
+    ListEventsRequest events = (ListEventsRequest) request;
+    ListEventsReply reply = (ListEventsReply) page;
     Feed.lastInOrder(reply.getEventsList(), events.getAfterEvent());
     if (!events.getFilter().equals(EventFilter.getDefaultInstance())
         || reply.getEventsCount() == 0) {

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads PEM files, also after a Windows editor has saved them. */
@@ -31,14 +33,11 @@ final class PemFiles {
   static List<byte[]> sections(Path file, String text, String label) {
     Pattern section =
         Pattern.compile("-----BEGIN " + label + "-----([^-]*)-----END " + label + "-----");
-    List<byte[]> found;
+    List<byte[]> found = new ArrayList<>();
     try {
-      found =
-          section
-              .matcher(text)
-              .results()
-              .map(it -> Base64.getMimeDecoder().decode(it.group(1)))
-              .toList();
+      for (Matcher matcher = section.matcher(text); matcher.find(); ) {
+        found.add(Base64.getMimeDecoder().decode(matcher.group(1)));
+      }
     } catch (IllegalArgumentException damaged) {
       throw new SetupException(file + " has a damaged PEM section " + label, damaged);
     }

@@ -16,7 +16,23 @@ final class Pipeline<Q, I, A> {
   private static final int REQUESTS_IN_FLIGHT_LIMIT = 256;
 
   /** The content of a stream's item. Both parts are null if it does not belong to the request. */
-  record Item<A>(A response, Refusal refusal) {}
+  static final class Item<A> {
+    private final A response;
+    private final Refusal refusal;
+
+    Item(A response, Refusal refusal) {
+      this.response = response;
+      this.refusal = refusal;
+    }
+
+    A response() {
+      return response;
+    }
+
+    Refusal refusal() {
+      return refusal;
+    }
+  }
 
   private final Retries<Q, I> retries;
   private final List<Q> requests;
@@ -55,7 +71,7 @@ final class Pipeline<Q, I, A> {
     } catch (RegistryException error) {
       failRemaining(error);
     }
-    return List.copyOf(outcomes);
+    return Immutable.list(outcomes);
   }
 
   /** Uses one stream until every request has an outcome, or else returns the failure. */
@@ -104,7 +120,8 @@ final class Pipeline<Q, I, A> {
     if (!failure.isFinal()) {
       return failure;
     }
-    fail(failure.toException(retries.name()), failure.decidesEarlierAttempts());
+    String id = requestId.apply(requests.get(outcomes.size()));
+    fail(failure.toException(retries.name(), id), failure.decidesEarlierAttempts());
     return null;
   }
 

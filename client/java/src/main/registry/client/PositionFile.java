@@ -1,6 +1,7 @@
 package registry.client;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -36,7 +37,8 @@ public final class PositionFile {
 
   private static String read(Path file, String ifMissing) throws IOException {
     try {
-      return Files.readString(file).replace("\uFEFF", "").strip();
+      String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+      return text.replace("\uFEFF", "").trim();
     } catch (NoSuchFileException missing) {
       return ifMissing;
     }

@@ -28,8 +28,9 @@ import registry.v1.PledgeServiceGrpc;
  *
  * <pre>{@code
  * Identity identity = Identity.fromPki(Path.of("pki"), "bank-102");
+ * RequestIds ids = RequestIds.permanent(Path.of("request-ids"));
  * try (RegistryClient client = RegistryClient.connect(List.of("127.0.0.1:7111"), identity)) {
- *   client.cash().deposit(request, new RequestIds(Path.of("request-ids")), "deposit/17");
+ *   client.cash().deposit(request, ids, "deposit/17");
  * }
  * }</pre>
  */
@@ -114,7 +115,7 @@ public final class RegistryClient extends Services implements AutoCloseable {
       List<VerifyPledgeRequest> requests) {
     return new Pipeline<>(
             calls.retries(PledgeServiceGrpc.getVerifyPledgesMethod(), Route.ANY),
-            List.copyOf(requests),
+            Immutable.list(requests),
             RegistryClient::unpack,
             request -> null)
         .run();
@@ -188,7 +189,7 @@ public final class RegistryClient extends Services implements AutoCloseable {
     private Duration streamStallTimeout = Duration.ofSeconds(10);
 
     private Builder(List<String> endpoints, Identity identity) {
-      this.endpoints = List.copyOf(endpoints);
+      this.endpoints = Immutable.list(endpoints);
       this.identity = Objects.requireNonNull(identity);
     }
 

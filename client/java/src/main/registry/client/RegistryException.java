@@ -1,13 +1,7 @@
 package registry.client;
 
 /** A failed call. The subclass says whether a write may have been applied. */
-public abstract sealed class RegistryException extends RuntimeException
-    permits DeniedException,
-        InvalidResponseException,
-        OutcomeUnknownException,
-        RejectedException,
-        SetupException,
-        UnavailableException {
+public abstract class RegistryException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /** The last reason code that the call received. */

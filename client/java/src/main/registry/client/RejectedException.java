@@ -11,13 +11,26 @@ public final class RejectedException extends RegistryException {
   private final Status.Code code;
 
   /** The metadata of the node's {@code ErrorInfo}. */
-  @SuppressWarnings("serial") // Map.copyOf returns a serializable map.
+  @SuppressWarnings("serial") // The copy is a serializable map.
   private final Map<String, String> metadata;
 
-  RejectedException(String message, String reason, Status.Code code, Map<String, String> metadata) {
+  /** The id of the rejected write, or null for a read. */
+  private final String requestId;
+
+  RejectedException(
+      String message,
+      String reason,
+      Status.Code code,
+      Map<String, String> metadata,
+      String requestId) {
     super(message, reason, null);
     this.code = code;
-    this.metadata = Map.copyOf(metadata);
+    this.metadata = Immutable.map(metadata);
+    this.requestId = requestId;
+  }
+
+  String requestId() {
+    return requestId;
   }
 
   /** Returns the gRPC status code. */

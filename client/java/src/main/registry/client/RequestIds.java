@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -23,6 +24,8 @@ import java.util.regex.Pattern;
  *
  * <p>A <em>key</em> is your own name for one write, such as {@code deposit/20260105-0017}. It has 1
  * to 200 characters without spaces. Threads and processes on one machine may share the file.
+ *
+ * <p>If the file loses an id that this object has read, every call throws {@link SetupException}.
  *
  * <p>A request id belongs to the caller's TLS identity. If another identity repeats a key, the
  * ledger executes the write again.
@@ -42,9 +45,26 @@ public final class RequestIds {
   private static final Object PROCESS_LOCK = new Object();
 
   /** A request id. It is new if no earlier call can have used it. */
-  record Id(String value, boolean isNew) {}
+  static final class Id {
+    private final String value;
+    private final boolean isNew;
+
+    Id(String value, boolean isNew) {
+      this.value = value;
+      this.isNew = isNew;
+    }
+
+    String value() {
+      return value;
+    }
+
+    boolean isNew() {
+      return isNew;
+    }
+  }
 
   private final Path path;
+  private final boolean renewsAutomatically;
   private final Map<String, String> ids = new HashMap<>();
 
   /** The length of the file's part that {@link #ids} reflects, and the last line of that part. */
@@ -53,9 +73,51 @@ public final class RequestIds {
   private byte[] lastLine = new byte[0];
   private int lineCount;
 
-  /** Names the file, which is created when the first id is stored. Its folder must exist. */
+  /** Whether the file is known to be durable up to {@link #readLength}. */
+  private boolean isSynced = true;
+
+  /**
+   * Names a file in which a key gets a new id automatically after a stored rejection.
+   *
+   * <p>A program that repeats its writes after a crash can then book a write that was rejected
+   * before, such as a trade that the exchange has cancelled since. Prefer {@link #permanent}.
+   */
   public RequestIds(Path file) {
-    path = file.toAbsolutePath();
+    this(file, true);
+  }
+
+  private RequestIds(Path file, boolean renewsAutomatically) {
+    this.path = file.toAbsolutePath();
+    this.renewsAutomatically = renewsAutomatically;
+  }
+
+  /**
+   * Names a file in which a key keeps its id until you call {@link #renew}. Repeating a write under
+   * its key then always returns the first outcome, even if that was a rejection.
+   *
+   * <p>The file is created when the first id is stored. Its folder must exist.
+   */
+  public static RequestIds permanent(Path file) {
+    return new RequestIds(file, false);
+  }
+
+  /**
+   * Gives the key of a rejected write a new id, so that you can send the write again.
+   *
+   * <p>Returns false and keeps the id, unless the rejection proves that this id was never applied.
+   * If two processes report the same rejection, the id changes only once.
+   */
+  public boolean renew(RejectedException rejection) {
+    String rejected = rejection.requestId();
+    Optional<String> key;
+    synchronized (PROCESS_LOCK) {
+      key = ids.keySet().stream().filter(it -> ids.get(it).equals(rejected)).findAny();
+    }
+    return rejection.needsNewRequestId() && key.isPresent() && replace(key.get(), rejected);
+  }
+
+  boolean renewsAutomatically() {
+    return renewsAutomatically;
   }
 
   /**
@@ -76,10 +138,11 @@ public final class RequestIds {
             .plus(ID_LIFETIME)
             .isBefore(Instant.now())) {
       throw new SetupException(
-          ("the request id %s of %s is more than 29 days old, so the ledger could execute it "
+          String.format(
+              "the request id %s of %s is more than 29 days old, so the ledger could execute it "
                   + "again. Check in the journal whether it was booked. Use a new key only if it "
-                  + "was not booked")
-              .formatted(id.value(), key));
+                  + "was not booked",
+              id.value(), key));
     }
     return id;
   }
@@ -88,8 +151,8 @@ public final class RequestIds {
    * Gives a key a new id, after the ledger has stored a rejection under the old id. Does nothing if
    * another process has replaced that id already, because the newer id may be in use.
    */
-  void replace(String key, String rejectedId) {
-    update(key, rejectedId::equals);
+  boolean replace(String key, String rejectedId) {
+    return update(key, rejectedId::equals).isNew();
   }
 
   private Id update(String key, Predicate<String> needsNewId) {
@@ -104,7 +167,7 @@ public final class RequestIds {
       try (FileChannel lock = openLockFile()) {
         lock.lock(0, 1, false);
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-          boolean hasChanged = readNewLines(file);
+          readNewLines(file);
           boolean isNew = needsNewId.test(ids.get(key));
           if (isNew) {
             // An incomplete last line was never confirmed, so no write has used its id.
@@ -114,14 +177,14 @@ public final class RequestIds {
             readNewLines(file);
           }
           // Another process may have crashed after it wrote a line and before it synced the file.
-          if (isNew || hasChanged) {
+          if (!isSynced) {
             file.getFD().sync();
             DurableFiles.syncFolderOf(path);
+            isSynced = true;
           }
           return new Id(ids.get(key), isNew);
         }
       } catch (IOException error) {
-        forget();
         throw new SetupException("cannot use the request ids in " + path + ": " + error, error);
       }
     }
@@ -143,45 +206,60 @@ public final class RequestIds {
         StandardOpenOption.WRITE);
   }
 
-  /** Reads the complete lines that were added since the last call, and returns whether any were. */
-  private boolean readNewLines(RandomAccessFile file) throws IOException {
+  /** Reads the complete lines that were added since the last call. A failure changes nothing. */
+  private void readNewLines(RandomAccessFile file) throws IOException {
     long length = file.length();
-    if (length < readLength
-        || !Arrays.equals(lastLine, read(file, readLength - lastLine.length, readLength))) {
-      forget();
-    }
-    byte[] added = read(file, readLength, length);
+    boolean isRewritten =
+        length < readLength
+            || !Arrays.equals(lastLine, read(file, readLength - lastLine.length, readLength));
+    long from = isRewritten ? 0 : readLength;
+    int number = isRewritten ? 0 : lineCount;
+    Map<String, String> lost = isRewritten ? new HashMap<>(ids) : new HashMap<>();
+    Map<String, String> found = new HashMap<>();
+    byte[] added = read(file, from, length);
+    byte[] line = lastLine;
     int start = 0;
     for (int end = 0; end < added.length; end++) {
       if (added[end] == '\n') {
-        parse(new String(added, start, end - start, StandardCharsets.UTF_8));
-        lastLine = Arrays.copyOfRange(added, start, end + 1);
+        Matcher fields =
+            parse(new String(added, start, end - start, StandardCharsets.UTF_8), ++number);
+        found.put(fields.group(1), fields.group(2));
+        lost.remove(fields.group(1), fields.group(2));
+        line = Arrays.copyOfRange(added, start, end + 1);
         start = end + 1;
       }
     }
-    readLength += start;
     // An editor may have removed only the last line feed. That line's id may be in use.
     Matcher rest =
         LINE.matcher(new String(added, start, added.length - start, StandardCharsets.UTF_8));
     if (rest.matches() && rest.group(2).length() >= RANDOM_ID_LENGTH) {
       file.seek(length);
       file.write('\n');
-      return readNewLines(file);
+      readNewLines(file);
+      return;
     }
-    return start > 0;
+    if (!lost.isEmpty()) {
+      throw new IOException(
+          "the file was moved, deleted or rewritten while it was in use. Restore it: without its "
+              + "request ids, a repeated write is booked twice");
+    }
+    ids.putAll(found);
+    readLength = from + start;
+    lastLine = line;
+    lineCount = number;
+    isSynced &= start == 0;
   }
 
-  private void parse(String line) throws IOException {
-    lineCount++;
+  private static Matcher parse(String line, int number) throws IOException {
     Matcher fields = LINE.matcher(line.replace("\uFEFF", ""));
     if (!fields.matches()) {
       throw new IOException(
           "line "
-              + lineCount
+              + number
               + " is damaged, or a newer release wrote it. Do not delete the file, "
               + "because a write that gets a new id can be booked twice");
     }
-    ids.put(fields.group(1), fields.group(2));
+    return fields;
   }
 
   private static byte[] read(RandomAccessFile file, long from, long to) throws IOException {
@@ -189,13 +267,5 @@ public final class RequestIds {
     file.seek(from);
     file.readFully(bytes);
     return bytes;
-  }
-
-  /** Makes the next call read the whole file again. */
-  private void forget() {
-    ids.clear();
-    readLength = 0;
-    lastLine = new byte[0];
-    lineCount = 0;
   }
 }

@@ -1,25 +1,24 @@
 package registry.client;
 
-import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
+import com.google.protobuf.ByteString;
+import java.math.BigInteger;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.ProviderException;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.Security;
 import java.security.Signature;
 import java.security.SignatureException;
-import java.security.interfaces.EdECPrivateKey;
-import java.security.spec.NamedParameterSpec;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Arrays;
-import java.util.HexFormat;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
@@ -32,21 +31,18 @@ public final class RequestSigner {
   static final int SUBMIT_TRADES = 19;
 
   /** The operation numbers of the calls whose signature is a header. */
-  static final Map<String, Integer> OPERATIONS =
-      Map.of(
-          "registry.v1.SettlementService/SubmitManifest", 20,
-          "registry.v1.ControlService/Approve", 41,
-          "registry.v1.PledgeService/AcceptPledge", 51,
-          "registry.v1.PledgeService/ReleasePledge", 54,
-          "registry.v1.PledgeService/AcceptSubstitution", 56,
-          "registry.v1.PledgeService/DeclareDefault", 58,
-          "registry.v1.PledgeService/ReleaseWholePledge", 63,
-          "registry.v1.PledgeService/ReleasePartOfPledge", 64,
-          "registry.v1.PledgeService/CorrectClaim", 65,
-          "registry.v1.EmissionsService/DeclareEmissions", 160);
+  static final Map<String, Integer> OPERATIONS = operations();
 
   private static final String ALGORITHM = "Ed25519";
   private static final int PUBLIC_KEY_BYTES = 32;
+  private static final int SEED_BYTES = 32;
+  private static final int CURVE_BITS = 255;
+
+  /** In PKCS #8, these bytes precede the seed of an Ed25519 key (RFC 8410, section 7). */
+  private static final byte[] SEED_PREFIX = {6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20};
+
+  private static final String NO_PROVIDER =
+      "this Java has no Ed25519: use Java 15 or later, or register Bouncy Castle's provider";
 
   private final PrivateKey privateKey;
   private final PublicKey publicKey;
@@ -61,9 +57,26 @@ public final class RequestSigner {
       this.publicKey =
           KeyFactory.getInstance(ALGORITHM)
               .generatePublic(new X509EncodedKeySpec(keys.getPublic().getEncoded()));
+    } catch (NoSuchAlgorithmException missing) {
+      throw new SetupException(NO_PROVIDER, missing);
     } catch (GeneralSecurityException other) {
       throw new SetupException("the public signing key is not an Ed25519 key", other);
     }
+  }
+
+  private static Map<String, Integer> operations() {
+    Map<String, Integer> numbers = new HashMap<>();
+    numbers.put("registry.v1.SettlementService/SubmitManifest", 20);
+    numbers.put("registry.v1.ControlService/Approve", 41);
+    numbers.put("registry.v1.PledgeService/AcceptPledge", 51);
+    numbers.put("registry.v1.PledgeService/ReleasePledge", 54);
+    numbers.put("registry.v1.PledgeService/AcceptSubstitution", 56);
+    numbers.put("registry.v1.PledgeService/DeclareDefault", 58);
+    numbers.put("registry.v1.PledgeService/ReleaseWholePledge", 63);
+    numbers.put("registry.v1.PledgeService/ReleasePartOfPledge", 64);
+    numbers.put("registry.v1.PledgeService/CorrectClaim", 65);
+    numbers.put("registry.v1.EmissionsService/DeclareEmissions", 160);
+    return Immutable.map(numbers);
   }
 
   /** Signs with the first installed security provider that accepts the private key. */
@@ -92,18 +105,25 @@ public final class RequestSigner {
               + " refers to a hardware module: use Identity.fromFiles, and pass the module's keys "
               + "to RequestSigner.of");
     }
-    byte[] encoded = PemFiles.sections(file, text, "PRIVATE KEY").get(0);
-    try {
-      PrivateKey key =
-          KeyFactory.getInstance(ALGORITHM).generatePrivate(new PKCS8EncodedKeySpec(encoded));
-      return of(pairOfSeed(((EdECPrivateKey) key).getBytes().orElseThrow()));
-    } catch (GeneralSecurityException other) {
-      throw new SetupException(file + " is not an Ed25519 private key", other);
+    byte[] seed = seedOf(PemFiles.sections(file, text, "PRIVATE KEY").get(0));
+    if (seed == null) {
+      throw new SetupException(file + " is not an Ed25519 private key");
     }
+    return of(pairOfSeed(seed));
+  }
+
+  /** Returns the seed of a key in PKCS #8, or null if the key is not an Ed25519 key. */
+  private static byte[] seedOf(byte[] key) {
+    for (int end = SEED_PREFIX.length; end + SEED_BYTES <= key.length; end++) {
+      if (Arrays.equals(SEED_PREFIX, Arrays.copyOfRange(key, end - SEED_PREFIX.length, end))) {
+        return Arrays.copyOfRange(key, end, end + SEED_BYTES);
+      }
+    }
+    return null;
   }
 
   /** Java derives a public key only while it generates a pair, so the seed poses as randomness. */
-  private static KeyPair pairOfSeed(byte[] seed) throws GeneralSecurityException {
+  private static KeyPair pairOfSeed(byte[] seed) {
     SecureRandom source =
         new SecureRandom() {
           private static final long serialVersionUID = 1L;
@@ -113,14 +133,25 @@ public final class RequestSigner {
             System.arraycopy(seed, 0, bytes, 0, bytes.length);
           }
         };
-    KeyPairGenerator generator = KeyPairGenerator.getInstance(ALGORITHM, "SunEC");
-    generator.initialize(NamedParameterSpec.ED25519, source);
-    return generator.generateKeyPair();
+    // Other providers, such as a hardware module's, would ignore the seed and create a new key.
+    for (String provider : Arrays.asList("SunEC", "BC")) {
+      if (Security.getProvider(provider) != null
+          && Security.getProvider(provider).getService("KeyPairGenerator", ALGORITHM) != null) {
+        try {
+          KeyPairGenerator generator = KeyPairGenerator.getInstance(ALGORITHM, provider);
+          generator.initialize(CURVE_BITS, source);
+          return generator.generateKeyPair();
+        } catch (GeneralSecurityException error) {
+          throw new SetupException(NO_PROVIDER, error);
+        }
+      }
+    }
+    throw new SetupException(NO_PROVIDER);
   }
 
   /** Returns the public key as the 64 hexadecimal digits under which officers register it. */
   public String publicKey() {
-    return HexFormat.of().formatHex(publicKeyBytes());
+    return String.format("%064x", new BigInteger(1, publicKeyBytes()));
   }
 
   private byte[] publicKeyBytes() {
@@ -130,15 +161,12 @@ public final class RequestSigner {
 
   /** Returns the public key followed by the signature. */
   byte[] sign(String clusterId, int operation, byte[] request) {
-    ByteArrayOutputStream message = new ByteArrayOutputStream();
-    message.writeBytes(
-        ("twin-city-registry/request/v1\n" + clusterId + "\n").getBytes(StandardCharsets.UTF_8));
-    message.writeBytes(new Digest().int32(operation).bytes(request).finish().toByteArray());
+    ByteString message =
+        ByteString.copyFromUtf8("twin-city-registry/request/v1\n" + clusterId + "\n")
+            .concat(new Digest().int32(operation).bytes(request).finish());
     try {
-      ByteArrayOutputStream signed = new ByteArrayOutputStream();
-      signed.writeBytes(publicKeyBytes());
-      signed.writeBytes(signAndCheck(message.toByteArray()));
-      return signed.toByteArray();
+      ByteString signature = ByteString.copyFrom(signAndCheck(message.toByteArray()));
+      return ByteString.copyFrom(publicKeyBytes()).concat(signature).toByteArray();
     } catch (GeneralSecurityException | ProviderException error) {
       throw new SetupException(
           "the request was not sent, because it could not be signed: " + error.getMessage(), error);

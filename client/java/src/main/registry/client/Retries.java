@@ -16,7 +16,6 @@ import registry.client.Nodes.Route;
 
 /** The state of one call across its attempts: the deadline, the backoff and the doubt. */
 final class Retries<Q, A> {
-  private static final System.Logger LOG = System.getLogger("registry.client");
   private static final long FIRST_BACKOFF_DELAY = Duration.ofMillis(20).toNanos();
   private static final long LONGEST_BACKOFF_DELAY = Duration.ofMillis(200).toNanos();
 
@@ -26,7 +25,23 @@ final class Retries<Q, A> {
   /** How long other nodes are not believed if they name a leader that has just failed. */
   private static final long LEADER_HINT_DISTRUST_INTERVAL = Duration.ofSeconds(1).toNanos();
 
-  private record FailedAttempt(Failure failure, long atNanos) {}
+  private static final class FailedAttempt {
+    private final Failure failure;
+    private final long atNanos;
+
+    FailedAttempt(Failure failure, long atNanos) {
+      this.failure = failure;
+      this.atNanos = atNanos;
+    }
+
+    Failure failure() {
+      return failure;
+    }
+
+    long atNanos() {
+      return atNanos;
+    }
+  }
 
   private final Nodes nodes;
   private final Timeouts timeouts;
@@ -150,7 +165,7 @@ final class Retries<Q, A> {
   /** Records a failed attempt and chooses the next node. Throws if no retry can help. */
   void failed(Attempt<Q, A> attempt, Failure failure) {
     String node = attempt.node();
-    LOG.log(System.Logger.Level.DEBUG, () -> name() + " failed at " + node + ": " + failure);
+    Log.debug(() -> name() + " failed at " + node + ": " + failure);
     isInDoubt |= failure.mayBeApplied();
     lastReason = failure.reason().isEmpty() ? lastReason : failure.reason();
     failures.put(node, new FailedAttempt(failure, System.nanoTime()));
@@ -161,7 +176,7 @@ final class Retries<Q, A> {
     if (failure.isFinal()) {
       throw isUnknown() && !failure.decidesEarlierAttempts()
           ? giveUp(describeFailures())
-          : failure.toException(name());
+          : failure.toException(name(), requestId);
     }
     String leader = isDistrusted(failure.leaderAddress()) ? "" : failure.leaderAddress();
     boolean isHinted = !failure.isOverloaded() && nodes.leave(route, node, leader);

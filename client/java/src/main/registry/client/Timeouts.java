@@ -3,14 +3,35 @@ package registry.client;
 import java.time.Duration;
 
 /** A client's timeouts. {@link RegistryClient.Builder} describes each timeout. */
-record Timeouts(Duration call, Duration attempt, Duration connect, Duration streamStall) {
+final class Timeouts {
   private static final Duration LONGEST_TIMEOUT = Duration.ofDays(36_500);
 
-  Timeouts {
-    call = checked("call", call);
-    attempt = checked("attempt", attempt);
-    connect = checked("connect", connect);
-    streamStall = checked("stream stall", streamStall);
+  private final Duration call;
+  private final Duration attempt;
+  private final Duration connect;
+  private final Duration streamStall;
+
+  Timeouts(Duration call, Duration attempt, Duration connect, Duration streamStall) {
+    this.call = checked("call", call);
+    this.attempt = checked("attempt", attempt);
+    this.connect = checked("connect", connect);
+    this.streamStall = checked("stream stall", streamStall);
+  }
+
+  Duration call() {
+    return call;
+  }
+
+  Duration attempt() {
+    return attempt;
+  }
+
+  Duration connect() {
+    return connect;
+  }
+
+  Duration streamStall() {
+    return streamStall;
   }
 
   /** Limits a timeout to 100 years, so that sums of nanoseconds cannot overflow. */

@@ -7,6 +7,7 @@ import java.time.LocalDate;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import registry.client.Nodes.Route;
 import registry.v1.Settlement.DeliverDayReply;
 import registry.v1.Settlement.DeliverDayRequest;
@@ -103,11 +104,9 @@ public final class TradeStreams {
       for (DeliverDayReply reply = stream.next(); reply != null; reply = stream.next()) {
         if (reply.getThroughSequence() != request.getAfterSequence() + reply.getResultsCount()) {
           throw new InvalidResponseException(
-              "DeliverDay: %d results that end at sequence %d cannot follow sequence %d"
-                  .formatted(
-                      reply.getResultsCount(),
-                      reply.getThroughSequence(),
-                      request.getAfterSequence()));
+              String.format(
+                  "DeliverDay: %d results that end at sequence %d cannot follow sequence %d",
+                  reply.getResultsCount(), reply.getThroughSequence(), request.getAfterSequence()));
         }
         request.setAfterSequence(reply.getThroughSequence());
         last.set(reply);
@@ -127,7 +126,8 @@ public final class TradeStreams {
    */
   public List<Outcome<SettleTradeRequest, SettleTradeReply>> settle(
       List<SettleTradeRequest> trades) {
-    List<SettleTradeRequest> requests = trades.stream().map(Calls::identified).toList();
+    List<SettleTradeRequest> requests =
+        trades.stream().map(Calls::identified).collect(Collectors.toList());
     requests.forEach(request -> calls.track(request.getRequestId()));
     try {
       return new Pipeline<>(

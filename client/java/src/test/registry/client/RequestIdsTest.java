@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -62,6 +63,39 @@ public final class RequestIdsTest {
     depositFailing(refuse(Status.NOT_FOUND, "UNKNOWN_ACCOUNT", "log_index", "9"));
     assertEquals(1, cluster.field("request_id").stream().distinct().count());
     assertNotEquals(cluster.field("request_id").get(0), new RequestIds(file).idOf("付款-1"));
+  }
+
+  @Test
+  public void permanentKeyKeepsItsIdUntilTheProgramRenewsIt() {
+    RequestIds ids = RequestIds.permanent(file);
+    CashClient cash = cluster.client("a:1").cash();
+    List<RejectedException> rejections = new ArrayList<>();
+    for (String reason : List.of("SIGNATURE_NEEDED", "UNKNOWN_ACCOUNT", "UNKNOWN_ACCOUNT")) {
+      cluster.script(
+          CashServiceGrpc.getDepositMethod(), refuse(Status.NOT_FOUND, reason, "log_index", "9"));
+      rejections.add(
+          assertThrows(
+              RejectedException.class,
+              () -> cash.deposit(DepositRequest.getDefaultInstance(), ids, "key")));
+    }
+    String id = ids.idOf("key");
+    assertEquals(List.of(id, id, id), cluster.field("request_id"));
+    assertEquals(List.of(false, true, false), rejections.stream().map(ids::renew).toList());
+    assertNotEquals(id, RequestIds.permanent(file).idOf("key"));
+  }
+
+  @Test
+  public void fileThatLostAnIdGivesNoIdUntilItIsRestored() throws IOException {
+    RequestIds ids = new RequestIds(file);
+    String id = ids.idOf("key");
+    Path moved = Files.move(file, file.resolveSibling("moved"));
+    assertThrows(SetupException.class, () -> ids.idOf("key"));
+    // Another process has started a new file, in which the key has another id.
+    new RequestIds(file).idOf("key");
+    assertThrows(SetupException.class, () -> ids.idOf("key"));
+    assertThrows(SetupException.class, () -> ids.idOf("new"));
+    Files.move(moved, file, StandardCopyOption.REPLACE_EXISTING);
+    assertEquals(id, ids.idOf("key"));
   }
 
   @Test
