@@ -12,11 +12,19 @@ from pathlib import Path
 from typing import Any
 
 import grpc
-from carbon_registry.v1 import account_pb2, cash_pb2, event_pb2, pledge_pb2, proof_pb2
+from carbon_registry.v1 import (
+    account_pb2,
+    cash_pb2,
+    event_pb2,
+    pledge_pb2,
+    proof_pb2,
+    query_pb2,
+)
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from google.rpc.error_details_pb2 import ErrorInfo
 from google.rpc.status_pb2 import Status
 
+from selftest import plain_exchange
 from selftest.lax_tls import LAX_FLAWS, open_tunnel
 
 FLAW = sys.argv[1] if len(sys.argv) > 1 else ""
@@ -30,6 +38,7 @@ FINAL_BY_FLAW = {
 # A feed is reopened this often, which also ends a silent feed.
 FEED_TIMEOUT_S = 5
 ACCEPT_PLEDGE_OPERATION = 51
+RELEASE_OPERATION = 54 if FLAW == "signs-as-old-release" else 64
 Json = dict[str, Any]
 
 
@@ -45,6 +54,7 @@ class Client:
         self.node = self.endpoints[0]
         self.channels: dict[str, grpc.Channel] = {}
         self.headers: dict[str, str] = {}
+        self.used_ids: dict[str, str] = {}
 
     def channel(self) -> grpc.Channel:
         if self.node not in self.channels:
@@ -121,8 +131,11 @@ class Client:
     def deposit(self, order: Json) -> Json:
         amount = Decimal(order["amount_yuan"])
         saved = Path(self.settings["state_dir"], order["payment"])
+        stored = saved.read_text() if saved.exists() else uuid.uuid4().hex
+        if FLAW not in ("trusts-missing-ids", "forgets-ids"):
+            stored = self.used_ids.setdefault(order["payment"], stored)
         request = cash_pb2.DepositRequest(
-            request_id=saved.read_text() if saved.exists() else uuid.uuid4().hex,
+            request_id=stored,
             account_id=order["account_id"],
             bank_id=order["bank_id"],
             amount_yuan=f"{amount:.2f}" if FLAW == "rounds-amounts" else str(amount),
@@ -139,7 +152,12 @@ class Client:
                 request.request_id = uuid.uuid4().hex
             return self.attempt("CashService/Deposit", request, cash_pb2.DepositReply)
 
-        balance = self.retry(attempt, is_write=True).balance
+        try:
+            balance = self.retry(attempt, is_write=True).balance
+        except Failure:
+            if FLAW == "new-id-after-rejection":
+                saved.unlink()
+            raise
         if FLAW == "id-saved-after-success":
             saved.write_text(request.request_id)
         return {"available_yuan": balance.available_yuan}
@@ -212,25 +230,55 @@ class Client:
             pledge_id=order["pledge_id"],
             version=order["version"],
         )
+        return self.signed_write("AcceptPledge", ACCEPT_PLEDGE_OPERATION, request)
+
+    def release_pledge(self, order: Json) -> Json:
+        request = pledge_pb2.ReleasePledgeRequest(
+            request_id=order["payment"],
+            pledge_id=order["pledge_id"],
+            version=order["version"],
+            quantity_tco2e=order["quantity_tco2e"],
+        )
+        return self.signed_write("ReleasePartOfPledge", RELEASE_OPERATION, request)
+
+    def request_outcome(self, order: Json) -> Json:
+        saved = Path(self.settings["state_dir"], order["payment"])
+        is_known = saved.exists() and FLAW != "looks-up-the-key"
+        request = query_pb2.GetRequestOutcomeRequest(
+            write_request_id=saved.read_text() if is_known else order["payment"]
+        )
+        reply = self.read(
+            "QueryService/GetRequestOutcome", request, query_pb2.GetRequestOutcomeReply
+        )
+        return {"state": query_pb2.RequestOutcome.Name(reply.outcome)}
+
+    def stream(self, method: str, requests: list[Any], reply: Any) -> Any:
+        start: Any = self.channel().stream_stream(
+            f"/registry.v1.{method}",
+            lambda it: it.SerializeToString(),
+            reply.FromString,
+        )
+        return start(iter(requests), metadata=tuple(self.headers.items()))
+
+    def signed_write(self, name: str, operation: int, request: Any) -> Json:
         headers = []
         if self.settings["signing_key"]:
-            headers.append(("signature-bin", self.sign(request.SerializeToString())))
-        method, reply = "PledgeService/AcceptPledge", pledge_pb2.PledgeReply
+            signature = self.sign(operation, request.SerializeToString())
+            headers.append(("signature-bin", signature))
+        method, reply = f"PledgeService/{name}", pledge_pb2.PledgeReply
         self.retry(
             lambda: self.attempt(method, request, reply, *headers), is_write=True
         )
         return {}
 
-    def sign(self, request: bytes) -> bytes:
+    def sign(self, operation: int, request: bytes) -> bytes:
         if FLAW != "signs-without-cluster-id":
             query = proof_pb2.ListPoliciesRequest()
             self.read("ProofService/ListPolicies", query, proof_pb2.ListPoliciesReply)
         key: Any = load_pem_private_key(
             Path(self.settings["signing_key"]).read_bytes(), None
         )
-        digest = hashlib.sha256(
-            ACCEPT_PLEDGE_OPERATION.to_bytes(4, "big") + request
-        ).digest()
+        digest = hashlib.sha256(operation.to_bytes(4, "big") + request).digest()
         start = f"twin-city-registry/request/v1\n{self.headers.get('cluster-id', '')}\n"
         return bytes(
             key.public_key().public_bytes_raw() + key.sign(start.encode() + digest)
@@ -258,6 +306,8 @@ def main() -> None:
                 for channel in client.channels.values() if client else ():
                     channel.close()
                 client = Client(order)
+            elif hasattr(plain_exchange, order["op"]):
+                result |= getattr(plain_exchange, order["op"])(client, order, FLAW)
             else:
                 result |= getattr(client, order["op"])(order)
         except Failure as failure:

@@ -8,10 +8,11 @@ import signal
 import socket
 import subprocess
 import time
-from collections.abc import Callable, Iterable
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
+from threading import Lock
 from typing import Any, Self
 
 OFFICER, CHECKER = "registry-officer-1", "registry-officer-2"
@@ -33,22 +34,39 @@ def wait_until(condition: Callable[[], object], what: str) -> None:
         time.sleep(0.05)
 
 
-_used_ports: set[int] = set()
+# The blocks of ports of chaos-tests/src/cluster/ports.rs, whose clusters may run at the same time.
+# They are below the ports that the system gives to outgoing connections.
+PORT_BLOCKS = [range(first, first + 80) for first in range(20_000, 31_520, 80)]
+
+
+def has_listener(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+def _free_ports() -> Iterator[int]:
+    """Yields ports that stay free while a node is down. Listening on the first port of a block
+    reserves that block, until this process ends."""
+    with ExitStack() as reservations:
+        for first, *ports in random.sample(PORT_BLOCKS, len(PORT_BLOCKS)):
+            try:
+                reservation = socket.create_server(("127.0.0.1", first))
+            except OSError:
+                continue
+            if any(map(has_listener, ports)):
+                reservation.close()
+            else:
+                reservations.enter_context(reservation)
+                yield from ports
+    raise SuiteError("no block of ports is free")
+
+
+_ports, _ports_lock = _free_ports(), Lock()
 
 
 def free_address() -> str:
-    """Returns an address below the ports that the system gives to outgoing
-    connections, so that it is still free when a node restarts."""
-    while True:
-        port = random.randrange(12_000, 32_000)
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        if port not in _used_ports:
-            _used_ports.add(port)
-            return f"127.0.0.1:{port}"
+    with _ports_lock:
+        return f"127.0.0.1:{next(_ports)}"
 
 
 @dataclass
@@ -209,9 +227,7 @@ class Cluster:
         if node.process is None or node.process.poll() is not None:
             log = (self.folder / f"{node.name}.log").read_text()
             raise SuiteError(f"node {node.name} has exited: {log[-2000:]}")
-        host, port = node.address.split(":")
-        with socket.socket() as probe:
-            return probe.connect_ex((host, int(port))) == 0
+        return has_listener(int(node.address.rpartition(":")[2]))
 
     def _configuration(self, node: Node) -> str:
         members = "".join(

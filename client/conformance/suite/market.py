@@ -12,6 +12,7 @@ from .cluster import AUDITOR, CHECKER, OFFICER, Cluster
 
 BANK, OTHER_BANK = 102, 103
 INSTRUMENT = "CEA-2020"
+PLEDGED_TONNES = 1000
 
 BOOKS = f"""\
 uscc,name,kind,instrument,registered_tco2e,trading_tco2e,bank_id,amount_yuan
@@ -110,7 +111,14 @@ class Market:
         offered = self.ctl(
             f"firm-{self.firm}",
             *("pledge", "propose", "--account", self.firm, "--bank", BANK),
-            *("--instrument", INSTRUMENT, "--quantity", 1000, "--from", "trading"),
+            *(
+                "--instrument",
+                INSTRUMENT,
+                "--quantity",
+                PLEDGED_TONNES,
+                "--from",
+                "trading",
+            ),
             *("--reference-price", instrument["last_close_yuan"]),
             *("--reference-date", instrument["last_close_date"]),
             *("--warning-price", "38.00", "--disposal-price", "34.00"),
@@ -120,8 +128,16 @@ class Market:
         )
         return int(offered["pledge_id"]), int(offered["version"])
 
+    def pledge_state(self, pledge: int) -> Any:
+        return self.ctl(AUDITOR, "pledge", "verify", "--pledge", pledge)
+
     def pledge_version(self, pledge: int) -> int:
-        return int(self.ctl(AUDITOR, "pledge", "verify", "--pledge", pledge)["version"])
+        return int(self.pledge_state(pledge)["version"])
+
+    def activate_pledge(self, pledge: int) -> None:
+        seen = ["--pledge", pledge, "--version", self.pledge_version(pledge)]
+        filing = ["--filing-reference", f"filing {pledge}"]
+        self.approve(self.ctl(OFFICER, "pledge", "activate", *seen, *filing))
 
     def require_bank_signatures(self) -> Path:
         """Makes signatures mandatory for banks. Returns the signing key of `BANK`."""

@@ -8,27 +8,85 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::time::Duration;
 
+use prost::Message as _;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::event_filter::About;
 use registry_client::proto::{
-    Consistency, DepositRequest, EventFilter, GetAccountRequest, PledgeRequest,
+    Consistency, DepositRequest, EventFilter, GetAccountRequest, GetRequestOutcomeRequest,
+    PledgeRequest, ReleasePledgeRequest, SettleTradeRequest, Trade,
 };
-use registry_client::{BankClient, ClientError, Cluster, Identity};
+use registry_client::{
+    BankClient, ClientError, Cluster, Connector, ExchangeClient, Identity, SubmitOptions,
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// An idle feed sends a message every 3 s, so a shorter timeout would break healthy feeds.
 const MIN_STALL_TIMEOUT: Duration = Duration::from_secs(5);
+const CHUNK_TRADES: usize = 4096;
 
 #[derive(Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case")]
 enum Request {
     Open(Settings),
-    Deposit { payment: String, account_id: u64, bank_id: u32, amount_yuan: String },
-    Balance { account_id: u64, bank_id: u32 },
-    Events { account_id: u64, after_event: u64 },
-    Watch { account_id: u64, after_event: u64, count: usize },
-    AcceptPledge { payment: String, pledge_id: u64, version: u32 },
+    Deposit {
+        payment: String,
+        account_id: u64,
+        bank_id: u32,
+        amount_yuan: String,
+    },
+    Balance {
+        account_id: u64,
+        bank_id: u32,
+    },
+    Events {
+        account_id: u64,
+        after_event: u64,
+    },
+    Watch {
+        account_id: u64,
+        after_event: u64,
+        count: usize,
+    },
+    AcceptPledge {
+        payment: String,
+        pledge_id: u64,
+        version: u32,
+    },
+    ReleasePledge {
+        payment: String,
+        pledge_id: u64,
+        version: u32,
+        quantity_tco2e: i64,
+    },
+    #[serde(rename = "request_outcome")]
+    LookUpOutcome {
+        payment: String,
+    },
+    SettleTrades {
+        date: String,
+        trades: Vec<EncodedTrade>,
+    },
+    SubmitTrades {
+        date: String,
+        trades: Vec<EncodedTrade>,
+    },
+    DeliverDay {
+        date: String,
+    },
+}
+
+/// A `Trade` message in Base64.
+#[derive(Deserialize)]
+#[serde(try_from = "String")]
+struct EncodedTrade(Trade);
+
+impl TryFrom<String> for EncodedTrade {
+    type Error = Box<dyn std::error::Error>;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        Ok(Self(Trade::decode(&*data_encoding::BASE64.decode(text.as_bytes())?)?))
+    }
 }
 
 #[derive(Deserialize)]
@@ -68,7 +126,7 @@ fn describe(error: &ClientError) -> Value {
     json!({"outcome": outcome, "reason": reason, "message": error.to_string()})
 }
 
-fn open(settings: Settings) -> Result<BankClient, ClientError> {
+fn open(settings: Settings) -> Result<Connector, ClientError> {
     let [ca, cert, key] = [&settings.ca, &settings.cert, &settings.key].map(Path::new);
     let mut identity = Identity::from_files(ca, cert, key)?;
     if let Some(signing_key) = &settings.signing_key {
@@ -78,21 +136,24 @@ fn open(settings: Settings) -> Result<BankClient, ClientError> {
     cluster.attempt_timeout = Duration::from_millis(settings.attempt_timeout_ms);
     cluster.call_timeout = Duration::from_millis(settings.call_timeout_ms);
     cluster.stream_stall_timeout = cluster.attempt_timeout.max(MIN_STALL_TIMEOUT);
-    Ok(BankClient::new(cluster.connector()?))
+    cluster.connector()
 }
 
 /// Performs one request. The library leaves durable request ids to its caller, so the name of a
 /// payment is its request id.
-async fn perform(client: &mut Option<BankClient>, request: Request) -> Result<Value, ClientError> {
-    match (request, client.clone()) {
-        (Request::Open(settings), _) => {
-            *client = None;
-            *client = Some(open(settings)?);
-            Ok(json!({"outcome": "ok"}))
-        }
-        // Only the suite reads this message. A raw string keeps it out of the Chinese catalogue.
-        (_, None) => Err(ClientError::Setup(r"no client is open: send `open` first".to_owned())),
-        (Request::Deposit { payment, account_id, bank_id, amount_yuan }, Some(bank)) => {
+async fn perform(client: &mut Option<Connector>, request: Request) -> Result<Value, ClientError> {
+    if let Request::Open(settings) = request {
+        *client = None;
+        *client = Some(open(settings)?);
+        return Ok(json!({"outcome": "ok"}));
+    }
+    // Only the suite reads this message. A raw string keeps it out of the Chinese catalogue.
+    let not_open = || ClientError::Setup(r"no client is open: send `open` first".to_owned());
+    let connector = client.clone().ok_or_else(not_open)?;
+    let (bank, exchange) = (BankClient::new(connector.clone()), ExchangeClient::new(connector));
+    match request {
+        Request::Open(_) => Err(not_open()),
+        Request::Deposit { payment, account_id, bank_id, amount_yuan } => {
             let amount_yuan = match parse_fen(&amount_yuan) {
                 Ok(fen) => format_fen(fen),
                 Err(why) => return Ok(json!({"outcome": "rejected", "message": why.to_string()})),
@@ -108,14 +169,14 @@ async fn perform(client: &mut Option<BankClient>, request: Request) -> Result<Va
             let balance = bank.deposit(request).await?.balance;
             Ok(json!({"outcome": "ok", "available_yuan": balance.map(|cash| cash.available_yuan)}))
         }
-        (Request::Balance { account_id, bank_id }, Some(bank)) => {
+        Request::Balance { account_id, bank_id } => {
             let consistency = Consistency::Linearizable.into();
             let reply = bank.reads().get_account(GetAccountRequest { account_id, consistency });
             let cash = reply.await?.account.unwrap_or_default().cash;
             let cash = cash.into_iter().find(|cash| cash.bank_id == bank_id);
             Ok(json!({"outcome": "ok", "available_yuan": cash.map(|cash| cash.available_yuan)}))
         }
-        (Request::Events { account_id, after_event }, Some(bank)) => {
+        Request::Events { account_id, after_event } => {
             let filter = Some(about(account_id));
             let mut pages = bank.reads().all_events(after_event, filter, Consistency::Linearizable);
             let mut events = Vec::new();
@@ -124,15 +185,58 @@ async fn perform(client: &mut Option<BankClient>, request: Request) -> Result<Va
             }
             Ok(json!({"outcome": "ok", "events": events}))
         }
-        (Request::Watch { account_id, after_event, count }, Some(bank)) => {
+        Request::Watch { account_id, after_event, count } => {
             watch(&bank, account_id, after_event, count).await
         }
-        (Request::AcceptPledge { payment, pledge_id, version }, Some(bank)) => {
+        Request::AcceptPledge { payment, pledge_id, version } => {
             let request = PledgeRequest { request_id: payment, pledge_id, version };
             bank.accept_pledge(request).await?;
             Ok(json!({"outcome": "ok"}))
         }
+        Request::ReleasePledge { payment: request_id, pledge_id, version, quantity_tco2e } => {
+            let request = ReleasePledgeRequest { request_id, pledge_id, version, quantity_tco2e };
+            bank.release_part_of_pledge(request).await?;
+            Ok(json!({"outcome": "ok"}))
+        }
+        Request::LookUpOutcome { payment } => {
+            let request = GetRequestOutcomeRequest { write_request_id: payment };
+            let reply = bank.reads().get_request_outcome(request).await?;
+            Ok(json!({"outcome": "ok", "state": reply.outcome().as_str_name()}))
+        }
+        Request::SettleTrades { date, trades } => settle_trades(&exchange, &date, trades).await,
+        Request::SubmitTrades { date, trades } => {
+            let chunks = trades.chunks(CHUNK_TRADES);
+            let chunks = chunks.map(|chunk| chunk.iter().map(|it| it.0.clone()).collect());
+            let options = SubmitOptions { run: date.clone(), ..SubmitOptions::default() };
+            exchange.submit_trades(&date, chunks, &options, |_| {}).await?;
+            Ok(json!({"outcome": "ok"}))
+        }
+        Request::DeliverDay { date } => {
+            let mut numbers = Vec::new();
+            let delivery = exchange.deliver_day(&date, 0, |reply| {
+                numbers.extend(reply.results.iter().map(|it| it.trade_number));
+            });
+            delivery.await?;
+            Ok(json!({"outcome": "ok", "trade_numbers": numbers}))
+        }
     }
+}
+
+/// Settles the trades concurrently, so that the library sends them over one stream.
+async fn settle_trades(
+    exchange: &ExchangeClient,
+    date: &str,
+    trades: Vec<EncodedTrade>,
+) -> Result<Value, ClientError> {
+    let calls = trades.into_iter().map(async |EncodedTrade(trade)| {
+        let request_id = [date, &trade.trade_number.to_string()].join(".");
+        let request = SettleTradeRequest { request_id, date: date.to_owned(), trade: Some(trade) };
+        match Box::pin(exchange.settle_trade(request)).await {
+            Err(ClientError::Rejected(rejection)) => Ok(rejection.reason),
+            other => other.map(|_| String::new()),
+        }
+    });
+    Ok(json!({"outcome": "ok", "reasons": futures::future::try_join_all(calls).await?}))
 }
 
 async fn watch(

@@ -1,7 +1,7 @@
 """The checks, in the order in which they run. A check's docstring states its rule."""
 
 from ..runner import Check
-from . import nodes, reads, restore, tls, writes
+from . import exchange, nodes, reads, restore, tls, writes
 
 CHECKS: list[Check] = [
     writes.one_booking_per_payment,
@@ -11,7 +11,12 @@ CHECKS: list[Check] = [
     writes.unknown_at_deadline,
     writes.unknown_after_refusal,
     writes.killed_client,
+    writes.moved_request_ids,
+    writes.replayed_rejection,
+    writes.outcome_lookup,
     writes.signatures,
+    writes.partial_release,
+    exchange.exchange_day,
     reads.paging,
     reads.resumed_feed,
     tls.expired_client_certificate,

@@ -2,9 +2,10 @@
 
 from decimal import Decimal
 
+from ..cluster import OFFICER
 from ..driver import Result, require
 from ..lossy import Fault, always
-from ..market import BANK
+from ..market import BANK, PLEDGED_TONNES
 from ..trial import (
     AMOUNT,
     Steps,
@@ -118,6 +119,54 @@ def killed_client(trial: Trial) -> None:
     trial.expect_bookings(1)
 
 
+def moved_request_ids(trial: Trial) -> None:
+    """A running client whose stored request ids disappear does not book a write again."""
+    trial.open(trial.cluster.addresses)
+    expect_ok(trial.deposit("moved"), "a deposit")
+    for file in list((trial.folder / "state").iterdir()):
+        file.rename(trial.folder / file.name)
+    # The client may report an error, or may still know the id.
+    trial.deposit("moved")
+    trial.expect_bookings(1)
+
+
+def replayed_rejection(trial: Trial) -> None:
+    """A rejected write that is repeated after a restart gets the same rejection."""
+    bank = 200 + trial.account
+
+    def deposit() -> Result:
+        trial.open(trial.cluster.addresses)
+        return trial.driver.call(
+            "deposit",
+            payment=trial.payment("replayed"),
+            account_id=trial.account,
+            bank_id=bank,
+            amount_yuan=str(AMOUNT),
+        )
+
+    expect_refusal(deposit(), "UNKNOWN_BANK", "a deposit at an unknown bank")
+    trial.cluster.ctl(OFFICER, "bank", "open", "--bank", bank, "--name", f"Bank {bank}")
+    trial.driver.kill()
+    replayed = deposit()
+    trial.expect_bookings(0)
+    expect_refusal(replayed, "UNKNOWN_BANK", "the repeated deposit")
+
+
+def outcome_lookup(trial: Trial) -> None:
+    """The outcome of a write in doubt can be looked up, without sending the write."""
+    lossy = trial.proxies()
+    trial.deposit_in_doubt("sent", lossy, always(Fault.BREAK))
+    lossy.faults["GetRequestOutcome"] = [Fault.BREAK]
+    trial.open(lossy.addresses)
+    for name, state in (("sent", "APPLIED"), ("unsent", "UNKNOWN")):
+        result = trial.driver.call("request_outcome", payment=trial.payment(name))
+        require(
+            result.get("state") == f"REQUEST_OUTCOME_{state}",
+            f"the outcome of the {name} write must be {state}, but it was {result}",
+        )
+    trial.expect_bookings(1)
+
+
 def signatures(trial: Trial) -> Steps:
     """A required signature is valid, and is sent with every attempt."""
     yield World.require_bank_signatures
@@ -147,4 +196,26 @@ def signatures(trial: Trial) -> Steps:
     require(
         trial.market.pledge_version(pledge) == version + 1,
         "the ledger does not show the pledge as accepted",
+    )
+
+
+def partial_release(trial: Trial) -> Steps:
+    """A signed release of some collateral is applied once, although a response is lost."""
+    yield World.require_bank_signatures
+    pledge, version = trial.market.offer_pledge()
+    lossy, key = trial.proxies(), trial.world.signing_key
+    opened = trial.try_open(lossy.addresses, user=f"bank-{BANK}", signing_key=key)
+    expect_ok(opened, "`open`")
+
+    def step(op: str, version: int, **more: int) -> None:
+        seen = {"payment": trial.payment(op.split("_")[0]), "pledge_id": pledge}
+        expect_ok(trial.driver.call(op, **seen, version=version, **more), f"`{op}`")
+
+    step("accept_pledge", version)
+    trial.market.activate_pledge(pledge)
+    lossy.faults["ReleasePartOfPledge"] = [Fault.BREAK]
+    step("release_pledge", trial.market.pledge_version(pledge), quantity_tco2e=7)
+    left = int(trial.market.pledge_state(pledge)["quantity_tco2e"])
+    require(
+        left == PLEDGED_TONNES - 7, f"7 t were to be released, but {left} t are left"
     )
