@@ -37,6 +37,9 @@ struct Args {
     /// Decides every jitter.
     #[arg(long, default_value_t = 1)]
     seed: u64,
+    /// Hide closed connections between the cities, as a gateway that relays TCP can.
+    #[arg(long, env = "LINK_EMULATOR_TUNNEL")]
+    tunnel: bool,
     /// Takes commands at this Unix socket, one JSON object per line.
     #[arg(long)]
     control: Option<PathBuf>,
@@ -62,6 +65,7 @@ impl Args {
             jitter: Duration::from_millis(self.jitter_ms),
             bytes_per_s: self.bandwidth_mb_per_s,
             seed: self.seed,
+            is_tunnel: self.tunnel,
         }
     }
 }

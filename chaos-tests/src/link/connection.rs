@@ -26,6 +26,7 @@ pub(crate) struct RouteLine {
     pub(crate) back: Lane,
     pub(crate) clock: Clock,
     pub(crate) seed: u64,
+    pub(crate) is_tunnel: bool,
     /// Numbers the connections, for their jitter.
     pub(crate) accepted: AtomicU64,
 }
@@ -61,6 +62,10 @@ impl RouteLine {
         let conditions = self.conditions.subscribe();
         let mut far = match TcpStream::connect(self.route.far).await {
             Ok(far) => far,
+            Err(_) if self.is_tunnel => {
+                swallow(near, &self.there, conditions).await;
+                return Ok(());
+            }
             Err(error) => {
                 reset(near);
                 return Err(error);
@@ -76,14 +81,24 @@ impl RouteLine {
             let there = self.carrier(Direction::There, &conditions).carry(near_read, far_write);
             let back = self.carrier(Direction::Back, &conditions).carry(far_read, near_write);
             let mut watched = conditions.clone();
-            tokio::select! {
-                outcome = async { tokio::try_join!(there, back) } => {
-                    Ended::ByItself(outcome.map(|_| ()))
+            let carried = async {
+                if self.is_tunnel {
+                    tokio::select! { outcome = there => outcome, outcome = back => outcome }
+                } else {
+                    tokio::try_join!(there, back).map(drop)
                 }
+            };
+            tokio::select! {
+                outcome = carried => Ended::ByItself(outcome),
                 fault = fault(&mut watched, &born) => Ended::By(fault),
             }
         };
         match ended {
+            Ended::ByItself(_) if self.is_tunnel => {
+                let near = swallow(near, &self.there, conditions.clone());
+                tokio::join!(near, swallow(far, &self.back, conditions));
+                Ok(())
+            }
             Ended::ByItself(Ok(())) => Ok(()),
             Ended::ByItself(Err(error)) => {
                 reset(near);
@@ -122,7 +137,13 @@ impl RouteLine {
         let mut seed = Rng::new(self.seed);
         let route = seed.bits() ^ (self.route.from_node << 32) ^ self.route.to_node;
         let rng = Rng::new(Rng::new(route).bits() ^ number);
-        Carrier { lane, conditions: conditions.clone(), clock: &self.clock, rng }
+        Carrier {
+            lane,
+            conditions: conditions.clone(),
+            clock: &self.clock,
+            rng,
+            passes_close: !self.is_tunnel,
+        }
     }
 }
 

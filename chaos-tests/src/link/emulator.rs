@@ -62,6 +62,7 @@ impl LinkEmulator {
             };
             let conditions = Conditions { state: whole, ..Conditions::default() };
             let line = Arc::new(RouteLine {
+                is_tunnel: quality.is_tunnel && route.from_city != route.to_city,
                 route,
                 conditions: tokio::sync::watch::Sender::new(conditions),
                 counter: RouteCounter::default(),

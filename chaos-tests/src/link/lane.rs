@@ -79,6 +79,8 @@ pub(crate) struct Carrier<'a> {
     pub(crate) conditions: watch::Receiver<Conditions>,
     pub(crate) clock: &'a Clock,
     pub(crate) rng: Rng,
+    /// Whether the sink is closed after the source's last byte.
+    pub(crate) passes_close: bool,
 }
 
 impl Carrier<'_> {
@@ -92,8 +94,9 @@ impl Carrier<'_> {
         // Bounded by `under_way`, which counts bytes.
         let (send, receive) = mpsc::unbounded_channel();
         let (lane, clock, conditions) = (self.lane, self.clock, self.conditions.clone());
+        let passes_close = self.passes_close;
         let reading = self.take_in(source, send, Arc::clone(&under_way));
-        let writing = give_out(lane, clock, conditions, sink, receive, under_way);
+        let writing = give_out(lane, clock, conditions, sink, receive, under_way, passes_close);
         let (read, written) = tokio::join!(reading, writing);
         read.and(written)
     }
@@ -154,6 +157,7 @@ async fn give_out(
     mut sink: impl AsyncWrite + Unpin,
     mut receive: mpsc::UnboundedReceiver<Chunk>,
     under_way: Arc<UnderWay>,
+    passes_close: bool,
 ) -> std::io::Result<()> {
     while let Some(chunk) = receive.recv().await {
         clock.sleep_until(chunk.arrives_at).await;
@@ -179,7 +183,7 @@ async fn give_out(
                 break;
             }
         }
-        if chunk.bytes.is_empty() {
+        if chunk.bytes.is_empty() && passes_close {
             return sink.shutdown().await;
         }
     }

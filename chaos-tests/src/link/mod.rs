@@ -14,6 +14,8 @@
 //!   same connection; heartbeats pass.
 //! - Of a half-open connection one end is reset; the other is not told and its bytes are
 //!   swallowed, until healed. New connections pass.
+//! - A tunnel accepts every connection, even if the far node is down. When one node closes a
+//!   connection, the other node is not notified, and its bytes are discarded.
 //!
 //! In reading order: a [`Route`] is who dials whom, [`LinkState`] how it fares;
 //! a [`Command`] changes that, at a [`LinkEmulator`] in this process or, by

@@ -58,6 +58,8 @@ pub struct LinkQuality {
     pub bytes_per_s: Option<u64>,
     /// Decides each jitter.
     pub seed: u64,
+    /// Whether the route behaves like a gateway that relays TCP and hides closed connections.
+    pub is_tunnel: bool,
 }
 
 impl LinkQuality {

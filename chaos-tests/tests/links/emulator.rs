@@ -373,6 +373,24 @@ async fn a_half_open_connection_answers_nothing_and_looks_alive_until_healed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_tunnel_hides_that_the_far_node_has_stopped() -> anyhow::Result<()> {
+    let node = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+    let tunnel = LinkQuality { is_tunnel: true, ..LinkQuality::default() };
+    let (links, near) = over_one_route(node.local_addr()?, tunnel).await;
+    let mut open = dial(near).await;
+    let (mut far, _) = node.accept().await?;
+    far.write_all(b"last").await?;
+    drop((far, node));
+    open.read_exact(&mut [0; 4]).await?;
+
+    let mut new = dial(near).await;
+    new.write_all(b"ping").await?;
+    counted(&links, "four discarded bytes", |counts| counts.there.bytes_swallowed == 4).await;
+    assert!(is_silent(&mut open).await && is_silent(&mut new).await);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_flapping_link_goes_down_and_up_until_healed() {
     let (links, near) = echo_behind(Duration::ZERO).await;
     let mut stream = dial(near).await;
