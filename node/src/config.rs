@@ -296,9 +296,11 @@ impl Config {
         let mut config: Self = Figment::from(Toml::string(&text))
             .merge(Env::prefixed("REGISTRY__").split("__"))
             .extract()
-            .map_err(|source| ConfigError::Parse {
-                path: path.to_owned(),
-                source: Box::new(source),
+            .map_err(|mut source| {
+                // Figment would name a key of the file `default.node.id`, after its own profile.
+                source.metadata =
+                    source.metadata.map(|of| of.interpolater(|_, keys| keys.join(".")));
+                ConfigError::Parse { path: path.to_owned(), source: Box::new(source) }
             })?;
         config.check()?;
         config.resolve_paths(directory)?;

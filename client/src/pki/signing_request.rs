@@ -4,7 +4,9 @@ use rcgen::{KeyPair, PublicKeyData as _};
 use registry_core::chain::is_signed_by;
 use rustls::pki_types::CertificateSigningRequestDer;
 use rustls::pki_types::pem::PemObject as _;
-use x509_parser::prelude::{FromDer as _, ParsedExtension, X509CertificationRequest};
+use x509_parser::prelude::{
+    FromDer as _, ParsedExtension, SubjectPublicKeyInfo, X509CertificationRequest,
+};
 
 use super::PkiError;
 use super::certificates::{Names, pem_section};
@@ -12,6 +14,8 @@ use super::certificates::{Names, pem_section};
 const LABEL: &str = r"CERTIFICATE REQUEST";
 /// The PEM label that Windows' `certreq` writes.
 const WINDOWS_LABEL: &str = r"NEW CERTIFICATE REQUEST";
+/// The object identifier of the SM2 curve (GM/T 0006).
+const SM2: &str = "1.2.156.10197.1.301";
 
 /// A signing request whose signature proves that the sender has the private key.
 #[derive(Clone, Debug)]
@@ -55,6 +59,12 @@ fn damaged() -> String {
         .to_owned()
 }
 
+/// Tools name SM2 either as the key's algorithm or as the curve of an elliptic-curve key.
+fn has_sm2_key(key: &SubjectPublicKeyInfo<'_>) -> bool {
+    let curve = key.algorithm.parameters.as_ref().and_then(|it| it.as_oid().ok());
+    curve.iter().chain([&key.algorithm.algorithm]).any(|oid| oid.to_id_string() == SM2)
+}
+
 impl SigningRequest {
     /// Parses and verifies all requests in a PEM file, in any encoding that Windows uses.
     ///
@@ -71,6 +81,13 @@ impl SigningRequest {
     fn from_der(der: &[u8]) -> Result<Self, String> {
         let (_, request) = X509CertificationRequest::from_der(der).map_err(|_| damaged())?;
         let info = &request.certification_request_info;
+        if has_sm2_key(&info.subject_pki) {
+            return Err(
+                "the request has an SM2 key, and the registry does not support SM2: ask the \
+                        sender for a request with a P-256 key, from `registryctl pki request`"
+                    .to_owned(),
+            );
+        }
         if !is_signed_by(info.subject_pki.raw, info.raw, &request.signature_value.data) {
             return Err("the request's signature is invalid, or its key is too weak: ask the \
                         sender for a new request from `registryctl pki request`"

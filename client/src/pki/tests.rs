@@ -308,3 +308,19 @@ fn the_list_can_still_be_verified_after_its_ca_is_forgotten() {
     assert!(lists_in(&list)[0].signer(&[certificate(&ca)]).is_some());
     assert!(is_revoked(&list, &certificate(&dir.join("nodes/sh-1/peer.pem"))), "the same key");
 }
+
+#[test]
+fn a_request_with_an_sm2_key_is_refused_as_unsupported() {
+    // Made with `openssl genpkey -algorithm SM2` and `openssl req -new -sm3`.
+    let request = "\
+-----BEGIN CERTIFICATE REQUEST-----
+MIHJMHECAQAwDzENMAsGA1UEAwwEZmlybTBZMBMGByqGSM49AgEGCCqBHM9VAYIt
+A0IABEIN3CJWk7phbP61BFLdT0Iv/0kmdW0qMH6I7uu9EConKpKV0PGy+z3kW8g9
+ZA2f+eeM7waVm0SPAlzg9sg+4ZSgADAKBggqgRzPVQGDdQNIADBFAiEAr9GG+F+4
+Mr2pVwkEJgPj5i9fx+HLe5YxK6sosjzXavMCIB1joGTQLD0hcpWq2/NQf8cHq2b9
+G/7waLt1T9V+OzsU
+-----END CERTIFICATE REQUEST-----
+";
+    let cause = SigningRequest::parse_file(request.as_bytes()).unwrap_err();
+    assert!(cause.contains("does not support SM2"), "{cause}");
+}

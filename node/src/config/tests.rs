@@ -126,7 +126,7 @@ fn what_does_not_parse_is_refused_with_its_key() {
         let text = good.replacen(from, to, 1);
         assert_ne!(text, good, "{from} is not in the file");
         let error = load(&text).expect_err(to).to_string();
-        assert!(error.contains(expected), "{to}: {error}");
+        assert!(error.contains(expected) && !error.contains("default."), "{to}: {error}");
     }
 }
 

@@ -66,7 +66,10 @@ fn judge(
     let other = topology.cities.iter().find(|city| city.city != lost && !city.is_witness);
     let is_only_copy = topology.one_city.as_ref().is_some_and(|it| it.durable_city == lost);
     let Some(other) = other.map(|city| &city.city).filter(|_| !is_only_copy) else {
-        return Err(unsafe_because("no other city would be sure to have all acknowledged writes"));
+        let finding = unsafe_because("no other city would be sure to have all acknowledged writes");
+        let remedy = "keep backups and the log archive at another site until two cities are in the \
+                      quorum";
+        return Err(Finding { remedy: remedy.to_owned(), ..finding });
     };
     let is_lost = |id: &u64| topology.nodes.iter().any(|it| it.node_id == *id && it.city == lost);
     // A recovery removes the voter sets that consist of the lost city's nodes.

@@ -69,6 +69,8 @@ pub enum PkiCommand {
     /// Create a new CA; the old CA stays trusted until `forget-authority`.
     ReplaceAuthority(OfAuthority),
     /// Stop trusting the previous CA.
+    ///
+    /// Its certificate stays in the subfolder `issued`, because older backups and reports need it.
     ForgetAuthority(OfAuthority),
     /// Revoke every certificate of a user or node, including earlier ones.
     ///
