@@ -331,6 +331,8 @@ impl ClusterView<'_> {
         check("certificates", ending.is_empty(), found)
     }
 
+    /// Nodes of different releases pass, so that a rolling upgrade can move the leader. Each node
+    /// must support the rules in force, because it would stop at their activation otherwise.
     fn versions(&self) -> Check {
         let versions: BTreeSet<(&str, u32)> = self
             .answers
@@ -338,7 +340,8 @@ impl ClusterView<'_> {
             .map(|(_, status)| (status.version.as_str(), status.rules_known))
             .collect();
         let told = versions.iter().map(|(version, rules)| text!("{version} (rules {rules})"));
-        check("versions", versions.len() == 1, told.collect::<Vec<String>>().join(", "))
+        let passed = versions.iter().all(|(_, rules)| *rules >= self.topology.rules_version);
+        check("versions", passed, told.collect::<Vec<String>>().join(", "))
     }
 }
 

@@ -97,7 +97,6 @@ fn each_fault_is_found_by_its_name() {
     assert_eq!(failed(&with(2, |_, status| status.disk_free_bytes = 1 << 30), LEAD), ["disks"]);
     let certificate = with(5, |_, status| status.certificate_expires_at_ms = 2_000_000);
     assert_eq!(failed(&certificate, LEAD), ["certificates"]);
-    assert_eq!(failed(&with(5, |_, status| status.rules_known = 2), LEAD), ["versions"]);
     let no_leader = with(0, |_, status| status.raft_state = "follower".to_owned());
     assert_eq!(failed(&no_leader, LEAD), ["leader", "lag"].as_slice()[..1]);
     assert_eq!(failed(&cluster(), Planned::Lead("beijing")), ["city", "lag"]);
@@ -132,4 +131,22 @@ fn an_election_may_pass_soon_and_a_full_disk_may_not() {
     assert_eq!(may_pass(&cluster()), Vec::<bool>::new());
     assert_eq!(may_pass(&with(0, |_, of| of.raft_state = "candidate".to_owned())), [true]);
     assert_eq!(may_pass(&with(2, |_, of| of.disk_free_bytes = 1 << 30)), [false]);
+}
+
+#[test]
+fn releases_may_differ_while_every_node_supports_the_rules_in_force() {
+    let mut nodes = cluster();
+    for status in nodes.iter_mut().filter_map(|node| node.status.as_mut().ok()) {
+        (status.version, status.rules_known) = match status.city.as_str() {
+            "wuhan" => ("1.0.0".to_owned(), 16),
+            _ => ("0.1.0".to_owned(), 15),
+        };
+    }
+    for (rules_version, expected) in [(15, &[][..]), (16, &["versions"])] {
+        let statuses = nodes.iter_mut().filter_map(|node| node.status.as_mut().ok());
+        for topology in statuses.filter_map(|status| status.topology.as_mut()) {
+            topology.rules_version = rules_version;
+        }
+        assert_eq!(failed(&nodes, LEAD), expected);
+    }
 }

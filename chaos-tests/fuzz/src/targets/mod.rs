@@ -1,6 +1,8 @@
 //! The targets, a file for each.
 
+mod applications;
 mod backup_archive;
+mod bank_statements;
 mod certificates;
 mod client_requests;
 mod csv;
@@ -13,6 +15,7 @@ mod proofs;
 mod snapshot_parts;
 mod stored_records;
 mod texts;
+mod workbooks;
 
 /// Something that reads bytes of others.
 #[derive(Debug)]
@@ -49,6 +52,9 @@ targets!(
     backup_archive,
     certificates,
     proofs,
+    workbooks,
+    bank_statements,
+    applications,
     csv,
     texts,
 );

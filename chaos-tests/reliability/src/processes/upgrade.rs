@@ -6,6 +6,7 @@
 mod later;
 mod referenced;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
@@ -50,6 +51,7 @@ pub(super) async fn run(bed: &mut Bed, stage: &Stage, released: &Path) -> anyhow
             replace(bed, *machine, Some(released)).await?;
             lead(bed, *machine).await?;
             replace(bed, *machine, None).await?;
+            switch_over_while_mixed(bed).await?;
         }
     }
 
@@ -82,6 +84,21 @@ pub(super) async fn run(bed: &mut Bed, stage: &Stage, released: &Path) -> anyhow
     audited.context("an audit under load")?;
     stage.work_until(planned_end.max(bed.history.now()));
     Ok(())
+}
+
+/// Moves the leader to each city with the operator's command, while the nodes' releases differ.
+async fn switch_over_while_mixed(bed: &Bed) -> anyhow::Result<()> {
+    let versions: BTreeSet<String> =
+        bed.cluster.statuses(0).await?.into_iter().map(|it| it.version).collect();
+    let status = bed.cluster.registryctl("operator-1", ["cluster", "status"]).await?;
+    let is_shown = status.contains("the nodes run different releases");
+    ensure!(is_shown == (versions.len() > 1), "the nodes run {versions:?}, but: {status}");
+    for city in ["wuhan", "shanghai"] {
+        let switchover = ["failover", "switchover", "--to", city, "--for-now"];
+        bed.cluster.registryctl("operator-1", switchover).await?;
+        bed.history.note(&format!("a switchover has moved the leader to {city}"));
+    }
+    agree(bed).await
 }
 
 /// Puts the rules in force up to this version.

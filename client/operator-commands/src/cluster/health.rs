@@ -1,7 +1,7 @@
 //! Presents the health of nodes, and compares their state digests. `registry_client::health` has the
 //! definition of a healthy node.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use registry_client::health::Ailment;
 pub(crate) use registry_client::health::Health;
@@ -24,6 +24,24 @@ pub(crate) fn describe_unhealthy(health: &Health<'_>) -> Vec<String> {
         health.responding().iter().filter_map(|(_, status)| describe(status)).collect();
     sentences.dedup();
     sentences
+}
+
+/// Returns a sentence that names each release with its nodes, if the nodes' releases differ.
+pub(crate) fn describe_mixed_releases(health: &Health<'_>) -> Option<String> {
+    let mut names: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for (_, status) in health.responding() {
+        names.entry(&status.version).or_default().insert(&status.node_name);
+    }
+    let listed = |(version, nodes): (&&str, &BTreeSet<&str>)| {
+        [version, " (", &Vec::from_iter(nodes.iter().copied()).join(" "), ")"].concat()
+    };
+    let releases = names.iter().map(listed).collect::<Vec<_>>().join(", ");
+    (names.len() > 1).then(|| {
+        sentence!(
+            "the nodes run different releases: {releases}; finish the upgrade with `registryctl \
+             runbook rolling-upgrade`"
+        )
+    })
 }
 
 /// Returns the time since the last commit that the node knows of. Returns `None` if there was no

@@ -28,7 +28,8 @@ use registry_support::statuses::error_if_all_unreachable;
 use serde_json::Value;
 
 use crate::cluster::health::{
-    DigestAt, Health, commit_age_ms, describe_unhealthy, digest_at, digests_agree, health_name,
+    DigestAt, Health, commit_age_ms, describe_mixed_releases, describe_unhealthy, digest_at,
+    digests_agree, health_name,
 };
 
 /// The nodes and their cluster.
@@ -337,6 +338,7 @@ pub fn page(observation: &Observation) -> Page {
         page = page.many("missing_precautions", precautions);
     }
     page = describe_unhealthy(&health).into_iter().fold(page, Page::note);
+    page = describe_mixed_releases(&health).into_iter().fold(page, Page::note);
     for fault in faults {
         page = page.with_alarm(alarm(sentence!("the cluster does not serve: {fault}")));
     }
@@ -534,6 +536,23 @@ mod tests {
             ..Default::default()
         };
         NodeStatus { endpoint: format!("{name}:1"), status: Ok(status), clock_offset_ms: 0 }
+    }
+
+    #[test]
+    fn a_mixed_cluster_names_the_nodes_of_each_release() {
+        let notes = |versions: [&str; 3]| {
+            let mut nodes = ["sh-1", "sh-2", "wh-1"].map(|name| node(name, 0, &[]));
+            for (at, (node, version)) in (1..).zip(nodes.iter_mut().zip(versions)) {
+                let status = node.status.as_mut().expect("it responds");
+                (status.node_id, status.version) = (at, version.to_owned());
+            }
+            let observation =
+                Observation { nodes: nodes.to_vec(), compared_index: 0, required_index: 0 };
+            describe_mixed_releases(&observation.health())
+        };
+        assert_eq!(notes(["1.0.0"; 3]), None);
+        let note = notes(["1.0.0", "0.1.0", "1.0.0"]).expect("two releases");
+        assert!(note.contains("0.1.0 (sh-2), 1.0.0 (sh-1 wh-1)"), "{note}");
     }
 
     #[test]
