@@ -11,7 +11,7 @@ SHARE := .ci/share-build $(CARGO_TARGET_DIR)
 CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot optimized-node bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-released-api test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot optimized-node bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -39,8 +39,8 @@ demo-year: $(if $(RELEASE),setup,setup-quick) ## Runs a compliance year from fil
 demo-stop: ## Stops the cluster that "make demo ARGS=--keep" left running
 	@$(firstword $(wildcard $(QUICK_BIN)/demo) $(BIN)/demo) stop
 
-drill: build ## Runs every drill on a six-node cluster and a witnessed cluster, and writes target/drill/report.json
-	@promtool=$$(.ci/setup-promtool) && $(BIN)/registryctl drill all --reports target/drill --promtool "$$promtool" $(ARGS)
+drill: build ## Runs every drill on a six-node cluster and a witnessed cluster, and writes target/drill/report.json (DRILL=leader-kill runs one; TUNNEL=1 hides closed connections between the cities)
+	@promtool=$$(.ci/setup-promtool) && $(if $(TUNNEL),LINK_EMULATOR_TUNNEL=true) $(BIN)/registryctl drill $(or $(DRILL),all) --reports target/drill --promtool "$$promtool" $(ARGS)
 
 test: setup-quick ## Runs the Rust tests (ARGS="--test market pledge" selects tests as for "cargo test"; AT="2026-12-31 23:58 +0800" sets the clock; REWRITE=1 rewrites the results in scenarios)
 	@$(QUICK) AT="$(AT)" .ci/test $(ARGS)
@@ -72,6 +72,9 @@ transcript: setup ## Records the transcript of a release with that release's pro
 
 test-released-changes: setup ## Checks that c16668c9 had released exactly the changes that the replay of 2ef6cba allows
 	@$(call with_release,c16668c9,c16668c9_has_exactly_the_released_changes)
+
+test-released-api: setup-quick ## Compares the Rust libraries' API with each release, and compiles the releases' examples unchanged
+	@.ci/released-api
 
 test-proofs: setup-quick ## Uses Go's transparency log packages to verify the example proof, and to follow and cosign the log of real nodes
 	@.ci/setup-go
@@ -138,17 +141,8 @@ upgrade: setup ## Upgrades a cluster under load from a released commit to the cu
 fuzz: setup ## Fuzzes the parsers of untrusted input and the ledger's rules (SECONDS_EACH=30 TARGETS="csv texts")
 	@. $(REGISTRY_CACHE)/build.env && SECONDS_EACH="$(SECONDS_EACH)" INPUT="$(INPUT)" chaos-tests/fuzz/run $(TARGETS)
 
-nightly: ## Runs the checks that take hours: fuzzing, planted bugs, many seeds, faults, an upgrade, installations and benchmarks
-	@$(MAKE) --no-print-directory lint-api-docs
-	@$(MAKE) --no-print-directory fuzz SECONDS_EACH=600
-	@$(MAKE) --no-print-directory planted planted-controls planted-nodes
-	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
-	@$(MAKE) --no-print-directory outside-world soak
-	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
-	@$(MAKE) --no-print-directory test-released-changes test-installation
-	@$(MAKE) --no-print-directory bench-guard bench dist test-desktop test-install
-	@$(MAKE) --no-print-directory test-kubernetes
-	@ALL_BROWSER_TESTS=1 BUDGETS=1 WALL_MINUTES=30 $(MAKE) --no-print-directory test-console
+nightly: ## Runs the checks that take hours, continues an earlier run, and writes target/nightly/report.txt (STEPS="fuzz-* soak" MINUTES=120 ANY_COMMIT=1)
+	@env -u MAKELEVEL .ci/nightly
 
 bench: build ## Measures settlement speed, and writes report.json and load.svg to target/bench
 	@$(BIN)/bench $(ARGS)

@@ -29,6 +29,8 @@ pub mod machine;
 mod make_test_tests;
 pub mod market;
 pub mod model;
+#[cfg(test)]
+mod nightly_tests;
 pub mod opening_market;
 pub mod persons;
 pub mod pledging;
