@@ -77,6 +77,12 @@ def test_a_file_that_disappears_gives_no_id(path: Path) -> None:
     path.unlink()
     with pytest.raises(SetupError, match="deleted or rewritten"):
         ids.get("pay-2")
+    assert not path.exists()
+
+
+def test_one_key_is_not_taken_for_a_list_of_keys(path: Path) -> None:
+    with pytest.raises(TypeError, match="list of keys"):
+        RequestIds(path).get_many("pay-1")
 
 
 @pytest.mark.parametrize("key", ["", "two words", "line\n", "#1", "全角\u3000空格", "\ufeffkey"])

@@ -50,6 +50,8 @@ class RequestIds:
 
     def get_many(self, keys: Iterable[str]) -> list[str]:
         """Returns the request id of each key, like `get`, but flushes the file only once."""
+        if isinstance(keys, str):
+            raise TypeError(f"get_many takes a list of keys: use get({keys!r}) for one key")
         keys = list(keys)
         for key in keys:
             if not _KEY.fullmatch(key):
@@ -72,12 +74,21 @@ class RequestIds:
 
     @contextmanager
     def _open(self) -> Iterator[BinaryIO]:
+        # A new, empty file would hide from an operator that the file is gone.
+        if self._ids and not self._path.exists():
+            raise self._lost()
         try:
             with locked(Path(f"{self._path}.lock")), self._path.open("a+b") as file:
                 self._read_new_lines(file)
                 yield file
         except OSError as error:
             raise SetupError(f"cannot store request ids in {self._path}: {error}") from error
+
+    def _lost(self) -> SetupError:
+        return SetupError(
+            f"{self._path} was deleted or rewritten while it was in use. Restore the file: "
+            "without its request ids, a repeated write is booked twice"
+        )
 
     def _append(self, file: BinaryIO, ids: dict[str, str]) -> None:
         if ids:
@@ -88,10 +99,7 @@ class RequestIds:
     def _read_new_lines(self, file: BinaryIO) -> None:
         file.seek(self._bytes_read - len(self._last_line))
         if file.read(len(self._last_line)) != self._last_line:
-            raise SetupError(
-                f"{self._path} was deleted or rewritten while it was in use. Restore the file: "
-                "without its request ids, a repeated write is booked twice"
-            )
+            raise self._lost()
         content = file.read()
         if not content:
             return

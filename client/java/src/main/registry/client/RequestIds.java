@@ -41,6 +41,10 @@ public final class RequestIds {
   /** An id of this length is unique, even if a crash has cut off its end. */
   private static final int RANDOM_ID_LENGTH = 32;
 
+  private static final String LOST =
+      "the file was moved, deleted or rewritten while it was in use. Restore it: without its "
+          + "request ids, a repeated write is booked twice";
+
   /** A file lock belongs to the whole process, so the threads must take turns first. */
   private static final Object PROCESS_LOCK = new Object();
 
@@ -166,6 +170,10 @@ public final class RequestIds {
     synchronized (PROCESS_LOCK) {
       try (FileChannel lock = openLockFile()) {
         lock.lock(0, 1, false);
+        // A new, empty file would hide from an operator that the file is gone.
+        if (!ids.isEmpty() && Files.notExists(path)) {
+          throw new IOException(LOST);
+        }
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
           readNewLines(file);
           boolean isNew = needsNewId.test(ids.get(key));
@@ -239,9 +247,7 @@ public final class RequestIds {
       return;
     }
     if (!lost.isEmpty()) {
-      throw new IOException(
-          "the file was moved, deleted or rewritten while it was in use. Restore it: without its "
-              + "request ids, a repeated write is booked twice");
+      throw new IOException(LOST);
     }
     ids.putAll(found);
     readLength = from + start;

@@ -202,7 +202,12 @@ final class Retries<Q, A> {
     boolean noneConnects =
         !anyFailure(it -> it.wasSent() || it.isTimeout() || !it.reason().isEmpty());
     if (noneConnects && anyFailure(Failure::isCertificateRefused)) {
-      String why = "no node can be reached with " + identity.get() + ": " + describeFailures();
+      String why =
+          "no node can be reached with "
+              + identity.get()
+              + ", because a TLS certificate was refused. Check that these files belong to this "
+              + "registry: "
+              + describeFailures();
       throw isUnknown() ? giveUp(why) : new SetupException(name() + ": " + why);
     }
     // A caller that accepts stale reads does not want to wait for a quorum.

@@ -90,6 +90,7 @@ public final class RequestIdsTest {
     String id = ids.idOf("key");
     Path moved = Files.move(file, file.resolveSibling("moved"));
     assertThrows(SetupException.class, () -> ids.idOf("key"));
+    assertTrue(Files.notExists(file));
     // Another process has started a new file, in which the key has another id.
     new RequestIds(file).idOf("key");
     assertThrows(SetupException.class, () -> ids.idOf("key"));
