@@ -92,10 +92,22 @@ impl ClientOnlyIssuers {
         Self(names)
     }
 
+    /// Calls [`Self::are_avoided_at`] with the system's time.
+    #[must_use]
+    pub fn are_avoided_by(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        peer_authorities: &[CertificateDer<'_>],
+        usage: KeyUsage,
+    ) -> bool {
+        self.are_avoided_at(leaf, intermediates, peer_authorities, usage, UnixTime::now())
+    }
+
     /// Returns whether a certificate reaches one of `peer_authorities` without passing through a
     /// client-only CA. TLS must already have verified the certificate at the time `now`.
     #[must_use]
-    pub fn are_avoided_by(
+    pub fn are_avoided_at(
         &self,
         leaf: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],

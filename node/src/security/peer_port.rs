@@ -20,7 +20,7 @@ impl PeerRules {
         chain.split_first().is_some_and(|(leaf, rest)| {
             let (usage, now) = (KeyUsage::client_auth(), super::time::now());
             is_for_peer_port(leaf)
-                && self.client_only.are_avoided_by(leaf, rest, &self.authorities, usage, now)
+                && self.client_only.are_avoided_at(leaf, rest, &self.authorities, usage, now)
         })
     }
 }
@@ -43,7 +43,7 @@ impl ServerCertVerifier for DialledPeer {
     ) -> Result<ServerCertVerified, Error> {
         let verified = self.usual.verify_server_cert(leaf, rest, name, ocsp, now)?;
         let PeerRules { authorities, client_only } = &self.rules;
-        match client_only.are_avoided_by(leaf, rest, authorities, KeyUsage::server_auth(), now) {
+        match client_only.are_avoided_at(leaf, rest, authorities, KeyUsage::server_auth(), now) {
             true => Ok(verified),
             false => Err(CertificateError::UnknownIssuer.into()),
         }
