@@ -120,6 +120,10 @@ impl Rehearsal {
     /// the membership that the layout requires.
     pub(super) async fn whole(&self) -> Result<()> {
         let members: Vec<u64> = self.target.members().map(|node| node.id).collect();
+        self.watch.wait_for_fresh_poll().await?;
+        // A restarted node can be only a few entries behind although the leader has not reconnected
+        // to it. As for `cluster can-stop`, each node must therefore receive the newest entry.
+        let newest = self.leader().await?.last_log_index;
         let whole = |statuses: &[NodeStatus]| {
             let leader = leader(statuses)?;
             let fit = |id: &u64| {
@@ -127,12 +131,12 @@ impl Rehearsal {
                 answers.filter(|status| status.node_id == *id).any(|status| {
                     status.leader_id == leader.node_id
                         && status.membership_as_layout
+                        && status.last_log_index >= newest
                         && status.applied_log_index + CAUGHT_UP_ENTRIES >= leader.last_log_index
                 })
             };
             members.iter().all(fit).then_some(())
         };
-        self.watch.wait_for_fresh_poll().await?;
         self.watch
             .until("every node to respond and to catch up with the log", PATIENCE, whole)
             .await?;
