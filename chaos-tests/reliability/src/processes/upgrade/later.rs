@@ -39,14 +39,18 @@ pub(super) async fn are_answered_by(cluster: &Cluster, in_force: u32) -> anyhow:
     for (since, name, command) in controlled() {
         all.push((since, name, officers.carry_out("", command).await.map(drop)));
     }
+    let mut wrong = Vec::new();
     for (since, name, answered) in &all {
         let reason = answered.as_ref().err().and_then(ClientError::reason);
         let is_decided = reason.is_some_and(|reason| {
             !["RULES_VERSION", "NOT_AUTHORISED", "FIELD_MISSING", "MALFORMED"].contains(&reason)
         });
         let is_right = if *since > in_force { reason == Some("RULES_VERSION") } else { is_decided };
-        ensure!(is_right, "{name} under version {in_force} of the rules: {answered:?}");
+        if !is_right {
+            wrong.push(format!("{name}: {answered:?}"));
+        }
     }
+    ensure!(wrong.is_empty(), "under version {in_force} of the rules:\n{}", wrong.join("\n"));
     Ok(all.len())
 }
 
@@ -146,7 +150,7 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
         16 "SetSearchConsent" searches.set_search_consent SetConsentRequest { account_id: NOBODY, bank_id: bank };
         16 "SearchEncumbrances" searches.search_encumbrances SearchEncumbrancesRequest { account_id: NOBODY };
         16 "IssueVerificationCode" searches.issue_verification_code IssueVerificationCodeRequest { pledge_id: NOBODY };
-        16 "SuspendPerson" roster.suspend_person SuspendPersonRequest { identity: "firm/0-nobody", reason: "a later operation" };
+        16 "SuspendPerson" roster.suspend_person SuspendPersonRequest { identity: "firm/4000000-nobody", reason: "a later operation" };
     })
 }
 
@@ -205,7 +209,7 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         16 BankOrder { bank_id: 999_u32, order: proto::bank_order::Order::WholeRelease(message!(PledgeRequest { pledge_id: NOBODY, version: 1_u32 })) };
         16 BankSecondPerson { bank_id: 999_u32, document: why };
         16 PersonReinstatement { identity: "firm/1-nobody", document: why };
-        16 ApplicationApproval { application_sha256: vec![7_u8; 32], participant: "firm/1", document: why };
+        16 ApplicationApproval { application_sha256: vec![7_u8; 32], participant: "firm/4000000", person: "nobody", tls_key_sha256: vec![7_u8; 32], document: why };
     }
 }
 
