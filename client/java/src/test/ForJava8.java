@@ -21,8 +21,8 @@ import org.objectweb.asm.Opcodes;
  * <pre>java ForJava8.java CLASSPATH FOLDER</pre>
  *
  * Debian compiles its jars against a newer JDK, in which methods such as {@code ByteBuffer.flip}
- * return a subclass of {@code Buffer}. The copies call the methods of {@code Buffer} instead, as the
- * libraries' own releases do.
+ * return a subclass of {@code Buffer}. The copies call the methods of {@code Buffer} instead, as
+ * the libraries' own releases do.
  */
 final class ForJava8 {
   private static final Set<String> METHODS =

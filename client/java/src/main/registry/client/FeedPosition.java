@@ -6,8 +6,8 @@ import java.util.Objects;
  * A position in the journal. A restored registry reuses the numbers of the events that it lost, so
  * an event's number is meaningful only together with the cluster id.
  *
- * <p>{@code clusterId} is the registry that numbered the events, or an empty string if it is not known.
- * <p>{@code event} is the number of the last event that was processed.
+ * <p>{@code clusterId} names the registry that numbered the events, and is empty if that registry
+ * is not known. {@code event} is the number of the last event that was processed.
  */
 public final class FeedPosition {
   /** The position before the first event. */

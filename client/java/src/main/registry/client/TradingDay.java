@@ -10,8 +10,8 @@ import registry.v1.Settlement.Trade;
 /**
  * A day's trades, from which the exchange computes its own totals and hashes.
  *
- * <p>{@code date} is the trading day, in Beijing time.
- * <p>{@code trades} is the trades, in the order in which they are submitted.
+ * <p>{@code date} is the trading day, in Beijing time. {@code trades} has the trades in the order
+ * in which they are submitted.
  */
 public final class TradingDay {
   private final LocalDate date;
