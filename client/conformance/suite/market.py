@@ -142,12 +142,17 @@ class Market:
     def require_bank_signatures(self) -> Path:
         """Makes signatures mandatory for banks. Returns the signing key of `BANK`."""
         key = self.cluster.folder / "bank-signing.key"
-        created = json.loads(self.cluster.offline("signing", "new-key", "--out", key))
-        holder = ["--holder", f"bank/{BANK}", "--public-key", created["public_key"]]
-        demand = ["--role", "bank", "--from-date", f"{beijing_now():%Y-%m-%d}"]
-        for command in (["register", *holder], ["demand", *demand]):
-            self.approve(self.ctl(OFFICER, "signing", *command, "--document", "1"))
+        self.require_signatures(f"bank/{BANK}", key)
         return key
+
+    def require_signatures(self, holder: str, key: Path) -> None:
+        """Creates and registers a holder's key, and makes its role sign from today."""
+        created = json.loads(self.cluster.offline("signing", "new-key", "--out", key))
+        register = ["--holder", holder, "--public-key", created["public_key"]]
+        role = holder.partition("/")[0]
+        demand = ["--role", role, "--from-date", f"{beijing_now():%Y-%m-%d}"]
+        for command in (["register", *register], ["demand", *demand]):
+            self.approve(self.ctl(OFFICER, "signing", *command, "--document", "1"))
 
 
 def beijing_now() -> datetime:

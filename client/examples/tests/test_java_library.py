@@ -1,24 +1,14 @@
 """The Java library's streams and signed chunks against real nodes."""
 
-import json
 import os
 from decimal import Decimal
 from pathlib import Path
 
 from suite.cluster import OFFICER, Cluster
-from suite.market import BANK, beijing_now
+from suite.market import BANK
 from trading import EXAMPLES, TradingMarket, example, moved, run
 
 TRADES = 500
-
-
-def require_exchange_signatures(market: TradingMarket) -> None:
-    key = market.pki / "users" / "exchange-sh.signing.key"
-    created = json.loads(market.cluster.offline("signing", "new-key", "--out", key))
-    holder = ["--holder", "exchange/sh", "--public-key", created["public_key"]]
-    demand = ["--role", "exchange", "--from-date", f"{beijing_now():%Y-%m-%d}"]
-    for command in (["register", *holder], ["demand", *demand]):
-        market.approve(market.ctl(OFFICER, "signing", *command, "--document", "1"))
 
 
 def test_a_signed_day_with_immediate_trades_is_settled(tmp_path: Path) -> None:
@@ -31,7 +21,7 @@ def test_a_signed_day_with_immediate_trades_is_settled(tmp_path: Path) -> None:
         market = TradingMarket(cluster)
         market.populate()
         pledge = market.pledge()
-        require_exchange_signatures(market)
+        market.require_exchange_signatures()
         date = market.next_day()
         trades = market.trades(tmp_path / "day.csv", date, TRADES)
         # With the leader last, every stream of writes is first refused by a follower.

@@ -1,7 +1,6 @@
 """The parts of the Python library that neither the examples nor the conformance suite
 use, against real nodes."""
 
-import json
 import os
 from collections.abc import Iterator
 from contextlib import closing
@@ -26,7 +25,7 @@ from carbon_registry.v1.pledge_pb2 import VerifyPledgeRequest
 from carbon_registry.v1.pre_trade_pb2 import PreTradeAccount, WatchPreTradeReply
 from suite.cluster import OFFICER, Cluster
 from suite.lossy import Fault, LossyNodes
-from suite.market import BANK, INSTRUMENT, OTHER_BANK, beijing_now
+from suite.market import BANK, INSTRUMENT, OTHER_BANK
 from trading import TradingMarket
 
 EXCHANGE = "exchange-sh"
@@ -89,15 +88,6 @@ def settle_immediately(
     ] == [trade.trade_number for trade in trades]
 
 
-def require_exchange_signatures(market: TradingMarket) -> None:
-    key = market.cluster.pki / "users" / f"{EXCHANGE}.signing.key"
-    created = json.loads(market.cluster.offline("signing", "new-key", "--out", key))
-    holder = ["--holder", "exchange/sh", "--public-key", created["public_key"]]
-    demand = ["--role", "exchange", "--from-date", f"{beijing_now():%Y-%m-%d}"]
-    for command in (["register", *holder], ["demand", *demand]):
-        market.approve(market.ctl(OFFICER, "signing", *command, "--document", "1"))
-
-
 def test_streamed_and_signed_trades_reach_the_payment_instructions_once(
     market: TradingMarket, tmp_path: Path
 ) -> None:
@@ -107,7 +97,7 @@ def test_streamed_and_signed_trades_reach_the_payment_instructions_once(
     with connect(market, OFFICER) as officer, connect(market, EXCHANGE) as unsigned:
         officer.settlement.open_day(date=date)
         settle_immediately(market, date, streamed, RequestIds(tmp_path / "ids"))
-        require_exchange_signatures(market)
+        market.require_exchange_signatures()
         with pytest.raises(RejectedError, match="SIGNATURE_NEEDED"):
             unsigned.settlement.submit_trades(date=date, chunk_number=1, trades=chunk)
         with connect(market, EXCHANGE) as exchange:

@@ -52,6 +52,10 @@ class TradingMarket(Market):
         self.activate_pledge(pledge)
         return pledge
 
+    def require_exchange_signatures(self) -> None:
+        key = self.pki / "users" / "exchange-sh.signing.key"
+        self.require_signatures("exchange/sh", key)
+
     def release(self, pledge: int) -> str:
         """Has the bank release one tonne. Returns all events of the pledge."""
         self._step("release", pledge, self.pledge_version(pledge), "--quantity", 1)
