@@ -74,10 +74,10 @@ class RequestIds:
 
     @contextmanager
     def _open(self) -> Iterator[BinaryIO]:
-        # A new, empty file would hide from an operator that the file is gone.
-        if self._ids and not self._path.exists():
-            raise self._lost()
         try:
+            # A new, empty file would hide from an operator that the file is gone.
+            if self._ids and not self._path.exists():
+                raise self._lost()
             with locked(Path(f"{self._path}.lock")), self._path.open("a+b") as file:
                 self._read_new_lines(file)
                 yield file
