@@ -73,19 +73,17 @@ impl Proposal<'_> {
     fn check_quota(&self, command: &LogCommand) -> Result<(), Unavailable> {
         let Ok((leader, _)) = self.leader else { return Ok(()) };
         let applied = &leader.inner.applied;
-        let reached_limit = || applied.response_quota.reached_limit(&command.actor);
-        if reached_limit().is_none() {
+        let Some(limit_bytes) = applied.response_quota.reached_limit(&command.actor) else {
             return Ok(());
-        }
+        };
         let Ok((Some(request), _)) = decode_command(command) else { return Ok(()) };
         let view = applied.view.try_read().map_err(|_| Unavailable::Overloaded)?;
-        if view.ledger.has_answered(&command.actor, &request.id) {
+        // Refused writes do not advance ledger time, so the clock decides which responses count.
+        let stored_bytes = view.ledger.response_bytes(&command.actor, LedgerTime(now_ms()));
+        if stored_bytes < limit_bytes || view.ledger.has_answered(&command.actor, &request.id) {
             return Ok(());
         }
-        // Refused writes do not advance ledger time, so the clock decides which responses count.
-        applied.response_quota.update(&view.ledger, LedgerTime(now_ms()));
-        reached_limit()
-            .map_or(Ok(()), |limit_bytes| Err(Unavailable::ResponsesAtLimit { limit_bytes }))
+        Err(Unavailable::ResponsesAtLimit { limit_bytes })
     }
 
     /// Adds a command, which gets its own response.

@@ -39,6 +39,10 @@ fn sum<'a>(periods: impl Iterator<Item = &'a (i64, u64)>) -> u64 {
     periods.map(|(_, bytes)| *bytes).fold(0, u64::saturating_add)
 }
 
+fn current_sum(periods: &VecDeque<(i64, u64)>, now: LedgerTime) -> u64 {
+    sum(periods.iter().filter(|(period, _)| counts(*period, now)))
+}
+
 impl Usage {
     pub(crate) fn add(&mut self, actor: &str, at: LedgerTime, bytes: usize) {
         let (period, bytes) = (period_of(at), bytes as u64);
@@ -67,8 +71,15 @@ impl Usage {
 }
 
 impl Ledger {
-    /// Returns each actor whose responses of the 30 days before `now` take at least `bytes`, with
-    /// their size. In an idle registry, `now` can be far ahead of ledger time.
+    /// Returns the bytes of an actor's responses of the 30 days before `now`. In an idle registry,
+    /// `now` can be far ahead of ledger time.
+    #[must_use]
+    pub fn response_bytes(&self, actor: &str, now: LedgerTime) -> u64 {
+        let periods = self.answers.usage.by_actor.get(actor);
+        periods.map_or(0, |periods| current_sum(periods, now.max(self.now())))
+    }
+
+    /// Returns each actor whose [`Self::response_bytes`] are at least `bytes`, with that size.
     #[must_use]
     pub fn heavy_callers(&self, bytes: u64, now: LedgerTime) -> BTreeMap<String, u64> {
         let Usage { by_actor, total, .. } = &self.answers.usage;
@@ -76,9 +87,7 @@ impl Ledger {
             return BTreeMap::new();
         }
         let now = now.max(self.now());
-        let sizes = by_actor.iter().map(|(actor, periods)| {
-            (actor, sum(periods.iter().filter(|(period, _)| counts(*period, now))))
-        });
+        let sizes = by_actor.iter().map(|(actor, periods)| (actor, current_sum(periods, now)));
         let heavy = sizes.filter(|(_, size)| *size >= bytes);
         heavy.map(|(actor, size)| (actor.to_string(), size)).collect()
     }

@@ -348,6 +348,10 @@ fn a_callers_responses_count_for_thirty_days_also_after_a_restart() {
     assert!(heavy(&world));
     let idle_month = LedgerTime(world.ledger.ledger_time().0 + 31 * 24 * HOUR_MS);
     assert!(!heavy_at(&world, idle_month));
+    let bytes_at = |actor, now| world.ledger.response_bytes(actor, now);
+    let now = world.ledger.ledger_time();
+    assert_eq!(bytes_at("firm/1", now), world.ledger.heavy_callers(2_500, now)["firm/1"]);
+    assert_eq!((bytes_at("firm/1", idle_month), bytes_at("firm/2", now)), (0, 0));
     evicting(&mut world);
     let world = world.later(29 * 24 * HOUR_MS).after([Command::ExpireDue]);
     assert!(heavy(&world));
