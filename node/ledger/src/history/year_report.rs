@@ -84,6 +84,9 @@ pub fn year_report<S: Source>(
             inherited.0 = inherited.0.saturating_sub(inherited_by(&change, key));
             stale.undo(change.what, &mut firm);
         }
+        if !stale.province && province.is_some_and(|it| it != firm.province) {
+            continue;
+        }
         let needs_earlier = stale.province || stale.sectors || carried.is_none();
         let earlier = if needs_earlier { changes.between(0, event)? } else { Vec::new() };
         if stale.restore(&earlier, &mut firm) && province.is_none_or(|it| it == firm.province) {
