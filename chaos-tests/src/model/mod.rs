@@ -131,6 +131,8 @@ pub struct Model {
     now: LedgerTime,
     /// The leader's time in the entry that is being applied.
     leaders_time: LedgerTime,
+    /// The times before and after the latest step of more than 14 days.
+    last_jump: Option<(LedgerTime, LedgerTime)>,
     bootstrapped: bool,
     /// Versions of the rules that came after the first.
     later_rules: u32,
@@ -237,6 +239,10 @@ impl Model {
             self.note_holdings_of_today();
             self.note_balances(calendar::beijing_day(self.now));
         }
+        let step_ms = entry.proposed_at.0.saturating_sub(self.now.0);
+        if self.has_sixteenth_rules() && step_ms > 14 * calendar::DAY_MS {
+            self.last_jump = Some((self.now, entry.proposed_at));
+        }
         self.now = self.now.max(entry.proposed_at);
         self.leaders_time = entry.proposed_at;
         self.log_index = entry.log_index;
@@ -255,7 +261,7 @@ impl Model {
             _ => request.fingerprint,
         };
         if let Some((fingerprint, first)) = self.answers.get(&key)
-            && self.now.0 - first.ledger_time.0 <= RETENTION_MS
+            && self.age_of(first) <= RETENTION_MS
         {
             if [request.fingerprint, known_by].contains(fingerprint) {
                 return first.clone();
@@ -274,6 +280,13 @@ impl Model {
             self.answers.insert(key, (known_by, answer.clone()));
         }
         answer
+    }
+
+    /// Returns the age of a stored response. For a week after a jump, the jump does not count.
+    fn age_of(&self, answer: &Answer) -> i64 {
+        let is_recent = |to: LedgerTime| to <= self.now && self.now.0 - to.0 < 7 * calendar::DAY_MS;
+        let jump = self.last_jump.filter(|(_, to)| is_recent(*to));
+        jump.map_or(self.now, |(from, _)| from).0 - answer.ledger_time.0
     }
 
     fn answer(&self, entry: &Entry, outcome: Outcome) -> Answer {

@@ -46,6 +46,7 @@ topic! { cash:
     a_payment_counts_from_the_banks_date
     a_payment_is_booked_once
     a_repo_after_delivery_shows_no_difference
+    a_retry_survives_a_jump_of_the_clock
     a_short_bank_holds_withdrawals_on_request
     a_wrong_deposit_changes_nothing
     an_officer_corrects_a_reported_balance

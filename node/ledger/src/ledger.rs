@@ -118,6 +118,7 @@ impl Ledger {
     /// Like `apply`, for a caller that has already computed the `RequestKey` of the entry's
     /// request.
     pub(crate) fn apply_keyed(&mut self, entry: &Entry, key: Option<RequestKey>) -> Answer {
+        self.note_time_jump(entry.proposed_at);
         self.advance_time(entry.proposed_at);
         self.forget_expired_answers();
         let request = key.zip(entry.request.as_ref());

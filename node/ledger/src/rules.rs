@@ -248,7 +248,6 @@ pub const ORDERS_CAN_RESERVE: u32 = 14;
 pub const YEAR_FROM_FILES: u32 = 15;
 
 /// Since version 16, two officers can set ledger time back after a wrong clock has advanced it.
-/// Version 16 is not released yet, so its rules may still change.
 pub const TIME_CAN_BE_SET_BACK: u32 = 16;
 
 /// Since version 16, a stored rejection has the id and the arguments of its message. Before, it had
@@ -367,6 +366,9 @@ pub(crate) const FEES_ARE_ACCRUED: u32 = 16;
 
 /// Since version 16, the ledger stores the lines of each batch of inclusive credits.
 pub(crate) const CREDIT_LINES_ARE_KEPT: u32 = 16;
+
+/// Since version 16, a jump of ledger time delays the expiry of stored responses.
+pub(crate) const JUMPS_DELAY_EXPIRY: u32 = 16;
 
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.

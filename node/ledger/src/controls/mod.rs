@@ -15,6 +15,7 @@ mod records;
 mod references;
 mod reversal;
 mod tables;
+mod time_jump;
 mod time_setback;
 mod trade_reversal;
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::maker_checker::Counters;
 use super::outcomes::Outcomes;
 use super::proposals::Proposals;
+use super::time_jump::TimeJump;
 use super::{PersonOf, ReversedTrade};
 use crate::claims::{ClaimCheck, Claimant};
 use crate::records::{single_value, tables};
@@ -30,6 +31,8 @@ tables! {
     EarlierIssuance(event: u64) in earlier_issuances: BTreeMap<u64, u64>;
     /// The time to which ledger time was set back, keyed by the event that set it back.
     TimeSetback(event: u64) in time_setbacks: BTreeMap<u64, LedgerTime>;
+    /// The latest jump of ledger time.
+    TimeJump() in time_jump: TimeJump, unless default;
     /// For a bank that requires a second person, the event that set the requirement.
     BankSecondPerson(bank: BankId) in bank_second_persons: BTreeMap<BankId, u64>;
     /// The outcome of a recently closed proposal.
@@ -43,3 +46,4 @@ impl Claimant for ControlsTables {
 }
 
 single_value!(record::Counters: Counters);
+single_value!(record::TimeJump: TimeJump);

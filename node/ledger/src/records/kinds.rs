@@ -147,6 +147,7 @@ kinds! {
     123 cash::AccruedFee;
     124 cash::FeesAccrued;
     125 inclusive::CreditedBatch;
+    126 controls::TimeJump;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never
@@ -173,6 +174,6 @@ impl RecordKey {
     /// Returns whether the record counts towards the digest of stored responses and ledger time,
     /// instead of the state digest.
     pub(crate) fn is_of_answers(self) -> bool {
-        matches!(self, Self::Clock(_) | Self::Answer(_))
+        matches!(self, Self::Clock(_) | Self::Answer(_) | Self::TimeJump(_))
     }
 }

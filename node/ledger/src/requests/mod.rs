@@ -146,17 +146,16 @@ impl Ledger {
 
     /// Removes a bounded number of expired responses.
     pub(crate) fn forget_expired_answers(&mut self) {
+        let cut_off = self.response_expiry_time().0.saturating_sub(ANSWER_RETENTION_MS);
+        #[cfg(feature = "planted")]
+        let cut_off = match crate::planted::is(crate::planted::Bug::AnswersExpireSoon) {
+            true => self.now().0.saturating_sub(ANSWER_RETENTION_MS / 1_000),
+            false => cut_off,
+        };
         let mut forgotten = 0;
         while forgotten < EXPIRED_PER_APPLY {
             let Some(decided_at) = self.answers.oldest_at() else { return };
-            let retention = ANSWER_RETENTION_MS;
-            #[cfg(feature = "planted")]
-            let retention = match crate::planted::is(crate::planted::Bug::AnswersExpireSoon) {
-                true => retention / 1_000,
-                false => retention,
-            };
-            if self.now().0 <= self.corrected_response_time(decided_at).0.saturating_add(retention)
-            {
+            if self.corrected_response_time(decided_at).0 >= cut_off {
                 return;
             }
             let ordinal = self.answers.first_ordinal();

@@ -82,7 +82,7 @@ fn answers_are_forgotten_after_thirty_days_a_few_at_a_time() {
         ask(&mut world, "x/y", &format!("old-{number}"), 1, open_account(100 + number));
     }
     let remembered = world.ledger.check_invariants().unwrap().answers;
-    world.now = LedgerTime(world.now.0 + ANSWER_RETENTION_MS);
+    let mut world = world.later_by_days(30);
     assert!(ask(&mut world, "x/y", "old-19", 2, open_account(1)).outcome.is_err(), "kept 30 days");
     assert_eq!(world.ledger.check_invariants().unwrap().answers, remembered);
 
@@ -101,6 +101,35 @@ fn answers_are_forgotten_after_thirty_days_a_few_at_a_time() {
     assert_eq!(world.ledger.answer_to("x/y", "old-19"), Ok(None));
     let free = ask(&mut world, "x/y", "old-19", 2, open_account(500));
     assert!(free.outcome.is_ok(), "the id is free again");
+}
+
+/// Returns whether the response to the request `once` survives enough commands to remove it.
+fn keeps_response(world: &World) -> bool {
+    world.clone().after(vec![Command::ExpireDue; 20]).ledger.has_answered("x/y", "once")
+}
+
+#[test]
+fn a_jump_of_ledger_time_counts_towards_the_age_of_a_response_only_after_a_week() {
+    const DAY_MS: i64 = 24 * HOUR_MS;
+    let mut world = World::market();
+    ask(&mut world, "x/y", "once", 1, open_account(9));
+    let world = world.later_by_days(20);
+    assert!(!keeps_response(&world.clone().later(14 * DAY_MS)));
+
+    let mut world = world.later(14 * DAY_MS + 1).after([Command::ExpireDue]);
+    world.ledger = restarted(&mut world).ledger;
+    let world = world.later(7 * DAY_MS - 1);
+    assert!(keeps_response(&world));
+    assert!(!keeps_response(&world.later(1)));
+}
+
+#[test]
+fn responses_also_expire_in_a_registry_whose_time_only_jumps() {
+    let mut world = World::market();
+    ask(&mut world, "x/y", "once", 1, open_account(9));
+    let world = world.later(ANSWER_RETENTION_MS + 1).after([Command::ExpireDue]);
+    assert!(keeps_response(&world));
+    assert!(!keeps_response(&world.later(ANSWER_RETENTION_MS)));
 }
 
 #[test]

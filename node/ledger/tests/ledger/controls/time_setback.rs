@@ -3,8 +3,8 @@
 use registry_ledger::history::{self, Edge, Moment};
 use registry_ledger::journal::{ControlsEvent, EventKind};
 use registry_ledger::{
-    ANSWER_RETENTION_MS, Command, ControlsCommand, DayState, Entry, Fen, LedgerTime,
-    ObligationStatus, PledgeId, Reason, Request, Restricted, YEAR_FROM_FILES,
+    Command, ControlsCommand, DayState, Entry, Fen, LedgerTime, ObligationStatus, PledgeId, Reason,
+    Request, Restricted, YEAR_FROM_FILES,
 };
 
 use super::banks::difference;
@@ -137,6 +137,24 @@ fn a_setback_does_not_renew_a_daily_limit_that_was_used_in_the_future() {
 }
 
 #[test]
+fn a_retry_from_before_the_jump_is_recognized_during_the_jump_and_after_the_setback() {
+    let mut world = market();
+    let retry = |world: &mut World| {
+        let request = Some(Request::new("once", [1; 32]));
+        let entry = Entry { request, ..world.entry(OFFICER, deposit(POOR, 7)) };
+        world.ledger.apply(&entry)
+    };
+    let first = retry(&mut world);
+    // Each command removes only a few expired responses.
+    let mut world = world.later(JUMP_MS).after(vec![Command::ExpireDue; 20]);
+    assert_eq!(retry(&mut world), first);
+    let world = world.later(-JUMP_MS);
+    let now_ms = world.now.0;
+    let mut world = world.after([set_back(now_ms)]).later_by_days(30);
+    assert_eq!(retry(&mut world), first);
+}
+
+#[test]
 fn a_response_from_the_future_is_stored_for_thirty_days_after_the_setback() {
     let mut world = market().later(JUMP_MS);
     let request = Some(Request::new("once", [1; 32]));
@@ -144,7 +162,7 @@ fn a_response_from_the_future_is_stored_for_thirty_days_after_the_setback() {
     world.ledger.apply(&entry).outcome.unwrap();
     let world = world.later(-JUMP_MS);
     let now_ms = world.now.0;
-    let world = world.after([set_back(now_ms)]).later(ANSWER_RETENTION_MS);
+    let world = world.after([set_back(now_ms)]).later_by_days(30);
     // Each command removes only a few expired responses.
     let commands = vec![Command::ExpireDue; 20];
     let world = world.after(commands.clone());
