@@ -27,8 +27,16 @@ const CHUNK_TRADES: usize = 4096;
 
 #[derive(Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case")]
-enum Request {
+enum Line {
     Open(Settings),
+    #[serde(untagged)]
+    Request(Request),
+}
+
+/// An operation of an open client.
+#[derive(Deserialize)]
+#[serde(tag = "op", rename_all = "snake_case")]
+enum Request {
     Deposit {
         payment: String,
         account_id: u64,
@@ -105,8 +113,17 @@ fn main() -> io::Result<()> {
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
     let mut client = None;
     for line in io::stdin().lines() {
-        let request = serde_json::from_str(&line?)?;
-        let result = runtime.block_on(Box::pin(perform(&mut client, request)));
+        let result = match serde_json::from_str(&line?)? {
+            Line::Open(settings) => {
+                let _runtime = runtime.enter();
+                client = None;
+                open(settings).map(|opened| {
+                    client = Some(opened);
+                    json!({"outcome": "ok"})
+                })
+            }
+            Line::Request(request) => runtime.block_on(Box::pin(perform(client.clone(), request))),
+        };
         print(&result.unwrap_or_else(|error| describe(&error)))?;
     }
     Ok(())
@@ -141,18 +158,12 @@ fn open(settings: Settings) -> Result<Connector, ClientError> {
 
 /// Performs one request. The library leaves durable request ids to its caller, so the name of a
 /// payment is its request id.
-async fn perform(client: &mut Option<Connector>, request: Request) -> Result<Value, ClientError> {
-    if let Request::Open(settings) = request {
-        *client = None;
-        *client = Some(open(settings)?);
-        return Ok(json!({"outcome": "ok"}));
-    }
+async fn perform(client: Option<Connector>, request: Request) -> Result<Value, ClientError> {
     // Only the suite reads this message. A raw string keeps it out of the Chinese catalogue.
     let not_open = || ClientError::Setup(r"no client is open: send `open` first".to_owned());
-    let connector = client.clone().ok_or_else(not_open)?;
+    let connector = client.ok_or_else(not_open)?;
     let (bank, exchange) = (BankClient::new(connector.clone()), ExchangeClient::new(connector));
     match request {
-        Request::Open(_) => Err(not_open()),
         Request::Deposit { payment, account_id, bank_id, amount_yuan } => {
             let amount_yuan = match parse_fen(&amount_yuan) {
                 Ok(fen) => format_fen(fen),

@@ -84,7 +84,7 @@ impl SigningRequest {
         if has_sm2_key(&info.subject_pki) {
             return Err(
                 "the request has an SM2 key, and the registry does not support SM2: ask the \
-                        sender for a request with a P-256 key, from `registryctl pki request`"
+                 sender for a request with a P-256 key, from `registryctl pki request`"
                     .to_owned(),
             );
         }
