@@ -141,7 +141,7 @@ upgrade: setup ## Upgrades a cluster under load from a released commit to the cu
 fuzz: setup ## Fuzzes the parsers of untrusted input and the ledger's rules (SECONDS_EACH=30 TARGETS="csv texts")
 	@. $(REGISTRY_CACHE)/build.env && SECONDS_EACH="$(SECONDS_EACH)" INPUT="$(INPUT)" chaos-tests/fuzz/run $(TARGETS)
 
-nightly: ## Runs the checks that take hours, continues an earlier run, and writes target/nightly/report.txt (STEPS="fuzz-* soak" MINUTES=120 ANY_COMMIT=1)
+nightly: ## Runs the checks that take hours, continues an earlier run, and writes target/nightly/report.txt (STEPS="fuzz-* soak" MINUTES=120 ANY_COMMIT=1 REPORT=<file>)
 	@env -u MAKELEVEL .ci/nightly
 
 bench: build ## Measures settlement speed, and writes report.json and load.svg to target/bench

@@ -25,7 +25,7 @@ fn nightly(folder: &Path, settings: &str) -> anyhow::Result<(bool, String)> {
 }
 
 #[test]
-fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_commit() -> anyhow::Result<()> {
+fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_code() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let folder = folder.path();
     assert!(shell(folder, "git init --quiet && mkdir .ci target && echo target > .gitignore")?);
@@ -40,6 +40,12 @@ fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_commit() -> anyhow::
     fs::write(folder.join("target/repaired"), "")?;
     assert_eq!(nightly(folder, "")?, (true, "flaky".to_owned()));
 
+    // A committed report continues the run in another clone.
+    let keep = "mkdir -p docs/internals && mv target/nightly/report.txt docs/internals/";
+    assert!(shell(folder, &format!("{keep} && echo results > README.md && {COMMIT}"))?);
+    assert_eq!(nightly(folder, "REPORT=docs/internals/report.txt")?, (true, String::new()));
+
+    assert!(shell(folder, "cp docs/internals/report.txt target/nightly/ && echo new > code")?);
     assert!(shell(folder, COMMIT)?);
     assert_eq!(nightly(folder, "ANY_COMMIT=1")?, (false, String::new()));
     assert_eq!(nightly(folder, "STEPS='f*'")?, (false, "first flaky".to_owned()));
