@@ -284,7 +284,7 @@ impl Model {
 
     /// Returns the age of a stored response. For a week after a jump, the jump does not count.
     fn age_of(&self, answer: &Answer) -> i64 {
-        let is_recent = |to: LedgerTime| to <= self.now && self.now.0 - to.0 < 7 * calendar::DAY_MS;
+        let is_recent = |to: LedgerTime| self.now.0 - to.0 < 7 * calendar::DAY_MS;
         let jump = self.last_jump.filter(|(_, to)| is_recent(*to));
         jump.map_or(self.now, |(from, _)| from).0 - answer.ledger_time.0
     }

@@ -118,7 +118,6 @@ impl Ledger {
     /// Like `apply`, for a caller that has already computed the `RequestKey` of the entry's
     /// request.
     pub(crate) fn apply_keyed(&mut self, entry: &Entry, key: Option<RequestKey>) -> Answer {
-        self.note_time_jump(entry.proposed_at);
         self.advance_time(entry.proposed_at);
         self.forget_expired_answers();
         let request = key.zip(entry.request.as_ref());
@@ -174,6 +173,7 @@ impl Ledger {
     pub(crate) fn advance_time(&mut self, proposed_at: LedgerTime) {
         // A new leader whose clock lags does not decrease ledger time.
         if proposed_at > self.now() {
+            self.note_time_jump(proposed_at);
             self.set_time(proposed_at);
         }
     }

@@ -25,6 +25,7 @@ impl Model {
             return refuse(Reason::FutureDay, "now_ms");
         }
         self.now = self.leaders_time;
+        self.last_jump = None;
         self.controls.balances.retain(|(day, _)| *day < today);
         self.carrying.forget_from(today);
         self.redate_deeds();

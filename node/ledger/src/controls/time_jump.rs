@@ -35,6 +35,11 @@ impl Ledger {
         }
     }
 
+    /// Forgets the latest jump, because a setback has undone it.
+    pub(super) fn clear_time_jump(&mut self) {
+        self.put(record::TimeJump(), TimeJump::default());
+    }
+
     /// Returns the time at which the age of a stored response is measured.
     pub(crate) fn response_expiry_time(&self) -> LedgerTime {
         let TimeJump { from, to } = *self.controls.time_jump;

@@ -37,6 +37,7 @@ impl Ledger {
 
         let from = self.now();
         self.set_time(to);
+        self.clear_time_jump();
         self.put(record::TimeSetback(self.next_event()), to);
         self.redate_topups();
         self.redate_opening_balances();

@@ -1,6 +1,8 @@
 //! A registry that is cut off from its cluster, to be that of another one.
 
-use registry_ledger::{Command, CutOff, Genesis, Ledger, Reason, Rejection, Request, Restoration};
+use registry_ledger::{
+    Command, CutOff, Entry, Genesis, Ledger, Reason, Rejection, Request, Restoration,
+};
 
 use crate::fixture::*;
 
@@ -105,4 +107,19 @@ fn a_restoration_is_an_event_and_the_next_one_founds_the_cluster() {
     world.ok(founding(NEW_CLUSTER));
     assert_eq!(world.ledger.take_events().len(), 2);
     assert_eq!(world.ledger.topology().unwrap().recovery_epoch, 0);
+}
+
+#[test]
+fn a_restore_with_a_clock_that_is_far_ahead_keeps_the_request_ids() {
+    let mut world = World::market();
+    let request = Some(Request::new("once", [1; 32]));
+    let entry = Entry { request, ..world.entry(OFFICER, open_account(7)) };
+    world.ledger.apply(&entry).outcome.unwrap();
+
+    let mut world = world.later(80 * 24 * HOUR_MS);
+    cut_off(&mut world, NEW_CLUSTER).unwrap();
+    world.apply_as("operator/ops-1", founding(NEW_CLUSTER)).outcome.unwrap();
+    // Each command removes only a few expired responses.
+    let world = world.after(vec![Command::ExpireDue; 20]);
+    assert!(world.ledger.has_answered(OFFICER, "once"));
 }

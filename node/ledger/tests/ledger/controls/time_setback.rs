@@ -137,6 +137,21 @@ fn a_setback_does_not_renew_a_daily_limit_that_was_used_in_the_future() {
 }
 
 #[test]
+fn the_record_of_a_jump_is_golden_and_a_setback_removes_it() {
+    let jump_records = |world: &World| {
+        let records = world.ledger.records().into_iter().filter(|(key, _)| key[0] == 126);
+        records.map(|(key, value)| (hex(&key), hex(&value))).collect::<Vec<_>>()
+    };
+    let world = market().on("2021-12-17").after([Command::ExpireDue]);
+    let world = world.later(JUMP_MS).after([Command::ExpireDue]);
+    // The format, and the times 1,639,728,000,000 and 1,665,648,000,000 as signed varints.
+    assert_eq!(jump_records(&world), [("7e".to_owned(), "0180b0bdf6b85f80f0db85fa60".to_owned())]);
+    let world = world.later(-JUMP_MS);
+    let now_ms = world.now.0;
+    assert_eq!(jump_records(&world.after([set_back(now_ms)])), []);
+}
+
+#[test]
 fn a_retry_from_before_the_jump_is_recognized_during_the_jump_and_after_the_setback() {
     let mut world = market();
     let retry = |world: &mut World| {
