@@ -244,7 +244,8 @@ class Call:
         usage = "Yields one result per request, in order. Nothing is sent before you iterate."
         body = (
             f"pipeline.run(\n            self._session, {self._descriptor()},\n"
-            f"            requests, lambda reply: reply.{outcomes[0].name},\n        )"
+            f"            {self.request_type}, requests,\n"
+            f"            lambda reply: reply.{outcomes[0].name},\n        )"
         )
         return (
             f"    def {name}(\n        self, requests: Iterable[{self.request_type}]\n"

@@ -1,5 +1,7 @@
 """Amounts are exact, and the day's hashes match the examples in docs/formats.md."""
 
+import asyncio
+from contextlib import closing
 from decimal import Decimal, localcontext
 from typing import Any
 
@@ -67,3 +69,11 @@ def test_the_hashes_of_a_day_match_the_specification() -> None:
         "f2fd5bed170d12d816d426b42a7af8ff47d0ad960fba9f86397ef2597e2c7136",
         "1e7ad8c983e7f68a808787460030da1f0aea8441f7d0293a75440260d2a51157",
     ]
+
+
+def test_an_argument_that_was_not_awaited_is_named(nodes: Nodes, connect: Connect) -> None:
+    forgotten: Any = asyncio.to_thread(str, "payment-1")
+    with closing(forgotten), pytest.raises(TypeError, match="request_id: await this value"):
+        connect(nodes.start()).cash.deposit(
+            request_id=forgotten, account_id=1, bank_id=102, amount_yuan="1.00"
+        )

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from contextlib import closing
 from itertools import islice
+from typing import Any
 
 import pytest
 from conftest import Connect
@@ -158,6 +159,12 @@ def test_a_refusal_after_a_broken_stream_leaves_its_trades_unknown(
 def test_a_stream_of_trades_needs_request_ids(nodes: Nodes, connect: Connect) -> None:
     with pytest.raises(ValueError, match="no request id"):
         connect(nodes.start()).settlement.settle_trades([*trades(1), wire.SettleTradeRequest()])
+
+
+def test_a_stream_refuses_a_request_of_another_type(nodes: Nodes, connect: Connect) -> None:
+    wrong: Any = wire.SettleTradeRequest(request_id="1")
+    with pytest.raises(TypeError, match="must be a VerifyPledgeRequest, not SettleTradeRequest"):
+        connect(nodes.start()).pledge.verify_pledges([wrong])
 
 
 def test_a_stream_of_reads_reports_each_rejection(nodes: Nodes, connect: Connect) -> None:

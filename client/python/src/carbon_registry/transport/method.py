@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum, auto
+from inspect import isawaitable
 from typing import Any, Generic, TypeVar
 
 from google.protobuf.message import Message
@@ -52,6 +53,8 @@ def build_request(request_type: type[Request], fields: Mapping[str, Any]) -> Req
     """Builds a request from a method's arguments, and converts its amounts to text."""
     values = {name: value for name, value in fields.items() if value is not None}
     for name, value in values.items():
+        if isawaitable(value):
+            raise TypeError(f"{name}: await this value before you pass it")
         if name.endswith("_yuan") and not isinstance(value, Message):
             is_repeated = request_type.DESCRIPTOR.fields_by_name[name].is_repeated
             try:

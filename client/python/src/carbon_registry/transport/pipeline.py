@@ -33,11 +33,19 @@ class _Pending:
 def run(
     session: Session,
     method: Method[Reply],
+    request_type: type[Message],
     requests: Iterable[Message],
     result_of: Callable[[Reply], Result],
 ) -> AsyncGenerator[Result | RejectedError, None]:
     """Yields each request's result or rejection, in the order of the requests."""
-    pending = deque(_Pending(request_id_of(request), encode(request)) for request in requests)
+    pending: deque[_Pending] = deque()
+    for request in requests:
+        if not isinstance(request, request_type):
+            raise TypeError(
+                f"{method.name} sent nothing: each request must be a {request_type.__name__}, "
+                f"not {type(request).__name__}"
+            )
+        pending.append(_Pending(request_id_of(request), encode(request)))
     if method.kind == Kind.WRITE and not all(request.request_id for request in pending):
         # The caller may stop iterating at any time, and then needs the ids of the writes in flight.
         raise ValueError(f"{method.name} sent nothing, because a request has no request id")
