@@ -3,7 +3,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use clap::{Args, ValueEnum};
@@ -12,7 +11,6 @@ use registry_chaos_tests::cluster::{
     repository_root, start_links,
 };
 use registry_chaos_tests::market::{Market, bank_of};
-use registry_chaos_tests::wait::eventually;
 use registry_client::pki;
 use registry_client::proto::BootstrapRequest;
 
@@ -33,7 +31,6 @@ const SPARES_OF_WITNESSED: [(u64, &str, &str); 1] = [(23, "wh-3", "wuhan")];
 const RECOVERY_CITY: &str = "wuhan";
 /// Number of funded accounts to open.
 const ACCOUNTS: u64 = 4;
-const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(30);
 const TARGET: &str = "drill-target.toml";
 /// Subfolder and drill target name of the second cluster, into which a drill restores a backup.
 const RESTORED: &str = "restored";
@@ -103,15 +100,7 @@ pub(crate) async fn start(
     let operator = cluster.operator()?;
     let recovery_city = RECOVERY_CITY.to_owned();
     let request = BootstrapRequest { recovery_city, rules_version: 0, strict_controls: is_strict };
-    // Through a tunnel, a connection that was opened before its node had started must first time out.
-    let bootstrap = eventually("every node to be reachable", BOOTSTRAP_TIMEOUT, || async {
-        let outcome = operator.bootstrap_as(request.clone()).await;
-        match outcome {
-            Err(error) if error.is_rejected_with("MEMBER_UNREACHABLE") => Err(error.into()),
-            outcome => Ok(Some(outcome)),
-        }
-    });
-    cluster.with_logs(bootstrap.await.and_then(|it| it.context("bootstrap")))?;
+    cluster.with_logs(operator.bootstrap_as(request).await.context("bootstrap"))?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, ACCOUNTS, 1_000, 1_000_000).await?;
     let restored_links = prepare_restored(of, work_dir).await?;

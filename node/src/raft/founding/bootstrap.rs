@@ -29,7 +29,7 @@ use tokio::time::Instant;
 
 use crate::config::{Layout, MemberConfig};
 use crate::raft::consensus::Consensus;
-use crate::raft::membership::hello;
+use crate::raft::membership::hello::{self, HelloError};
 use crate::raft::membership::voters;
 use crate::raft::messages;
 use crate::raft::reads::read_gate::ReadPriority;
@@ -313,10 +313,16 @@ impl Consensus {
         member: &MemberConfig,
         promise_bootstrap: bool,
     ) -> Result<HelloReply, String> {
-        let answer =
-            hello::ask(self.inner.peers.client(member.id), promise_bootstrap, HELLO_TIMEOUT);
+        let ask =
+            || hello::ask(self.inner.peers.client(member.id), promise_bootstrap, HELLO_TIMEOUT);
+        let answer = match ask().await {
+            // A tunnel may have accepted a connection before the member started. That connection
+            // has now failed, so the second request gets a new connection.
+            Err(HelloError::Unreachable(_)) => ask().await,
+            answer => answer,
+        };
         let MemberConfig { name, peer_address, .. } = member;
-        answer.await.map_err(|why| text!("node {name} at {peer_address} ({why})"))
+        answer.map_err(|why| text!("node {name} at {peer_address} ({why})"))
     }
 
     fn check_hello(
