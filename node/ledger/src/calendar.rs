@@ -6,7 +6,7 @@ use crate::types::{Date, LedgerTime};
 
 /// Beijing is eight hours ahead of UTC all year.
 const BEIJING_OFFSET_MS: i64 = 8 * 3_600 * 1_000;
-const DAY_MS: i64 = 24 * 3_600 * 1_000;
+pub(crate) const DAY_MS: i64 = 24 * 3_600 * 1_000;
 /// Julian day of 1970-01-01.
 const EPOCH_JULIAN_DAY: i64 = 2_440_588;
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use super::bank_orders::check_bank_deciders;
 use super::{ControlsEvent, messages, record};
+use crate::calendar::DAY_MS;
 use crate::collections::digest::Digest;
 use crate::collections::sha256::Sha256;
 use crate::command::Command;
@@ -32,7 +33,7 @@ pub const MAKERS_PROPOSALS_BYTES_LIMIT: usize = 64 << 20;
 /// Maximum number of one maker's open proposals.
 pub const MAKERS_PROPOSALS_LIMIT: usize = 1_000;
 /// Maximum lifetime of a proposal: 30 days.
-pub const PROPOSAL_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
+pub const PROPOSAL_LIFE_LIMIT_MS: i64 = 30 * DAY_MS;
 /// Maximum number of proposals, offers or freezes, each counted separately, that expire in one log
 /// entry. It bounds the time that applying an entry takes.
 const EXPIRED_PER_ENTRY: usize = 1_000;

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::maker_checker::Proposal;
 use super::{ControlsEvent, record};
+use crate::calendar::DAY_MS;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::ledger::Ledger;
 use crate::records::{Removable, Table};
@@ -14,7 +15,7 @@ use crate::rules::OUTCOMES_ARE_KEPT;
 use crate::types::{LedgerTime, ProposalId};
 
 /// An outcome is kept for at least this long, unless its maker has too many outcomes: 30 days.
-pub const OUTCOME_RETENTION_MS: i64 = 30 * 24 * 3_600 * 1_000;
+pub const OUTCOME_RETENTION_MS: i64 = 30 * DAY_MS;
 /// Maximum number of one maker's outcomes. The oldest outcome is removed first.
 pub const MAKERS_OUTCOMES_LIMIT: usize = 200;
 /// A proposal's content is kept only if it has at most this many bytes.

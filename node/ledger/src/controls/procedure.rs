@@ -1,6 +1,7 @@
 //! Enforces the procedures that `strict` controls require for some commands.
 
 use super::messages;
+use crate::calendar::DAY_MS;
 use crate::command::Command;
 use crate::entry::Entry;
 use crate::facts::Procedure;
@@ -14,7 +15,7 @@ use crate::rules::TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES;
 use crate::types::BankId;
 
 /// The longest top-up window with which one officer may open a day under `strict`: 24 hours.
-pub const SOLO_TOPUP_WINDOW_LIMIT_MS: i64 = 24 * 3_600 * 1_000;
+pub const SOLO_TOPUP_WINDOW_LIMIT_MS: i64 = DAY_MS;
 
 impl Ledger {
     /// Rejects a directly submitted command if `strict` controls require a second officer's

@@ -4,12 +4,12 @@
 //! year ahead would make it forget every request id, and a retry would be booked twice.
 
 use super::record;
+use crate::calendar::DAY_MS;
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
 use crate::rules::JUMPS_DELAY_EXPIRY;
 use crate::types::LedgerTime;
 
-const DAY_MS: i64 = 24 * 3_600 * 1_000;
 /// A longer step between two commands is a jump. No holiday of the market is this long.
 const JUMP_THRESHOLD_MS: i64 = 14 * DAY_MS;
 /// How long a jump does not count. Officers have this time to set ledger time back.

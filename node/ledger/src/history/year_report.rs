@@ -84,6 +84,7 @@ pub fn year_report<S: Source>(
             inherited.0 = inherited.0.saturating_sub(inherited_by(&change, key));
             stale.undo(change.what, &mut firm);
         }
+        // Leave out a firm of another province early, so that its earlier events are not read.
         if !stale.province && province.is_some_and(|it| it != firm.province) {
             continue;
         }

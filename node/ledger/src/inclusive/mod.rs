@@ -19,6 +19,7 @@ mod voucher;
 
 pub use self::events::InclusiveEvent;
 pub(crate) use self::tables::{InclusiveTables, record};
+use crate::calendar::DAY_MS;
 use crate::correction::Correction;
 use crate::facts::Facts;
 use crate::ledger::Ledger;
@@ -37,7 +38,7 @@ pub use types::{
 /// Maximum number of accounts or lines in one request.
 pub const INCLUSIVE_LINES_LIMIT: usize = 8_192;
 /// Maximum validity of a voucher: 366 days.
-pub const VOUCHER_LIFE_LIMIT_MS: i64 = 366 * 24 * 3_600 * 1_000;
+pub const VOUCHER_LIFE_LIMIT_MS: i64 = 366 * DAY_MS;
 /// Maximum length of a platform's name, in bytes.
 pub const PLATFORM_NAME_LIMIT: usize = 64;
 

@@ -1,6 +1,7 @@
 //! The maximum secured amount of a pledge, which caps the pledgee's claim.
 
 use super::{PledgeEvent, messages, record};
+use crate::calendar::DAY_MS;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::pledge::check::{FIELD, require_state};
@@ -15,7 +16,7 @@ use crate::validation::text;
 const CEILING: &str = "max_secured_yuan";
 /// Under `strict` controls, the shortest time that a new pledge may give the pledgor to meet a
 /// margin call: one day.
-const STRICT_CURE_PERIOD_MS: i64 = 24 * 3_600 * 1_000;
+const STRICT_CURE_PERIOD_MS: i64 = DAY_MS;
 
 impl Ledger {
     /// Returns the maximum secured amount, if the pledge has one.

@@ -1,7 +1,7 @@
 //! The offer of a pledge by the pledgor, and its acceptance or refusal.
 
 use super::{PledgeEvent, messages, record};
-use crate::calendar::{beijing_day_number, day_number};
+use crate::calendar::{DAY_MS, beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -18,10 +18,10 @@ use crate::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quant
 use crate::validation::{span, text};
 
 /// Maximum validity of an offer: 30 days.
-pub const OFFER_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
+pub const OFFER_LIFE_LIMIT_MS: i64 = 30 * DAY_MS;
 /// Maximum cure period, which is the time that a pledgor has to meet a margin call or to repay
 /// after maturity: 90 days.
-pub const CURE_PERIOD_LIMIT_MS: i64 = 90 * 24 * 3_600 * 1_000;
+pub const CURE_PERIOD_LIMIT_MS: i64 = 90 * DAY_MS;
 
 /// A contract's reference, warning and disposal prices.
 #[derive(Clone, Copy, Debug)]

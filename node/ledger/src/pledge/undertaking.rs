@@ -7,7 +7,7 @@ use super::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeEvent, PledgeOffer,
     PledgeTerms, messages, record,
 };
-use crate::calendar::beijing_midnight;
+use crate::calendar::{DAY_MS, beijing_midnight};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::holder::account::positive_quantity;
@@ -25,7 +25,6 @@ use crate::validation::text;
 
 /// Maximum number of one firm's open undertakings.
 pub const UNDERTAKINGS_LIMIT: usize = 16;
-const DAY_MS: i64 = 24 * 3_600 * 1_000;
 /// After an allocation, a rejected offer is tried once a day, this many times in all. A new vintage
 /// often has no closing price at first.
 const ATTEMPTS: u32 = 30;

@@ -16,7 +16,7 @@ mod types;
 
 pub use self::events::RepoEvent;
 pub(crate) use self::tables::{RepoTables, record};
-use crate::calendar::{beijing_day_end, beijing_midnight};
+use crate::calendar::{DAY_MS, beijing_day_end, beijing_midnight};
 use crate::correction::Correction;
 use crate::facts::{Commitment, Facts};
 use crate::ledger::Ledger;
@@ -31,9 +31,9 @@ pub use types::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
 /// Maximum number of one seller's repo offers that buyers have not answered yet.
 pub const REPOS_PROPOSED_LIMIT: usize = 100;
 /// Maximum time that the buyer has to accept: 30 days.
-pub const REPO_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
+pub const REPO_LIFE_LIMIT_MS: i64 = 30 * DAY_MS;
 /// Maximum grace period of the return leg: 30 days.
-pub const REPO_GRACE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
+pub const REPO_GRACE_LIMIT_MS: i64 = 30 * DAY_MS;
 /// Maximum number of days from the proposal to the return date.
 pub const REPO_TENOR_LIMIT_DAYS: i64 = 366;
 

@@ -12,6 +12,7 @@ mod usage;
 
 pub(crate) use responses::Answers;
 
+use crate::calendar::DAY_MS;
 use crate::encoding::codec::Problem;
 use crate::entry::Request;
 use crate::ledger::Ledger;
@@ -24,7 +25,7 @@ use crate::rules::COMPACT_RECORD_UPDATES;
 use crate::types::LedgerTime;
 
 /// How long responses are stored, in ledger time: 30 days.
-pub const ANSWER_RETENTION_MS: i64 = 30 * 24 * 3_600 * 1_000;
+pub const ANSWER_RETENTION_MS: i64 = 30 * DAY_MS;
 /// How many expired responses each command removes. It removes whole records until it reaches this
 /// number.
 ///

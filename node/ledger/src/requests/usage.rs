@@ -4,11 +4,12 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::ANSWER_RETENTION_MS;
+use crate::calendar::DAY_MS;
 use crate::ledger::Ledger;
 use crate::types::LedgerTime;
 
 /// Responses are counted in periods of one day.
-const PERIOD_MS: i64 = 24 * 3_600 * 1_000;
+const PERIOD_MS: i64 = DAY_MS;
 
 /// The bytes that each caller has stored.
 ///

@@ -1,5 +1,7 @@
 //! Size limits of commands, which bound the work per log entry.
 
+use crate::calendar::DAY_MS;
+
 /// Maximum number of trades in one chunk.
 pub const TRADES_PER_CHUNK_LIMIT: usize = 8_192;
 /// Maximum number of trades that one delivery step attempts.
@@ -9,7 +11,7 @@ pub const HELD_TRADES_LIMIT: usize = 1_000;
 /// Maximum number of dates in the list of holidays.
 pub const HOLIDAYS_LIMIT: usize = 400;
 /// Maximum length of the top-up window: seven days.
-pub const TOPUP_WINDOW_LIMIT_MS: i64 = 7 * 24 * 3_600 * 1_000;
+pub const TOPUP_WINDOW_LIMIT_MS: i64 = 7 * DAY_MS;
 /// Maximum number of objections per account and day, since version 9 of the rules. It is low
 /// because an open objection prevents the next day from opening.
 pub const OBJECTIONS_LIMIT: u32 = 3;
