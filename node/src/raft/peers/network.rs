@@ -189,6 +189,15 @@ impl Peers {
         })
     }
 
+    /// Returns a copy that does not share the cached clients, for use inside a request stream.
+    ///
+    /// A client's queue owns each request until the connection takes it. A request that is queued
+    /// while the runtime shuts down stays there. If it owned the client in turn, the reference
+    /// cycle would keep the log and the ledger in memory after a restart within the process.
+    fn without_clients(&self) -> Self {
+        Self { clients: Clients::default(), snapshots: Clients::default(), ..self.clone() }
+    }
+
     /// Returns the tracker of slow members and the snapshots sent to them.
     pub(in crate::raft) fn slow_members(&self) -> &SlowMembers {
         &self.slow
@@ -559,7 +568,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let input = Box::pin(with_next_entries(input, |request| request.entries.is_empty()));
             let under_way = InFlightMessages::default();
             let first = self.peers.append_out(target, &first, &under_way);
-            let rest = (input, self.peers.clone(), under_way.clone(), self.peers.revoked());
+            let peers = self.peers.without_clients();
+            let rest = (input, peers, under_way.clone(), self.peers.revoked());
             let rest = futures::stream::unfold(rest, move |rest| async move {
                 let (mut input, peers, under_way, revoked) = rest;
                 let request = input.next().await?;
