@@ -35,7 +35,12 @@ async fn a_cluster_takes_no_writes_before_its_bootstrap_and_bootstraps_once() ->
     assert!(statuses.iter().all(|status| !status.bootstrapped && status.voter_sets.is_empty()));
 
     let registry = cluster.registry()?.with_timeout(Duration::from_secs(2));
-    let refused = registry.open_account(account(1)).await.expect_err("no cluster yet");
+    // On a busy machine, the timeout can end an attempt before its response arrives.
+    let refused = eventually("a write to get a response", DEADLINE, || async {
+        let refused = registry.open_account(account(1)).await.expect_err("no cluster yet");
+        Ok(Some(refused).filter(|refused| !matches!(refused, ClientError::Unknown { .. })))
+    })
+    .await?;
     assert!(matches!(refused, ClientError::Unavailable { .. }), "{refused}");
     let request = ListBanksRequest { consistency: Consistency::Linearizable.into() };
     let refused = registry.reads().list_banks(request).await.expect_err("no cluster yet");
