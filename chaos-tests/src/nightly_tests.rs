@@ -31,6 +31,7 @@ fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_code() -> anyhow::Re
     assert!(shell(folder, "git init --quiet && mkdir .ci target && echo target > .gitignore")?);
     fs::copy(repository_root().join(".ci/nightly"), folder.join(".ci/nightly"))?;
     fs::write(folder.join(".ci/nightly-steps"), STEPS)?;
+    fs::write(folder.join(".ci/nightly-files"), "own-test l*\n")?;
     assert!(shell(folder, COMMIT)?);
 
     assert_eq!(nightly(folder, "")?, (false, "first flaky last".to_owned()));
@@ -39,6 +40,9 @@ fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_code() -> anyhow::Re
     assert!(shell(folder, report)?);
     fs::write(folder.join("target/repaired"), "")?;
     assert_eq!(nightly(folder, "")?, (true, "flaky".to_owned()));
+
+    assert!(shell(folder, &format!("echo corrected > own-test && {COMMIT}"))?);
+    assert_eq!(nightly(folder, "")?, (true, "last".to_owned()));
 
     // A committed report continues the run in another clone.
     let keep = "mkdir -p docs/internals && mv target/nightly/report.txt docs/internals/";
