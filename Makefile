@@ -206,7 +206,7 @@ test-install: setup ## Checks that "cargo install --git" installs the programs w
 test-installation: SCENARIOS ?= all
 test-installation: BASE ?= bbe6f6ea
 test-installation: setup ## Installs the packages on six hosts and follows the runbooks (as root; SCENARIOS=city-loss BASE=<commit>)
-	@$(if $(filter all upgrade,$(SCENARIOS)),.ci/released "$(BASE)" registryctl >/dev/null && \
+	@$(if $(filter all upgrade upgrade-playbook,$(SCENARIOS)),.ci/released "$(BASE)" registryctl >/dev/null && \
 		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \
 		$(MAKE) --no-print-directory build && deploy/installation/run $(BIN) $(SCENARIOS) "$$@"
 

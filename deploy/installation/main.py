@@ -12,7 +12,7 @@ from checks import Failure
 from cluster import Lab
 from hosts import Hardware, create_network
 from pages import REPOSITORY
-from scenarios import SCENARIOS
+from scenarios import NEED_PREVIOUS_RELEASE, SCENARIOS
 
 
 def absolute(path: str) -> Path:
@@ -33,8 +33,8 @@ def parse_arguments() -> argparse.Namespace:
     arguments = parser.parse_intermixed_args()
     if "all" in arguments.scenarios:
         arguments.scenarios = list(SCENARIOS)
-    if "upgrade" in arguments.scenarios and not arguments.previous:
-        parser.error("the scenario upgrade needs --previous")
+    if NEED_PREVIOUS_RELEASE.intersection(arguments.scenarios) and not arguments.previous:
+        parser.error("an upgrade from the previous release needs --previous")
     return arguments
 
 
@@ -66,7 +66,7 @@ def main() -> int:
     work: Path = arguments.work
     release = packages.release(arguments.programs, work / "release")
     previous = None
-    if "upgrade" in arguments.scenarios:
+    if arguments.previous:
         previous = packages.release(
             arguments.previous, work / "previous", arguments.previous_commit
         )

@@ -1,6 +1,7 @@
 """Follows "Installing from a topology file" in docs/operation/install.md, over real SSH."""
 
 import re
+from collections.abc import Collection
 
 from checks import eventually, require, require_equal
 from cluster import Cluster, Node, download, in_parallel
@@ -55,15 +56,16 @@ def provide_packages(cluster: Cluster, release: Release) -> None:
         cluster.office.host.receive(package, f"packages/{package.name}")
 
 
-def set_up_empty_hosts(cluster: Cluster, nodes: list[Node]) -> None:
+def set_up_empty_hosts(cluster: Cluster, nodes: list[Node], with_python: bool = False) -> None:
     """Boots hosts on which the operator can only log in and use sudo."""
     office = cluster.office.host
 
     def set_up(node: Node) -> None:
         node.host.power_on()
         node.terminal.run("useradd --create-home --password '*' admin")
-        # A host's Python may be too old for the operator's Ansible, so the playbooks use none.
-        node.terminal.run("rm /usr/bin/python3*")
+        if not with_python:
+            # A host's Python may be too old for the operator's Ansible, so the playbooks use none.
+            node.terminal.run("rm /usr/bin/python3*")
         node.host.path("/etc/sudoers.d/admin").write_text("admin ALL=(ALL) NOPASSWD: ALL\n")
         node.host.receive(office.path(".ssh/id_ed25519.pub"), "/home/admin/.ssh/authorized_keys")
 
@@ -189,8 +191,11 @@ def check_upgrade_is_refused(cluster: Cluster, cause: str, options: str = "") ->
     require_equal(state(), before, "the nodes' processes and configurations")
 
 
-def check_upgrade(cluster: Cluster) -> None:
-    """Every node must run the newly installed program, and the leader must be restarted last."""
+def check_upgrade(cluster: Cluster, alarms: Collection[str] = ()) -> None:
+    """Every node must run the newly installed program, and the leader must be restarted last.
+
+    Afterwards, only the given alarms may be active.
+    """
 
     def program_file(node: Node) -> str:
         return node.terminal.run(f"stat -L -c %i /proc/{node.unit_property('MainPID')}/exe")
@@ -205,4 +210,4 @@ def check_upgrade(cluster: Cluster) -> None:
     order = re.findall(r"TASK \[Restart the node\].*\nchanged: \[(.*)\]", output)
     require_equal(sorted(order), sorted(cluster.members), "the restarted nodes")
     require_equal(order[-1], leader, "the node that was restarted last")
-    cluster.await_healthy()
+    cluster.await_healthy(alarms=alarms)

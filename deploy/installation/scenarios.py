@@ -159,10 +159,22 @@ def certificate_changes(lab: Lab) -> None:
         service.check_never_restarted(cluster)
 
 
-def rolling_upgrade(lab: Lab) -> None:
+def _previous_release(lab: Lab) -> Release:
     if lab.previous is None:
         raise Failure("this scenario needs --previous and --previous-commit")
-    cluster = _install(lab, lab.previous)
+    return lab.previous
+
+
+def _recover_with_old_override(cluster: Cluster, books: Books) -> None:
+    with step("the override from before the upgrade recovers from the loss of wuhan"):
+        city.lose_city(cluster, "wuhan")
+        city.recover(cluster, books, "wuhan")
+        service.check_never_restarted(cluster)
+
+
+def rolling_upgrade(lab: Lab) -> None:
+    previous = _previous_release(lab)
+    cluster = _install(lab, previous)
     with step("the previous release forms a cluster"):
         # With older rules in force, the runbook's last step has a version to activate.
         install.bootstrap(cluster, rules=upgrade.rules_known(cluster) - 1)
@@ -172,7 +184,7 @@ def rolling_upgrade(lab: Lab) -> None:
     nodes = sorted(cluster.nodes(), key=lambda node: node.name == leader)
     with step("one node is upgraded and downgraded"), upgrade.deposits_meanwhile(books):
         upgrade.upgrade_node(cluster, nodes[0], lab.release)
-        upgrade.downgrade_node(cluster, nodes[0], lab.previous)
+        upgrade.downgrade_node(cluster, nodes[0], previous)
     with step("all nodes are upgraded, and no request fails"), upgrade.deposits_meanwhile(books):
         for node in nodes:
             upgrade.upgrade_node(cluster, node, lab.release)
@@ -181,10 +193,7 @@ def rolling_upgrade(lab: Lab) -> None:
         upgrade.activate_rules(cluster)
         books.check()
         in_parallel(service.check_confinement, cluster.nodes())
-    with step("the override from before the upgrade recovers from the loss of wuhan"):
-        city.lose_city(cluster, "wuhan")
-        city.recover(cluster, books, "wuhan")
-        service.check_never_restarted(cluster)
+    _recover_with_old_override(cluster, books)
 
 
 def _install_from_topology(lab: Lab) -> tuple[Cluster, Books]:
@@ -264,6 +273,31 @@ def topology_upgrade(lab: Lab) -> None:
         books.check()
 
 
+def playbook_upgrade(lab: Lab) -> None:
+    cluster = Cluster(lab, _previous_release(lab), CLUSTER_ID)
+    with step("the previous release installs itself with its own playbooks"):
+        playbooks.set_up_office(cluster)
+        playbooks.set_up_empty_hosts(cluster, cluster.nodes(), with_python=True)
+        playbooks.install(cluster)
+        playbooks.enrol_people(cluster)
+        city.issue_override(cluster, "shanghai")
+    books = _settle(cluster)
+    with step("the playbook upgrades all nodes from the same topology file, and no request fails"):
+        upgrade.upgrade_office(cluster, lab.release)
+        playbooks.provide_packages(cluster, lab.release)
+        with upgrade.deposits_meanwhile(books):
+            playbooks.check_upgrade(cluster, alarms=["RULES_BEHIND"])
+    with step("the newest rules are activated"):
+        upgrade.activate_rules(cluster)
+        books.check()
+        books.audit()
+    with step("the nodes and their firewalls start after a power failure"):
+        service.reboot(cluster, cluster.nodes())
+        drills.check_firewall(cluster)
+        in_parallel(service.check_confinement, cluster.nodes())
+    _recover_with_old_override(cluster, books)
+
+
 def topology_drills(lab: Lab) -> None:
     cluster, books = _install_from_topology(lab)
     old_nodes = cluster.nodes("shanghai")
@@ -304,4 +338,6 @@ SCENARIOS: dict[str, Callable[[Lab], None]] = {
     "restore": backup_and_restore,
     "certificates": certificate_changes,
     "upgrade": rolling_upgrade,
+    "upgrade-playbook": playbook_upgrade,
 }
+NEED_PREVIOUS_RELEASE = {"upgrade", "upgrade-playbook"}
