@@ -31,7 +31,7 @@ fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_code() -> anyhow::Re
     assert!(shell(folder, "git init --quiet && mkdir .ci target && echo target > .gitignore")?);
     fs::copy(repository_root().join(".ci/nightly"), folder.join(".ci/nightly"))?;
     fs::write(folder.join(".ci/nightly-steps"), STEPS)?;
-    fs::write(folder.join(".ci/nightly-files"), "own-test l*\n")?;
+    fs::write(folder.join(".ci/nightly-files"), "own-test l*\n.ci/nightly* none\n")?;
     assert!(shell(folder, COMMIT)?);
 
     assert_eq!(nightly(folder, "")?, (false, "first flaky last".to_owned()));
@@ -43,6 +43,10 @@ fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_code() -> anyhow::Re
 
     assert!(shell(folder, &format!("echo corrected > own-test && {COMMIT}"))?);
     assert_eq!(nightly(folder, "")?, (true, "last".to_owned()));
+
+    let change_command = "sed -i 's/echo first/echo  first/' .ci/nightly-steps";
+    assert!(shell(folder, &format!("{change_command} && {COMMIT}"))?);
+    assert_eq!(nightly(folder, "")?, (true, "first".to_owned()));
 
     // A committed report continues the run in another clone.
     let keep = "mkdir -p docs/internals && mv target/nightly/report.txt docs/internals/";
