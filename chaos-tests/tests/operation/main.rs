@@ -16,6 +16,7 @@ mod leader_kill;
 mod leader_restart;
 mod limits;
 mod maintenance;
+mod member_probes;
 mod membership;
 mod metrics;
 mod mistaken_start;

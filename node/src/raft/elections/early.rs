@@ -125,8 +125,7 @@ impl Consensus {
     /// Tries to reach a node over a new connection, because a cached connection may be broken
     /// although the node is alive.
     async fn is_unreachable(&self, node_id: u64) -> bool {
-        let Some(member) = self.directory().member(node_id) else { return false };
-        let client = self.inner.peers.client_at(node_id, &member.peer_address);
+        let client = self.inner.peers.uncached_client(node_id);
         matches!(hello::ask(client, false, RESPONSE_TIMEOUT).await, Err(HelloError::Unreachable(_)))
     }
 

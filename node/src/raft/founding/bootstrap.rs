@@ -29,7 +29,7 @@ use tokio::time::Instant;
 
 use crate::config::{Layout, MemberConfig};
 use crate::raft::consensus::Consensus;
-use crate::raft::membership::hello::{self, HelloError};
+use crate::raft::membership::hello;
 use crate::raft::membership::voters;
 use crate::raft::messages;
 use crate::raft::reads::read_gate::ReadPriority;
@@ -313,14 +313,8 @@ impl Consensus {
         member: &MemberConfig,
         promise_bootstrap: bool,
     ) -> Result<HelloReply, String> {
-        let ask =
-            || hello::ask(self.inner.peers.client(member.id), promise_bootstrap, HELLO_TIMEOUT);
-        let answer = match ask().await {
-            // A tunnel may have accepted a connection before the member started. That connection
-            // has now failed, so the second request gets a new connection.
-            Err(HelloError::Unreachable(_)) => ask().await,
-            answer => answer,
-        };
+        let answer =
+            hello::probe(&self.inner.peers, member.id, promise_bootstrap, HELLO_TIMEOUT).await;
         let MemberConfig { name, peer_address, .. } = member;
         answer.map_err(|why| text!("node {name} at {peer_address} ({why})"))
     }

@@ -1,13 +1,15 @@
 //! The hello request, which queries a peer's identity and status.
 
 use std::fmt;
+use std::pin::pin;
 use std::time::Duration;
 
+use futures::future::select;
 use registry_proto::peer::{HelloReply, HelloRequest};
 use registry_wording::text;
 use tonic::{Code, Request, Status};
 
-use crate::raft::peers::network::PeerClient;
+use crate::raft::peers::network::{PeerClient, Peers};
 
 /// Why a hello request failed.
 #[derive(Debug)]
@@ -55,6 +57,26 @@ pub(in crate::raft) async fn ask(
             Err(HelloError::Unreachable(refused.message().to_owned()))
         }
         _ => Err(HelloError::Refused(refused)),
+    }
+}
+
+/// Sends a hello request over the cached connection and over a new connection, and returns the
+/// member's first response. Use it where a member that is wrongly taken for silent decides a result.
+///
+/// Neither connection is enough alone. Behind a tunnel, the cached connection can be dead for five
+/// seconds after the member has started. On a slow link, a new connection's handshake can use up the
+/// timeout. The member may get both requests, which is harmless because they are idempotent.
+pub(in crate::raft) async fn probe(
+    peers: &Peers,
+    node_id: u64,
+    promise_bootstrap: bool,
+    within: Duration,
+) -> Result<HelloReply, HelloError> {
+    let cached = pin!(ask(peers.client(node_id), promise_bootstrap, within));
+    let new = pin!(ask(peers.uncached_client(node_id), promise_bootstrap, within));
+    match select(cached, new).await.factor_first() {
+        (Err(HelloError::Unreachable(_)), other) => other.await,
+        (response, _) => response,
     }
 }
 

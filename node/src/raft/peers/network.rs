@@ -237,6 +237,12 @@ impl Peers {
         self.client_among(&self.clients, node_id, KEEP_ALIVE_TIMEOUT)
     }
 
+    /// Returns a client that opens its own connection to a member, or `None` if the member's address
+    /// is unknown.
+    pub(in crate::raft) fn uncached_client(&self, node_id: u64) -> Option<PeerClient> {
+        self.client_at(node_id, &self.directory.member(node_id)?.peer_address)
+    }
+
     /// Returns a client on the member's snapshot connection.
     pub(in crate::raft) fn snapshot_client(&self, node_id: u64) -> Option<PeerClient> {
         self.client_among(&self.snapshots, node_id, SNAPSHOT_KEEP_ALIVE_TIMEOUT)

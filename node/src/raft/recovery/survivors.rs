@@ -161,8 +161,7 @@ impl Consensus {
 
     /// Sends a hello request to a member. Returns `None` if it does not respond.
     async fn probe_member(&self, member: &MemberConfig) -> Option<ProbeResult> {
-        let client = self.inner.peers.client(member.id);
-        let refused = match hello::ask(client, false, PROBE_TIMEOUT).await {
+        let refused = match hello::probe(&self.inner.peers, member.id, false, PROBE_TIMEOUT).await {
             Ok(hello) => return Some(ProbeResult::Hello(Box::new(hello))),
             Err(HelloError::Nowhere | HelloError::Unreachable(_)) => return None,
             Err(HelloError::Refused(refused)) => refused,
