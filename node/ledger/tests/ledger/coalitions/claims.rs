@@ -101,8 +101,12 @@ fn purpose(command: &Command, account: AccountId, before: &Position, after: &Pos
         Command::SettleTrade { .. } | Command::Pledge(PledgeCommand::Sell { .. }) => ImmediateTrade,
         // `ExpireDue` also applies compliance files, and makes the offers of undertakings.
         Command::ExpireDue if is_undertaken(command, before, after) => Purpose::Other,
-        Command::ExpireDue if after.holding.registered < before.holding.registered => {
-            if account == PROVINCE { Allocation } else { Recall }
+        Command::ExpireDue if is_taken_by_file(before, after) => {
+            if account == PROVINCE {
+                Allocation
+            } else {
+                Recall
+            }
         }
         Command::Repo(RepoCommand::Return { .. }) | Command::ExpireDue => RepoReturn,
         Command::ChargeFee { .. } | Command::ChargeTradingFees { .. } => Fee,
@@ -113,6 +117,13 @@ fn purpose(command: &Command, account: AccountId, before: &Position, after: &Pos
         Command::Controls(ControlsCommand::ReverseTrade { .. }) => TradeReversal,
         _ => Purpose::Other,
     }
+}
+
+/// A compliance file takes registered allowances, and also a frozen account's trading allowances.
+/// Unlike the return of a repo, it pays no money for them.
+fn is_taken_by_file(before: &Position, after: &Position) -> bool {
+    after.holding.registered < before.holding.registered
+        || (after.tonnes() < before.tonnes() && after.money() == before.money())
 }
 
 /// The offer of an undertaking counts as leaving, because no request of the firm passes the gate then.

@@ -35,7 +35,8 @@ fn a_property_is_violated_without_each_fix() {
         };
         assert!(
             run(coalition, seed).is_ok(),
-            "{coalition:?}, seed {seed}, also fails with {fix:?}"
+            "{coalition:?} violates a property even with {fix:?}\nreplay: COALITION_SEED={seed} \
+             make test-rules ARGS=_no_property"
         );
         let what = violation.details.split(", after ").next().unwrap();
         let (fix, coalition) = (format!("{fix:?}"), format!("{coalition:?}"));
