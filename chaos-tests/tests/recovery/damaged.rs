@@ -10,7 +10,7 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::GetStatusReply;
 
-use super::{DEADLINE, RTT, probe, start};
+use super::{DEADLINE, RTT, lose, probe, rebuild, recover, start};
 
 /// Inverts a byte in the first third of the largest file whose name has this ending.
 fn flip(cluster: &Cluster, id: u64, folder: &str, ending: &str) -> Result<()> {
@@ -80,6 +80,39 @@ async fn two_damaged_logs_in_one_city_lose_no_write_when_all_nodes_restart() -> 
     assert!(was_refilled(&cluster, 21)? && was_refilled(&cluster, 22)?);
     // Every commit now needs both repaired nodes.
     cluster.stop(23).await?;
+    cluster.has_everything_of(&written).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damaged_nodes_are_refilled_by_members_that_their_configuration_lacks() -> Result<()> {
+    let plan = scratch::plan("damaged-rebuilt", Layout::DualCity, |_| {})?;
+    let mut cluster = Cluster::start(plan.linked_within_cities()?.renewable(1)?, RTT).await?;
+    cluster.registryctl("operator-1", ["cluster", "bootstrap", "--recovery-city", "wuhan"]).await?;
+    Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
+    let shanghai = lose(&mut cluster, "shanghai")?;
+    recover(&cluster, "shanghai", &[]).await?;
+    rebuild::start_new_nodes(&mut cluster, &shanghai).await?;
+    let nodes = shanghai.iter().map(|id| cluster.endpoint(*id)).collect::<Result<Vec<_>>>()?;
+    let (nodes, file) = (nodes.join(","), cluster.path_argument("override.json"));
+    let arguments = ["--document", "d", "--timeout", "60", "--out", &file, "--nodes", &nodes];
+    let proposal = rebuild::run(&cluster, "operator-1", "rebuild", &arguments);
+    let approval = rebuild::run(&cluster, "operator-2", "approve-rebuild", &arguments[..4]);
+    tokio::try_join!(proposal, approval).map_err(anyhow::Error::msg)?;
+    let writer = probe(&cluster, "wuhan")?;
+    assert!(writer.more(20, DEADLINE).await);
+    let written = writer.stop().await.context("the probe")?;
+    cluster.agreed_state(DEADLINE).await?;
+
+    // Only the new nodes stay intact, and Wuhan's `members` still lists their predecessors.
+    let wuhan = lose(&mut cluster, "wuhan")?;
+    for id in &wuhan {
+        flip(&cluster, *id, "log", ".log")?;
+    }
+    cluster.start_all(&wuhan).await?;
+    cluster.agreed_state(DEADLINE).await?;
+    for id in wuhan {
+        assert!(was_refilled(&cluster, id)?, "node {id}");
+    }
     cluster.has_everything_of(&written).await.map(drop)
 }
 

@@ -8,7 +8,7 @@ use registry_chaos_tests::scratch;
 use super::{DEADLINE, RTT, lose, probe, recover};
 
 /// Runs `failover COMMAND` for shanghai, and returns its output or its complaint.
-async fn run(
+pub(super) async fn run(
     cluster: &Cluster,
     user: &str,
     command: &str,
@@ -24,7 +24,7 @@ fn assert_refused(outcome: Result<String, String>, cause: &str) {
 }
 
 /// Replaces the node on each machine by an empty node with a new id, and starts that node.
-async fn start_new_nodes(cluster: &mut Cluster, machines: &[u64]) -> Result<()> {
+pub(super) async fn start_new_nodes(cluster: &mut Cluster, machines: &[u64]) -> Result<()> {
     let survivors = cluster.nodes_in("wuhan");
     for machine in machines {
         std::fs::remove_dir_all(cluster.data_dir(*machine)?)?;

@@ -2,6 +2,7 @@
 
 mod account_file;
 pub(crate) mod backup_store;
+pub(crate) mod checked_file;
 mod copy;
 pub(crate) mod data_dir;
 mod direct_io;

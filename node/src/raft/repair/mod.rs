@@ -3,11 +3,13 @@
 //! - `scrubber` checks the files periodically, and rewrites those that the node has in memory.
 //! - `handover` restarts a node with any other damage, when the cluster can do without it.
 //! - `open` starts a damaged node on empty stores. It then neither votes nor acknowledges.
+//! - `later_members` keeps the addresses of the peers that the configuration does not list.
 //! - `survey` asks the peers for their state, and `plan` decides which log is safe to copy.
 //! - `refill` copies that log and restarts the node. `donor` is the peer's side of the copy.
 
 pub(super) mod donor;
 mod handover;
+mod later_members;
 pub(super) mod open;
 mod plan;
 #[cfg(test)]
@@ -124,4 +126,5 @@ pub(in crate::raft) fn spawn(consensus: &Consensus, snapshots: &SnapshotStore) {
         tokio::spawn(scrubber::run(consensus.clone(), snapshots.clone(), scope));
     }
     tokio::spawn(handover::run(consensus.clone()));
+    tokio::spawn(later_members::store(consensus.clone()));
 }

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use super::later_members;
 use crate::config::Config;
 use crate::consensus_types::LeaderId;
 use crate::raft::state_machine::read_mark;
@@ -29,6 +30,8 @@ pub(in crate::raft) struct LostData {
     pub(super) cause: String,
     /// The node's last vote, unless both of its copies are lost.
     pub(super) vote: Option<LeaderId>,
+    /// The ids and peer addresses of the members that the configuration does not list.
+    pub(super) later_members: Vec<(u64, String)>,
 }
 
 /// Returns whether the configuration names another node, from which a repair could begin.
@@ -58,7 +61,8 @@ pub(in crate::raft) fn open_stores(
         "this node's data is damaged: the node neither votes nor serves until it has been refilled \
          from its peers (`registryctl runbook data-damaged`)"
     );
-    let lost = Some(LostData { cause, vote: folders.surviving_vote() });
+    let later_members = later_members::read(data);
+    let lost = Some(LostData { cause, vote: folders.surviving_vote(), later_members });
     let empty = folders.begin()?;
     let snapshots = SnapshotStore::open(&empty.join("snapshots"))?;
     let log = LogStore::open(&empty.join("log"), threads)?;

@@ -1,7 +1,7 @@
 //! Asks all peers for the state of their data.
 //!
 //! A damaged node has no ledger, and its configuration may list only some of today's members. It
-//! therefore learns further members from the responses.
+//! therefore also asks the members in the file `later-members`, and learns others from the responses.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,6 +29,11 @@ impl Survey {
         let mut survey = Self { consensus: consensus.clone(), clients: BTreeMap::new() };
         for member in consensus.directory().present() {
             survey.add(member.id, &member.peer_address);
+        }
+        if let Some(lost) = &consensus.inner.repair.lost {
+            for (node_id, address) in &lost.later_members {
+                survey.add(*node_id, address);
+            }
         }
         survey
     }
