@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use registry_node::SimulatedDisk;
 use turmoil::{Protocol, Segment, Sim};
 
 use super::{Fault, HELD_IN_TURN, Nemesis};
@@ -138,11 +139,16 @@ impl Nemesis {
         self.lost_packets = lost;
     }
 
-    /// Whether a fault is not over yet, although its time is: a leader whose large packets
-    /// are lost can have nothing done, so another one must take its place and do what is
-    /// waited for.
+    /// Returns whether a fault continues beyond its planned end. A leader that loses its large
+    /// packets cannot commit, so that fault lasts until another leader has committed a write.
+    ///
+    /// The fault ends as planned if a log is damaged too. The remaining nodes may then be no quorum,
+    /// and the refill may need entries that only the leader has.
     pub(super) fn goes_on(&self, fault: &Fault) -> bool {
         let Fault::Narrow(_) = fault else { return false };
+        if self.disks.iter().any(SimulatedDisk::is_damaged) {
+            return false;
+        }
         let done_at = self.history.last_done_at();
         self.history.is_awaited() && self.lost_at.is_some_and(|at| done_at <= at + ON_THEIR_WAY)
     }
