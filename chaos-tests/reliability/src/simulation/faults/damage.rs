@@ -13,17 +13,24 @@ pub(super) const SEVERAL: &str = "several logs damaged at once";
 const DETECTION_DELAY: Duration = Duration::from_secs(1);
 
 impl Nemesis {
+    /// A quorum needs a majority of each city in the layout `dual-city`, and otherwise a majority of all
+    /// nodes. Returns for each such group whether the intact nodes other than `node` are its majority.
+    pub(super) fn intact_majorities_without(&self, node: usize) -> Vec<bool> {
+        let is_intact = |it: &&usize| **it != node && !self.disks[**it].is_damaged();
+        let (of_city, others) = self.city(self.city_of(node));
+        let groups = match (of_city.len(), others.len()) {
+            (3, 3) => vec![of_city, others],
+            _ => vec![[of_city, others].concat()],
+        };
+        groups
+            .iter()
+            .map(|nodes| nodes.iter().filter(is_intact).count() * 2 > nodes.len())
+            .collect()
+    }
+
     /// Returns whether the intact nodes would still meet every quorum if this node were damaged too.
     pub(super) fn can_be_damaged(&self, node: usize) -> bool {
-        let is_damaged = |it: &&usize| **it == node || self.disks[**it].is_damaged();
-        let is_minority =
-            |nodes: &[usize]| nodes.iter().filter(is_damaged).count() * 2 < nodes.len();
-        let (of_city, others) = self.city(self.city_of(node));
-        let can_be_repaired = match (of_city.len(), others.len()) {
-            (3, 3) => is_minority(&of_city) || is_minority(&others),
-            _ => is_minority(&[of_city, others].concat()),
-        };
-        can_be_repaired
+        self.intact_majorities_without(node).contains(&true)
             && !self.has_learner()
             && !self.is_down(node)
             && !self.disks[node].is_damaged()

@@ -3,7 +3,6 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use registry_node::SimulatedDisk;
 use turmoil::{Protocol, Segment, Sim};
 
 use super::{Fault, HELD_IN_TURN, Nemesis};
@@ -142,11 +141,11 @@ impl Nemesis {
     /// Returns whether a fault continues beyond its planned end. A leader that loses its large
     /// packets cannot commit, so that fault lasts until another leader has committed a write.
     ///
-    /// The fault ends as planned if a log is damaged too. The remaining nodes may then be no quorum,
-    /// and the refill may need entries that only the leader has.
+    /// The fault ends as planned if damaged logs leave no quorum without that leader, because their
+    /// refill may need entries that only the leader has.
     pub(super) fn goes_on(&self, fault: &Fault) -> bool {
-        let Fault::Narrow(_) = fault else { return false };
-        if self.disks.iter().any(SimulatedDisk::is_damaged) {
+        let Fault::Narrow(leader) = fault else { return false };
+        if self.intact_majorities_without(*leader).contains(&false) {
             return false;
         }
         let done_at = self.history.last_done_at();
