@@ -10,7 +10,7 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::GetStatusReply;
 
-use super::{DEADLINE, RTT, lose, probe, rebuild, recover, start};
+use super::{DEADLINE, RTT, lose, probe, rebuild, start};
 
 /// Inverts a byte in the first third of the largest file whose name has this ending.
 fn flip(cluster: &Cluster, id: u64, folder: &str, ending: &str) -> Result<()> {
@@ -34,6 +34,13 @@ fn has_alarm(status: &GetStatusReply, code: &str, text: &str) -> bool {
 /// Runs `doctor` for its check of the files. Its exit code depends on unrelated findings too.
 async fn doctor(cluster: &Cluster) {
     drop(cluster.registryctl("operator-1", ["doctor"]).await);
+}
+
+async fn repaired_from_memory(cluster: &Cluster, id: u64) -> Result<()> {
+    let repaired = eventually("the repair from memory", DEADLINE, || async {
+        Ok(cluster.log(id)?.contains("repaired from memory").then_some(()))
+    });
+    cluster.with_logs(repaired.await)
 }
 
 /// Starts three nodes that have taken snapshots. Returns the cluster and its two followers.
@@ -85,12 +92,7 @@ async fn two_damaged_logs_in_one_city_lose_no_write_when_all_nodes_restart() -> 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_nodes_are_refilled_by_members_that_their_configuration_lacks() -> Result<()> {
-    let plan = scratch::plan("damaged-rebuilt", Layout::DualCity, |_| {})?;
-    let mut cluster = Cluster::start(plan.linked_within_cities()?.renewable(1)?, RTT).await?;
-    cluster.registryctl("operator-1", ["cluster", "bootstrap", "--recovery-city", "wuhan"]).await?;
-    Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
-    let shanghai = lose(&mut cluster, "shanghai")?;
-    recover(&cluster, "shanghai", &[]).await?;
+    let (mut cluster, shanghai) = rebuild::after_failover("damaged-rebuilt").await?;
     rebuild::start_new_nodes(&mut cluster, &shanghai).await?;
     let nodes = shanghai.iter().map(|id| cluster.endpoint(*id)).collect::<Result<Vec<_>>>()?;
     let (nodes, file) = (nodes.join(","), cluster.path_argument("override.json"));
@@ -102,6 +104,14 @@ async fn damaged_nodes_are_refilled_by_members_that_their_configuration_lacks() 
     assert!(writer.more(20, DEADLINE).await);
     let written = writer.stop().await.context("the probe")?;
     cluster.agreed_state(DEADLINE).await?;
+
+    for id in cluster.nodes_in("wuhan") {
+        flip(&cluster, id, "", "later-members")?;
+    }
+    doctor(&cluster).await;
+    for id in cluster.nodes_in("wuhan") {
+        repaired_from_memory(&cluster, id).await?;
+    }
 
     // Only the new nodes stay intact, and Wuhan's `members` still lists their predecessors.
     let wuhan = lose(&mut cluster, "wuhan")?;
@@ -123,10 +133,7 @@ async fn a_running_node_repairs_itself_from_memory_or_when_it_can_be_spared() ->
     flip(&cluster, damaged, "log", ".log")?;
     flip(&cluster, damaged, "", "storage.id")?;
     doctor(&cluster).await;
-    let repaired = eventually("the repair from memory", DEADLINE, || async {
-        Ok(cluster.log(damaged)?.contains("repaired from memory").then_some(()))
-    });
-    cluster.with_logs(repaired.await)?;
+    repaired_from_memory(&cluster, damaged).await?;
     cluster.kill(damaged)?;
     cluster.restart(damaged).await?;
     cluster.agreed_state(DEADLINE).await?;

@@ -34,15 +34,21 @@ pub(super) async fn start_new_nodes(cluster: &mut Cluster, machines: &[u64]) -> 
     Ok(())
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_city_returns_on_its_machines_and_can_fail_over_with_the_new_override() -> Result<()> {
-    let plan = scratch::plan("rebuild", Layout::DualCity, |_| {})?;
+/// Starts a market that fails over to Wuhan. Returns the cluster and the machines in Shanghai.
+pub(super) async fn after_failover(name: &str) -> Result<(Cluster, Vec<u64>)> {
+    let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
     let plan = plan.linked_within_cities()?.renewable(1)?;
     let mut cluster = Cluster::start(plan, RTT).await?;
     cluster.registryctl("operator-1", ["cluster", "bootstrap", "--recovery-city", "wuhan"]).await?;
     Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
     let machines = lose(&mut cluster, "shanghai")?;
     recover(&cluster, "shanghai", &[]).await?;
+    Ok((cluster, machines))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_city_returns_on_its_machines_and_can_fail_over_with_the_new_override() -> Result<()> {
+    let (mut cluster, machines) = after_failover("rebuild").await?;
     let nodes = machines.iter().map(|id| cluster.endpoint(*id)).collect::<Result<Vec<_>>>()?;
     let file = cluster.path_argument("override.json");
     let rebuild = async |cluster: &Cluster, nodes: &[String], seconds: &str| {

@@ -9,9 +9,13 @@ use sha2::{Digest as _, Sha256};
 
 /// Returns the content, or `None` if the file is missing or damaged.
 pub(crate) fn read(path: &Path) -> Option<Vec<u8>> {
-    let bytes = fs::read(path).ok()?;
+    decode(&fs::read(path).ok()?).map(<[u8]>::to_vec)
+}
+
+/// Returns the content in a file's bytes, or `None` if they are damaged.
+pub(super) fn decode(bytes: &[u8]) -> Option<&[u8]> {
     let (content, sha256) = bytes.split_last_chunk::<32>()?;
-    (Sha256::digest(content)[..] == sha256[..]).then(|| content.to_vec())
+    (Sha256::digest(content)[..] == sha256[..]).then_some(content)
 }
 
 /// Replaces the file atomically.

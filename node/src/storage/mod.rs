@@ -6,6 +6,7 @@ pub(crate) mod checked_file;
 mod copy;
 pub(crate) mod data_dir;
 mod direct_io;
+pub(crate) mod later_members;
 pub(crate) mod ledger;
 pub(crate) mod log;
 pub(crate) mod recovery;

@@ -27,6 +27,7 @@ use tokio::sync::SetOnce;
 use self::open::LostData;
 use self::scrubber::Scrubber;
 use super::consensus::Consensus;
+use crate::storage::later_members::LaterMembers;
 use crate::storage::repair::RepairFolders;
 use crate::storage::{SnapshotStore, StorageError};
 
@@ -35,6 +36,7 @@ pub(in crate::raft) struct Repair {
     /// Set if the node runs on empty stores, and is being refilled.
     lost: Option<LostData>,
     scrubber: Scrubber,
+    later_members: LaterMembers,
     /// Why the repair from the peers does not proceed, if it does not.
     obstacle: Mutex<Option<String>>,
     /// Why the repair is impossible. The node then exits.
@@ -62,6 +64,7 @@ impl Repair {
         Self {
             lost,
             scrubber: Scrubber::default(),
+            later_members: LaterMembers::default(),
             obstacle: Mutex::default(),
             impossible: SetOnce::new(),
         }

@@ -3,10 +3,10 @@
 
 use std::path::Path;
 
-use super::later_members;
 use crate::config::Config;
 use crate::consensus_types::LeaderId;
 use crate::raft::state_machine::read_mark;
+use crate::storage::later_members::LaterMembers;
 use crate::storage::repair::RepairFolders;
 use crate::storage::{
     LedgerStore, LogStore, OpenedLedger, SnapshotFolder, SnapshotStore, StorageError,
@@ -61,7 +61,7 @@ pub(in crate::raft) fn open_stores(
         "this node's data is damaged: the node neither votes nor serves until it has been refilled \
          from its peers (`registryctl runbook data-damaged`)"
     );
-    let later_members = later_members::read(data);
+    let later_members = LaterMembers::read(data);
     let lost = Some(LostData { cause, vote: folders.surviving_vote(), later_members });
     let empty = folders.begin()?;
     let snapshots = SnapshotStore::open(&empty.join("snapshots"))?;

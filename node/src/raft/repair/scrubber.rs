@@ -55,8 +55,12 @@ impl Scrubber {
 
     /// Returns a damage that only a copy from a peer can repair, if there is any.
     pub(super) fn cause_for_refill(&self) -> Option<String> {
-        let is_refilled =
-            |it: &&Damage| !matches!(it.kind, FileKind::StorageId | FileKind::RecoveryEpoch);
+        let is_refilled = |it: &&Damage| {
+            !matches!(
+                it.kind,
+                FileKind::StorageId | FileKind::RecoveryEpoch | FileKind::LaterMembers
+            )
+        };
         self.scopes.iter().find_map(|scope| {
             let findings = scope.findings.lock();
             let damage = findings.damage.iter().find(is_refilled).filter(|_| findings.is_lasting);
@@ -70,10 +74,15 @@ impl Scrubber {
         oldest.flatten().map(|at| at.elapsed())
     }
 
+    /// Requests a pass over the files of one scope.
+    pub(super) fn request(&self, scope: Scope) {
+        self.scopes[scope as usize].requested.notify_one();
+    }
+
     /// Requests a pass over all files, and waits for its end.
     pub(super) async fn scrub_now(&self) {
         let now = Some(Instant::now());
-        self.scopes.iter().for_each(|scope| scope.requested.notify_one());
+        SCOPES.into_iter().for_each(|scope| self.request(scope));
         for scope in &self.scopes {
             // The sender lives in `self`, so the wait cannot fail.
             let _ = scope.checked_at.subscribe().wait_for(|began| *began >= now).await;
@@ -150,6 +159,7 @@ async fn scrub(
         snapshots: snapshots.clone(),
         storage_id: directory.storage_id(),
         has_epochs: [epochs.own().is_some(), epochs.later().is_some()],
+        later_members: consensus.inner.repair.later_members.clone(),
     };
     let (mut pace, _cancel) = Pace::new();
     Ok(blocking(move || files.scrub(scope, &mut pace)).await??)
@@ -168,6 +178,10 @@ async fn rewrite(
             blocking(move || storage_id::write(&data, directory.storage_id())).await??;
         }
         FileKind::RecoveryEpoch => blocking(move || directory.epochs().store_again()).await??,
+        FileKind::LaterMembers => {
+            let file = consensus.inner.repair.later_members.clone();
+            blocking(move || file.store_again(&data)).await??;
+        }
         FileKind::AcknowledgementMark => log.rewrite_mark().await?,
         // The memtables hold all records of the write-ahead files. Flushing them deletes those files.
         FileKind::WriteAhead => blocking(move || log.settle()).await??,

@@ -16,10 +16,11 @@ use std::time::Duration;
 
 pub(crate) use self::pace::Pace;
 use self::tables::Database;
+use super::later_members::{self, LaterMembers};
 use super::log::durability_watermark;
 use super::log::simulated_disk::simulated;
 use super::recovery::epoch;
-use super::{SnapshotStore, StorageError, direct_io, io_error, storage_id};
+use super::{SnapshotStore, StorageError, checked_file, direct_io, io_error, storage_id};
 
 /// A failure counts as damage when it has occurred this many times in a row.
 const CONFIRMATIONS: usize = 3;
@@ -42,6 +43,7 @@ pub(crate) enum Scope {
 pub(crate) enum FileKind {
     StorageId,
     RecoveryEpoch,
+    LaterMembers,
     AcknowledgementMark,
     WriteAhead,
     Snapshot,
@@ -64,6 +66,7 @@ pub(crate) struct Scrubbed {
     pub(crate) storage_id: [u8; 16],
     /// Whether the node has stored its own recovery epoch, and a later epoch.
     pub(crate) has_epochs: [bool; 2],
+    pub(crate) later_members: LaterMembers,
 }
 
 impl Scrubbed {
@@ -103,6 +106,14 @@ impl Scrubbed {
                 epoch::decode_file(&read_whole(&path, pace)?, &path).map(drop)
             })?;
         }
+        check(FileKind::LaterMembers, &|pace| {
+            let Some(lines) = &*self.later_members.lock() else { return Ok(()) };
+            let path = self.data.join(later_members::FILE);
+            match checked_file::decode(&read_whole(&path, pace)?) == Some(lines.as_bytes()) {
+                true => Ok(()),
+                false => Err(corrupt(&path, "the file does not list the current members")),
+            }
+        })?;
         let log = self.data.join("log");
         check(FileKind::AcknowledgementMark, &|pace| {
             let path = log.join(durability_watermark::NAME);

@@ -36,7 +36,15 @@ async fn node() -> Node {
     let mut machine = open_machine(data);
     machine.get_snapshot_builder().await.build_snapshot().await.expect("a snapshot");
     let snapshots = SnapshotStore::open(&data.join("snapshots")).expect("snapshots");
-    let files = Scrubbed { data: data.to_owned(), snapshots, storage_id, has_epochs: [false; 2] };
+    let later_members = LaterMembers::default();
+    later_members.store(data, &[(14, "sh-4:7402".into())]).expect("stored");
+    let files = Scrubbed {
+        data: data.to_owned(),
+        snapshots,
+        storage_id,
+        has_epochs: [false; 2],
+        later_members,
+    };
     Node { log, _machine: machine, files, folder }
 }
 
@@ -72,6 +80,7 @@ async fn a_flipped_byte_is_found_in_every_kind_of_file() {
     let snapshot = node.files.snapshots.latest_path().expect("listed").expect("a snapshot");
     let cases = [
         (node.file("", "storage.id"), 50, Metadata, StorageId),
+        (node.file("", "later-members"), 10, Metadata, FileKind::LaterMembers),
         (node.file("log", ".mark"), 50, Metadata, AcknowledgementMark),
         (node.file("log", ".log"), 40, Metadata, WriteAhead),
         (node.file("log", ".log"), 99, Metadata, WriteAhead),
@@ -91,6 +100,18 @@ async fn a_flipped_byte_is_found_in_every_kind_of_file() {
         assert_eq!(node.scrub(scope), [kind], "{percent}% into {}", path.display());
         flip(&path, percent);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failed_write_of_the_later_members_is_damage_until_it_is_repeated() {
+    let node = node().await;
+    let (file, data) = (&node.files.later_members, node.folder.path());
+    let members = [(15, "sh-5:7402".to_owned())];
+    file.store(&data.join("storage.id"), &members).expect_err("the path is not a folder");
+    assert_eq!(node.scrub(Scope::Metadata), [FileKind::LaterMembers]);
+    file.store_again(data).expect("stored");
+    assert_eq!(node.scrub(Scope::Metadata), []);
+    assert_eq!(LaterMembers::read(data), members);
 }
 
 #[tokio::test(flavor = "multi_thread")]
