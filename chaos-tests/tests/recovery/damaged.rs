@@ -2,6 +2,7 @@
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt as _;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
@@ -105,22 +106,30 @@ async fn damaged_nodes_are_refilled_by_members_that_their_configuration_lacks() 
     let written = writer.stop().await.context("the probe")?;
     cluster.agreed_state(DEADLINE).await?;
 
-    for id in cluster.nodes_in("wuhan") {
-        flip(&cluster, id, "", "later-members")?;
-    }
+    // A folder in the place of the temporary file makes the rewrite fail.
+    let (first, intact) = (shanghai[0], &shanghai[1..]);
+    let obstacle = cluster.data_dir(first)?.join("later-members.new");
+    fs::create_dir(&obstacle)?;
+    flip(&cluster, first, "", "later-members")?;
     doctor(&cluster).await;
-    for id in cluster.nodes_in("wuhan") {
-        repaired_from_memory(&cluster, id).await?;
-    }
+    let is_waiting =
+        |status: &GetStatusReply| has_alarm(status, "DATA_DAMAGED", "cannot be rewritten");
+    cluster.status_when(first, "the failed rewrite", is_waiting).await?;
+    fs::remove_dir(obstacle)?;
+    repaired_from_memory(&cluster, first).await?;
 
-    // Only the new nodes stay intact, and Wuhan's `members` still lists their predecessors.
-    let wuhan = lose(&mut cluster, "wuhan")?;
-    for id in &wuhan {
+    // No damaged node's configuration lists an intact node. That of `first` lists only damaged nodes.
+    lose(&mut cluster, "shanghai")?;
+    let damaged = [lose(&mut cluster, "wuhan")?, vec![first]].concat();
+    for id in &damaged {
         flip(&cluster, *id, "log", ".log")?;
     }
-    cluster.start_all(&wuhan).await?;
+    cluster.start_all(&damaged).await?;
+    // A node that considers its repair impossible exits after ten seconds.
+    tokio::time::sleep(Duration::from_secs(13)).await;
+    cluster.start_all(intact).await?;
     cluster.agreed_state(DEADLINE).await?;
-    for id in wuhan {
+    for id in damaged {
         assert!(was_refilled(&cluster, id)?, "node {id}");
     }
     cluster.has_everything_of(&written).await.map(drop)

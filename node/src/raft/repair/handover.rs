@@ -39,7 +39,7 @@ pub(super) async fn run(consensus: Consensus) {
     loop {
         sleep(CHECK_INTERVAL).await;
         let Some(cause) = repair.scrubber.cause_for_refill() else {
-            repair.set_obstacle(None);
+            repair.set_obstacle(repair.scrubber.rewrite_failure());
             was_ready = false;
             continue;
         };

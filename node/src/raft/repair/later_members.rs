@@ -6,20 +6,26 @@
 
 use crate::env::blocking;
 use crate::raft::consensus::Consensus;
+use crate::storage::later_members::LaterMembers;
 use crate::storage::scrub::Scope;
 
-/// Keeps the list up to date until the node stops. An empty list is not written at the start, because
-/// the ledger may not have applied the latest admissions again yet.
+/// Keeps the list up to date until the node stops.
 pub(super) async fn store(consensus: Consensus) {
     let (config, repair) = (&consensus.inner.config, &consensus.inner.repair);
     let mut topology = consensus.inner.applied.topology.subscribe();
-    let mut known = Vec::new();
+    let at_start = LaterMembers::read(&config.node.data_dir);
+    // An existing list is stored again, so that the scrubber checks it.
+    let mut known = at_start.is_empty().then(Vec::new);
     loop {
         let members = consensus.directory().present().into_iter();
         let later = members.filter(|member| config.member(member.id).is_none());
-        let later: Vec<_> = later.map(|member| (member.id, member.peer_address)).collect();
-        if later != known {
-            known.clone_from(&later);
+        let mut later: Vec<_> = later.map(|member| (member.id, member.peer_address)).collect();
+        // After a start, the ledger may not have applied the latest admissions again yet.
+        later.extend(
+            at_start.iter().filter(|(id, _)| consensus.directory().member(*id).is_none()).cloned(),
+        );
+        if known.as_ref() != Some(&later) {
+            known = Some(later.clone());
             let (file, data) = (repair.later_members.clone(), config.node.data_dir.clone());
             if let Ok(Err(error)) = blocking(move || file.store(&data, &later)).await {
                 tracing::warn!(%error, "cannot persist the addresses of new members");

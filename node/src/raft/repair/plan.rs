@@ -64,16 +64,16 @@ impl Round {
         Self { reports, older: self.older.clone() }
     }
 
-    /// Returns whether no repair is possible even if every silent peer returns intact. `configured`
-    /// lists the members, for the case that no peer knows the voters.
-    pub(super) fn is_hopeless(&self, own: u64, configured: &BTreeSet<u64>) -> bool {
+    /// Returns whether no repair is possible even if every silent peer returns intact. `members`
+    /// lists the known members, for the case that no peer knows the voters.
+    pub(super) fn is_hopeless(&self, own: u64, members: &BTreeSet<u64>) -> bool {
         let is_useless = |id: u64| {
             let has_no_log = self.reports.get(&id).is_some_and(|report| !report.has_its_log());
             id == own || self.older.contains(&id) || has_no_log
         };
         match self.newest() {
             Some(newest) => is_quorum(&newest.voter_sets, is_useless),
-            None => configured.iter().copied().all(is_useless),
+            None => members.iter().copied().all(is_useless),
         }
     }
 }

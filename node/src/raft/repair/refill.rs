@@ -32,7 +32,8 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// Tries to refill this node until it succeeds, or until that turns out to be impossible.
 pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
     let (config, repair) = (&consensus.inner.config, &consensus.inner.repair);
-    let configured: BTreeSet<u64> = config.members.iter().map(|member| member.id).collect();
+    let later = repair.lost.iter().flat_map(|lost| &lost.later_members).map(|(id, _)| *id);
+    let members: BTreeSet<u64> = config.members.iter().map(|it| it.id).chain(later).collect();
     let (mut failures, mut hopeless_since) = (0, None);
     let mut hopeless_round = Round::default();
     loop {
@@ -42,7 +43,7 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
         let (first, second) = (survey.round().await, survey.round().await);
         // A damaged peer that has reached the same verdict exits. Its silence is no reason for hope.
         hopeless_round = second.with_repairing_of(&hopeless_round);
-        if !hopeless_round.is_hopeless(config.node.id, &configured) {
+        if !hopeless_round.is_hopeless(config.node.id, &members) {
             (hopeless_since, hopeless_round) = (None, Round::default());
         } else if hopeless_since.get_or_insert_with(Instant::now).elapsed() >= HOPELESS_TIMEOUT {
             // Nothing else sets this value.

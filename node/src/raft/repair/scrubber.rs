@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use registry_wording::text;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -18,6 +19,8 @@ pub(super) const SCOPES: [Scope; 2] = [Scope::Metadata, Scope::Tables];
 /// Delay of the first pass after a start, and of the next pass after a failed pass.
 const FIRST_PASS_DELAY: Duration = Duration::from_secs(60);
 const METADATA_INTERVAL: Duration = Duration::from_secs(600);
+/// Delay of the next pass over the metadata after a failed rewrite. The node is sick until then.
+const REWRITE_RETRY_DELAY: Duration = Duration::from_secs(10);
 /// A pass over the tables takes up to six hours, so each byte is read at least every twelve hours.
 const TABLES_INTERVAL: Duration = Duration::from_secs(6 * 3_600);
 /// A simulated cluster lives only for seconds.
@@ -44,8 +47,10 @@ struct ScopeState {
 #[derive(Default)]
 struct Findings {
     damage: Vec<Damage>,
-    /// Whether the damage has outlasted the attempt to repair it from memory.
-    is_lasting: bool,
+    /// The kinds of damage that have outlasted an attempt to repair them from memory.
+    lasting: Vec<FileKind>,
+    /// Why the latest attempt could not write a file, if it could not.
+    rewrite_failure: Option<String>,
 }
 
 impl Scrubber {
@@ -63,9 +68,15 @@ impl Scrubber {
         };
         self.scopes.iter().find_map(|scope| {
             let findings = scope.findings.lock();
-            let damage = findings.damage.iter().find(is_refilled).filter(|_| findings.is_lasting);
-            damage.map(|damage| damage.cause.clone())
+            let mut lasting =
+                findings.damage.iter().filter(|it| findings.lasting.contains(&it.kind));
+            lasting.find(is_refilled).map(|damage| damage.cause.clone())
         })
+    }
+
+    /// Returns why a repair from memory has failed, if one has.
+    pub(super) fn rewrite_failure(&self) -> Option<String> {
+        self.scopes.iter().find_map(|scope| scope.findings.lock().rewrite_failure.clone())
     }
 
     /// Returns the time within which every file was checked, or `None` if some file never was.
@@ -105,7 +116,9 @@ pub(super) async fn run(consensus: Consensus, snapshots: SnapshotStore, scope: S
         match scrub_and_heal(&consensus, &snapshots, scope, state).await {
             Ok(()) => {
                 state.checked_at.send_replace(Some(began));
-                due = began + interval;
+                let retries =
+                    scope == Scope::Metadata && state.findings.lock().rewrite_failure.is_some();
+                due = if retries { Instant::now() + REWRITE_RETRY_DELAY } else { began + interval };
             }
             Err(error) => {
                 tracing::warn!(%error, "the check of the stored files did not complete; retrying");
@@ -122,13 +135,17 @@ async fn scrub_and_heal(
     state: &ScopeState,
 ) -> anyhow::Result<()> {
     let mut damage = scrub(consensus, snapshots, scope).await?;
-    let mut rewritten = 0;
+    let (mut rewritten, mut rewrite_failure) = (0, None);
     state.findings.lock().damage.clone_from(&damage);
     for Damage { kind, cause } in &damage {
         tracing::error!(cause, "a stored file is damaged (`registryctl runbook data-damaged`)");
         match rewrite(consensus, snapshots, *kind).await {
             Ok(is_rewritten) => rewritten += u64::from(is_rewritten),
-            Err(error) => tracing::warn!(%error, "the damaged file could not be rewritten"),
+            Err(error) => {
+                tracing::warn!(%error, "the damaged file could not be rewritten");
+                let why = format!("{error:#}");
+                rewrite_failure = Some(text!("the file cannot be rewritten: {why}"));
+            }
         }
     }
     if rewritten > 0 {
@@ -144,7 +161,8 @@ async fn scrub_and_heal(
             tracing::warn!(files, "damaged files were repaired from memory");
         }
     }
-    *state.findings.lock() = Findings { is_lasting: !damage.is_empty(), damage };
+    let lasting = damage.iter().map(|it| it.kind).collect();
+    *state.findings.lock() = Findings { damage, lasting, rewrite_failure };
     Ok(())
 }
 
@@ -202,4 +220,22 @@ async fn replace_snapshot(consensus: &Consensus, snapshots: &SnapshotStore) -> a
         sleep(SNAPSHOT_CHECK_INTERVAL).await;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_damage_starts_no_refill_before_its_own_repair_from_memory_has_failed() {
+        let scrubber = Scrubber::default();
+        let findings = &scrubber.scopes[Scope::Metadata as usize].findings;
+        let kinds = [FileKind::LaterMembers, FileKind::WriteAhead];
+        findings.lock().damage =
+            kinds.map(|kind| Damage { kind, cause: format!("{kind:?}") }).into();
+        findings.lock().lasting = vec![FileKind::LaterMembers];
+        assert_eq!(scrubber.cause_for_refill(), None);
+        findings.lock().lasting = kinds.into();
+        assert_eq!(scrubber.cause_for_refill().as_deref(), Some("WriteAhead"));
+    }
 }
