@@ -48,6 +48,11 @@ pub(super) struct Links {
 }
 
 impl Bed {
+    /// Returns the deadline for a copy of the ledger, which grows throughout the run.
+    pub(super) fn copy_deadline(&self) -> Duration {
+        DEADLINE + self.history.now() / 20
+    }
+
     /// As [`Links::manned`].
     pub(super) fn manned(&self) -> Vec<u64> {
         self.links.manned.borrow().clone()

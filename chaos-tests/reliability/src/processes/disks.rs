@@ -129,7 +129,7 @@ async fn damage(bed: &mut Bed, victims: &[(u64, bool)]) -> anyhow::Result<u64> {
     for machine in &damaged {
         bed.cluster.answering(*machine, DEADLINE).await?;
     }
-    let states = bed.cluster.held_states(DEADLINE).await?;
+    let states = bed.cluster.held_states(bed.copy_deadline()).await?;
     let same = states.windows(2).all(|pair| pair[0].digest == pair[1].digest);
     Broken::Divergent.unless(same, || format!("digests differ: {states:?}"))?;
     let mut refilled = 0;

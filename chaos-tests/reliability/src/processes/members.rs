@@ -60,7 +60,7 @@ pub(super) async fn put_back(bed: &mut Bed) -> anyhow::Result<u64> {
     }
     scratch::copy(&data, &older)?;
     let before = bed.start(machine).await?;
-    eventually("it to acknowledge more", DEADLINE, || async {
+    eventually("it to acknowledge more", bed.copy_deadline(), || async {
         let applied_log_index = bed.status(machine).await?.applied_log_index;
         Ok((applied_log_index > before.last_log_index + MISSED_ENTRIES).then_some(()))
     })
@@ -71,12 +71,13 @@ pub(super) async fn put_back(bed: &mut Bed) -> anyhow::Result<u64> {
     std::fs::remove_dir_all(&older)?;
     bed.start(machine).await?;
     let (_, newest) = bed.leader().await?;
-    let is_fenced = eventually("it to be fenced, or to have caught up", DEADLINE, || async {
-        let status = bed.status(machine).await?;
-        let has_caught_up = status.applied_log_index >= newest.last_log_index;
-        Ok((is_fenced(&status) || has_caught_up).then(|| is_fenced(&status)))
-    })
-    .await?;
+    let is_fenced =
+        eventually("it to be fenced, or to have caught up", bed.copy_deadline(), || async {
+            let status = bed.status(machine).await?;
+            let has_caught_up = status.applied_log_index >= newest.last_log_index;
+            Ok((is_fenced(&status) || has_caught_up).then(|| is_fenced(&status)))
+        })
+        .await?;
     if !is_fenced {
         bed.note(machine, "has caught up");
         return Ok(0);
@@ -159,7 +160,7 @@ pub(super) async fn replace(bed: &mut Bed, old: u64, meanwhile: Meanwhile) -> an
 /// Kills two voters of a learner's city. The third voter and the learner are not a majority.
 async fn kill_voters_beside(bed: &mut Bed, learner: u64) -> anyhow::Result<()> {
     let (_, leader) = bed.leader().await?;
-    bed.cluster.applied(learner, leader.applied_log_index, DEADLINE).await?;
+    bed.cluster.applied(learner, leader.applied_log_index, bed.copy_deadline()).await?;
     let voters = bed.manned_in(&bed.city_of(learner)?).split_off(1);
     for voter in &voters {
         bed.kill(*voter, "beside a learner")?;
@@ -195,7 +196,7 @@ async fn seat(bed: &Bed, node_id: u64, replaces_node_id: u64) -> anyhow::Result<
     let request = SeatNodeRequest { request_id: new_request_id()?, node_id, replaces_node_id };
     let operator = bed.operator()?;
     // Refused until it has the log.
-    eventually("the new node to be given a vote", DEADLINE, || async {
+    eventually("the new node to be given a vote", bed.copy_deadline(), || async {
         operator.seat_node(request.clone()).await?;
         Ok(Some(()))
     })
@@ -227,7 +228,7 @@ async fn interrupt(bed: &Bed, new: u64) -> anyhow::Result<u64> {
     let broken = broken.await?;
     tokio::time::sleep(Duration::from_millis(300)).await;
     emulator.heal();
-    eventually("the snapshot to be installed", DEADLINE, || async {
+    eventually("the snapshot to be installed", bed.copy_deadline(), || async {
         let counters = bed.status(new).await?.counters.unwrap_or_default();
         Ok((counters.snapshots_installed > 0).then_some(()))
     })

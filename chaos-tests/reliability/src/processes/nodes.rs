@@ -139,7 +139,7 @@ pub(super) async fn restart_all(bed: &mut Bed) -> anyhow::Result<u64> {
         bed.cluster.stop(machine).await?;
         bed.start(machine).await?;
         let (_, newest) = bed.leader().await?;
-        bed.cluster.applied(machine, newest.applied_log_index, DEADLINE).await?;
+        bed.cluster.applied(machine, newest.applied_log_index, bed.copy_deadline()).await?;
         restarted += 1;
     }
     Ok(restarted)
