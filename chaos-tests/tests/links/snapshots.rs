@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::link::{Command, RouteReport};
+use registry_chaos_tests::link::{Command, Nodes, RouteReport};
 use registry_chaos_tests::market::{Market, open_day};
 use registry_chaos_tests::persons::{PLATFORM, grant, owner, owners};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::PlatformClient;
-use registry_client::proto::SubmitTradesReply;
+use registry_client::proto::{GetStatusReply, SubmitTradesReply};
 
 const DATE: &str = "2021-12-16";
 const RTT: Duration = Duration::from_millis(12);
@@ -49,7 +49,7 @@ impl Bed {
             // Another one would send a snapshot of its own, and from its beginning.
             raft.keep_leader();
         })?;
-        let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
+        let mut cluster = Cluster::start_bootstrapped(plan.linked_within_cities()?, RTT).await?;
         let market =
             Market::set_up(&cluster.officers()?, 40, 10_000_000, 1_000_000_000_000).await?;
         cluster.registry()?.open_day(open_day(DATE)).await?;
@@ -199,6 +199,48 @@ async fn an_interrupted_snapshot_goes_on_where_it_stopped() -> anyhow::Result<()
         "{received} bytes came for a snapshot of {}",
         bed.snapshot_bytes
     );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refill_keeps_its_files_when_the_link_breaks_and_the_donor_purges_its_log()
+-> anyhow::Result<()> {
+    let mut bed = Bed::start("snapshot-refill").await?;
+    let (away, folder) = (bed.away, data(&bed.cluster, bed.away));
+    let officers = bed.cluster.officers()?;
+    // The refill needs this entry, which no snapshot has yet.
+    grant(&officers, 1 << 40).await?;
+    let target = bed.cluster.agreed_state(TIMEOUT).await?.log_index;
+    std::fs::write(folder.join("log/CURRENT"), "damaged")?;
+    let slow = Command::bandwidth(away, Nodes::All, bed.snapshot_bytes / 20);
+    bed.cluster.links()?.apply_all(&slow);
+    bed.cluster.restart(away).await?;
+    let (cluster, links) = (&bed.cluster, bed.cluster.links()?);
+    let has_copied = async |percent: u64| {
+        let copied = size_of(&folder.join("repair/copy")).unwrap_or(0);
+        Ok((copied * 100 >= bed.snapshot_bytes * percent).then_some(()))
+    };
+    eventually("a part of the copy", TIMEOUT, || has_copied(5)).await?;
+    links.apply(&Command::Reset { one: away.into(), other: Nodes::All, refuse_ms: 500 });
+    eventually("the copy to continue", TIMEOUT, || has_copied(25)).await?;
+
+    let platform = PlatformClient::new(cluster.connect_as(&format!("platform-{PLATFORM}"))?);
+    let is_purged = |it: &GetStatusReply| it.node_id == away || it.purged_log_index > target;
+    for round in 0..1_000 {
+        let persons = owners(round * 200 + 1, round * 200 + 200);
+        platform.open_all(PLATFORM, &format!("load-{round}"), &persons, |_| {}).await?;
+        if cluster.all_statuses().await?.iter().all(is_purged) {
+            break;
+        }
+    }
+    links.heal();
+    cluster.agreed_state(TIMEOUT).await?;
+
+    let log = cluster.log(away)?;
+    let refill = log.lines().take_while(|line| !line.contains("data is complete"));
+    let arrivals: Vec<_> = refill.filter(|line| line.contains("snapshot arrived")).collect();
+    assert!(log.contains("its log has changed") && arrivals.len() >= 2, "{log}");
+    assert!(arrivals.iter().all(|line| !line.contains("held_files=0 ")), "{log}");
     Ok(())
 }
 

@@ -5,8 +5,9 @@
 //! - `open` starts a damaged node on empty stores. It then neither votes nor acknowledges.
 //! - `later_members` keeps the addresses of the peers that the configuration does not list.
 //! - `survey` asks the peers for their state, and `plan` decides which log is safe to copy.
-//! - `refill` copies that log and restarts the node. `donor` is the peer's side of the copy.
+//! - `refill` chooses a donor and restarts the node. `copy` fetches the data, and `donor` serves it.
 
+mod copy;
 pub(super) mod donor;
 mod handover;
 mod later_members;

@@ -64,7 +64,8 @@ impl Survey {
 
     /// Asks every known peer once.
     pub(super) async fn round(&mut self) -> Round {
-        let asked = self.clients.clone().into_iter().map(async |(node_id, mut client)| {
+        // An async closure here makes incremental builds of rustc 1.95 panic.
+        let asked = self.clients.clone().into_iter().map(|(node_id, mut client)| async move {
             let response = client.get_replica_state(ReplicaStateRequest {});
             Some((node_id, timeout(RESPONSE_TIMEOUT, response).await.ok()?))
         });

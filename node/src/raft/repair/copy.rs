@@ -1,0 +1,142 @@
+//! Copies one donor's snapshot and log.
+//!
+//! An interrupted copy resumes with the same donor, because the files differ from node to node. It
+//! also keeps its plan. The donor may purge its log during a long copy, and its newer snapshot then
+//! reaches the plan's target. Under load, a new plan's target would always lie beyond that snapshot.
+
+use std::time::Duration;
+
+use anyhow::ensure;
+use registry_proto::peer::{DescribeSnapshotRequest, FetchEntriesRequest, FetchSnapshotRequest};
+use registry_wording::text;
+use tokio::time::{Instant, sleep, timeout};
+use tonic::{Code, Status};
+
+use super::plan::Plan;
+use crate::consensus_types::wire;
+use crate::env::blocking;
+use crate::raft::consensus::Consensus;
+use crate::raft::peers::network::PeerClient;
+use crate::raft::snapshots::receive;
+use crate::raft::state_machine::read_mark;
+use crate::storage::{RefilledLog, SnapshotFolder, SnapshotStore, data_dir};
+
+const RETRY_DELAY: Duration = Duration::from_millis(500);
+/// How long the node tries to resume an interrupted copy before it leaves the donor.
+const RESUME_TIMEOUT: Duration = Duration::from_secs(5);
+/// The node also leaves a donor after this many attempts to which the donor responded.
+const MAX_OFFERS: u32 = 10;
+/// Timeout for one call to the donor, except for the snapshot's stream.
+const CALL_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Copies the data, resumes after interruptions, and returns whether the copy is complete.
+pub(super) async fn from_donor(
+    consensus: &Consensus,
+    donor: u64,
+    client: PeerClient,
+    plan: &Plan,
+) -> bool {
+    let mut transfer = Transfer { consensus, donor, client, offers: 0 };
+    let mut resumes_until = Instant::now();
+    loop {
+        let offers_before = transfer.offers;
+        let Err(error) = Box::pin(transfer.attempt(plan)).await else { return true };
+        let why = format!("{error:#}");
+        consensus
+            .inner
+            .repair
+            .set_obstacle(Some(text!("the copy from node {donor} failed: {why}")));
+        if transfer.offers > offers_before {
+            resumes_until = Instant::now() + RESUME_TIMEOUT;
+        }
+        if !is_interruption(&error)
+            || transfer.offers >= MAX_OFFERS
+            || Instant::now() >= resumes_until
+        {
+            return false;
+        }
+        sleep(RETRY_DELAY).await;
+    }
+}
+
+/// Returns whether the connection broke or the donor's data moved on. Any other error, such as a
+/// damaged file or a stalled call, is likely to recur with this donor.
+fn is_interruption(error: &anyhow::Error) -> bool {
+    let code = error.downcast_ref().map(Status::code);
+    matches!(code, Some(Code::Aborted | Code::Cancelled | Code::Unavailable | Code::Unknown))
+}
+
+struct Transfer<'a> {
+    consensus: &'a Consensus,
+    donor: u64,
+    client: PeerClient,
+    /// How often the donor has described its snapshot, which begins each attempt.
+    offers: u32,
+}
+
+impl Transfer<'_> {
+    /// Copies the donor's snapshot, and its log up to the plan's target.
+    async fn attempt(&mut self, plan: &Plan) -> anyhow::Result<()> {
+        let (store, arrived) = self.copy_snapshot().await?;
+        let (folders, listed) = (self.consensus.repair_folders(), store.clone());
+        // An earlier attempt may have kept a newer snapshot. The node will start from the newest.
+        let kept = blocking(move || listed.latest()).await??;
+        let mut last = None;
+        for snapshot in kept.iter().chain(&arrived) {
+            last = last.max(read_mark(&snapshot.mark)?.0);
+        }
+        let mut log = blocking(move || folders.new_log(last)).await??;
+        while log.last() < plan.target {
+            log = copy_entries(&mut self.client, log).await?;
+        }
+        // Until the snapshot is kept, the next attempt reuses its files.
+        if let Some(arrived) = arrived {
+            blocking(move || store.keep(&arrived.path)).await??;
+        }
+        let log_index = log.last().map_or(0, |last| last.index);
+        let (vote, cosigned) = (plan.vote, plan.cosigned.clone());
+        blocking(move || log.finish(vote, &cosigned)).await??;
+        tracing::info!(donor = self.donor, log_index, "the copy of a peer's data is complete");
+        Ok(())
+    }
+
+    /// Returns the store of the copy, and the donor's snapshot if it has one.
+    async fn copy_snapshot(&mut self) -> anyhow::Result<(SnapshotStore, Option<SnapshotFolder>)> {
+        let Self { consensus, donor, client, offers } = self;
+        let offer =
+            timeout(CALL_TIMEOUT, client.describe_snapshot(DescribeSnapshotRequest {})).await??;
+        *offers += 1;
+        let manifest = offer.into_inner().manifest;
+        let folder = consensus.repair_folders().snapshots();
+        let is_empty = manifest.is_empty();
+        let store = blocking(move || {
+            if is_empty {
+                data_dir::remove_if_present(&folder)?;
+            }
+            SnapshotStore::open(&folder)
+        });
+        let store = store.await??.of_cluster(&consensus.inner.config.cluster_id);
+        if is_empty {
+            return Ok((store, None));
+        }
+        let held = receive::held(&store, *donor, manifest.clone()).await?;
+        let parts = client.fetch_snapshot(FetchSnapshotRequest { manifest, held: Some(held) });
+        let parts = timeout(CALL_TIMEOUT, parts).await??.into_inner();
+        let arrived = receive::receive(&store, *donor, parts, async |_, folder| Ok(folder)).await?;
+        Ok((store, Some(arrived)))
+    }
+}
+
+/// Appends the donor's next entries.
+async fn copy_entries(
+    client: &mut PeerClient,
+    mut log: RefilledLog,
+) -> anyhow::Result<RefilledLog> {
+    let request = FetchEntriesRequest { after: log.last().as_ref().map(wire::log_id_out) };
+    let reply = timeout(CALL_TIMEOUT, client.fetch_entries(request)).await??.into_inner();
+    ensure!(!reply.entries.is_empty(), "its log lacks entries that another node has");
+    let committed = wire::optional_log_id(reply.committed)?;
+    let entries: Vec<_> =
+        reply.entries.into_iter().map(wire::entry_in).collect::<Result<_, _>>()?;
+    Ok(blocking(move || log.append(&entries, committed).map(|()| log)).await??)
+}
