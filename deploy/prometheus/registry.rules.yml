@@ -126,9 +126,7 @@ groups:
           runbook: docs/runbooks/data-damaged.md
 
       - alert: RegistryDiskLow
-        expr: >-
-          max by (job) (registry_alarm{code="DISK_LOW"}
-            unless on (job, instance) registry:outdated_node) == 1
+        expr: max by (job) (registry_alarm{code="DISK_LOW"}) == 1
         for: 10m
         labels:
           severity: page

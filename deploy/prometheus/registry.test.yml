@@ -631,6 +631,21 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  - name: a nearly full disk pages although its node lags and does not serve
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1x15
+      - series: registry_serving{job="registry", instance="sh-2"}
+        values: 0x15
+      - series: registry_alarm{job="registry", instance="sh-2", code="DISK_LOW"}
+        values: 1x15
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="RegistryDiskLow"}', value: 1 }
+
   - name: lasting memory use and a caller's piled-up responses are tickets
     interval: 1m
     input_series:

@@ -3,4 +3,5 @@
 //! do not share the machine with those of other programs.
 
 mod emulator;
+mod lagging;
 mod snapshots;

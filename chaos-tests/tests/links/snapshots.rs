@@ -14,6 +14,9 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::PlatformClient;
 use registry_client::proto::{GetStatusReply, SubmitTradesReply};
+use tonic_health::pb::health_check_response::ServingStatus;
+
+use super::lagging;
 
 const DATE: &str = "2021-12-16";
 const RTT: Duration = Duration::from_millis(12);
@@ -296,7 +299,8 @@ async fn one_snapshot_is_enough_under_load_because_the_log_waits_for_who_gets_it
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_snapshot_waits_for_room_and_the_node_stays_as_it_was() -> anyhow::Result<()> {
+async fn a_node_without_room_for_a_snapshot_keeps_its_data_and_sends_clients_elsewhere()
+-> anyhow::Result<()> {
     let mut bed = Bed::start("snapshot-without-room").await?;
     // What a snapshot must leave for the log, and a little.
     let room = (64 << 20) + bed.snapshot_bytes / 4;
@@ -317,6 +321,9 @@ async fn a_snapshot_waits_for_room_and_the_node_stays_as_it_was() -> anyhow::Res
     assert!(status.applied_log_index <= bed.stood_at, "{}", status.applied_log_index);
     assert_eq!(status.counters.expect("counters").snapshots_installed, 0);
 
+    lagging::check_that_clients_leave(&bed.cluster, bed.away, bed.leader).await?;
+
     disk.enlarge()?;
-    bed.caught_up().await
+    bed.caught_up().await?;
+    lagging::wait_for_health(&bed.cluster, bed.away, ServingStatus::Serving).await
 }

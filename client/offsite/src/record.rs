@@ -46,7 +46,7 @@ pub struct Content {
     pub previous_chain_sha256: String,
     /// For a segment or an archive's head, the chained hash after `last_index`.
     pub chain_sha256: String,
-    /// Whether the signing node had a quorum, and therefore knew the end of the log.
+    /// Whether the signing node knew the end of the log: it had a quorum, and did not lag.
     pub had_quorum: bool,
     pub objects: Vec<Object>,
 }
@@ -130,11 +130,11 @@ impl<'a> RecordWriter<'a> {
         Ok(())
     }
 
-    /// Returns the endpoint of the most up-to-date node, and whether that node has a quorum.
+    /// Returns the endpoint of the most up-to-date node, and whether it knows the end of the log.
     async fn choose_signer(&mut self) -> Result<(String, bool)> {
         if let Some(endpoint) = self.signer.take()
             && let Ok(status) = self.operator.status(&endpoint, 0).await
-            && has_quorum(&status)
+            && knows_log_end(&status)
             && status.raft_state == "leader"
             && status.clock_ms.abs_diff(now_ms()) <= CLOCK_OFFSET_LIMIT_MS
         {
@@ -142,7 +142,7 @@ impl<'a> RecordWriter<'a> {
         }
         let members = members(&self.operator, Some(&self.store.cluster_id)).await?;
         let best = best_signer(members, now_ms());
-        Ok(best.map(|(endpoint, status)| (endpoint, has_quorum(&status))).unwrap_or_default())
+        Ok(best.map(|(endpoint, status)| (endpoint, knows_log_end(&status))).unwrap_or_default())
     }
 }
 
@@ -155,12 +155,14 @@ fn best_signer(
     members.into_iter().max_by_key(|(_, of)| {
         let is_on_time = of.clock_ms.abs_diff(agreed_ms) <= CLOCK_OFFSET_LIMIT_MS;
         let leads = of.raft_state == "leader";
-        (of.recovery_epoch, has_quorum(of), is_on_time, leads, of.applied_log_index)
+        (of.recovery_epoch, knows_log_end(of), is_on_time, leads, of.applied_log_index)
     })
 }
 
-fn has_quorum(status: &GetStatusReply) -> bool {
-    !is_superseded(status) && (0..=QUORUM_AGE_LIMIT_MS).contains(&status.quorum_age_ms)
+fn knows_log_end(status: &GetStatusReply) -> bool {
+    !is_superseded(status)
+        && !status.is_lagging
+        && (0..=QUORUM_AGE_LIMIT_MS).contains(&status.quorum_age_ms)
 }
 
 /// Returns the endpoints and statuses of the responding nodes of a cluster. Fails if there is no
@@ -195,6 +197,13 @@ pub async fn members(
 mod tests {
     use super::super::times::DAY_MS;
     use super::*;
+
+    #[test]
+    fn a_lagging_follower_does_not_know_the_end_of_the_log() {
+        let follower = GetStatusReply { quorum_age_ms: 100, ..Default::default() };
+        assert!(knows_log_end(&follower));
+        assert!(!knows_log_end(&GetStatusReply { is_lagging: true, ..follower }));
+    }
 
     #[test]
     fn the_leader_signs_unless_its_clock_is_wrong() {

@@ -59,6 +59,8 @@ pub(crate) enum Unavailable {
     },
     /// No quorum is reachable. Nothing was read or proposed.
     NoQuorum,
+    /// This follower does not keep up with the leader's commits, so it ends its endless streams.
+    Lagging,
     /// The cluster was recovered without this node. Nothing was proposed or read.
     Superseded {
         /// The cluster's newer recovery epoch.

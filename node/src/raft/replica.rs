@@ -16,6 +16,8 @@ use crate::storage::Journal;
 /// A node that has seen no quorum for this long counts as partitioned. The value is longer than an
 /// election, so a normal leader change does not trigger it.
 const CUT_OFF: Duration = Duration::from_secs(6);
+/// A follower counts as lagging if it lacks committed entries and its state is this stale.
+const LAG_TIMEOUT: Duration = Duration::from_secs(6);
 /// Trading counts as active for this long after the last trade.
 const TRADING_FOR: Duration = Duration::from_secs(1);
 
@@ -102,6 +104,16 @@ impl Replica {
         consensus.freshness().quorum_age().is_none_or(|age| age >= CUT_OFF)
     }
 
+    /// Returns whether this follower hears a leader with a quorum, but does not keep up with its
+    /// commits, for example because a snapshot cannot arrive. Clients should then use another node.
+    pub(crate) fn is_lagging(&self) -> bool {
+        let Self::Member(consensus) = self else { return false };
+        let applied_index = *consensus.inner.applied.index.borrow();
+        consensus.freshness().lag(applied_index) >= LAG_TIMEOUT
+            && !consensus.leads()
+            && !self.is_cut_off()
+    }
+
     /// Returns whether this node has applied a suspension of the identity. It never waits.
     pub(crate) fn is_suspended(&self, identity: &str) -> bool {
         match self {
@@ -160,11 +172,11 @@ impl Replica {
     }
 
     /// Returns whether clients should use this node: it is an active member and knows of a commit
-    /// in the last few seconds. False for a copy or a partitioned node.
+    /// in the last few seconds. False for a copy, a partitioned node or a lagging follower.
     pub(crate) fn is_serving(&self) -> bool {
         let Self::Member(consensus) = self else { return false };
         let is_left_out = self.serves().is_err() || consensus.directory().is_retired();
-        if is_left_out || self.is_cut_off() {
+        if is_left_out || self.is_cut_off() || self.is_lagging() {
             return false;
         }
         let status = consensus.status();

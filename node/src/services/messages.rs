@@ -96,6 +96,7 @@ registry_ledger::messages! {
     no_quorum() =
         "no quorum: this node cannot confirm reads or commit writes until a majority of the \
          nodes in every city responds; retry, or read with STALE_OK";
+    lagging() = "this node lags behind the leader, so its state is out of date; try another node";
     superseded(by_epoch: Integer) =
         "the other nodes continued in recovery epoch {by_epoch} without this node: this node \
          was excluded or has not finished its part of the recovery, so its state is out of \

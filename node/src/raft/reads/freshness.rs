@@ -245,6 +245,18 @@ impl Freshness {
         heard.learn(committed, applied_index);
         heard.current_at.map(|at| at.elapsed())
     }
+
+    /// Returns the staleness of the state at `applied_index` if that state lacks an entry that is
+    /// known to be committed, and zero otherwise. The lag has no bound until this process has
+    /// caught up once, because the node may have been down for any length of time.
+    pub(crate) fn lag(&self, applied_index: u64) -> Duration {
+        let mut heard = self.heard.lock();
+        heard.learn(None, applied_index);
+        match heard.awaited.is_some_and(|mark| mark.log_index > applied_index) {
+            true => heard.current_at.map_or(Duration::MAX, |at| at.elapsed()),
+            false => Duration::ZERO,
+        }
+    }
 }
 
 #[cfg(test)]
@@ -270,6 +282,23 @@ mod tests {
         let is_between = |age: Duration| (2..5).contains(&age.as_secs());
         assert!(freshness.stale(8).is_some_and(is_between), "it caught up with a part");
         assert!(freshness.stale(9).is_some_and(|age| age < Duration::from_secs(2)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_lag_grows_only_while_a_committed_entry_is_missing() {
+        let (freshness, second) = (Freshness::default(), Duration::from_secs(1));
+        freshness.heard(freshness.own_time(), Duration::ZERO, Some(7), 3);
+        assert_eq!(freshness.lag(3), Duration::MAX, "the node has just started");
+        for committed_index in 8..18 {
+            freshness.heard(freshness.own_time(), Duration::ZERO, Some(committed_index), 7);
+            tokio::time::advance(second).await;
+        }
+        assert_eq!(freshness.quorum_age(), Some(second));
+        assert_eq!(freshness.lag(7), 10 * second, "later heartbeats do not reset the lag");
+        assert_eq!(freshness.lag(8), 10 * second, "one old entry does not end the lag");
+        assert_eq!(freshness.lag(17), Duration::ZERO);
+        tokio::time::advance(60 * second).await;
+        assert_eq!(freshness.lag(17), Duration::ZERO, "the leader is only silent");
     }
 
     #[tokio::test(start_paused = true)]

@@ -72,7 +72,10 @@ impl Following {
     async fn next(&mut self) -> Result<FollowLogReply, Status> {
         loop {
             let applied_log_index = *self.applied.borrow_and_update();
-            self.note(applied_log_index);
+            let keeps_up = self.gateway.must_keep_up();
+            if keeps_up.is_ok() {
+                self.note(applied_log_index);
+            }
             let page = self.consensus.log_page(self.next_index, MESSAGE_BYTES).await;
             let page = page.map_err(|error| failed(&error))?;
             if let Some(begins_at) = page.begins_at {
@@ -80,6 +83,11 @@ impl Following {
                 return Err(status::backup(&BackupRefusal::LogPurged { from_index, begins_at }));
             }
             let is_quiet = page.entries.is_empty() && !self.pulse.is_first();
+            // A lagging node hands out the entries that it has, and then sends the archiver away. A
+            // daily run must leave at once, because the first message tells it where to stop.
+            if is_quiet || (self.comes_daily && self.pulse.is_first()) {
+                keeps_up?;
+            }
             if is_quiet && !self.more(applied_log_index).await? {
                 continue;
             }

@@ -113,6 +113,7 @@ impl ClusterService for Cluster {
             verified_backup_at_ms: copies.verified_backup_at_ms,
             restore_tested_at_ms: copies.restore_tested_at_ms,
             lacks_log_index,
+            is_lagging: replica.is_lagging(),
             strict_controls: view.ledger.is_strict_on(today(&view.ledger)),
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),
             missing_precautions: precautions.iter().map(Alarm::encoded).collect(),

@@ -118,8 +118,8 @@ fn of_cluster(text: &mut Text, replica: &Replica, raft: &RaftStatus, applied: u6
     for (name, help, value) in [
         (
             "serving",
-            "1 while this node participates in the cluster and an entry was committed in the \
-             last few seconds.",
+            "1 while this node participates in the cluster, keeps up with the leader, and an \
+             entry was committed in the last few seconds.",
             flag(replica.is_serving()),
         ),
         (

@@ -108,8 +108,8 @@ impl Subscription {
         self.cursor.map_or(0, |cursor| cursor.position.through_event)
     }
 
-    /// Waits until a new event exists or a heartbeat is due. Fails if this node stops or has no
-    /// quorum.
+    /// Waits until a new event exists or a heartbeat is due. Fails if this node stops, has no
+    /// quorum or is lagging.
     async fn wait_for_event_or_heartbeat(&mut self) -> Result<(), Status> {
         let (after, gateway) = (self.through_event(), self.gateway.clone());
         let stopped = || gateway.unavailable(&Unavailable::Stopped);

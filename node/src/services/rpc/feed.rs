@@ -1,8 +1,8 @@
 //! Heartbeats for feeds, which are streams that never end on their own.
 //!
-//! A subscriber must be able to tell an idle registry from a node without a quorum. An idle feed
-//! therefore sends heartbeats with the node's position, and a node without a quorum soon ends its
-//! feeds.
+//! A subscriber must be able to tell an idle registry from a node that misses new entries. An idle
+//! feed therefore sends heartbeats with the node's position. A node soon ends its idle feeds if it
+//! has no quorum or lags behind the leader.
 //!
 //! Other streams need no heartbeats, because they respond to a request within the request timeout.
 
@@ -58,6 +58,14 @@ impl Gateway {
         })
     }
 
+    /// Fails if this node is a follower that does not keep up with the leader's commits.
+    pub(in crate::services) fn must_keep_up(&self) -> Result<(), Status> {
+        match self.replica.is_lagging() {
+            true => Err(self.unavailable(&Unavailable::Lagging)),
+            false => Ok(()),
+        }
+    }
+
     /// Returns the response metadata for a heartbeat, and the number of the last event.
     ///
     /// Even a node without a quorum sends a stream's first heartbeat, and the metadata shows that
@@ -66,16 +74,19 @@ impl Gateway {
     ///
     /// # Errors
     /// Fails if this node may not serve reads. After the stream's first heartbeat, it also fails if
-    /// this node has no quorum.
+    /// this node has no quorum or is lagging.
     pub(in crate::services) async fn heartbeat_stamp(
         &self,
         pulse: HeartbeatTimer,
     ) -> Result<(Stamp, u64), Status> {
         self.must_serve()?;
-        match pulse.is_first() || !self.replica.is_cut_off() {
-            true => Ok(self.applied_here().await),
-            false => Err(self.cut_off()),
+        if !pulse.is_first() {
+            self.must_keep_up()?;
+            if self.replica.is_cut_off() {
+                return Err(self.cut_off());
+            }
         }
+        Ok(self.applied_here().await)
     }
 }
 

@@ -494,6 +494,9 @@ pub(crate) fn unavailable(
         Unavailable::NoQuorum => {
             status(Code::Unavailable, transport::NO_QUORUM, &[NOT_APPLIED], messages::no_quorum())
         }
+        Unavailable::Lagging => {
+            status(Code::Unavailable, transport::NO_QUORUM, &[NOT_APPLIED], messages::lagging())
+        }
         Unavailable::Superseded { by_epoch } => status(
             Code::Unavailable,
             transport::SUPERSEDED,
