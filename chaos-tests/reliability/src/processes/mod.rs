@@ -209,10 +209,10 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     unmount_all(&settings.folder)?;
     let plan =
         ClusterPlan::variant(&repository_root(), &settings.folder, Layout::DualCity, |raft| {
-            // Nodes that were away get snapshots and logs, one as often as the other.
+            // With a short log, a node that was away often needs a snapshot.
             raft.snapshot_log_bytes = Some(1 << 20);
             raft.snapshot_keep_entries = Some(64);
-            raft.lagging_log_bytes = Some(1 << 20);
+            raft.lagging_log_bytes = Some(lagging_log_bytes(settings.lasts));
             // Who leads is changed on purpose only.
             if settings.upgrades.is_some() {
                 raft.keep_leader();
@@ -325,6 +325,14 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     }
     history.note("everything is right");
     Ok(Report { lasted, compared, operations: history.operations(), coverage })
+}
+
+/// Returns how much log a leader keeps for a lagging node.
+///
+/// A node catches up only if the leader keeps the entries that are written while the node installs
+/// a snapshot. That takes longer as the ledger grows, so every four minutes of a run add 1 MiB.
+fn lagging_log_bytes(run_duration: Duration) -> u64 {
+    (1 + run_duration.as_secs() / 240) << 20
 }
 
 /// A disk for each machine; says what is skipped where this user or this system may not
