@@ -2,6 +2,7 @@
 //! every interruption; and what is wrong with one is told.
 
 use std::fs;
+use std::future::pending;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,7 +19,7 @@ use registry_client::backup::{
 };
 use registry_client::hex;
 use registry_client::pki;
-use registry_client::proto::BackupManifest;
+use registry_client::proto::{BackupManifest, GetStatusReply};
 use registry_client::{ExchangeClient, SubmitOptions};
 use serde_json::Value;
 use tokio::sync::{oneshot, watch};
@@ -462,4 +463,33 @@ async fn an_archive_that_ends_is_missed_by_every_node() -> anyhow::Result<()> {
     let alarm = alarm.with_context(|| format!("{alarms:?}"))?;
     assert!(alarm.text.contains("for 10 min"), "{}", alarm.text);
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_daily_archive_from_a_node_without_a_quorum_does_not_count_as_up_to_date()
+-> anyhow::Result<()> {
+    let plan = scratch::plan("archive-cut-off", Layout::DualCity, |_| {})?;
+    let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
+    let (node, wuhan) = (12, cluster.nodes_in("wuhan"));
+    let lacks_archive = |status: &GetStatusReply| {
+        status.missing_precautions.iter().any(|alarm| alarm.code == "NO_ARCHIVE")
+    };
+    cluster.status_when(node, "the node to miss an archive", lacks_archive).await?;
+    let client = BackupClient::new(cluster.connect_to(OPERATOR, &[node])?);
+    let out = cluster.plan().work_dir().join("archive");
+    let _ = fs::remove_dir_all(&out);
+    let daily = FollowOptions { once: true, ..FollowOptions::new(out) };
+
+    cluster.kill_each(&wuhan)?;
+    cluster.status_when(node, "the node to be cut off", |of| of.quorum_age_ms >= 6_000).await?;
+    let report = follow(&client, &daily, pending(), |_, _| {}).await?;
+    assert!(report.entries > 0, "the node's own entries can still be archived");
+    assert!(lacks_archive(&cluster.status(node).await?));
+
+    cluster.restart_each(&wuhan).await?;
+    eventually("a daily run to count", DEADLINE, || async {
+        follow(&client, &daily, pending(), |_, _| {}).await?;
+        Ok((!lacks_archive(&cluster.status(node).await?)).then_some(()))
+    })
+    .await
 }

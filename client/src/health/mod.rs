@@ -140,7 +140,9 @@ impl<'a> Health<'a> {
         if hears_quorum(leader) && status.quorum_age_ms > QUORUM_AGE_LIMIT_MS {
             return Some(Ailment::CutOff);
         }
-        let is_lagging = is_far_behind(leader, status) || self.misses_required(leader, status);
+        let is_lagging = status.is_lagging
+            || is_far_behind(leader, status)
+            || self.misses_required(leader, status);
         is_lagging.then_some(Ailment::Lagging)
     }
 

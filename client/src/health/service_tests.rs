@@ -203,3 +203,11 @@ fn nodes_that_stopped_for_a_rival_epoch_do_not_serve() {
     let nodes = [up(11), up(12), up(13), split(21), split(22), up(23)];
     assert_eq!(Health::new(&nodes).faults(), ["NO QUORUM IN wuhan"]);
 }
+
+#[test]
+fn a_follower_that_reports_its_own_lag_is_lagging_even_if_it_lacks_few_entries() {
+    let mut nodes = cluster(&[]);
+    nodes[1] = changed(up(12), |status| status.is_lagging = true);
+    let health = Health::new(&nodes);
+    assert_eq!((health.ailment(12), health.ailment(13)), (Some(Ailment::Lagging), None));
+}

@@ -73,7 +73,9 @@ impl Following {
         loop {
             let applied_log_index = *self.applied.borrow_and_update();
             let keeps_up = self.gateway.must_keep_up();
-            if keeps_up.is_ok() {
+            // A node that is cut off may lack entries. After the partition, its record of a daily
+            // run would reach the other nodes, and hide the outdated archive for another day.
+            if keeps_up.is_ok() && !(self.comes_daily && self.gateway.replica.is_cut_off()) {
                 self.note(applied_log_index);
             }
             let page = self.consensus.log_page(self.next_index, MESSAGE_BYTES).await;
