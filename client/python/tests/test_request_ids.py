@@ -47,11 +47,14 @@ def test_concurrent_threads_agree_on_every_id(path: Path) -> None:
     assert len(set(ids)) == len(path.read_text().splitlines()) == 25
 
 
-@pytest.mark.parametrize("torn", [b"pay-2", b"pay-2 t17", b"\0\0\0", "付".encode()[:2]])
+@pytest.mark.parametrize(
+    "torn",
+    [b"pay-2", b"pay-2 t17", b"pay-2 t1798982305-" + b"0" * 31, b"\0\0\0", "付".encode()[:2]],
+)
 def test_a_line_that_a_crash_cut_short_is_dropped(path: Path, torn: bytes) -> None:
     path.write_bytes(f"pay-1 {OLD_ID}\n".encode() + torn)
     first, second = RequestIds(path).get_many(["pay-1", "pay-2"])
-    assert first == OLD_ID and len(second) > 32
+    assert first == OLD_ID and len(second.partition("-")[2]) == 32
     assert path.read_text() == f"pay-1 {OLD_ID}\npay-2 {second}\n"
 
 
@@ -78,6 +81,16 @@ def test_a_file_that_disappears_gives_no_id(path: Path) -> None:
     with pytest.raises(SetupError, match="deleted or rewritten"):
         ids.get("pay-2")
     assert not path.exists()
+
+
+def test_a_file_that_is_moved_before_its_first_use_gives_no_id_until_it_is_back(path: Path) -> None:
+    request_id = RequestIds(path).get("pay-1")
+    restarted = RequestIds(path)
+    moved = path.rename(path.with_name("moved"))
+    with pytest.raises(SetupError, match="deleted or rewritten"):
+        restarted.get("pay-1")
+    moved.rename(path)
+    assert restarted.get("pay-1") == request_id
 
 
 def test_one_key_is_not_taken_for_a_list_of_keys(path: Path) -> None:
@@ -118,3 +131,18 @@ def test_only_a_stored_rejection_renews_an_id_and_only_once(path: Path) -> None:
     new = ids.get("pay-1")
     assert not other_process.renew("pay-1", rejection("CASH_SHORT", log_index="7"))
     assert other_process.get("pay-1") == new != old
+
+
+@pytest.mark.parametrize(
+    ("reason", "code", "ending"),
+    [
+        ("BAD_CHARACTER", StatusCode.INVALID_ARGUMENT, "the node's message"),
+        ("REQUEST_ID_REUSED", StatusCode.ALREADY_EXISTS, "before you send the corrected request"),
+        ("NOT_AUTHORISED", StatusCode.PERMISSION_DENIED, "may have been applied"),
+    ],
+)
+def test_a_rejection_advises_keeping_the_id_only_if_that_can_help(
+    reason: str, code: StatusCode, ending: str
+) -> None:
+    error = RejectedError(reason, "the node's message", code, {"field": "request_id"}, "pay-1")
+    assert str(error).endswith(ending)

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 from threading import main_thread
+from typing import Any
 
 import pytest
 from conftest import Connect, blocking_only
@@ -213,3 +214,17 @@ def test_closing_the_client_leaves_a_write_in_flight_unknown(
 def test_an_invalid_endpoint_is_refused(connect: Connect, endpoints: str) -> None:
     with pytest.raises(SetupError, match="host:port"):
         Registry(endpoints, connect.identity)
+
+
+@pytest.mark.parametrize("endpoint", ["host:0", "host:65536"])
+def test_an_impossible_port_is_refused(connect: Connect, endpoint: str) -> None:
+    with pytest.raises(SetupError, match="between 1 and 65535"):
+        Registry(endpoint, connect.identity)
+
+
+@pytest.mark.parametrize(("account_id", "error"), [("1", TypeError), (-1, ValueError)])
+def test_an_invalid_argument_is_named(
+    nodes: Nodes, connect: Connect, account_id: Any, error: type[Exception]
+) -> None:
+    with pytest.raises(error, match=r"^account_id: "):
+        connect(nodes.start(BOOKED)).cash.deposit(account_id=account_id)

@@ -66,12 +66,21 @@ class RejectedError(RegistryError):
     def __str__(self) -> str:
         field = f" ({self.field})" if self.field else ""
         text = f"{self.reason}{field}: {self.message}"
-        if self.request_id and not self.is_stored:
-            text += (
-                f"; keep request id {self.request_id}, because an earlier call with that id "
-                "may have been applied"
+        if not self.request_id or self.is_stored or self._is_id_malformed:
+            return text
+        if self.reason == "REQUEST_ID_REUSED":
+            return (
+                f"{text}; repeat the original request to get its outcome. If that is a stored "
+                "rejection, pass it to RequestIds.renew before you send the corrected request"
             )
-        return text
+        return (
+            f"{text}; keep request id {self.request_id}, because an earlier call with that id "
+            "may have been applied"
+        )
+
+    @property
+    def _is_id_malformed(self) -> bool:
+        return self.code == grpc.StatusCode.INVALID_ARGUMENT and self.field == "request_id"
 
 
 class DeniedError(RejectedError):

@@ -7,7 +7,7 @@ import secrets
 import sys
 import time
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from os import PathLike
 from pathlib import Path
 from typing import BinaryIO
@@ -20,6 +20,7 @@ _MAX_AGE_DAYS = 29
 _KEY = re.compile(r"[^\s#\ufeff]\S*")
 _LINE = re.compile(rf"({_KEY.pattern}) ([A-Za-z0-9._:-]{{1,64}})\r?")
 _DATED_ID = re.compile(r"t([0-9]+)-[0-9a-f]{32}")
+_INCOMPLETE_DATED_ID = re.compile(r"t[0-9]+-[0-9a-f]{0,31}")
 _MIN_RANDOM_ID_LENGTH = 32
 
 
@@ -39,6 +40,12 @@ class RequestIds:
         self._ids: dict[str, str] = {}
         self._bytes_read = 0
         self._last_line = b""
+        # Read the ids now, to notice if the file is lost before its first use. That use reports
+        # any error.
+        with suppress(OSError, SetupError):
+            if self._path.exists():
+                with self._open():
+                    pass
 
     def get(self, key: str) -> str:
         """Returns the request id of the write named `key`. A new id is first flushed to disk.
@@ -108,7 +115,7 @@ class RequestIds:
             # A crash interrupted the last write, so no request has used that id. An id that looks
             # complete is kept anyway, because an editor may have removed only the line feed.
             entry = _parse(rest)
-            if entry and len(entry[1]) >= _MIN_RANDOM_ID_LENGTH:
+            if entry and _looks_complete(entry[1]):
                 file.write(b"\n")
                 lines.append(rest)
             else:
@@ -137,6 +144,11 @@ def _parse(line: bytes) -> tuple[str, str] | None:
     except UnicodeDecodeError:
         return None
     return (found[1], found[2]) if found else None
+
+
+def _looks_complete(request_id: str) -> bool:
+    is_long = len(request_id) >= _MIN_RANDOM_ID_LENGTH
+    return is_long and not _INCOMPLETE_DATED_ID.fullmatch(request_id)
 
 
 def _unless_too_old(key: str, request_id: str) -> str:

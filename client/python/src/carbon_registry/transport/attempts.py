@@ -203,8 +203,9 @@ class Attempts:
             )
         elif all(failure.is_certificate_error for failure in failures):
             problem = (
-                "check that these files belong to this registry, that your certificate is not "
-                "revoked, and that this computer's clock is right"
+                "check that the addresses have the nodes' client ports, that these files belong "
+                "to this registry, that your certificate is not revoked, and that this computer's "
+                "clock is right"
             )
         else:
             return

@@ -51,14 +51,23 @@ def encode(message: Message) -> bytes:
 
 def build_request(request_type: type[Request], fields: Mapping[str, Any]) -> Request:
     """Builds a request from a method's arguments, and converts its amounts to text."""
-    values = {name: value for name, value in fields.items() if value is not None}
-    for name, value in values.items():
-        if isawaitable(value):
-            raise TypeError(f"{name}: await this value before you pass it")
-        if name.endswith("_yuan") and not isinstance(value, Message):
-            is_repeated = request_type.DESCRIPTOR.fields_by_name[name].is_repeated
-            try:
-                values[name] = list(map(format_yuan, value)) if is_repeated else format_yuan(value)
-            except (TypeError, ValueError) as error:
-                raise type(error)(f"{name}: {error}") from None
-    return request_type(**values)
+    request = request_type()
+    for name, value in fields.items():
+        if value is None:
+            continue
+        # Each field is set separately, because protobuf's errors do not name the field.
+        try:
+            request.MergeFrom(request_type(**{name: _field_value(request, name, value)}))
+        except (TypeError, ValueError) as error:
+            kind = TypeError if isinstance(error, TypeError) else ValueError
+            raise kind(f"{name}: {error}") from None
+    return request
+
+
+def _field_value(request: Message, name: str, value: Any) -> Any:
+    if isawaitable(value):
+        raise TypeError("await this value before you pass it")
+    if not name.endswith("_yuan") or isinstance(value, Message):
+        return value
+    is_repeated = request.DESCRIPTOR.fields_by_name[name].is_repeated
+    return list(map(format_yuan, value)) if is_repeated else format_yuan(value)

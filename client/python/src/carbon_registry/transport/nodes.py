@@ -15,6 +15,7 @@ SERVER_NAME = "carbon-registry"
 """The DNS name in every node's TLS certificate."""
 
 _MAX_NODES = 64
+_MAX_PORT = 65_535
 # How long a node is tried last after it failed to respond in time.
 _SLOW_NODE_PENALTY_INTERVAL = 10.0
 _ADDRESS = re.compile(r"(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):[0-9]{1,5}")
@@ -57,6 +58,8 @@ class Nodes:
         for address in addresses:
             if not _ADDRESS.fullmatch(address):
                 raise SetupError(f"the endpoint {address!r} must have the form host:port")
+            if not 0 < int(address.rpartition(":")[2]) <= _MAX_PORT:
+                raise SetupError(f"the port of {address!r} must be between 1 and {_MAX_PORT}")
         if cluster_id is not None and not re.fullmatch(r"[ -~]+", cluster_id):
             raise SetupError(f"the cluster id {cluster_id!r} must be printable ASCII")
         self.addresses = tuple(dict.fromkeys(addresses))

@@ -2,7 +2,9 @@ package registry.client;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLockInterruptionException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,8 +40,8 @@ public final class RequestIds {
   /** The ledger forgets an id after 30 days. One day less allows for a wrong clock. */
   private static final Duration ID_LIFETIME = Duration.ofDays(29);
 
-  /** An id of this length is unique, even if a crash has cut off its end. */
-  private static final int RANDOM_ID_LENGTH = 32;
+  /** A random id of at least 32 characters, unless it is only the beginning of a dated id. */
+  private static final Pattern COMPLETE_ID = Pattern.compile("(?!t[0-9]+-[0-9a-f]{0,31}$).{32,}");
 
   private static final String LOST =
       "the file was moved, deleted or rewritten while it was in use. Restore it: without its "
@@ -65,6 +67,10 @@ public final class RequestIds {
     boolean isNew() {
       return isNew;
     }
+  }
+
+  private interface FileAction<T> {
+    T run(RandomAccessFile file) throws IOException;
   }
 
   private final Path path;
@@ -93,6 +99,14 @@ public final class RequestIds {
   private RequestIds(Path file, boolean renewsAutomatically) {
     this.path = file.toAbsolutePath();
     this.renewsAutomatically = renewsAutomatically;
+    // Read the ids now, to notice if the file is lost before its first use.
+    if (Files.exists(path)) {
+      try {
+        withFile(opened -> null);
+      } catch (SetupException error) {
+        // The first use reports this error.
+      }
+    }
   }
 
   /**
@@ -167,15 +181,8 @@ public final class RequestIds {
               + "\" must have 1 to 200 characters, without spaces, control characters "
               + "or a leading #");
     }
-    synchronized (PROCESS_LOCK) {
-      try (FileChannel lock = openLockFile()) {
-        lock.lock(0, 1, false);
-        // A new, empty file would hide from an operator that the file is gone.
-        if (!ids.isEmpty() && Files.notExists(path)) {
-          throw new IOException(LOST);
-        }
-        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-          readNewLines(file);
+    return withFile(
+        file -> {
           boolean isNew = needsNewId.test(ids.get(key));
           if (isNew) {
             // An incomplete last line was never confirmed, so no write has used its id.
@@ -191,7 +198,26 @@ public final class RequestIds {
             isSynced = true;
           }
           return new Id(ids.get(key), isNew);
+        });
+  }
+
+  /** Locks the file, reads its new lines, and then runs the action. */
+  private <T> T withFile(FileAction<T> action) {
+    synchronized (PROCESS_LOCK) {
+      try (FileChannel lock = openLockFile()) {
+        lock.lock(0, 1, false);
+        // A new, empty file would hide from an operator that the file is gone.
+        if (!ids.isEmpty() && Files.notExists(path)) {
+          throw new IOException(LOST);
         }
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+          readNewLines(file);
+          return action.run(file);
+        }
+      } catch (FileLockInterruptionException | ClosedByInterruptException interrupt) {
+        throw new SetupException(
+            "the thread was interrupted while it used " + path + ". Repeat the write with its key",
+            interrupt);
       } catch (IOException error) {
         throw new SetupException("cannot use the request ids in " + path + ": " + error, error);
       }
@@ -240,7 +266,7 @@ public final class RequestIds {
     // An editor may have removed only the last line feed. That line's id may be in use.
     Matcher rest =
         LINE.matcher(new String(added, start, added.length - start, StandardCharsets.UTF_8));
-    if (rest.matches() && rest.group(2).length() >= RANDOM_ID_LENGTH) {
+    if (rest.matches() && COMPLETE_ID.matcher(rest.group(2)).matches()) {
       file.seek(length);
       file.write('\n');
       readNewLines(file);

@@ -100,6 +100,25 @@ public final class RequestIdsTest {
   }
 
   @Test
+  public void fileThatIsMovedBeforeItsFirstUseGivesNoIdUntilItIsRestored() throws IOException {
+    String id = RequestIds.permanent(file).idOf("key");
+    RequestIds restarted = RequestIds.permanent(file);
+    Path moved = Files.move(file, file.resolveSibling("moved"));
+    assertThrows(SetupException.class, () -> restarted.idOf("key"));
+    Files.move(moved, file);
+    assertEquals(id, restarted.idOf("key"));
+  }
+
+  @Test
+  public void interruptionIsNotReportedAsAFaultOfTheFile() {
+    RequestIds ids = RequestIds.permanent(file);
+    Thread.currentThread().interrupt();
+    SetupException error = assertThrows(SetupException.class, () -> ids.idOf("key"));
+    assertTrue(Thread.interrupted());
+    assertTrue(error.getMessage(), error.getMessage().startsWith("the thread was interrupted"));
+  }
+
+  @Test
   public void lateRejectionDoesNotReplaceANewerId() {
     RequestIds slow = new RequestIds(file);
     RequestIds fast = new RequestIds(file);
@@ -117,6 +136,13 @@ public final class RequestIdsTest {
     String id = ids.idOf("torn");
     assertEquals("id-1", ids.idOf("old"));
     assertEquals("old id-1\r\ntorn " + id + "\n", Files.readString(file));
+  }
+
+  @Test
+  public void longBeginningOfADatedIdIsDropped() throws IOException {
+    String incomplete = idOfAge(0).substring(0, 43);
+    Files.writeString(file, "torn " + incomplete);
+    assertNotEquals(incomplete, new RequestIds(file).idOf("torn"));
   }
 
   @Test
