@@ -3,6 +3,7 @@
 use registry_proto::registry::{Alarm, MemberStatus, VoterSet};
 
 use super::*;
+use crate::health::Ailment;
 use crate::{ClientError, NodeStatus};
 
 const IDS: [u64; 6] = [11, 12, 13, 21, 22, 23];
