@@ -299,11 +299,13 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     };
     let too_long = async {
         whole.notified().await;
-        tokio::time::sleep(PATIENCE).await;
+        let timeout = final_reads_timeout(history.count());
+        tokio::time::sleep(timeout).await;
+        timeout
     };
     let ((began_at, archive), _) = tokio::select! {
         done = async { futures::try_join!(under_faults, working) } => done?,
-        () = too_long => bail!("{PATIENCE:?} after everything was healed some are not answered, or not all agree"),
+        timeout = too_long => bail!("{timeout:?} after the last fault, a client still waits or the nodes do not agree"),
     };
     let lasted = history.now() - began_at;
     bed.all_stand()?;
@@ -325,6 +327,14 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     }
     history.note("everything is right");
     Ok(Report { lasted, compared, operations: history.operations(), coverage })
+}
+
+/// Returns how long the clients may take to finish after the last fault.
+///
+/// They read the whole journal twice from every node, and the journal grows with the requests. For
+/// example, those reads take four minutes after 1.5 million requests, and ten minutes are allowed.
+fn final_reads_timeout(request_count: usize) -> Duration {
+    PATIENCE + Duration::from_secs(request_count as u64 / 3_000)
 }
 
 /// Returns how much log a leader keeps for a lagging node.
