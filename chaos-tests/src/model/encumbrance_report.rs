@@ -1,5 +1,7 @@
 //! The report of a search, added up from all contracts and court orders.
 
+use std::collections::BTreeSet;
+
 use registry_ledger::{
     AccountId, AccountKind, ComingSurrender, EncumbranceReport, FreezeTarget, InstrumentCode,
     InstrumentEncumbrances, PledgeState, Quantity, RepoState, Restricted,
@@ -27,7 +29,10 @@ impl Model {
             || self.is_frozen(account)
             || holder.kind == AccountKind::Province
             || self.check_no_debt(account, "").is_err();
-        let lines = self.instruments.keys().map(|&of| {
+        // An undertaking may name a vintage that the registry has not defined yet.
+        let undertaken = self.undertakings.iter().map(|it| it.terms.instrument);
+        let codes: BTreeSet<_> = self.instruments.keys().copied().chain(undertaken).collect();
+        let lines = codes.into_iter().map(|of| {
             let mut line = self.report_line(account, of);
             let last_day = self.pledges.usable_until.get(&of);
             if is_blocked || last_day.is_some_and(|it| day_number(*it) <= beijing_day(self.now)) {

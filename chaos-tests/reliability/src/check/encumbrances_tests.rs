@@ -1,11 +1,13 @@
-//! The checker notices both ways in which a search can omit an acknowledged pledge.
+//! The checker notices both ways in which a search can omit an acknowledged pledge, and accepts a
+//! correct report.
 
 use std::time::Duration;
 
 use registry_chaos_tests::model::Workload;
 use registry_client::proto::{self, Stamp};
 use registry_ledger::{
-    AccountId, CertificateSubject, Command, Entry, PledgeId, ProofCommand, Request,
+    AccountId, CertificateSubject, Command, Entry, InstrumentCode, PledgeId, PledgeProductCommand,
+    ProofCommand, Request,
 };
 
 use super::order;
@@ -79,4 +81,35 @@ fn a_search_that_precedes_an_acknowledged_pledge_in_the_log_is_a_finding() {
         let search = write("search", second, at(log_index), String::new());
         assert_eq!(order::check(&[pledge, search], |_| None).is_ok(), is_sound);
     }
+}
+
+/// Plays a random market in which every undertaking names `vintage`, until the ledger accepts one.
+fn first_undertaking(seed: u64, vintage: InstrumentCode) -> Option<(Replay, AccountId)> {
+    let (mut replay, mut workload) = (Replay::default(), Workload::with_newest_rules(seed));
+    for _ in 0..2_000 {
+        let (mut entry, mut firm) = (workload.next_entry(&replay.model), None);
+        if let Command::PledgeProduct(PledgeProductCommand::MakeUndertaking { account, terms }) =
+            &mut entry.command
+        {
+            (terms.instrument, firm) = (vintage, Some(*account));
+        }
+        replay.apply(&entry).expect("the ledger agrees with the model");
+        replay.model.learn_numbers(&replay.ledger);
+        replay.ledger.seal();
+        if let Some(firm) = firm
+            && let Ok(report) = replay.ledger.encumbrance_report(firm)
+            && report.instruments.iter().any(|(code, _)| *code == vintage)
+        {
+            return Some((replay, firm));
+        }
+    }
+    None
+}
+
+#[test]
+fn the_model_reports_an_undertaking_of_a_vintage_that_is_not_defined_yet() {
+    let vintage = InstrumentCode::parse("CEA-2099").expect("a valid code");
+    let found = (1..40).find_map(|seed| first_undertaking(seed, vintage));
+    let (replay, firm) = found.expect("an undertaking");
+    assert_eq!(replay.model.encumbrance_report(firm), replay.ledger.encumbrance_report(firm).ok());
 }
