@@ -29,14 +29,19 @@ fn write(request_id: &str, second: u64, stamp: Stamp, response: String) -> Opera
     }
 }
 
+/// Applies and seals one entry of a random market.
+fn play(replay: &mut Replay, entry: &Entry) {
+    replay.apply(entry).expect("the ledger agrees with the model");
+    replay.model.learn_numbers(&replay.ledger);
+    replay.ledger.seal();
+}
+
 /// Plays a random market until its first pledge is offered. Returns that entry and the pledgor.
 fn first_offer(seed: u64) -> Option<(Replay, Entry, AccountId)> {
     let (mut replay, mut workload) = (Replay::default(), Workload::with_newest_rules(seed));
     for _ in 0..2_000 {
         let entry = workload.next_entry(&replay.model);
-        replay.apply(&entry).expect("the ledger agrees with the model");
-        replay.model.learn_numbers(&replay.ledger);
-        replay.ledger.seal();
+        play(&mut replay, &entry);
         if let Some(parties) = replay.ledger.pledge_parties(PledgeId(1)) {
             return Some((replay, entry, parties.pledgor));
         }
@@ -93,9 +98,7 @@ fn first_undertaking(seed: u64, vintage: InstrumentCode) -> Option<(Replay, Acco
         {
             (terms.instrument, firm) = (vintage, Some(*account));
         }
-        replay.apply(&entry).expect("the ledger agrees with the model");
-        replay.model.learn_numbers(&replay.ledger);
-        replay.ledger.seal();
+        play(&mut replay, &entry);
         if let Some(firm) = firm
             && let Ok(report) = replay.ledger.encumbrance_report(firm)
             && report.instruments.iter().any(|(code, _)| *code == vintage)
