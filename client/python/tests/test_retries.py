@@ -47,6 +47,17 @@ def test_a_client_can_be_limited_to_its_own_endpoints(nodes: Nodes, connect: Con
     assert not leader.calls
 
 
+@pytest.mark.parametrize("address", ["127.0.0.1:0", "127.0.0.1:65536"])
+def test_a_named_leader_with_an_impossible_port_is_not_tried(
+    nodes: Nodes, connect: Connect, caplog: pytest.LogCaptureFixture, address: str
+) -> None:
+    follower = nodes.start(not_applied("NOT_LEADER", leader_address=address))
+    with caplog.at_level("DEBUG", "carbon_registry"):
+        assert deposit(connect(follower, nodes.start(BOOKED))) == BOOKED
+    [failed_attempt] = [message for message in caplog.messages if "failed at" in message]
+    assert f"failed at {follower.address}" in failed_attempt
+
+
 def test_a_leader_without_a_quorum_is_not_retried_on_a_hint(nodes: Nodes, connect: Connect) -> None:
     old, new = nodes.start(not_applied("NO_QUORUM")), nodes.start(BOOKED)
     follower = nodes.start(not_applied("NOT_LEADER", leader_address=old.address))

@@ -39,6 +39,15 @@ _CHANNEL_OPTIONS = (
 _log = logging.getLogger("carbon_registry")
 
 
+def _address_problem(address: str) -> str | None:
+    """Returns the reason why no node can have this address, or `None` if the address is valid."""
+    if not _ADDRESS.fullmatch(address):
+        return f"the endpoint {address!r} must have the form host:port"
+    if not 0 < int(address.rpartition(":")[2]) <= _MAX_PORT:
+        return f"the port of {address!r} must be between 1 and {_MAX_PORT}"
+    return None
+
+
 class Nodes:
     """The nodes of one cluster. Every method is thread-safe."""
 
@@ -56,10 +65,8 @@ class Nodes:
         if not addresses:
             raise SetupError("no node address (endpoint) was given")
         for address in addresses:
-            if not _ADDRESS.fullmatch(address):
-                raise SetupError(f"the endpoint {address!r} must have the form host:port")
-            if not 0 < int(address.rpartition(":")[2]) <= _MAX_PORT:
-                raise SetupError(f"the port of {address!r} must be between 1 and {_MAX_PORT}")
+            if problem := _address_problem(address):
+                raise SetupError(problem)
         if cluster_id is not None and not re.fullmatch(r"[ -~]+", cluster_id):
             raise SetupError(f"the cluster id {cluster_id!r} must be printable ASCII")
         self.addresses = tuple(dict.fromkeys(addresses))
@@ -99,7 +106,7 @@ class Nodes:
     def move_on(self, needs_leader: bool, failed: str, leader: str = "") -> bool:
         """Moves to the node `leader`, or else to the next node. Returns whether `leader` is used."""
         with self._lock:
-            is_new = leader not in self.addresses and _ADDRESS.fullmatch(leader)
+            is_new = leader not in self.addresses and not _address_problem(leader)
             if is_new and self._learns_nodes and len(self.addresses) < _MAX_NODES:
                 self.addresses += (leader,)
             follows = leader in self.addresses and leader != failed
