@@ -20,52 +20,65 @@ pub(super) struct Step {
     pub(super) left_fen: i64,
 }
 
-/// Whether some order of all steps fits their answers and their times.
+/// The steps that the search has not put in order yet. Its size depends on the number of
+/// concurrent clients, and not on the length of the history.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+struct Frontier {
+    /// The indexes of the steps that may come next, because they began before any unordered step
+    /// had ended.
+    candidates: Vec<usize>,
+    /// The index of the first step that began too late to be a candidate.
+    first_later: usize,
+}
+
+impl Frontier {
+    /// Adds the steps that have become candidates. `steps` is sorted by the time of asking.
+    fn advance(mut self, steps: &[Step]) -> Self {
+        while let Some(step) = steps.get(self.first_later)
+            && self.candidates.iter().all(|it| step.asked_at <= steps[*it].answered_at)
+        {
+            self.candidates.push(self.first_later);
+            self.first_later += 1;
+        }
+        self
+    }
+
+    /// Returns the frontier after the step with the index `ordered` has been put next.
+    fn after(&self, ordered: usize, steps: &[Step]) -> Self {
+        let candidates = self.candidates.iter().copied().filter(|it| *it != ordered).collect();
+        Self { candidates, ..*self }.advance(steps)
+    }
+}
+
+/// Returns whether some order of all steps fits their answers and their times.
 pub(super) fn is_linearizable(first_fen: i64, steps: &[Step]) -> bool {
-    let mut dead_ends = HashSet::new();
-    let mut done = vec![false; steps.len()];
-    // Which were put next, and what was there before.
-    let mut order: Vec<(usize, i64)> = Vec::new();
-    let (mut fen, mut from) = (first_fen, 0);
-    while order.len() < steps.len() {
-        let open = || (0..steps.len()).filter(|it| !done[*it]);
-        let ended = open().map(|it| steps[it].answered_at).min().unwrap_or_default();
-        let next = open().find(|it| {
-            let step = &steps[*it];
-            *it >= from && step.asked_at <= ended && fen + step.added_fen == step.left_fen
-        });
-        match next {
-            Some(next) => {
-                order.push((next, fen));
-                fen = steps[next].left_fen;
-                done[next] = true;
-                // What is left depends on who is done, not on their order.
-                if dead_ends.contains(&done) {
-                    undo(&mut order, &mut done, &mut fen, &mut from);
-                } else {
-                    from = 0;
-                }
-            }
-            None if order.is_empty() => return false,
-            None => {
-                dead_ends.insert(done.clone());
-                undo(&mut order, &mut done, &mut fen, &mut from);
+    let mut steps = steps.to_vec();
+    steps.sort_by_key(|step| step.asked_at);
+    let mut visited = HashSet::new();
+    let mut pending = vec![(Frontier::default().advance(&steps), first_fen)];
+    while let Some((frontier, fen)) = pending.pop() {
+        if frontier.candidates.is_empty() {
+            return true;
+        }
+        let fits = |it: &usize| fen + steps[*it].added_fen == steps[*it].left_fen;
+        let fitting: Vec<usize> = frontier.candidates.iter().copied().filter(fits).collect();
+        // A read changes nothing, so putting it next never rules out an order of the other steps.
+        let read = fitting.iter().find(|it| steps[**it].added_fen == 0);
+        for next in read.map_or(&fitting[..], std::slice::from_ref) {
+            let after = frontier.after(*next, &steps);
+            // The balance depends on which steps are ordered, and not on their order.
+            if visited.insert(after.clone()) {
+                pending.push((after, steps[*next].left_fen));
             }
         }
     }
-    true
-}
-
-/// Takes the last one back, and goes on behind it.
-fn undo(order: &mut Vec<(usize, i64)>, done: &mut [bool], fen: &mut i64, from: &mut usize) {
-    if let Some((last, before)) = order.pop() {
-        done[last] = false;
-        (*fen, *from) = (before, last + 1);
-    }
+    false
 }
 
 #[cfg(test)]
 mod tests {
+    use registry_chaos_tests::model::Rng;
+
     use super::*;
 
     fn step(asked: u64, answered: u64, added_fen: i64, left_fen: i64) -> Step {
@@ -87,6 +100,50 @@ mod tests {
         assert!(!is_linearizable(0, &[credit, step(2, 3, 5, 5)]), "lost");
         assert!(!is_linearizable(0, &[credit, step(2, 3, 0, 10)]), "doubled");
         assert!(is_linearizable(0, &[credit, step(1, 3, 0, 0)]), "at the same time");
+    }
+
+    /// Tries every order of the steps.
+    fn some_permutation_fits(fen: i64, steps: &[Step]) -> bool {
+        steps.is_empty()
+            || steps.iter().enumerate().any(|(index, next)| {
+                let rest = [&steps[..index], &steps[index + 1..]].concat();
+                fen + next.added_fen == next.left_fen
+                    && rest.iter().all(|other| next.asked_at <= other.answered_at)
+                    && some_permutation_fits(next.left_fen, &rest)
+            })
+    }
+
+    #[test]
+    fn the_search_agrees_with_trying_every_order() {
+        let mut rng = Rng::new(1);
+        let mut verdict_counts = [0, 0];
+        for _ in 0..5_000 {
+            let mut fen = 0;
+            let mut steps = Vec::new();
+            for position in 0..6 {
+                let added_fen = rng.below(3).cast_signed() - 1;
+                fen += added_fen;
+                // The times only roughly follow this order, so some histories have no valid order.
+                let asked = position + rng.below(6);
+                steps.push(step(asked, asked + rng.below(3), added_fen, fen));
+            }
+            let expected = some_permutation_fits(0, &steps);
+            assert_eq!(is_linearizable(0, &steps), expected, "{steps:?}");
+            verdict_counts[usize::from(expected)] += 1;
+        }
+        assert!(verdict_counts.iter().all(|count| *count > 500), "{verdict_counts:?}");
+    }
+
+    #[test]
+    fn a_history_as_long_as_an_hour_of_faults_is_checked_to_its_end() {
+        let deposit_and_read = |number: u64| {
+            let (at, fen) = (number * 4, number.cast_signed());
+            [step(at, at + 3, 1, fen + 1), step(at + 1, at + 2, 0, fen)]
+        };
+        let mut steps: Vec<Step> = (0..100_000).flat_map(deposit_and_read).collect();
+        assert!(is_linearizable(0, &steps));
+        steps.push(step(400_000, 400_001, 0, 99_999));
+        assert!(!is_linearizable(0, &steps));
     }
 
     #[test]
