@@ -24,13 +24,13 @@ class Sandbox:
     address: str
 
     def balance_of_first_account(self) -> Decimal:
-        identity = self.parent_folder / "registry-sandbox/pki/auditor-1"
-        account = subprocess.check_output(
-            [
-                *(REGISTRYCTL, "account", "get", "--account=1", "--output=json"),
-                *("--identity", identity, "--endpoints", self.address),
-            ]
+        # The sandbox's script hides the user's own contexts and connection variables.
+        script = (
+            '. registry-sandbox/env.sh && "$0" --context sandbox --as auditor-1'
+            " account get --account=1 --output=json"
         )
+        command = ["sh", "-c", script, str(REGISTRYCTL)]
+        account = subprocess.check_output(command, cwd=self.parent_folder)
         return Decimal(json.loads(account)["cash"][0]["available_yuan"])
 
 
