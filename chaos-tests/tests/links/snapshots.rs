@@ -27,8 +27,7 @@ const TRADES: u64 = 100_000;
 /// Less than a chunk of trades: every one of them is soon in a snapshot.
 const SNAPSHOT_LOG_BYTES: u64 = 1 << 15;
 
-/// A cluster that one node has missed so much of that it needs a snapshot. While nobody
-/// works no other snapshot follows.
+/// A cluster in which one node has missed so many entries that it needs a snapshot.
 struct Bed {
     cluster: Cluster,
     leader: u64,
@@ -80,6 +79,14 @@ impl Bed {
         let snapshot_bytes = size_of(&snapshots(&cluster, leader))?;
         let own_bytes = size_of(&snapshots(&cluster, away))?;
         Ok(Self { cluster, leader, away, log_index, stood_at, snapshot_bytes, own_bytes })
+    }
+
+    /// Starts the stopped nodes, except for the node that needs a snapshot.
+    async fn restart_peers(&mut self) -> anyhow::Result<()> {
+        for id in self.cluster.node_ids().into_iter().filter(|id| *id != self.away) {
+            self.cluster.restart(id).await?;
+        }
+        Ok(())
     }
 
     /// Bytes that came to the node over all routes.
@@ -209,6 +216,11 @@ async fn an_interrupted_snapshot_goes_on_where_it_stopped() -> anyhow::Result<()
 async fn a_refill_keeps_its_files_when_the_link_breaks_and_the_donor_purges_its_log()
 -> anyhow::Result<()> {
     let mut bed = Bed::start("snapshot-refill").await?;
+    // Trades that arrived while a node built its snapshot count towards its next snapshot, which
+    // could then cover the entry below. A restarted node counts only the log after its snapshot.
+    bed.cluster.stop_all().await?;
+    bed.restart_peers().await?;
+    bed.cluster.leader().await?;
     let (away, folder) = (bed.away, data(&bed.cluster, bed.away));
     let officers = bed.cluster.officers()?;
     // The refill needs this entry, which no snapshot has yet.
@@ -226,6 +238,9 @@ async fn a_refill_keeps_its_files_when_the_link_breaks_and_the_donor_purges_its_
     eventually("a part of the copy", TIMEOUT, || has_copied(5)).await?;
     links.apply(&Command::Reset { one: away.into(), other: Nodes::All, refuse_ms: 500 });
     eventually("the copy to continue", TIMEOUT, || has_copied(25)).await?;
+    for status in cluster.all_statuses().await? {
+        assert!(status.snapshot_log_index < target, "node {} has a new snapshot", status.node_id);
+    }
 
     let platform = PlatformClient::new(cluster.connect_as(&format!("platform-{PLATFORM}"))?);
     let is_purged = |it: &GetStatusReply| it.node_id == away || it.purged_log_index > target;
@@ -262,9 +277,7 @@ async fn one_snapshot_is_enough_under_load_because_the_log_waits_for_who_gets_it
             );
         std::fs::write(path, waiting)?;
     }
-    for id in bed.cluster.node_ids().into_iter().filter(|id| *id != bed.away) {
-        bed.cluster.restart(id).await?;
-    }
+    bed.restart_peers().await?;
     let leader = bed.cluster.leader().await?;
     let slow = Command::bandwidth(leader.node_id, bed.away, bed.snapshot_bytes / 4);
     bed.cluster.links()?.apply_all(&slow);
