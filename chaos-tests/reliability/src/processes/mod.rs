@@ -193,9 +193,11 @@ fn claim(folder: &Path) -> anyhow::Result<File> {
     }
 }
 
-/// Says every minute how far it is.
+/// Prints the run's progress every minute.
 async fn tell(history: &History) {
     let mut interval = tokio::time::interval(Duration::from_secs(60));
+    // The final comparison blocks this thread for minutes.
+    interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
     interval.tick().await;
     loop {
         interval.tick().await;
@@ -316,6 +318,7 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     let (agreed_index, _) = history.agreed_state();
     let log = archive.end(agreed_index).await?;
     history.note(&format!("{} commands are compared", log.len()));
+    eprintln!("comparing the responses with {} commands of the log", log.len());
     let compared = check::check(history, &log)?;
     let mut coverage = nemesis.coverage.into_inner();
     if settings.upgrades.is_none() {
