@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
+use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::link::Command;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
@@ -48,7 +48,7 @@ async fn a_failover_finds_a_running_city_behind_dead_connections_or_a_slow_link(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_bootstrap_finds_running_members_behind_dead_connections() -> anyhow::Result<()> {
-    let plan = scratch::plan("bootstrap-probes", Layout::DualCity, RaftSection::keep_leader)?;
+    let plan = scratch::plan("bootstrap-probes", Layout::DualCity, |_| {})?;
     let cluster = Cluster::start(plan, RTT).await?;
     eventually("node 11 to connect to all other members", DEADLINE, || async {
         let links = cluster.operator()?.diagnose(&cluster.endpoint(11)?, false).await?.links;

@@ -39,6 +39,9 @@ pub(in crate::raft) const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// Timeout for a bootstrap step if the registry was restored from a backup. It is long, because the
 /// members must first fetch the snapshot.
 const RESTORED_STEP_TIMEOUT: Duration = Duration::from_secs(1_800);
+/// How long a bootstrap waits for the learners to receive the log. Behind a tunnel, a connection
+/// that was opened before its member started fails only after five seconds.
+const LEARNERS_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a promise to join a bootstrap stays valid.
 const PROMISE_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -363,6 +366,9 @@ impl Consensus {
                 // become voters.
                 current
             } else {
+                if stored.membership().voter_ids().eq([config.node.id]) {
+                    self.wait_for_learners(&nodes).await;
+                }
                 match next_voters(&current, &voters::layout_sets(config)) {
                     Some(next) => next,
                     None => return Ok(()),
@@ -378,6 +384,22 @@ impl Consensus {
             .await
             .map_err(failed)?;
         }
+    }
+
+    /// Waits until every node has received a log entry. A leader that cannot reach its new voters
+    /// would lose its leadership, and the bootstrap would stop.
+    async fn wait_for_learners(&self, nodes: &BTreeSet<u64>) {
+        let wait = self.raft().wait(Some(LEARNERS_TIMEOUT));
+        let replicated = wait.metrics(
+            |metrics| {
+                let matched = |id| metrics.replication.as_ref()?.get(id)?.as_ref();
+                nodes.iter().all(|id| *id == metrics.id || matched(id).is_some())
+            },
+            "bootstrap learners",
+        );
+        // A quorum is enough to continue. One learner may have failed, or may still be fetching a
+        // restored registry's snapshot.
+        let _ = replicated.await;
     }
 
     /// Builds the genesis command. The recovery city is listed first, which is how the ledger
