@@ -137,6 +137,17 @@ def test_a_silent_node_is_left_after_the_attempt_timeout(nodes: Nodes, connect: 
     assert deposit(connect(nodes.start(Silence()), nodes.start(BOOKED), attempt=1)) == BOOKED
 
 
+def test_a_slow_node_is_tried_again_when_the_other_nodes_are_down(
+    nodes: Nodes, connect: Connect
+) -> None:
+    slow = nodes.start(Error(StatusCode.DEADLINE_EXCEEDED), BOOKED)
+    down = nodes.start(), nodes.start()
+    for node in down:
+        node.stop()
+    # The call ends before the node's mark would expire.
+    assert deposit(connect(slow, *down).with_timeout(9)) == BOOKED
+
+
 def test_the_deadline_leaves_a_write_unknown_and_a_read_unavailable(
     nodes: Nodes, connect: Connect
 ) -> None:

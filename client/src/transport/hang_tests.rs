@@ -13,7 +13,8 @@ use tokio::time::{Instant, timeout};
 use tonic::{Code, Status};
 
 use crate::transport::connect::Route;
-use crate::transport::fake_node::{FakeNode, Script, status};
+use crate::transport::fake_node::{FakeNode, Nobody, Script, status};
+use crate::transport::hedge::SLOW_NODE_PENALTY_INTERVAL;
 use crate::transport::silent::Silent;
 use crate::transport::tls_tests::{make_pki, server_tls};
 use crate::{
@@ -111,6 +112,21 @@ async fn a_slow_read_gets_the_whole_call_timeout_and_runs_once_on_each_node() {
     let reads = ReadClient::new(Connector::plaintext_with(&addresses, LONG, SHORT));
     let error = reads.get_day(get_day()).await;
     assert!(matches!(error, Err(ClientError::Rejected(_))), "{error:?}");
+}
+
+#[tokio::test]
+async fn a_node_that_was_slow_is_tried_when_the_other_nodes_are_down() {
+    let (node, down) = (FakeNode::start(script()).await, [Nobody::there(), Nobody::there()]);
+    let addresses = [&down[0].address, &down[1].address, &node.address].map(String::clone);
+    let after_slow_response = || {
+        // A call ends before the node's mark would expire.
+        let connector = Connector::plaintext_with(&addresses, SLOW_NODE_PENALTY_INTERVAL / 2, LONG);
+        connector.hanging().note(2);
+        connector
+    };
+    ReadClient::new(after_slow_response()).get_day(get_day()).await.expect("a read");
+    let registry = RegistryClient::new(after_slow_response());
+    registry.open_account(OpenAccountRequest::default()).await.expect("a write");
 }
 
 #[tokio::test]

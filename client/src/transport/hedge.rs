@@ -26,7 +26,7 @@ pub(crate) const HEDGE_DELAY: Duration = Duration::from_millis(300);
 /// reads would slow them further.
 const CONCURRENT_HEDGES_LIMIT: usize = 16;
 /// How long a node is tried last after it was slow to respond.
-const SLOW_NODE_PENALTY_INTERVAL: Duration = Duration::from_secs(10);
+pub(crate) const SLOW_NODE_PENALTY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A closure that sends one attempt and returns the response metadata. It stores the response body
 /// itself, so that the retry loop need not know the body's type.
@@ -80,6 +80,21 @@ impl SlowNodes {
     pub(crate) fn after(&self, node: usize, nodes: usize) -> usize {
         let mut others = (1..nodes).map(|step| (node + step) % nodes);
         others.find(|other| !self.has(*other)).unwrap_or((node + 1) % nodes)
+    }
+
+    /// Clears the oldest mark if every node is slow or unreachable. A call would otherwise try only
+    /// the unreachable nodes until a mark expires.
+    pub(crate) fn readmit_if_needed(&self, nodes: usize, is_unreachable: impl Fn(usize) -> bool) {
+        if !(0..nodes).all(|node| self.has(node) || is_unreachable(node)) {
+            return;
+        }
+        let oldest = (self.since().iter())
+            .filter(|(_, since)| since.elapsed() < SLOW_NODE_PENALTY_INTERVAL)
+            .min_by_key(|(_, since)| **since)
+            .map(|(node, _)| *node);
+        if let Some(node) = oldest {
+            self.clear(node);
+        }
     }
 
     fn since(&self) -> MutexGuard<'_, BTreeMap<usize, Instant>> {

@@ -352,6 +352,9 @@ impl<'a> Attempts<'a> {
         let met =
             FailedAttempt { reach, could_not_lead, lacked_it, names_missing: None, at, cause };
         self.met.insert(attempt.node, met);
+        self.connector.hanging().readmit_if_needed(self.connector.endpoints().len(), |node| {
+            self.met.get(&node).is_some_and(|met| met.reach == Reach::Nothing)
+        });
         let leader = retry.leader_address.as_deref();
         let hint = leader.map(|address| self.evaluate_hint(address));
         let leader = leader.filter(|_| hint == Some(LeaderHint::Followed));

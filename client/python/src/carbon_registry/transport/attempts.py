@@ -169,6 +169,9 @@ class Attempts:
         leader = failure.metadata.get("leader_address", "")
         if now < self._distrusted_until.get(leader, 0.0):
             leader = ""
+        self._nodes.readmit_if_needed(
+            [address for address, last in self._failures.items() if last.was_not_sent]
+        )
         stays = failure.is_overloaded or failure.reason == "EARLIER_EPOCH"
         follows = not stays and self._nodes.move_on(self._needs_leader, attempt.address, leader)
         # Back off at the second hint in a row, because two nodes may name each other.

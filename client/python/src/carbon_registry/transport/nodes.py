@@ -3,7 +3,7 @@
 import logging
 import re
 import time
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from threading import Event, Lock
 from typing import Any
 
@@ -118,6 +118,16 @@ class Nodes:
     def set_slow(self, address: str, is_slow: bool) -> None:
         with self._lock:
             self._slow_until[address] = time.monotonic() + _SLOW_NODE_PENALTY_INTERVAL * is_slow
+
+    def readmit_if_needed(self, unreachable: Container[str]) -> None:
+        """Clears the oldest mark of slowness if every node is slow or unreachable.
+
+        A call would otherwise try only the unreachable nodes until a mark expires.
+        """
+        with self._lock:
+            slow = [address for address in self.addresses if self._is_slow(address)]
+            if slow and all(it in slow or it in unreachable for it in self.addresses):
+                del self._slow_until[min(slow, key=self._slow_until.__getitem__)]
 
     def headers(self) -> Headers:
         """Returns the headers with which an outdated or restored node recognizes its mistake."""

@@ -8,6 +8,7 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** What all calls of one client share: the channels, the presumed leader and the two headers. */
 final class Nodes {
@@ -157,6 +159,20 @@ final class Nodes {
       slowSince.put(node, System.nanoTime());
     } else {
       slowSince.remove(node);
+    }
+  }
+
+  /**
+   * Clears the oldest mark of slowness if every node is slow or unreachable. A call would otherwise
+   * try only the unreachable nodes until a mark expires.
+   */
+  synchronized void readmitIfNeeded(Predicate<String> isUnreachable) {
+    if (addresses.stream().allMatch(isUnreachable.or(this::isSlow))) {
+      long now = System.nanoTime();
+      addresses.stream()
+          .filter(this::isSlow)
+          .max(Comparator.comparingLong(node -> now - slowSince.get(node)))
+          .ifPresent(slowSince::remove);
     }
   }
 

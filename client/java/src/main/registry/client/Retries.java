@@ -178,6 +178,7 @@ final class Retries<Q, A> {
           ? giveUp(describeFailures())
           : failure.toException(name(), requestId);
     }
+    nodes.readmitIfNeeded(it -> failures.containsKey(it) && !failures.get(it).failure().wasSent());
     String leader = isDistrusted(failure.leaderAddress()) ? "" : failure.leaderAddress();
     boolean isHinted = !failure.isOverloaded() && nodes.leave(route, node, leader);
     // The second hint in a row waits, in case two nodes name each other.

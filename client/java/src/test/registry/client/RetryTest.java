@@ -149,6 +149,14 @@ public final class RetryTest {
   }
 
   @Test
+  public void slowNodeIsTriedAgainWhenTheOtherNodesAreDown() {
+    script(status(Status.DEADLINE_EXCEEDED), BOOKED);
+    // The call ends before the node's mark would expire.
+    deposit(cluster.client("a:1", "down:1", "down:2").withCallTimeout(Duration.ofSeconds(9)));
+    assertEquals(List.of("a:1", "a:1"), cluster.seen(Request::node));
+  }
+
+  @Test
   public void silenceUntilTheCallTimeoutIsUnknown() {
     script(BOOKED, SILENCE);
     RegistryClient client = cluster.client("a:1");
