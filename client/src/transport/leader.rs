@@ -353,7 +353,10 @@ impl<'a> Attempts<'a> {
             FailedAttempt { reach, could_not_lead, lacked_it, names_missing: None, at, cause };
         self.met.insert(attempt.node, met);
         self.connector.hanging().readmit_if_needed(self.connector.endpoints().len(), |node| {
-            self.met.get(&node).is_some_and(|met| met.reach == Reach::Nothing)
+            // A stream keeps its failures for hours, so only a recent failure counts.
+            self.met.get(&node).is_some_and(|met| {
+                met.reach == Reach::Nothing && met.at.elapsed() < hedge::SLOW_NODE_PENALTY_INTERVAL
+            })
         });
         let leader = retry.leader_address.as_deref();
         let hint = leader.map(|address| self.evaluate_hint(address));

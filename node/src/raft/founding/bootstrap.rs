@@ -386,8 +386,9 @@ impl Consensus {
         }
     }
 
-    /// Waits until every node has received a log entry. A leader that cannot reach its new voters
-    /// would lose its leadership, and the bootstrap would stop.
+    /// Waits until every node has received a log entry, or until `LEARNERS_TIMEOUT` has passed. A
+    /// leader that cannot reach its new voters would lose its leadership, and the bootstrap would
+    /// stop.
     async fn wait_for_learners(&self, nodes: &BTreeSet<u64>) {
         let wait = self.raft().wait(Some(LEARNERS_TIMEOUT));
         let replicated = wait.metrics(
@@ -397,8 +398,8 @@ impl Consensus {
             },
             "bootstrap learners",
         );
-        // A quorum is enough to continue. One learner may have failed, or may still be fetching a
-        // restored registry's snapshot.
+        // Continue after the timeout, because the next step needs only a quorum. A learner may have
+        // failed, or may still be fetching a restored registry's snapshot.
         let _ = replicated.await;
     }
 
