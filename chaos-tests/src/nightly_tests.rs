@@ -24,15 +24,34 @@ fn nightly(folder: &Path, settings: &str) -> anyhow::Result<(bool, String)> {
     Ok((has_passed, fs::read_to_string(folder.join("target/ran"))?.trim().replace('\n', " ")))
 }
 
-#[test]
-fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_code() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let folder = folder.path();
+fn create_repository(folder: &Path) -> anyhow::Result<()> {
     assert!(shell(folder, "git init --quiet && mkdir .ci target && echo target > .gitignore")?);
     fs::copy(repository_root().join(".ci/nightly"), folder.join(".ci/nightly"))?;
     fs::write(folder.join(".ci/nightly-steps"), STEPS)?;
     fs::write(folder.join(".ci/nightly-files"), "own-test l*\n.ci/nightly* none\n")?;
     assert!(shell(folder, COMMIT)?);
+    Ok(())
+}
+
+#[test]
+fn concurrent_runs_keep_each_others_results() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let folder = folder.path();
+    create_repository(folder)?;
+    fs::write(folder.join("target/repaired"), "")?;
+    assert!(shell(
+        folder,
+        "for step in first flaky last; do STEPS=$step .ci/nightly & done; wait"
+    )?);
+    assert_eq!(nightly(folder, "")?, (true, String::new()));
+    Ok(())
+}
+
+#[test]
+fn a_run_repeats_only_the_steps_that_have_not_passed_on_its_code() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let folder = folder.path();
+    create_repository(folder)?;
 
     assert_eq!(nightly(folder, "")?, (false, "first flaky last".to_owned()));
     let report =
