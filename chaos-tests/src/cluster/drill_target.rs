@@ -150,11 +150,13 @@ impl DrillTarget<'_> {
     }
 }
 
-/// Waits until the node has ended, and until its data is back from a small disk.
+/// Waits until the node [has ended](super::has_ended), and until its data is back from a small
+/// disk.
 fn stop() -> String {
     format!(
         "pid=$(cat {PID}); kill -TERM $pid; \
-         while grep -q . /proc/$pid/cmdline 2>/dev/null; do sleep 0.02; done; \
+         while grep -qsE '^(State:.[^Z]|Threads:.([2-9]|..))' /proc/$pid/status; do \
+         sleep 0.02; done; \
          while [ -e disks/$NODE_NAME ]; do \
          kill -TERM $(cat {PID}) 2>/dev/null; sleep 0.05; done"
     )

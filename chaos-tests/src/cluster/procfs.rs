@@ -61,6 +61,20 @@ pub fn command_line(pid: u32) -> Option<Vec<String>> {
     Some(arguments.map(|part| String::from_utf8_lossy(part).into_owned()).collect())
 }
 
+/// Returns whether all threads of the process have ended, even if its parent has not reaped it yet.
+///
+/// An exiting process loses its command line and its working directory earlier, while it can still
+/// hold its ports and file locks.
+#[must_use]
+pub fn has_ended(pid: u32) -> bool {
+    let status = fs::read_to_string(format!("/proc/{pid}/status")).ok();
+    status.is_none_or(|status| is_lone_zombie(&status))
+}
+
+fn is_lone_zombie(status: &str) -> bool {
+    status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n")
+}
+
 /// Returns whether a thread of the process runs, or sleeps until an event wakes it. A thread that
 /// waits for a disk does not count, because it handles a pending signal before it runs again.
 pub(crate) fn has_runnable_thread(pid: u32) -> bool {
@@ -93,7 +107,11 @@ fn kib(status: &str, field: &str) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use std::process::Command;
+    use std::time::Duration;
+
     use super::*;
+    use crate::wait::eventually;
 
     #[test]
     fn a_name_with_brackets_does_not_shift_the_fields() {
@@ -114,6 +132,27 @@ mod tests {
         let stat = "cpu  1 2 4 1000 2000 8 16 32 9 9\ncpu0 5 5 5 5 5 5 5 5 5 5\n";
         assert_eq!(busy_ticks(stat), Some(63));
         assert_eq!(busy_ticks("intr 5"), None);
+    }
+
+    #[test]
+    fn a_process_has_ended_only_with_its_last_thread() {
+        let status = |state, threads| format!("Name:\ta\nState:\t{state}\nThreads:\t{threads}\n");
+        assert!(is_lone_zombie(&status("Z (zombie)", 1)));
+        assert!(!is_lone_zombie(&status("Z (zombie)", 12)));
+        assert!(!is_lone_zombie(&status("R (running)", 1)));
+    }
+
+    #[tokio::test]
+    async fn a_killed_process_has_ended_before_and_after_it_is_reaped() -> anyhow::Result<()> {
+        let mut child = Command::new("sleep").arg("60").spawn()?;
+        let pid = child.id();
+        assert!(!has_ended(pid));
+        child.kill()?;
+        let ended = || async { Ok(has_ended(pid).then_some(())) };
+        eventually("the child to end", Duration::from_secs(30), ended).await?;
+        child.wait()?;
+        assert!(has_ended(pid));
+        Ok(())
     }
 
     #[test]

@@ -62,9 +62,10 @@ export async function until(what, look) {
 export const serving = () => until('all nodes to serve', () => ctl('operator-1', 'cluster status').then((of) => of.answering_nodes === 6 && of, () => false));
 
 const pidFile = (node) => join(WORK, 'pids', `${node}.pid`);
-const isGone = (pid) => {
+/** A process can hold its ports until its last thread has ended, which is after it has lost its command line. */
+const hasEnded = (pid) => {
   try {
-    return readFileSync(`/proc/${pid}/cmdline`).length === 0;
+    return /^State:\tZ.*^Threads:\t1$/ms.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
   } catch {
     return true;
   }
@@ -75,7 +76,7 @@ export const WUHAN = ['wh-1', 'wh-2', 'wh-3'];
 export async function kill(nodes) {
   const pids = nodes.map((node) => Number(readFileSync(pidFile(node), 'utf8')));
   pids.forEach((pid) => process.kill(pid, 'SIGKILL'));
-  await until('the nodes to end', () => pids.every(isGone));
+  await until('the nodes to end', () => pids.every(hasEnded));
 }
 
 export function revive(nodes) {

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use registry_chaos_tests::cluster::{ClusterPlan, command_line, signal};
+use registry_chaos_tests::cluster::{ClusterPlan, command_line, has_ended, signal};
 use registry_chaos_tests::wait::eventually;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -74,11 +74,11 @@ pub(crate) async fn stop(work_dir: &Path) -> anyhow::Result<Vec<String>> {
     }
     for (name, pid) in &running {
         let what = format!("{name} to exit");
-        let ended = eventually(&what, STOP_TIMEOUT, || async {
-            Ok((!is_ours(*pid, work_dir)).then_some(()))
-        });
-        if ended.await.is_err() {
+        let ended =
+            || eventually(&what, STOP_TIMEOUT, || async { Ok(has_ended(*pid).then_some(())) });
+        if ended().await.is_err() && is_ours(*pid, work_dir) {
             signal(*pid, "KILL").with_context(|| format!("stopping {name}"))?;
+            ended().await?;
         }
     }
     let folder = work_dir.join(PIDS_FOLDER);
