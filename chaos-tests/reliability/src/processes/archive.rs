@@ -1,13 +1,13 @@
-//! The cluster's log, followed into an archive from the first entry to the last.
+//! Runs the client library's log archiver under faults, and checks the archive that it writes.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::wait::eventually;
+use registry_client::Connector;
 use registry_client::backup::archive::read_archive;
 use registry_client::backup::{BackupClient, BackupError, FollowOptions, FollowReport, follow};
 use registry_ledger::Entry;
@@ -15,13 +15,12 @@ use registry_node::commands_in;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-/// For the last entries to arrive once all is whole.
-const CATCH_UP: Duration = Duration::from_secs(60);
+use super::committed_log::CATCH_UP_TIMEOUT;
 
 /// An archive that grows with the log.
 pub(super) struct Archive {
     folder: PathBuf,
-    /// Log index that the next entry has.
+    /// Log index of the next entry to archive.
     next_index: Arc<AtomicU64>,
     stop: oneshot::Sender<()>,
     following: JoinHandle<Result<FollowReport, BackupError>>,
@@ -29,8 +28,8 @@ pub(super) struct Archive {
 
 impl Archive {
     /// Begins with the first entry of a cluster that has been formed.
-    pub(super) fn begin(cluster: &Cluster, folder: &Path) -> anyhow::Result<Self> {
-        let client = BackupClient::new(cluster.connect_as("operator-1")?);
+    pub(super) fn begin(operator: Connector, folder: &Path) -> Self {
+        let client = BackupClient::new(operator);
         let options = FollowOptions::new(folder.to_owned());
         let next_index = Arc::new(AtomicU64::new(0));
         let (stop, stopped) = oneshot::channel();
@@ -39,19 +38,27 @@ impl Archive {
             let stopped = async move { drop(stopped.await) };
             follow(&client, &options, stopped, |next, _| seen.store(next, Ordering::Relaxed)).await
         });
-        Ok(Self { folder: folder.to_owned(), next_index, stop, following })
+        Self { folder: folder.to_owned(), next_index, stop, following }
     }
 
-    /// What the ledgers applied, in order, up to a place that all nodes have reached.
-    pub(super) async fn end(self, log_index: u64) -> anyhow::Result<Vec<Entry>> {
-        let arrived = eventually("the archive to have the whole log", CATCH_UP, || async {
-            let is_over = self.following.is_finished();
-            Ok((is_over || self.next_index.load(Ordering::Relaxed) > log_index).then_some(()))
-        });
-        arrived.await?;
-        // One that has ended by itself says why.
+    /// Waits for the entry at `log_index`, and returns the archived commands in order.
+    ///
+    /// The archiver reads from one node at a time. While that node is paused or cut off, the other
+    /// nodes may purge the next entry from their short logs. The archive then ends early.
+    pub(super) async fn end(self, cluster: &Cluster, log_index: u64) -> anyhow::Result<Vec<Entry>> {
+        eventually("the archive to have the whole log", CATCH_UP_TIMEOUT, || async {
+            let statuses = cluster.statuses(0).await?;
+            let next_index = self.next_index.load(Ordering::Relaxed);
+            let is_purged = statuses.iter().all(|status| status.purged_log_index >= next_index);
+            Ok((next_index > log_index || is_purged || self.following.is_finished()).then_some(()))
+        })
+        .await?;
+        // Sending fails if the archiver has already ended, and its result then gives the reason.
         let _ = self.stop.send(());
-        self.following.await?.context("following the log")?;
+        match self.following.await? {
+            Ok(_) | Err(BackupError::Gap { .. }) => {}
+            Err(error) => return Err(error).context("archiving the log"),
+        }
         let (mut entries, mut undecoded) = (Vec::new(), Ok(()));
         read_archive(&self.folder, |entry| match commands_in(entry) {
             Ok(commands) => entries.extend(commands),
@@ -60,4 +67,13 @@ impl Archive {
         undecoded?;
         Ok(entries)
     }
+}
+
+/// Checks that the archive and the committed log have the same commands, up to the end of the
+/// shorter one.
+pub(super) fn compare(archived: &[Entry], committed: &[Entry]) -> anyhow::Result<()> {
+    for (archived, committed) in archived.iter().zip(committed) {
+        ensure!(archived == committed, "the archive has {archived:?} instead of {committed:?}");
+    }
+    Ok(())
 }

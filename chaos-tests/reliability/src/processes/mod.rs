@@ -1,12 +1,15 @@
 //! Six real nodes on real disks in two cities, clients that work, and a nemesis that
 //! leaves them no peace: `docs/internals/reliability.md`.
 //!
-//! [`run`] forms a cluster, follows its log into an archive, and lets clients and the
+//! [`run`] forms a cluster, copies and archives its log, and lets clients and the
 //! nemesis work. Then everything is healed, all must agree, and what was answered and
 //! what is left is compared with the naive model, as after a simulation.
 
 mod archive;
 mod bed;
+mod committed_log;
+#[cfg(test)]
+mod committed_log_tests;
 mod disk;
 #[cfg(test)]
 mod disk_tests;
@@ -47,6 +50,7 @@ use crate::report::{Processes, Span, Timeline};
 use crate::workload::{Load, Seat, Site, Stage, users, workers};
 use archive::Archive;
 use bed::{Bed, Links};
+use committed_log::CommittedLog;
 use disk::{Disk, unmount_all};
 pub use kind::{Coverage, Fault, Kind};
 use nemesis::Nemesis;
@@ -290,14 +294,16 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         let began_at = history.now();
-        let archive = Archive::begin(&bed.cluster, &settings.folder.join("archive"))?;
+        let log = CommittedLog::begin(&bed.cluster).await?;
+        let operator = bed.cluster.connect_as("operator-1")?;
+        let archive = Archive::begin(operator, &settings.folder.join("archive"));
         match &settings.upgrades {
             Some(released) => upgrade::run(&mut bed, &stage, released).await?,
             None => nemesis.run(&mut bed, &links, seed).await?,
         }
         history.note("everything is healed");
         whole.notify_one();
-        anyhow::Ok((began_at, archive))
+        anyhow::Ok((began_at, log, archive))
     };
     let too_long = async {
         whole.notified().await;
@@ -305,7 +311,7 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         tokio::time::sleep(timeout).await;
         timeout
     };
-    let ((began_at, archive), _) = tokio::select! {
+    let ((began_at, log, archive), _) = tokio::select! {
         done = async { futures::try_join!(under_faults, working) } => done?,
         timeout = too_long => bail!("{timeout:?} after the last fault, a client still waits or the nodes do not agree"),
     };
@@ -316,8 +322,11 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     history.agreed(held.log_index, registry_client::hex(&held.digest));
     bed.nobody_panicked()?;
     let (agreed_index, _) = history.agreed_state();
-    let log = archive.end(agreed_index).await?;
-    history.note(&format!("{} commands are compared", log.len()));
+    let archived = archive.end(&bed.cluster, agreed_index).await?;
+    let log = log.end(agreed_index).await?;
+    history.note(&format!("{} commands are compared, and {} archived", log.len(), archived.len()));
+    archive::compare(&archived, &log)?;
+    drop(archived);
     eprintln!("comparing the responses with {} commands of the log", log.len());
     let compared = check::check(history, &log)?;
     let mut coverage = nemesis.coverage.into_inner();
