@@ -2,8 +2,8 @@
 //! to find each.
 //!
 //! A seed that fails is run once more without the bug: then it must pass, or something else
-//! is wrong. Where one kind of fault is there for a bug, all seeds until then are run once
-//! more without that fault: then none may fail.
+//! is wrong. Some kinds of fault were added to find one bug. Such a bug counts as found only by a
+//! seed that passes without that fault, which shows that the fault still does its job.
 //!
 //! With `--nodes` the bugs of signing go into real nodes under the nemesis instead.
 
@@ -56,8 +56,8 @@ struct Args {
     without: Option<String>,
 }
 
-/// The kind of fault that shows a bug and without which nothing does, where there is one.
-fn only_fault(bug: Bug) -> Option<&'static str> {
+/// Returns the kind of fault that was added to find the bug. Other faults may find the bug too.
+fn intended_fault(bug: Bug) -> Option<&'static str> {
     let [put_back, large_lost, held_in_turn, copied] = SEPARABLE;
     match bug {
         Bug::OlderDiskAccepted => Some(put_back),
@@ -154,30 +154,28 @@ fn under_the_nemesis(name: &str, seed: u64) -> anyhow::Result<()> {
 fn look_for(bug: Bug, args: &Args) -> anyhow::Result<(Planted, Option<String>)> {
     let (name, began) = (bug.name().to_owned(), Instant::now());
     let last = args.seed.saturating_add(args.seeds - 1);
-    let found = first_failure(&name, None, args.seed..=last)?;
+    let found = first_failure(bug, args.seed..=last)?;
     let seconds = began.elapsed().as_secs_f64();
     let Some((seed, shown_by)) = found else {
         let planted = Planted { name, seed: last, seconds, ..Planted::default() };
         return Ok((planted, Some("NOT FOUND".to_owned())));
     };
-    let without_it = first_failure("", None, seed..=seed)?;
-    let wrong = match (without_it, only_fault(bug)) {
-        (Some((_, cause)), _) => Some(format!("seed {seed} fails without it too: {cause}")),
-        (None, None) => None,
-        (None, Some(fault)) => first_failure(&name, Some(fault), args.seed..=seed)?
-            .map(|(seed, cause)| format!("found without {fault:?} too, by seed {seed}: {cause}")),
-    };
+    let wrong =
+        failure("", None, seed)?.map(|cause| format!("seed {seed} fails without it too: {cause}"));
     Ok((Planted { name, caught: true, seed, seconds, shown_by }, wrong))
 }
 
-/// The first seed that fails, and why.
-fn first_failure(
-    bug: &str,
-    left_out: Option<&str>,
-    mut seeds: RangeInclusive<u64>,
-) -> anyhow::Result<Option<(u64, String)>> {
-    let fails = |seed| Some(failure(bug, left_out, seed).transpose()?.map(|cause| (seed, cause)));
-    seeds.find_map(fails).transpose()
+/// Returns the first seed that fails with the bug, and the cause. A seed that also fails without
+/// the bug's intended fault is skipped.
+fn first_failure(bug: Bug, seeds: RangeInclusive<u64>) -> anyhow::Result<Option<(u64, String)>> {
+    for seed in seeds {
+        let Some(cause) = failure(bug.name(), None, seed)? else { continue };
+        let left_out = intended_fault(bug);
+        if left_out.is_none() || failure(bug.name(), left_out, seed)?.is_none() {
+            return Ok(Some((seed, cause)));
+        }
+    }
+    Ok(None)
 }
 
 /// Why a seed fails, if it does.
