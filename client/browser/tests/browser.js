@@ -83,7 +83,10 @@ export async function look(t, site, path, { locale = 'en', viewport = DESK, colo
 export const turn = (page, path) => page.evaluate((to) => void (location.hash = `#/${to}`), path);
 
 /** Waits until something that is seen has this text. */
-export const sees = (page, where, text) => page.locator(where, { hasText: text }).locator('visible=true').first().waitFor();
+export const sees = (page, where, text) => withText(page, where, text).waitFor();
+
+/** Returns the first visible element that contains the text. */
+export const withText = (page, where, text) => page.locator(where, { hasText: text }).locator('visible=true').first();
 
 /** Waits until nothing is being read any more. */
 export const isRead = (page) => page.waitForFunction(() => {
@@ -137,15 +140,21 @@ export async function seesRow(page, where, cells) {
   });
 }
 
-/** Tells a figure. It is held against its limit only where asked for: on a quiet machine. */
+/**
+ * Reports a figure. With BUDGETS, a figure above its limit fails the test. The check runs after the
+ * test, because the test may still have to restart nodes for the later tests.
+ */
 export function measured(t, what, figure, limit) {
   t.diagnostic(`${what}: ${Math.round(figure)} (limit ${limit})`);
-  if (process.env.BUDGETS) assert.ok(figure <= limit, `${what}: ${figure}, over ${limit}`);
+  if (process.env.BUDGETS) t.after(() => assert.ok(figure <= limit, `${what}: ${figure}, over ${limit}`));
 }
 
-/** Milliseconds until something has happened. */
-export async function took(wait) {
+/**
+ * Returns the milliseconds until all the elements have appeared. Playwright's `waitFor` would add
+ * up to 500 ms, because that is its interval between later checks.
+ */
+export async function timeUntilVisible(...locators) {
   const began = performance.now();
-  await wait();
+  await Promise.all(locators.map((locator) => until(String(locator), () => locator.isVisible())));
   return performance.now() - began;
 }

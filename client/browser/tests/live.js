@@ -1,7 +1,7 @@
 // What happens shows without a reload, also in eight tabs and in long lists.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { READ_ONLY, axe, fits, look, measured, picture, sees, seesRow, serve, took, turn } from './browser.js';
+import { READ_ONLY, axe, fits, look, measured, picture, sees, seesRow, serve, timeUntilVisible, turn, withText } from './browser.js';
 import { byTwo, ctl, exchange, market, officer, serving } from './cluster.js';
 import { BUSY_BANK, INSTRUMENT, offerMany, prepareDay } from './market.js';
 
@@ -76,7 +76,7 @@ export function live() {
     const { DAY, BUYER, SELLER_BANK } = market;
     const file = `--date ${DAY} --trades day.csv`;
     const times = [];
-    const shows = async (where, text) => times.push(await took(() => sees(page, where, text)));
+    const shows = async (where, text) => times.push(await timeUntilVisible(withText(page, where, text)));
     const isAt = (state) => shows('.steps [aria-current]', state);
     await prepareDay(TRADES);
 
@@ -98,7 +98,7 @@ export function live() {
     await exchange(`day confirm ${file}`);
     await exchange(`day deliver --date ${DAY}`);
     await shows('.held tbody', /insufficient allowances.*20000.*insufficient cash/);
-    t.diagnostic(`all 20,000 trades are read anew after that, ms: ${Math.round(await took(() => sees(page, '.trades tbody', 'delivered')))}`);
+    t.diagnostic(`all 20,000 trades are read anew after that, ms: ${Math.round(await timeUntilVisible(withText(page, '.trades tbody', 'delivered')))}`);
     await sees(page, '.held .told', `account ${BUYER} is short of`);
     await sees(page, '.trades .count', '20,000 of 20,000');
     await picture(page, 'settlement-held-en-1280');
@@ -128,7 +128,7 @@ export function live() {
     assert.deepEqual(await axe(page), []);
     measured(t, '10,000 pledges, longest pause, ms', await longestPause(page, '.list', String(nearest)), 100);
     await ctl(`bank-${BUSY_BANK}`, `pledge accept --pledge ${nearest} --version 1`);
-    t.diagnostic(`a change among them shows, ms: ${Math.round(await took(() => sees(page, '.list tbody', 'accepted')))}`);
+    t.diagnostic(`a change among them shows, ms: ${Math.round(await timeUntilVisible(withText(page, '.list tbody', 'accepted')))}`);
   });
 
   it('shows a leader that moves in eight tabs', async (t) => {
@@ -139,12 +139,12 @@ export function live() {
       tabs.push(await first.context().newPage());
       await tabs.at(-1).goto(site.origin);
     }
-    const leads = (city) => Promise.all(tabs.map((tab) => tab.locator(`[data-city="${city}"] [data-state="leader"]`).waitFor()));
+    const leads = (city) => timeUntilVisible(...tabs.map((tab) => tab.locator(`[data-city="${city}"] [data-state="leader"]`).first()));
     const { leader_city: from } = await serving();
     await leads(from);
     const to = from === 'wuhan' ? 'shanghai' : 'wuhan';
     await ctl('operator-1', `failover switchover --to ${to}`);
-    measured(t, 'a new leader shows in eight tabs, ms', await took(() => leads(to)), 1_500);
+    measured(t, 'a new leader shows in eight tabs, ms', await leads(to), 1_500);
   });
 
   it('shows events as they commit, unless it is paused', async (t) => {

@@ -1,11 +1,12 @@
 // When something is broken every page says so, and none shows an old yes.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { PHONE, axe, look, measured, picture, sees, serve, took, turn } from './browser.js';
+import { PHONE, axe, look, measured, picture, sees, serve, timeUntilVisible, turn } from './browser.js';
 import { WUHAN, approve, ctl, issue, kill, market, officer, revive, run, serving } from './cluster.js';
 
 const band = (page, kind) => page.locator(`.band[data-kind="${kind}"]`);
-const isYes = (page) => page.locator('.verdict[data-answer="yes"]').waitFor();
+const yes = (page) => page.locator('.verdict[data-answer="yes"]');
+const isYes = (page) => yes(page).waitFor();
 const NO_CONSOLE = /ERR_CONNECTION_(REFUSED|RESET)|ERR_EMPTY_RESPONSE|ERR_SOCKET_NOT_CONNECTED|ERR_CONTENT_LENGTH_MISMATCH/;
 
 /** The verdict's own read may fail a moment before the band comes. */
@@ -24,7 +25,7 @@ export function truth() {
 
     await kill(WUHAN);
     const dead = operator.locator('[data-city="wuhan"] [data-state="unreachable"]').nth(2);
-    measured(t, 'a dead city shows, ms', await took(() => Promise.all([band(bank, 'no-quorum').waitFor(), dead.waitFor()])), 1_500);
+    measured(t, 'a dead city shows, ms', await timeUntilVisible(band(bank, 'no-quorum'), dead), 1_500);
     await verifiesNothing(bank, 'no-quorum');
     assert.equal((await band(bank, 'no-quorum').boundingBox()).width, bank.viewportSize().width);
     assert.match(await dead.innerText(), /wh-3.*no response.*last seen \d{4}/s);
@@ -46,7 +47,7 @@ export function truth() {
 
     revive(WUHAN);
     await serving();
-    measured(t, 'a city that is back shows, ms', await took(() => Promise.all([isYes(bank), isYes(operator)])), 1_500);
+    measured(t, 'a city that is back shows, ms', await timeUntilVisible(yes(bank), yes(operator)), 1_500);
   });
 
   it('shows no yes of a console that hangs or has ended, and keeps other figures under the band', async (t) => {
