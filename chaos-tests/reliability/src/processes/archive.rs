@@ -47,7 +47,7 @@ impl Archive {
     /// nodes may purge the next entry from their short logs. The archive then ends early.
     pub(super) async fn end(self, cluster: &Cluster, log_index: u64) -> anyhow::Result<Vec<Entry>> {
         eventually("the archive to have the whole log", CATCH_UP_TIMEOUT, || async {
-            let statuses = cluster.statuses(0).await?;
+            let statuses = cluster.all_statuses().await?;
             let next_index = self.next_index.load(Ordering::Relaxed);
             let is_purged = statuses.iter().all(|status| status.purged_log_index >= next_index);
             Ok((next_index > log_index || is_purged || self.following.is_finished()).then_some(()))
