@@ -69,7 +69,8 @@ async fn a_step_of_all_clocks_enters_the_ledger_only_if_two_operators_accept_it(
     accept(&cluster, "operator-1", 2 * HOUR_MS).await?;
     assert_eq!(hours_ahead(&cluster, 103).await?, 0, "one operator is not enough");
     accept(&cluster, "operator-2", 2 * HOUR_MS).await?;
-    assert_eq!(hours_ahead(&cluster, 104).await?, 2);
+    cluster.restart_at(None).await?;
+    assert_eq!(hours_ahead(&cluster, 104).await?, 2, "the accepted time survives a restart");
 
     // The operators were wrong, and now accept the true time.
     source.step_to(0)?;

@@ -1,8 +1,12 @@
 //! The state of a node's clock, as the node's services see it.
 
+use std::io;
+use std::sync::Arc;
+
 use registry_proto::registry::AcceptTimeReply;
 
 use super::clock::time;
+use crate::env;
 use crate::raft::consensus::Consensus;
 
 /// Ledger time counts as ahead only if it is ahead by more than this, and by more than
@@ -49,7 +53,15 @@ impl Consensus {
     }
 
     /// Records an operator's statement that the time is `stated_ms`. See [`super::trust`].
-    pub(crate) fn accept_time(&self, operator: String, stated_ms: i64) -> AcceptTimeReply {
-        self.inner.clock.trust.accept(operator, stated_ms)
+    ///
+    /// # Errors
+    /// If the accepted time cannot be persisted.
+    pub(crate) async fn accept_time(
+        &self,
+        operator: String,
+        stated_ms: i64,
+    ) -> io::Result<AcceptTimeReply> {
+        let clock = Arc::clone(&self.inner.clock);
+        env::blocking(move || clock.trust.accept(operator, stated_ms)).await?
     }
 }

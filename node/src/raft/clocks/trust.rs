@@ -15,7 +15,11 @@
 //! A node that holds returns to its stepped wall clock if two operators accept that clock. It also
 //! returns if its wall clock and the trusted times of confirmed peers form a majority of the voters.
 //! The steady clock was wrong in that case, as after a pause of a virtual machine.
+//!
+//! In both cases, the node writes the new reference to the file `clock` before it uses that
+//! reference. Otherwise, a restart could bring back the wrong time after its alarm has ended.
 
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -63,6 +67,11 @@ pub(in crate::raft) struct Trust {
     boot_id: String,
     data_dir: PathBuf,
     approvals: Mutex<Vec<Approval>>,
+    /// The reading that the latest comparison has verified during a hold. The hold ends when
+    /// [`store`] has persisted it, so that a slow disk does not delay the comparisons.
+    verified: Mutex<Option<TrustedTime>>,
+    /// Held while the file `clock` is written, so that no older reference overwrites a newer one.
+    file_lock: Mutex<()>,
 }
 
 #[derive(Clone, Copy)]
@@ -102,6 +111,8 @@ impl Trust {
                 .map_or_else(String::new, |id| format!("{id}{:+}", config.clock_offset_ms)),
             data_dir: config.node.data_dir.clone(),
             approvals: Mutex::default(),
+            verified: Mutex::default(),
+            file_lock: Mutex::default(),
         };
         let is_same_boot = !stored.boot_id.is_empty()
             && stored.boot_id == trust.boot_id
@@ -133,19 +144,36 @@ impl Trust {
         }
     }
 
-    /// Makes the trusted time equal to the wall clock of `time` plus `correction_ms`.
+    /// Returns the reference that makes the trusted time equal to the wall clock of `time` plus
+    /// `correction_ms`.
     ///
     /// The reference comes from the reading that was verified and not from a new reading, because
     /// the wall clock may have stepped since.
-    fn confirm(&self, time: TrustedTime, correction_ms: i64) {
+    fn reference_from(&self, time: TrustedTime, correction_ms: i64) -> Reference {
         let offset_ms = time.reading.offset_ms() + correction_ms - self.rehearsed_offset_ms;
-        let reference = Reference {
+        Reference {
             limit_ms: self.step_limit_ms,
             expected_offset_ms: offset_ms,
             trusted_offset_ms: offset_ms,
             steady_ms: time.reading.steady_ms,
-        };
+        }
+    }
+
+    /// Gives a node its first reference. It can be persisted later, because a node that restarts
+    /// without a reference finds one in the same way again.
+    fn confirm(&self, time: TrustedTime, correction_ms: i64) {
+        let reference = self.reference_from(time, correction_ms);
         env::with_trusted_clock(|clock| clock.set_reference(reference));
+    }
+
+    /// Persists the wall clock of `time` as the reference, and then uses it. Blocks on the disk.
+    fn adopt_wall_clock(&self, time: TrustedTime) -> io::Result<()> {
+        let _writing = self.file_lock.lock();
+        let reference = self.reference_from(time, 0);
+        let adopted = TrustedTime { now_ms: time.reading.wall_ms, ..time };
+        stored::write(&self.data_dir, &self.file_content(reference, adopted))?;
+        env::with_trusted_clock(|clock| clock.set_reference(reference));
+        Ok(())
     }
 
     fn agree(&self, one_ms: i64, other_ms: i64) -> bool {
@@ -180,7 +208,10 @@ impl Trust {
             agreeing.retain(|peer| self.guard.is_some() || peer.trust != ClockTrust::Blocked);
             !time().is_confirmed && (has_older_peer || self.is_plausible(asked))
         };
-        if is_trusted && offsets.is_most_with(own, agreeing.len()) {
+        let is_verified = is_trusted && offsets.is_most_with(own, agreeing.len());
+        if asked.is_confirmed {
+            *self.verified.lock() = is_verified.then_some(asked);
+        } else if is_verified {
             self.confirm(asked, 0);
         }
     }
@@ -196,8 +227,11 @@ impl Trust {
     }
 
     /// Records an operator's statement that the time is `stated_ms`, and trusts the wall clock once
-    /// two operators have made such a statement.
-    pub(in crate::raft) fn accept(&self, operator: String, stated_ms: i64) -> AcceptTimeReply {
+    /// two operators have made such a statement. Blocks on the disk.
+    ///
+    /// # Errors
+    /// If the file `clock` cannot be written. The node then keeps its time and the approvals.
+    pub(super) fn accept(&self, operator: String, stated_ms: i64) -> io::Result<AcceptTimeReply> {
         let (now, mut approvals) = (time(), self.approvals.lock());
         // An approval is for one setting of the wall clock, and does not cover a later step.
         approvals.retain(|Approval { time, .. }| {
@@ -215,25 +249,42 @@ impl Trust {
         };
         let approved_by: Vec<String> = approvals.iter().map(|it| it.operator.clone()).collect();
         if outcome == TimeAcceptance::Accepted {
+            self.adopt_wall_clock(now)?;
             let step_ms = now.step_ms();
             tracing::warn!(?approved_by, step_ms, "two operators have accepted this node's clock");
             approvals.clear();
-            self.confirm(now, 0);
         }
-        AcceptTimeReply { outcome: outcome.into(), clock_ms: now.reading.wall_ms, approved_by }
+        Ok(AcceptTimeReply { outcome: outcome.into(), clock_ms: now.reading.wall_ms, approved_by })
     }
 
     /// Returns the content that the file `clock` should have, or `None` without a reference.
     fn to_store(&self) -> Option<StoredClock> {
         let now = time();
         let reference = env::with_trusted_clock(TrustedClock::reference)?;
-        now.is_confirmed.then(|| StoredClock {
+        now.is_confirmed.then(|| self.file_content(reference, now))
+    }
+
+    fn file_content(&self, reference: Reference, now: TrustedTime) -> StoredClock {
+        StoredClock {
             boot_id: self.boot_id.clone(),
             steady_ms: now.reading.steady_ms,
             reference_offset_ms: reference.expected_offset_ms,
             trusted_offset_ms: reference.trusted_offset_ms,
             trusted_ms: now.now_ms,
-        })
+        }
+    }
+
+    /// Ends a hold if the wall clock has been verified, and updates the file `clock`. Returns the
+    /// content that it wrote, or `None` without a reference. Blocks on the disk.
+    fn persist(&self) -> io::Result<Option<StoredClock>> {
+        let verified = self.verified.lock().take();
+        if let Some(time) = verified {
+            self.adopt_wall_clock(time)?;
+        }
+        let _writing = self.file_lock.lock();
+        let Some(content) = self.to_store() else { return Ok(None) };
+        stored::write(&self.data_dir, &content)?;
+        Ok(Some(content))
     }
 }
 
@@ -247,12 +298,12 @@ pub(in crate::raft) async fn store(clock: Arc<ComparedClock>) {
             next.steady_ms - last.steady_ms < STORE_INTERVAL_MS
                 && next.trusted_offset_ms.abs_diff(last.trusted_offset_ms) <= STORED_ERROR_MS
         });
-        if is_current {
+        if is_current && clock.trust.verified.lock().is_none() {
             continue;
         }
-        let data_dir = clock.trust.data_dir.clone();
-        match env::blocking(move || stored::write(&data_dir, &next).map(|()| next)).await {
-            Ok(Ok(next)) => written = Some(next),
+        let clock = Arc::clone(&clock);
+        match env::blocking(move || clock.trust.persist()).await {
+            Ok(Ok(content)) => written = content,
             Ok(Err(error)) => {
                 tracing::warn!(%error, "cannot persist the trusted time");
                 tokio::time::sleep(STORE_RETRY_DELAY).await;

@@ -65,12 +65,8 @@ impl Machine {
         env::simulate(Some(machine.clone()));
         let trust = machine.restart();
         compare(&trust, &[]);
-        machine.store(&trust);
+        store(&trust);
         (machine, trust)
-    }
-
-    fn store(&self, trust: &Trust) {
-        stored::write(self.folder.path(), &trust.to_store().expect("confirmed")).expect("written");
     }
 
     fn pass(&self, ms: i64) {
@@ -99,8 +95,25 @@ impl Machine {
     }
 
     fn accept(&self, trust: &Trust, operator: &str) -> TimeAcceptance {
-        trust.accept(operator.to_owned(), self.read_clocks().wall_ms).outcome()
+        trust.accept(operator.to_owned(), self.read_clocks().wall_ms).expect("stored").outcome()
     }
+
+    /// Pauses the machine for an hour. The steady clock misses that hour.
+    fn pause(&self) {
+        self.pass(HOUR_MS);
+        self.booted_at_ms.set(self.booted_at_ms.get() + HOUR_MS);
+    }
+
+    /// Makes every write of the file `clock` fail, until the returned folder is removed.
+    fn block_writes(&self) -> PathBuf {
+        let staged = self.folder.path().join("clock.new");
+        std::fs::create_dir(&staged).expect("created");
+        staged
+    }
+}
+
+fn store(trust: &Trust) {
+    assert!(trust.persist().expect("written").is_some(), "the node has no reference");
 }
 
 fn peer(trust: ClockTrust, later_ms: i64, step_ms: i64) -> PeerClock {
@@ -136,13 +149,30 @@ fn a_step_that_all_voters_share_is_not_followed() {
 #[test]
 fn a_paused_machine_catches_up_if_its_peers_confirm_the_wall_clock() {
     let (machine, trust) = Machine::running();
-    machine.pass(HOUR_MS);
-    machine.booted_at_ms.set(START_MS + HOUR_MS);
+    machine.pause();
     let (paused, awake) =
         (peer(ClockTrust::Confirmed, 0, HOUR_MS), peer(ClockTrust::Confirmed, HOUR_MS, 0));
     compare(&trust, &[paused, paused, paused, awake, awake]);
+    store(&trust);
     assert_eq!(machine.error_ms(), -HOUR_MS);
     compare(&trust, &[paused, paused, awake, awake, awake]);
+    store(&trust);
+    assert_eq!(machine.error_ms(), 0);
+    machine.restart();
+    assert_eq!(machine.error_ms(), 0, "after a restart");
+}
+
+#[test]
+fn peers_end_a_hold_only_when_the_new_reference_is_on_the_disk() {
+    let (machine, trust) = Machine::running();
+    machine.pause();
+    let (obstacle, awake) = (machine.block_writes(), [peer(ClockTrust::Confirmed, HOUR_MS, 0); 2]);
+    compare(&trust, &awake);
+    assert!(trust.persist().is_err());
+    assert_eq!(machine.error_ms(), -HOUR_MS);
+    std::fs::remove_dir(obstacle).expect("removed");
+    compare(&trust, &awake);
+    store(&trust);
     assert_eq!(machine.error_ms(), 0);
 }
 
@@ -197,7 +227,7 @@ fn a_slow_clock_at_boot_is_neither_blocked_nor_confirmed() {
 fn an_idle_holiday_is_not_downtime() {
     let (machine, trust) = Machine::running();
     machine.pass(10 * 24 * HOUR_MS);
-    machine.store(&trust);
+    store(&trust);
     let trust = machine.reboot(HOUR_MS, 0);
     compare(&trust, &[]);
     assert_eq!(trust.level(time()), ClockTrust::Confirmed);
@@ -219,7 +249,7 @@ fn two_different_operators_must_accept_the_same_clock_in_time() {
     let (machine, trust) = Machine::running();
     assert_eq!(machine.accept(&trust, "operator/1"), TimeAcceptance::NotNeeded);
     machine.wrong_ms.set(HOUR_MS);
-    let other_time = trust.accept("operator/2".to_owned(), START_MS);
+    let other_time = trust.accept("operator/2".to_owned(), START_MS).expect("nothing to store");
     assert_eq!(other_time.outcome(), TimeAcceptance::ClockDiffers);
     assert_eq!(machine.accept(&trust, "operator/1"), TimeAcceptance::Waiting);
     assert_eq!(machine.accept(&trust, "operator/1"), TimeAcceptance::Waiting, "the same person");
@@ -230,4 +260,38 @@ fn two_different_operators_must_accept_the_same_clock_in_time() {
     assert_eq!(machine.error_ms(), 0);
     assert_eq!(machine.accept(&trust, "operator/2"), TimeAcceptance::Accepted);
     assert_eq!(machine.error_ms(), 2 * HOUR_MS);
+}
+
+#[test]
+fn an_accepted_time_survives_an_immediate_restart() {
+    let (machine, mut trust) = Machine::running();
+    for wrong_ms in [STEP_MS, 0] {
+        machine.wrong_ms.set(wrong_ms);
+        assert_eq!(machine.accept(&trust, "operator/1"), TimeAcceptance::Waiting);
+        assert_eq!(machine.accept(&trust, "operator/2"), TimeAcceptance::Accepted);
+        trust = machine.restart();
+        assert_eq!(machine.error_ms(), wrong_ms);
+    }
+}
+
+#[test]
+fn an_accepted_downtime_survives_an_immediate_reboot() {
+    let (machine, _) = Machine::running();
+    let trust = machine.reboot(10 * 24 * HOUR_MS, 0);
+    assert_eq!(machine.accept(&trust, "operator/1"), TimeAcceptance::Waiting);
+    assert_eq!(machine.accept(&trust, "operator/2"), TimeAcceptance::Accepted);
+    assert_eq!(machine.reboot(60_000, 0).blocked_downtime_ms(time()), None);
+}
+
+#[test]
+fn a_time_that_cannot_be_persisted_is_not_accepted_and_keeps_its_approvals() {
+    let (machine, trust) = Machine::running();
+    machine.wrong_ms.set(HOUR_MS);
+    let obstacle = machine.block_writes();
+    assert_eq!(machine.accept(&trust, "operator/1"), TimeAcceptance::Waiting);
+    assert!(trust.accept("operator/2".to_owned(), START_MS + HOUR_MS).is_err());
+    assert_eq!(machine.error_ms(), 0);
+    std::fs::remove_dir(obstacle).expect("removed");
+    assert_eq!(machine.accept(&trust, "operator/2"), TimeAcceptance::Accepted);
+    assert_eq!(machine.error_ms(), HOUR_MS);
 }

@@ -271,7 +271,8 @@ impl ClusterService for Cluster {
         request: Request<AcceptTimeRequest>,
     ) -> Result<Response<AcceptTimeReply>, Status> {
         let actor = Caller::of(request.extensions())?.principal.actor();
-        Ok(Response::new(self.consensus()?.accept_time(actor, request.get_ref().time_ms)))
+        let reply = self.consensus()?.accept_time(actor, request.get_ref().time_ms).await;
+        reply.map(Response::new).map_err(|error| status::fault(&error.to_string()))
     }
 
     async fn attest(
