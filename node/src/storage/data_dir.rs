@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use registry_core::backup::is_stray;
 use rustix::fs::{Access, AtFlags, CWD, StatxAttributes, StatxFlags, access, statvfs, statx};
 
+use super::recovery::epoch::{LATER, OWN};
 use super::{StorageError, io_error, sync_folder};
 
 /// Name prefix of the copy of the data directory that a recovery makes. The number of the recovery
@@ -67,8 +68,23 @@ pub(crate) fn entries(directory: &Path) -> Result<Vec<DirEntry>, StorageError> {
 
 /// Removes the node's data. The directory itself and any recovery copies stay.
 pub(crate) fn wipe(data_dir: &Path) -> Result<(), StorageError> {
+    wipe_with(data_dir, remove_if_present)
+}
+
+/// Removes the files of the recovery epochs last. They keep a superseded node from serving its old
+/// data, which must still hold if the wipe is interrupted.
+fn wipe_with(
+    data_dir: &Path,
+    mut remove: impl FnMut(&Path) -> Result<(), StorageError>,
+) -> Result<(), StorageError> {
     for entry in own_entries(data_dir)? {
-        remove_if_present(&entry.path())?;
+        if entry.file_name() != OWN && entry.file_name() != LATER {
+            remove(&entry.path())?;
+        }
+    }
+    for name in [OWN, LATER] {
+        sync_folder(data_dir)?;
+        remove(&data_dir.join(name))?;
     }
     sync_folder(data_dir)
 }
@@ -155,6 +171,25 @@ mod tests {
             entries(data).expect("listed").iter().map(DirEntry::file_name).collect();
         left.sort();
         assert_eq!(left, ["before-epoch-1", "lost+found"]);
+    }
+
+    #[test]
+    fn an_interrupted_wipe_leaves_the_node_superseded() {
+        let names = ["a", LATER, "log", OWN, "state", "storage.id", "z"];
+        for removals in 0..=names.len() {
+            let home = tempfile::tempdir().expect("a directory");
+            let data = home.path();
+            for name in names {
+                fs::write(data.join(name), name).expect("written");
+            }
+            let mut allowed = 0..removals;
+            let wiped = wipe_with(data, |path| match allowed.next() {
+                Some(_) => remove_if_present(path),
+                None => Err(io_error("remove", path, ErrorKind::Interrupted.into())),
+            });
+            assert_eq!(entries(data).expect("listed").len(), names.len() - removals);
+            assert_eq!(data.join(LATER).exists(), wiped.is_err(), "after {removals} removals");
+        }
     }
 
     #[test]
