@@ -107,10 +107,12 @@ impl Copies {
         });
     }
 
-    /// Records that a restore test has just failed.
-    pub(crate) fn restore_test_failed(&self) {
+    /// Records that a restore test has just failed, and waits for the disk. If a restart lost the
+    /// failure, the earlier pass would count again, and no alarm would report the backups.
+    pub(crate) async fn restore_test_failed(&self) {
         let restore_test_failed_at_ms = self.next_test_time();
         self.told(&CopiesMade { restore_test_failed_at_ms, ..Default::default() });
+        self.clone().persist().await;
     }
 
     /// Returns the current time, or a time after all known tests if another node's clock was ahead.
@@ -155,14 +157,16 @@ impl Copies {
             }
             state.written_at = Some(Instant::now());
         }
-        let copies = self.clone();
         // Write in the background, so that a slow disk does not delay the clock comparison.
-        tokio::spawn(async move {
-            let written = blocking(move || copies.write()).await;
-            if let Ok(Err(error)) = written {
-                tracing::warn!(%error, "cannot persist the times of the last backup and archive");
-            }
-        });
+        tokio::spawn(self.clone().persist());
+    }
+
+    /// Writes the file on a separate thread. A failure is only logged, because the peers also learn
+    /// the times.
+    async fn persist(self) {
+        if let Ok(Err(error)) = blocking(move || self.write()).await {
+            tracing::warn!(%error, "cannot persist the times of the last backup and archive");
+        }
     }
 
     /// Replaces the file atomically.
@@ -250,8 +254,10 @@ mod tests {
         assert_eq!(copies.made().verified_backup_at_ms, copies.made().restore_tested_at_ms);
         // A peer whose clock is ahead recorded a pass. A later failure must still count.
         copies.told(&CopiesMade { restore_tested_at_ms: now_ms() + 60_000, ..Default::default() });
-        copies.restore_test_failed();
+        copies.restore_test_failed().await;
         assert_eq!(copies.unverified(), Some(Unverified::TestFailed));
+        let restarted = Copies::open(folder.path());
+        assert_eq!(restarted.unverified(), Some(Unverified::TestFailed));
     }
 
     #[tokio::test]

@@ -115,7 +115,7 @@ impl BackupService for Backups {
         tracing::info!(actor, passed, backup_at_ms, "restore test reported");
         match passed {
             true => consensus.copies().restore_test_passed(backup_at_ms),
-            false => consensus.copies().restore_test_failed(),
+            false => consensus.copies().restore_test_failed().await,
         }
         Ok(Response::new(RecordRestoreTestReply {}))
     }
