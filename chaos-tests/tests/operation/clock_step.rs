@@ -80,6 +80,34 @@ async fn a_step_of_all_clocks_enters_the_ledger_only_if_two_operators_accept_it(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn nodes_that_cannot_persist_an_accepted_time_keep_holding_and_the_command_fails()
+-> Result<()> {
+    let source = TimeSource::new(&scratch::folder("clock-unwritten-source")?)?;
+    let plan = scratch::plan("clock-unwritten", Layout::SingleCity, |_| {})?.run_by(&source.node);
+    let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
+    time_is_stored(&cluster).await?;
+    // A folder with the name of the temporary file makes the write fail.
+    let mut obstacles = Vec::new();
+    for id in cluster.node_ids().into_iter().skip(1) {
+        let obstacle = cluster.data_dir(id)?.join("clock.new");
+        std::fs::create_dir(&obstacle)?;
+        obstacles.push(obstacle);
+    }
+
+    source.step_to(2 * HOUR_MS)?;
+    accept(&cluster, "operator-1", 2 * HOUR_MS).await?;
+    let failed = accept(&cluster, "operator-2", 2 * HOUR_MS).await.expect_err("two nodes fail");
+    assert!(failed.to_string().contains("may still distrust their clocks"), "{failed}");
+    assert_eq!(hours_ahead(&cluster, 101).await?, 0);
+
+    obstacles.iter().try_for_each(std::fs::remove_dir)?;
+    accept(&cluster, "operator-1", 2 * HOUR_MS).await?;
+    accept(&cluster, "operator-2", 2 * HOUR_MS).await?;
+    assert_eq!(hours_ahead(&cluster, 102).await?, 2);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn two_officers_set_ledger_time_back_and_no_write_is_lost() -> Result<()> {
     const OFFICERS: [&str; 2] = ["registry-officer-1", "registry-officer-2"];
     const ERROR_MS: i64 = 300 * 24 * HOUR_MS;

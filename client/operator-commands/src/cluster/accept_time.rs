@@ -3,6 +3,7 @@
 use anyhow::Result;
 use clap::Args;
 use futures::future::join_all;
+use registry_client::ClientError;
 use registry_client::proto::{AcceptTimeReply, TimeAcceptance};
 use registry_command_context::exit;
 use registry_command_context::global::Global;
@@ -35,27 +36,37 @@ impl AcceptTime {
             (status.node_name.clone(), Some(operator.accept_time(&node.endpoint, self.now).await))
         }));
         let (mut rows, mut outcomes, mut failure) = (Vec::new(), Vec::new(), None);
+        let mut has_any_failed = false;
         for (name, reply) in replies.await {
+            let has_failed = matches!(&reply, Some(Err(error)) if !is_older_release(error));
+            has_any_failed |= has_failed;
             let reply = reply.transpose().unwrap_or_else(|error| {
                 failure = Some(error);
                 None
             });
             outcomes.extend(reply.as_ref().map(AcceptTimeReply::outcome));
-            rows.push(row(name, reply));
+            rows.push(row(name, reply, has_failed));
         }
         match failure {
             Some(error) if outcomes.is_empty() => Err(error.into()),
-            _ => Ok(with_verdict(Page::default().many("nodes", rows), &outcomes)),
+            _ => Ok(with_verdict(Page::default().many("nodes", rows), &outcomes, has_any_failed)),
         }
     }
 }
 
-fn row(node: String, reply: Option<AcceptTimeReply>) -> Record {
+/// Returns whether the node does not know the call. An older release denies unknown calls, and
+/// always follows its wall clock.
+fn is_older_release(error: &ClientError) -> bool {
+    matches!(error, ClientError::Denied { message, .. } if message.ends_with("/AcceptTime"))
+}
+
+fn row(node: String, reply: Option<AcceptTimeReply>, has_failed: bool) -> Record {
     let (outcome, words) = match reply.as_ref().map(AcceptTimeReply::outcome) {
         Some(TimeAcceptance::NotNeeded) => ("not_needed", worded("already uses its clock")),
         Some(TimeAcceptance::ClockDiffers) => ("clock_differs", worded("shows another time")),
         Some(TimeAcceptance::Waiting) => ("waiting", worded("waits for a second operator")),
         Some(TimeAcceptance::Accepted) => ("accepted", worded("now uses its clock")),
+        None if has_failed => ("failed", worded("did not confirm the request")),
         Some(TimeAcceptance::Unspecified) | None => ("not_asked", worded("could not be asked")),
     };
     Record::default()
@@ -65,12 +76,21 @@ fn row(node: String, reply: Option<AcceptTimeReply>) -> Record {
         .with("approved_by", reply.map(|reply| reply.approved_by).unwrap_or_default())
 }
 
-fn with_verdict(page: Page, outcomes: &[TimeAcceptance]) -> Page {
+fn with_verdict(page: Page, outcomes: &[TimeAcceptance], has_any_failed: bool) -> Page {
     if outcomes.contains(&TimeAcceptance::ClockDiffers) {
         return page.with_alarm(Alarm {
             text: "the clocks of some nodes do not show the time that you gave".to_owned(),
             exit_code: exit::OTHER,
             hint: "check --now, or correct those clocks: see `registryctl runbook clock-stepped`"
+                .to_owned(),
+        });
+    }
+    if has_any_failed {
+        return page.with_alarm(Alarm {
+            text: "some nodes did not confirm the request, and may still distrust their clocks"
+                .to_owned(),
+            exit_code: exit::OTHER,
+            hint: "read the logs of those nodes: see `registryctl runbook clock-stepped`"
                 .to_owned(),
         });
     }

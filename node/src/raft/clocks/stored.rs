@@ -9,7 +9,7 @@ use std::path::Path;
 use prost::Message as _;
 use registry_proto::storage::StoredClock;
 
-use crate::storage::checked_file;
+use crate::storage::{checked_file, io_error};
 
 const FILE: &str = "clock";
 
@@ -19,5 +19,7 @@ pub(super) fn read(data_dir: &Path) -> Option<StoredClock> {
 
 /// Replaces the file atomically.
 pub(super) fn write(data_dir: &Path, clock: &StoredClock) -> io::Result<()> {
-    checked_file::write(&data_dir.join(FILE), &clock.encode_to_vec())
+    let path = data_dir.join(FILE);
+    checked_file::write(&path, &clock.encode_to_vec())
+        .map_err(|error| io::Error::other(io_error("write", &path, error)))
 }

@@ -167,8 +167,9 @@ impl Trust {
     }
 
     /// Persists the wall clock of `time` as the reference, and then uses it. Blocks on the disk.
+    /// The caller holds `file_lock`.
     fn adopt_wall_clock(&self, time: TrustedTime) -> io::Result<()> {
-        let _writing = self.file_lock.lock();
+        *self.verified.lock() = None;
         let reference = self.reference_from(time, 0);
         let adopted = TrustedTime { now_ms: time.reading.wall_ms, ..time };
         stored::write(&self.data_dir, &self.file_content(reference, adopted))?;
@@ -232,7 +233,9 @@ impl Trust {
     /// # Errors
     /// If the file `clock` cannot be written. The node then keeps its time and the approvals.
     pub(super) fn accept(&self, operator: String, stated_ms: i64) -> io::Result<AcceptTimeReply> {
-        let (now, mut approvals) = (time(), self.approvals.lock());
+        // Read the time after taking the lock, because another call may have just ended the hold.
+        let mut approvals = self.approvals.lock();
+        let now = time();
         // An approval is for one setting of the wall clock, and does not cover a later step.
         approvals.retain(|Approval { time, .. }| {
             now.reading.steady_ms - time.reading.steady_ms <= APPROVAL_TIMEOUT_MS
@@ -249,6 +252,7 @@ impl Trust {
         };
         let approved_by: Vec<String> = approvals.iter().map(|it| it.operator.clone()).collect();
         if outcome == TimeAcceptance::Accepted {
+            let _writing = self.file_lock.lock();
             self.adopt_wall_clock(now)?;
             let step_ms = now.step_ms();
             tracing::warn!(?approved_by, step_ms, "two operators have accepted this node's clock");
@@ -277,11 +281,11 @@ impl Trust {
     /// Ends a hold if the wall clock has been verified, and updates the file `clock`. Returns the
     /// content that it wrote, or `None` without a reference. Blocks on the disk.
     fn persist(&self) -> io::Result<Option<StoredClock>> {
-        let verified = self.verified.lock().take();
+        let _writing = self.file_lock.lock();
+        let verified = *self.verified.lock();
         if let Some(time) = verified {
             self.adopt_wall_clock(time)?;
         }
-        let _writing = self.file_lock.lock();
         let Some(content) = self.to_store() else { return Ok(None) };
         stored::write(&self.data_dir, &content)?;
         Ok(Some(content))

@@ -295,3 +295,15 @@ fn a_time_that_cannot_be_persisted_is_not_accepted_and_keeps_its_approvals() {
     assert_eq!(machine.accept(&trust, "operator/2"), TimeAcceptance::Accepted);
     assert_eq!(machine.error_ms(), HOUR_MS);
 }
+
+#[test]
+fn an_earlier_comparison_does_not_replace_an_accepted_time() {
+    let (machine, trust) = Machine::running();
+    machine.pause();
+    compare(&trust, &[peer(ClockTrust::Confirmed, HOUR_MS, 0); 2]);
+    machine.wrong_ms.set(HOUR_MS);
+    assert_eq!(machine.accept(&trust, "operator/1"), TimeAcceptance::Waiting);
+    assert_eq!(machine.accept(&trust, "operator/2"), TimeAcceptance::Accepted);
+    store(&trust);
+    assert_eq!(machine.error_ms(), HOUR_MS);
+}
