@@ -61,6 +61,11 @@ impl Model {
                 if verified.0 < 0 {
                     return refuse(Reason::OutOfRange, "verified_tco2e");
                 }
+                let this_year = super::calendar::date_of(super::calendar::beijing_day(self.now))
+                    .map_or(0, |today| today.yyyymmdd() / 10_000);
+                if self.has_no_modes() && u32::from(year.year()) > this_year {
+                    return refuse(Reason::FutureDay, "year");
+                }
                 if self.counting(*account, *year).is_some() {
                     return refuse(Reason::EmissionsRecorded, "year");
                 }

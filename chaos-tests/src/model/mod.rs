@@ -136,6 +136,8 @@ pub struct Model {
     bootstrapped: bool,
     /// Versions of the rules that came after the first.
     later_rules: u32,
+    /// The first day under version 17 of the rules.
+    no_modes_from: Option<i64>,
     answers: BTreeMap<(String, String), ([u8; 32], Answer)>,
     accounts: Vec<Account>,
     banks: BTreeMap<BankId, Bank>,
@@ -269,7 +271,7 @@ impl Model {
             return self.answer(entry, refuse(Reason::RequestIdReused, "request_id"));
         }
         // This rejection is not stored, so that the signed request can use the same id.
-        if emissions::is_unsigned_declaration(entry) {
+        if request.signed.is_none() && self.must_sign(entry) {
             return self.answer(entry, refuse(Reason::SignatureNeeded, "signature"));
         }
         let outcome = self.decide_entry(entry);
@@ -504,6 +506,10 @@ impl Model {
         }
     }
 
+    fn has_no_modes(&self) -> bool {
+        self.no_modes_from.is_some()
+    }
+
     fn activate_rules(&mut self, version: u32, document: &str) -> Outcome {
         check_text(document, 200, "document")?;
         if version != self.later_rules + 2 {
@@ -516,6 +522,9 @@ impl Model {
         }
         if version == 16 {
             self.instruct_interbank_amounts();
+        }
+        if version == 17 {
+            self.no_modes_from = Some(calendar::beijing_day(self.now));
         }
         Ok(Receipt::Done)
     }

@@ -87,6 +87,17 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
     }
 }
 
+/// Returns the only value that a control can have once the rules have no modes.
+fn fixed_value(name: Name) -> Option<&'static str> {
+    match name {
+        Name::Controls => Some("strict"),
+        Name::ExtraControls | Name::PrivatePledges | Name::SecondPerson | Name::ShortBankHold => {
+            Some("on")
+        }
+        _ => None,
+    }
+}
+
 pub(super) fn of_year(year: u32) -> Scope {
     ComplianceYear::from_year(year).map_or(Scope::All, Scope::Year)
 }
@@ -132,6 +143,11 @@ impl Model {
         if setting.name() >= Name::ShortBankHold && !self.has_sixteenth_rules() {
             return refuse(Reason::RulesVersion, "rules_version");
         }
+        if self.has_no_modes()
+            && fixed_value(setting.name()).is_some_and(|only| setting.value().to_string() != only)
+        {
+            return refuse(Reason::OutOfRange, "value");
+        }
         if setting.name() == Name::ReserveAccount
             && let Some(account) = written::account(&setting.value().to_string())
         {
@@ -174,6 +190,10 @@ impl Model {
 
     /// The value on the day of that number, as the table writes it.
     pub(super) fn parameter(&self, name: Name, scope: Scope, day: i64) -> String {
+        let has_no_modes = self.no_modes_from.is_some_and(|first| first <= day);
+        if let Some(value) = fixed_value(name).filter(|_| has_no_modes) {
+            return value.to_owned();
+        }
         let begun = self.parameters.iter().filter(|row| {
             row.setting.name() == name
                 && [scope, Scope::All].contains(&row.setting.scope())
@@ -184,7 +204,13 @@ impl Model {
         };
         match begun.max_by_key(|row| (is_own(row), row.valid_from, row.number)) {
             Some(row) => row.setting.value().to_string(),
-            None => default_of(name, scope, day),
+            None => match (name, scope) {
+                (Name::Repos, _) if has_no_modes => "off".to_owned(),
+                (Name::CarryOverDeadline, Scope::Year(year)) if has_no_modes => {
+                    format!("{}-06-10", year.year() + 1)
+                }
+                _ => default_of(name, scope, day),
+            },
         }
     }
 

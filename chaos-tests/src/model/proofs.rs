@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use registry_ledger::{
-    AccountId, CertificateSubject, MarketReceipt, ProofCommand, Reason, Receipt, SurrenderState,
+    AccountId, CertificateSubject, Command, EmissionsCommand, Entry, MarketReceipt, PledgeCommand,
+    ProofCommand, Reason, Receipt, SigningRole, SurrenderState,
 };
 
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
@@ -34,6 +35,39 @@ impl Model {
     pub(super) fn keys_of(&self, actor: &str) -> Vec<[u8; 32]> {
         let own = self.proofs.registered.iter().filter(|(_, holder)| holder.as_str() == actor);
         own.map(|(key, _)| *key).filter(|key| !self.proofs.revoked.contains(key)).collect()
+    }
+
+    /// Returns whether an entry is refused without a signature. A declaration always is.
+    pub(super) fn must_sign(&self, entry: &Entry) -> bool {
+        let binds = match &entry.command {
+            Command::Emissions(EmissionsCommand::Declare { .. }) => return true,
+            Command::Approve(approval) => match approval.content.as_ref().map(|it| &*it.1) {
+                Some(Command::Proof(ProofCommand::RevokeKey { key, .. })) => {
+                    self.proofs.registered.get(key) != Some(&entry.actor)
+                }
+                Some(Command::Proof(ProofCommand::Demand {
+                    role: SigningRole::Registry,
+                    from: None,
+                    ..
+                })) => false,
+                _ => true,
+            },
+            Command::SubmitTrades(_)
+            | Command::SubmitManifest { .. }
+            | Command::Pledge(
+                PledgeCommand::Accept { .. }
+                | PledgeCommand::Release { .. }
+                | PledgeCommand::AcceptSubstitution { .. }
+                | PledgeCommand::Default { .. }
+                | PledgeCommand::CorrectClaim { .. },
+            ) => true,
+            _ => false,
+        };
+        let role = entry.actor.split('/').next().unwrap_or_default();
+        binds
+            && self.has_no_modes()
+            && ["registry", "exchange", "bank", "firm"].contains(&role)
+            && !self.keys_of(&entry.actor).is_empty()
     }
 
     pub(super) fn decide_proof(&mut self, actor: &str, command: &ProofCommand) -> Outcome {

@@ -117,8 +117,11 @@ impl Model {
         let text = self.parameter(Name::IndexWeights, Scope::All, day_number(day.date));
         let mut sum = None;
         for (vintage, hundredths) in written::weights(&text) {
-            let line =
-                day.board.as_ref()?.get(&InstrumentCode::parse(&format!("CEA-{vintage}"))?)?;
+            let code = InstrumentCode::parse(&format!("CEA-{vintage}"))?;
+            if self.pledges.usable_until.get(&code).is_some_and(|last| day.date > *last) {
+                return None;
+            }
+            let line = day.board.as_ref()?.get(&code)?;
             *sum.get_or_insert(0) += i128::from(line.close.0) * hundredths;
         }
         Some((day.date, Price(fits((sum? + 5_000) / 10_000))))

@@ -4,7 +4,7 @@
 use registry_chaos_tests::model::{Failure, Model, Planted, Run, Workload, without_sentence};
 use registry_ledger::{
     AccountId, BankId, Command, ComplianceYear, Date, EmissionsCommand, Entry, LedgerTime, Measure,
-    RULES_KNOWN, Reason, Request,
+    Reason, Request,
 };
 
 use crate::allowance_reversals::play_until_covered;
@@ -64,7 +64,7 @@ fn a_few_emission_commands_are_refused_as_the_model_expects() {
         run.play(500).unwrap_or_else(|failure| panic!("{failure}"));
         run
     });
-    let run = runs.find(|run| run.state().1.rules_version() == RULES_KNOWN).unwrap();
+    let run = runs.find(|run| run.state().1.rules_version() >= 16).unwrap();
     let (mut model, mut ledger) = (run.state().0.clone(), run.state().1.clone());
 
     let (account, year) = (NOBODY, ComplianceYear::from_year(2025).unwrap());

@@ -358,7 +358,7 @@ impl Auditor {
         if rules_version >= OUTFLOWS_GATED {
             self.check_outflow(event)?;
         }
-        self.signatures.take(event, self.cluster.id(), (&self.pledges, &self.proposals))?;
+        self.signatures.take(event, &self.cluster, (&self.pledges, &self.proposals))?;
         let mut follows = match rules_version >= FINANCIAL_CONTROLS {
             true => self.check_procedure(event)?,
             false => Vec::new(),

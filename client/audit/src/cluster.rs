@@ -50,7 +50,11 @@ pub(crate) fn needs_approval(change: ClusterChange) -> bool {
 }
 
 /// Newest rules version that this auditor supports.
-pub(crate) const RULES_KNOWN: u32 = 16;
+pub(crate) const RULES_KNOWN: u32 = 17;
+
+/// First rules version without modes. The optional controls always apply, a bank's staff need a
+/// colleague, a registered key must be used, and a future year has no emissions.
+pub(crate) const NO_MODES: u32 = 17;
 
 /// First rules version with dated parameters, per-year eligible vintages, a limit on
 /// pre-allocation, and surrender by others on a firm's behalf.

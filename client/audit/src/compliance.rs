@@ -151,6 +151,9 @@ impl Compliance {
                 next("emissions record", &mut self.emissions, *emissions)?;
                 self.province_of(*account)?;
                 not_negative(*tonnes)?;
+                let is_ahead = in_force.rules_version >= crate::cluster::NO_MODES
+                    && Date::from_days(in_force.today).is_some_and(|today| today.year() < *year);
+                same("whether the emissions are for a future year", false, is_ahead)?;
                 let owed = Owed { emissions: *emissions, tonnes: *tonnes, ..Owed::default() };
                 match self.owed.insert((*year, *account), owed) {
                     None => Ok(()),

@@ -45,9 +45,11 @@ pub(crate) struct Parameters {
     entered: u64,
     numbers: Rows<i64>,
     stretches: Rows<Vec<InclusiveSpan>>,
+    /// The first day under rules without modes.
+    fixed_from: Option<i64>,
 }
 
-kept!(Parameters: entered, numbers, stretches);
+kept!(Parameters: entered, numbers, stretches; added fixed_from);
 
 impl Parameters {
     /// Checks and records a parameter change. `last_opened` is the last settlement day that was
@@ -201,14 +203,16 @@ impl Parameters {
         if !matches!(event.what, EventKind::RepoProposed { .. } | EventKind::RepoOpened { .. }) {
             return Ok(());
         }
-        let switch = self.number(Name::Repos, ALL, beijing_days(event.ledger_time_ms));
-        same("whether repos are switched off", false, switch == Some(0))
+        let today = beijing_days(event.ledger_time_ms);
+        let is_off =
+            self.number(Name::Repos, ALL, today).map_or(self.has_no_modes(today), |it| it == 0);
+        same("whether repos are switched off", false, is_off)
     }
 
     /// Returns whether an account without daily limits is treated as having limits of zero, so that
     /// it always needs a checker.
     pub(crate) fn needs_second_person(&self, today: i64) -> bool {
-        self.number(Name::SecondPerson, ALL, today) == Some(1)
+        self.has_control(Name::SecondPerson, today)
     }
 
     /// Returns whether natural persons may open accounts.

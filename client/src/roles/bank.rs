@@ -55,11 +55,8 @@ impl BankClient {
         accept_pledge(PledgeRequest) -> PledgeReply, signed as AcceptPledge;
         /// Declines an offered pledge.
         decline_pledge(PledgeRequest) -> PledgeReply;
-        /// Releases pledged allowances to the pledgor.
-        ///
-        /// **A quantity of 0 releases all the collateral**, and logs a warning. Under version 16 of
-        /// the rules, use [`Self::release_part_of_pledge`] or [`Self::release_whole_pledge`].
-        release_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePledge, after warn_of_implicit_release;
+        /// Releases a positive quantity of collateral, like [`Self::release_part_of_pledge`].
+        release_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePledge;
         /// Accepts substitute collateral in place of the pledged allowances.
         accept_substitution(PledgeRequest) -> PledgeReply, signed as AcceptSubstitution;
         /// Declines the offered substitute collateral.
@@ -107,16 +104,5 @@ impl BankClient {
         let reply = self.reads.get_daily_price(request).await?;
         let nothing = || ClientError::Protocol("the response contains no price".to_owned());
         reply.price.ok_or_else(nothing)
-    }
-}
-
-/// Warns at run time, because `#[deprecated]` would break builds that treat warnings as errors.
-fn warn_of_implicit_release(request: &ReleasePledgeRequest) {
-    if request.quantity_tco2e == 0 {
-        tracing::warn!(
-            pledge = request.pledge_id,
-            "a quantity of 0 releases all the collateral; use release_whole_pledge or \
-             release_part_of_pledge"
-        );
     }
 }

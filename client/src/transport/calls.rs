@@ -6,17 +6,15 @@
 /// Defines methods that send a write to the leader.
 ///
 /// An empty request id is replaced with a new one, and every attempt uses the same id. A method
-/// marked `signed as` carries the caller's signature if the caller has a signing key. A method
-/// marked `after` first shows its request to the named function.
+/// marked `signed as` carries the caller's signature if the caller has a signing key.
 macro_rules! write_calls {
-    ($service:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty $(, signed as $operation:ident)? $(, after $inspect:ident)?;)+) => {
+    ($service:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty $(, signed as $operation:ident)?;)+) => {
         $(
             $(#[$doc])+
             ///
             /// # Errors
             /// Any [`crate::ClientError`]. `Unknown` contains the request id to retry with.
             pub fn $method(&self, mut request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
-                $($inspect(&request);)?
                 match crate::transport::unary::identified_write(stringify!($method), &mut request.request_id) {
                     Ok(call) => crate::transport::unary::Unary::new(registry_proto::methods::$service::$method, &request)
                         $(.signed_as(registry_proof::request::Operation::$operation))?

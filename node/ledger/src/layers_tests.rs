@@ -14,7 +14,7 @@ const FOUNDATION: &str = "balances cluster holder instrument parameters";
 /// The modules that combine all topics or serve all of them. They may use every module, and every
 /// topic may use them.
 const COMBINING: &str = "claims command entry eviction facts faults fork history invariants journal ledger lib \
-    market_receipt outflow planted receipt records requests rules";
+    market_receipt outflow planted receipt records replay requests rules";
 
 /// Each topic, with the other topics that it may use besides the foundation.
 const TOPICS: &[(&str, &str)] = &[

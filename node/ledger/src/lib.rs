@@ -69,6 +69,7 @@ mod query;
 mod receipt;
 mod records;
 mod rejection;
+mod replay;
 mod repo;
 mod requests;
 mod roster;
@@ -199,7 +200,8 @@ pub use roster::{
 pub use rules::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
     FREEZES_HAVE_TERMS, NAMED_STAFF, ORDERS_CAN_RESERVE, PERSONS_ARE_LISTED, PROOFS,
-    REVERSALS_ARE_COMPLETE, RULES_KNOWN, RULES_V9, TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
+    REVERSALS_ARE_COMPLETE, RULES_KNOWN, RULES_V9, SAFE_BY_DEFAULT, TIME_CAN_BE_SET_BACK,
+    YEAR_FROM_FILES,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayVersion, EvictedDay, FetchedDay};

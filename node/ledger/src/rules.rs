@@ -46,7 +46,7 @@ use crate::types::InstrumentCode;
 
 /// The newest version of the rules that this release can apply. A node stops when it encounters a
 /// later version, because its results would differ from those of the other nodes.
-pub const RULES_KNOWN: u32 = 16;
+pub const RULES_KNOWN: u32 = 17;
 
 /// The version of the rules with which every new registry starts.
 pub const FIRST_RULES: u32 = 1;
@@ -369,6 +369,16 @@ pub(crate) const CREDIT_LINES_ARE_KEPT: u32 = 16;
 
 /// Since version 16, a jump of ledger time delays the expiry of stored responses.
 pub(crate) const JUMPS_DELAY_EXPIRY: u32 = 16;
+
+/// Since version 17, the rules have no modes:
+///
+/// - The controls that were parameters always apply, and two defaults have changed
+///   (`replay/optional_controls.rs`).
+/// - A bank's named staff need a colleague to give up security.
+/// - An identity that has a signing key must sign.
+/// - Emissions cannot be recorded for a future year.
+/// - A request that affects all of a holding must say so.
+pub const SAFE_BY_DEFAULT: u32 = 17;
 
 impl Ledger {
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.

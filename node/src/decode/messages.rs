@@ -35,6 +35,7 @@ registry_ledger::messages! {
         "instrument must be CEA- and a vintage year of 2019 to 2099, or CCER";
     instrument_and_year() = "a row is for an instrument or for a year; leave one of them out";
     version_missing() = "version is missing: say which version of the pledge was looked at";
+    all_with_part() = "the request says `all` and also names a part; give only one of the two";
     release_all_with_amount() =
         "all_accounts releases every reservation, so give no account and no amount";
     allowances_or_money() = "give either instrument and quantity_tco2e, or bank_id and amount_yuan";

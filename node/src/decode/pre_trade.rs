@@ -27,6 +27,9 @@ pub(crate) fn release(message: &ReleaseReservationsRequest) -> Result<Command, R
     let date = fields::date(&message.date, "date")?;
     let allowances = (message.instrument.as_str(), message.quantity_tco2e);
     let asset = asset(allowances, (message.bank_id, &message.amount_yuan))?;
+    if message.all && (asset.is_some() || !message.order_id.is_empty()) {
+        return Err(Rejection::new(Reason::Malformed, "all", messages::all_with_part()));
+    }
     let scope = if !message.all_accounts {
         let account = fields::account(message.account_id, "account_id")?;
         if !message.order_id.is_empty() {

@@ -82,6 +82,9 @@ const LATER: &[Later] = &[
     // The order's id.
     Later { of: "registry.v1.ReserveRequest", numbers: &[8], since: 16 },
     Later { of: "registry.v1.ReleaseReservationsRequest", numbers: &[9], since: 16 },
+    // The explicit `all`.
+    Later { of: "registry.v1.ReleaseReservationsRequest", numbers: &[10], since: 17 },
+    Later { of: "registry.v1.NonTradeTransfer", numbers: &[10], since: 17 },
 ];
 
 /// Returns the table of operations for a message whose fields are commands, and an empty table for

@@ -7,14 +7,14 @@ use std::fmt;
 
 use prost::Message as _;
 use prost::bytes::Bytes;
-use registry_ledger::{Command, Ledger, Reason, Rejection};
+use registry_ledger::{Command, Ledger, Reason, Rejection, SAFE_BY_DEFAULT};
 use registry_proto::storage::{LogBatch, LogCommand};
 use registry_wording::{error_texts, text};
 
 use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
-use crate::operations::messages;
 use crate::operations::since::{UnsupportedContent, check_in_force, check_known};
+use crate::operations::{check_extent_is_stated, messages};
 
 /// The advice that is appended to each error about unsupported rules.
 const ADVICE: &str = "No data is lost or damaged: install the release that the other nodes run (`registryctl \
@@ -127,7 +127,8 @@ pub(crate) struct Rules {
     pub(crate) known: u32,
 }
 
-/// Rejects a command that some member could not apply, or would apply differently.
+/// Rejects a command that some member could not apply or would apply differently, and a command
+/// that only old logs may contain.
 pub(super) fn check_proposal(
     command: &LogCommand,
     decoded: &Command,
@@ -139,6 +140,9 @@ pub(super) fn check_proposal(
     if let Some(version) = decoded.rules_to_activate().filter(|version| *version > known) {
         let message = messages::rules_not_supported(known, version);
         return refused("rules_version", message);
+    }
+    if let Some(wire) = command.command.as_ref().filter(|_| in_force >= SAFE_BY_DEFAULT) {
+        check_extent_is_stated(wire)?;
     }
     match check_in_force(command, in_force) {
         Err(UnsupportedContent::Later { name, since }) => {

@@ -22,7 +22,8 @@ pub(in crate::model) fn risks_collateral(command: &Command) -> bool {
 
 impl Model {
     pub(super) fn check_lone_banker(&self, actor: &str, command: &Command) -> Result<(), Refused> {
-        let needs_two = self.controls.second_person.get(institution(actor)) == Some(&true);
+        let needs_two = self.controls.second_person.get(institution(actor)) == Some(&true)
+            || (self.has_no_modes() && actor.starts_with("bank/") && institution(actor) != actor);
         if needs_two && matches!(command, Command::PledgeProduct(Product::EndUndertaking { .. })) {
             return refuse(Reason::SecondPersonNeeded, "undertaking_id");
         }

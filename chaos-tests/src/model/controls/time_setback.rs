@@ -26,6 +26,7 @@ impl Model {
         }
         self.now = self.leaders_time;
         self.last_jump = None;
+        self.no_modes_from = self.no_modes_from.map(|first| first.min(today));
         self.controls.balances.retain(|(day, _)| *day < today);
         self.carrying.forget_from(today);
         self.redate_deeds();

@@ -10,8 +10,8 @@ mod installations;
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, BankId, Command, ComplianceYear, Date, Declaration, EmissionsCommand, Entry, Factor,
-    Figure, Installation, InstallationActivity, Ledger, MarketReceipt, Measure,
+    AccountId, BankId, ComplianceYear, Date, Declaration, EmissionsCommand, Factor, Figure,
+    Installation, InstallationActivity, Ledger, MarketReceipt, Measure,
 };
 
 use super::compare::{Difference, same};
@@ -36,12 +36,6 @@ fn millionths(figure: Figure) -> i128 {
     let text = figure.to_string();
     let (whole, decimals) = text.split_once('.').unwrap_or((&text, ""));
     format!("{whole}{decimals:0<6}").parse().expect("a figure consists of digits")
-}
-
-/// Returns whether an entry is a declaration without a signature, which is always refused.
-pub(super) fn is_unsigned_declaration(entry: &Entry) -> bool {
-    matches!(entry.command, Command::Emissions(EmissionsCommand::Declare { .. }))
-        && entry.request.as_ref().is_none_or(|request| request.signed.is_none())
 }
 
 impl Model {

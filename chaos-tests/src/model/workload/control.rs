@@ -1,6 +1,6 @@
 //! What maker and checker do.
 
-use registry_ledger::{Approval, ClusterCommand, Command, ProposalId, RULES_KNOWN};
+use registry_ledger::{Approval, ClusterCommand, Command, ProposalId};
 use sha2::{Digest as _, Sha256};
 
 use super::calls::last_day;
@@ -63,7 +63,7 @@ impl Workload {
 
     /// The next version of the rules; the last one again when all are in force.
     pub(super) fn activation(&mut self, model: &Model) -> Command {
-        let rules_version = (model.later_rules + 2).min(RULES_KNOWN);
+        let rules_version = (model.later_rules + 2).min(self.last_rules);
         // Never blank: a market that begins by later rules waits for this approval.
         let document = format!("notice {}", self.text(190));
         Command::Cluster(ClusterCommand::ActivateRules { rules_version, document })

@@ -18,10 +18,14 @@ use crate::model::calendar::{beijing_day, date_of};
 /// The first three names are spellings of one name.
 const NAMES: [&str; 5] = ["Unit 1", "UNIT1", "ｕｎｉｔ １", "二号", "Kiln"];
 
-/// Signs a declaration if its sender has a key. Nodes verify signatures before the ledger sees
+/// Signs a request that must be signed, if its sender has a key. Nodes verify signatures before the ledger sees
 /// them, so the signature's bytes do not matter.
-pub(super) fn sign_declaration(model: &Model, entry: &mut Entry) {
-    if matches!(entry.command, Command::Emissions(EmissionsCommand::Declare { .. }))
+pub(super) fn sign(model: &Model, entry: &mut Entry) {
+    // Every eighth request of another kind stays unsigned, so that the refusal is compared too.
+    let is_declaration =
+        matches!(entry.command, Command::Emissions(EmissionsCommand::Declare { .. }));
+    if model.must_sign(entry)
+        && (is_declaration || !entry.log_index.is_multiple_of(8))
         && let Some(request) = &mut entry.request
         && let Some(key) = model.keys_of(&entry.actor).pop()
     {

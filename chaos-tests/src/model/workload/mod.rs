@@ -76,6 +76,11 @@ pub use hostile::hostile_command;
 /// Who asks, and what.
 type Asked = (String, Command);
 
+/// The last version of the rules under which officers could switch the controls off.
+const LAST_RULES_WITH_MODES: u32 = 16;
+/// The length of a market's life with modes, which leaves days, loans and pledges open.
+const REQUESTS_BEFORE_UPGRADE: u64 = 800;
+
 /// A seeded stream of log entries.
 #[derive(Clone, Debug)]
 pub struct Workload {
@@ -95,6 +100,8 @@ pub struct Workload {
     forgetting_until: u64,
     /// The version of the rules by which the market begins.
     first_rules: u32,
+    /// The newest version of the rules that the workload activates.
+    last_rules: u32,
     reverses_allowances: bool,
     has_installations: bool,
     /// The share of banks' and provinces' commands that named staff send.
@@ -134,7 +141,7 @@ impl Workload {
             6 => 9,
             7 => 12,
             8 => 14,
-            _ => RULES_KNOWN,
+            _ => LAST_RULES_WITH_MODES,
         };
         Self {
             rng,
@@ -149,6 +156,7 @@ impl Workload {
             sent: Vec::new(),
             forgetting_until: 0,
             first_rules,
+            last_rules: LAST_RULES_WITH_MODES,
             reverses_allowances: false,
             has_installations: false,
             staff_percent: 0,
@@ -165,10 +173,18 @@ impl Workload {
         }
     }
 
-    /// Returns a workload that activates all versions of the rules before its first booking.
+    /// Lets the workload reach the rules without modes. An even seed activates them before the first
+    /// booking, and an odd seed while the market runs.
+    #[must_use]
+    pub fn ending_modes(self, seed: u64) -> Self {
+        let first_rules = if seed.is_multiple_of(2) { RULES_KNOWN } else { self.first_rules };
+        Self { first_rules, last_rules: RULES_KNOWN, ..self }
+    }
+
+    /// Returns a workload that activates all versions with modes before its first booking.
     #[must_use]
     pub fn with_newest_rules(seed: u64) -> Self {
-        Self { first_rules: RULES_KNOWN, ..Self::new(seed) }
+        Self { first_rules: LAST_RULES_WITH_MODES, ..Self::new(seed) }
     }
 
     /// Returns a workload under the newest rules that also reverses allocations, recalls,
@@ -210,7 +226,7 @@ impl Workload {
         };
         let request = (!by_leader).then(|| self.new_request(&command));
         let mut entry = self.stamped(actor, request, command);
-        emissions::sign_declaration(model, &mut entry);
+        emissions::sign(model, &mut entry);
         if entry.request.is_some() {
             self.sent.push(entry.clone());
         }
@@ -238,6 +254,13 @@ impl Workload {
         }
         if let Some(asked) = self.queued.pop() {
             return asked;
+        }
+        let is_upgrade_due = model.later_rules + 1 < self.last_rules
+            && self.last_rules > LAST_RULES_WITH_MODES
+            && self.requests > REQUESTS_BEFORE_UPGRADE;
+        if is_upgrade_due {
+            let activation = self.activation(model);
+            return self.by_two(model, deciders::officers(), activation);
         }
         if let Some(asked) = self.end_delay(model) {
             return asked;

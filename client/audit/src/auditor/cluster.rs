@@ -20,7 +20,10 @@ impl Auditor {
                 same("Merkle root of the restored events", hex(&self.root()), hex(root_sha256))?;
                 self.cluster.restore((source_cluster_id, *source_recovery_epoch), cluster_id)?;
             }
-            EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
+            EventKind::ClusterChanged { .. } => {
+                self.cluster.take(event)?;
+                self.parameters.note_end_of_modes(event);
+            }
             _ => return Err(without_check(event)),
         }
         Ok(())

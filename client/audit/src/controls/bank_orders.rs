@@ -3,7 +3,7 @@
 use super::actors::{bank_of, institution};
 use super::awaited::Awaited;
 use crate::auditor::Auditor;
-use crate::cluster::NAMED_STAFF;
+use crate::cluster::{NAMED_STAFF, NO_MODES};
 use crate::finding::{CheckResult, label, same};
 use crate::journal::event::{Event, EventKind};
 
@@ -43,7 +43,9 @@ impl Auditor {
             return None;
         }
         let bank = bank_of(&event.actor)?;
-        let is_required = self.controls.second_person_banks.contains(&bank);
+        let is_staff = institution(&event.actor) != event.actor;
+        let is_required = self.controls.second_person_banks.contains(&bank)
+            || (is_staff && self.cluster.rules_version() >= NO_MODES);
         Some(Awaited::BankApproval { bank, is_required })
     }
 }

@@ -17,6 +17,7 @@ impl Auditor {
         let has_begun = self.last_date.is_none_or(|last| last.days() <= today);
         same("whether the last settlement day has begun at the new time", true, has_begun)?;
 
+        self.parameters.note_end_of_modes(event);
         if let Some(day) = &mut self.day {
             day.limit_topups(now_ms);
         }

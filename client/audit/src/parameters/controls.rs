@@ -1,20 +1,40 @@
 //! The parameters added in version 12 of the rules: the `controls` mode and its limits.
 
 use super::{ALL, Parameters, WHOLE_BP};
-use crate::journal::code::{Instrument, ParameterName as Name, TradeWay};
+use crate::cluster::{NO_MODES, activated_version};
+use crate::journal::code::{Instrument, ParameterName as Name, TradeWay, beijing_days};
+use crate::journal::event::Event;
 use crate::settlement::trade_limits::rounded_half_up;
 
 impl Parameters {
+    /// Notes the day on which the modes ended. A setback of time can make that day earlier.
+    pub(crate) fn note_end_of_modes(&mut self, event: &Event) {
+        let today = beijing_days(event.ledger_time_ms);
+        if activated_version(&event.what) == Some(NO_MODES) {
+            self.fixed_from = Some(today);
+        }
+        self.fixed_from = self.fixed_from.map(|first| first.min(today));
+    }
+
+    pub(crate) fn has_no_modes(&self, day: i64) -> bool {
+        self.fixed_from.is_some_and(|first| first <= day)
+    }
+
+    /// Returns whether a control that used to be optional applies on a day.
+    pub(super) fn has_control(&self, name: Name, day: i64) -> bool {
+        self.has_no_modes(day) || self.number(name, ALL, day) == Some(1)
+    }
+
     pub(crate) fn is_strict(&self, day: i64) -> bool {
-        self.number(Name::Controls, ALL, day) == Some(1)
+        self.has_control(Name::Controls, day)
     }
 
     pub(crate) fn has_extra_controls(&self, day: i64) -> bool {
-        self.is_strict(day) && self.number(Name::ExtraControls, ALL, day) == Some(1)
+        self.is_strict(day) && self.has_control(Name::ExtraControls, day)
     }
 
     pub(crate) fn has_private_pledges(&self, day: i64) -> bool {
-        self.number(Name::PrivatePledges, ALL, day) == Some(1)
+        self.has_control(Name::PrivatePledges, day)
     }
 
     pub(crate) fn cover_limit_fen(&self, today: i64) -> i128 {

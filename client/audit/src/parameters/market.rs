@@ -58,7 +58,7 @@ impl Parameters {
     }
 
     pub(crate) fn holds_short_banks(&self, today: i64) -> bool {
-        self.number(Name::ShortBankHold, ALL, today) == Some(1)
+        self.has_control(Name::ShortBankHold, today)
     }
 
     pub(crate) fn counts_sale_proceeds(&self, date: Date) -> bool {
@@ -88,6 +88,7 @@ impl Parameters {
     pub(crate) fn carry_over_deadline(&self, vintage: u64, today: i64) -> i64 {
         let default = match vintage {
             2025 => day(2026, "06-10"),
+            _ if self.has_no_modes(today) => day(vintage.saturating_add(1), "06-10"),
             _ => day(vintage, "12-31"),
         };
         self.number(Name::CarryOverDeadline, (None, Some(vintage)), today).unwrap_or(default)

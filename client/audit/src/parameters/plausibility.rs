@@ -21,6 +21,15 @@ impl Auditor {
         let (today, from) = (beijing_days(event.ledger_time_ms), valid_from.days());
         let sales = |year| self.parameters.carry_over_days(year, from);
         let is_plausible = match (name, year, Value::read(name, value)) {
+            (
+                Name::Controls
+                | Name::ExtraControls
+                | Name::PrivatePledges
+                | Name::SecondPerson
+                | Name::ShortBankHold,
+                _,
+                Some(Value::Number(0)),
+            ) if self.parameters.has_no_modes(today) => false,
             (Name::Controls, _, Some(Value::Number(0))) => {
                 let is_too_early = self.parameters.is_strict(today) && from <= today;
                 return same(

@@ -13,6 +13,7 @@ use registry_proof::PublicKey;
 use registry_proof::request::{Operation, RequestSignature};
 use registry_proto::registry as proto;
 
+use crate::cluster::{Cluster, NO_MODES};
 use crate::controls::proposals::Proposals;
 use crate::emissions::is_declared_by;
 use crate::finding::{CheckResult, Violation, same, same_hash};
@@ -30,9 +31,12 @@ pub(crate) struct Signatures {
     /// that approves it has been checked.
     demanded: Option<(SigningRole, Option<Date>)>,
     signed: Option<Signed>,
+    /// Whether the coming approval needs no signature, because it gave the checker a first key or
+    /// revoked one of the checker's keys.
+    is_excused: bool,
 }
 
-kept!(Signatures: keys, demands; without demanded, signed);
+kept!(Signatures: keys, demands; without demanded, signed, is_excused);
 
 /// A signed request whose event is still to come.
 #[derive(Clone, Debug)]
@@ -66,7 +70,7 @@ impl Signatures {
     pub(crate) fn take(
         &mut self,
         event: &Event,
-        cluster_id: &str,
+        cluster: &Cluster,
         books: (&Pledges, &Proposals),
     ) -> CheckResult {
         if let Some(signed) = &self.signed {
@@ -76,27 +80,33 @@ impl Signatures {
         }
         match &event.what {
             EventKind::SigningKeyRegistered { holder, key, .. } => {
+                self.is_excused = *holder == event.actor && !self.has_key(holder);
                 let is_new = self.keys.insert(*key, Some(holder.clone())).is_none();
                 same("whether the signing key was never registered before", true, is_new)
             }
             EventKind::SigningKeyRevoked { holder, key, .. } => {
                 self.check_holder(key, holder)?;
                 self.keys.insert(*key, None);
+                self.is_excused = *holder == event.actor;
                 Ok(())
             }
             EventKind::SignaturesDemanded { role, from, .. } => {
                 self.demanded = Some((*role, *from));
                 Ok(())
             }
-            EventKind::RequestSigned { .. } => self.take_signature(event, cluster_id, books.0),
+            EventKind::RequestSigned { .. } => self.take_signature(event, cluster.id(), books.0),
             _ => operation_of(event)
-                .map_or(Ok(()), |it| self.check_signed_operation(event, it, books.1)),
+                .map_or(Ok(()), |it| self.check_signed_operation(event, it, books.1, cluster)),
         }
     }
 
     /// Returns the holder of a key that is registered and not revoked.
     pub(crate) fn holder_of(&self, key: &[u8; 32]) -> Option<&str> {
         self.keys.get(key)?.as_deref()
+    }
+
+    fn has_key(&self, actor: &str) -> bool {
+        self.keys.values().any(|holder| holder.as_deref() == Some(actor))
     }
 
     fn check_holder(&self, key: &[u8; 32], actor: &str) -> CheckResult {
@@ -143,6 +153,7 @@ impl Signatures {
         event: &Event,
         operation: Operation,
         proposals: &Proposals,
+        cluster: &Cluster,
     ) -> CheckResult {
         // The checker of a bank's order signs the approval, whose event follows the operation.
         let is_ordered = self.signed.as_ref().is_some_and(|it| it.operation == Operation::Approve);
@@ -150,6 +161,7 @@ impl Signatures {
             return Ok(());
         }
         let demanded = self.demanded.take();
+        let is_excused = std::mem::take(&mut self.is_excused);
         if let Some(signed) = self.signed.take() {
             let is_done =
                 signed.operation == operation && request_matches(&signed.request, event, proposals);
@@ -157,7 +169,12 @@ impl Signatures {
         } else if demanded != Some((SigningRole::Registry, None)) {
             let role = event.actor.split('/').next().unwrap_or_default();
             let from = self.demands.iter().find(|(of, _)| of.to_string() == role);
+            let is_bound = cluster.rules_version() >= NO_MODES
+                && ["registry", "exchange", "bank", "firm"].contains(&role)
+                && !is_excused
+                && self.has_key(&event.actor);
             let must = operation == Operation::DeclareEmissions
+                || is_bound
                 || from.is_some_and(|(_, from)| from.days() <= beijing_days(event.ledger_time_ms));
             same("whether a required signature is missing", false, must)?;
         }

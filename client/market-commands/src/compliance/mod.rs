@@ -25,7 +25,7 @@ use registry_client::proto::{
     EmissionsCorrection, NonTradeTransfer, RecallOrder, RecordEmissionsRequest, TransferCause,
 };
 use registry_command_context::account_arg::AccountArg;
-use registry_command_context::global::{Global, Origin};
+use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{confirmation, own};
 use registry_presentation::output::{Page, Record};
@@ -371,8 +371,7 @@ pub struct Transfer {
     /// Account to transfer the allowances to.
     #[arg(long)]
     to: AccountArg,
-    /// Transfer only this instrument, such as CEA-2020. Default: the whole registered position of
-    /// every instrument.
+    /// Instrument to transfer, such as CEA-2020.
     #[arg(long, value_parser = instrument, requires = "quantity")]
     instrument: Option<String>,
     /// Quantity to transfer in whole tonnes; needs --instrument.
@@ -598,13 +597,7 @@ impl Cancel {
 
 impl Transfer {
     async fn command(&self, global: &Global) -> Result<Command> {
-        // The node cannot tell these values from omitted flags, and would transfer everything.
-        if self.instrument.as_deref() == Some("") && self.quantity == 0 {
-            bail!(Usage(say!(
-                "nothing was proposed, because --instrument is empty and --quantity is 0"
-            )));
-        }
-        if self.instrument.is_none() && !self.all && global.origin != Origin::CommandLine {
+        if self.instrument.as_deref().is_none_or(str::is_empty) && !self.all {
             bail!(Usage(say!(
                 "enter an instrument and a quantity, or choose to transfer all registered allowances"
             )));
@@ -623,6 +616,7 @@ impl Transfer {
             to_account_id: self.to.number(global).await?,
             instrument: self.instrument.clone().unwrap_or_default(),
             quantity_tco2e: self.quantity,
+            all: self.all,
             document: self.document.clone(),
             document_sha256: self.hashed.bytes()?.into(),
             province: province.unwrap_or_default(),

@@ -13,7 +13,7 @@ use registry_client::proto::{
 };
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::duration::{self, Period};
-use registry_command_context::global::{Global, Origin};
+use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{confirmation, files, notes, own};
 use registry_presentation::output::{Page, Record};
@@ -139,7 +139,7 @@ pub struct Add {
 pub struct Release {
     #[command(flatten)]
     seen: PledgeVersion,
-    /// Whole tonnes to release, at least 1. Default: all.
+    /// Whole tonnes to release, at least 1.
     #[arg(long)]
     quantity: Option<i64>,
     /// Release all the collateral, which ends the pledge.
@@ -256,39 +256,26 @@ impl Add {
 }
 
 impl Release {
-    /// Returns the quantity for `ReleasePledge`, in which 0 means all the collateral.
-    ///
-    /// The command uses that call because every version of the rules has it, and because a request
-    /// that is repeated after an upgrade must have the same content.
-    fn quantity_on_wire(&self, global: &Global) -> Result<i64> {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let (request_id, pledge_id, version) =
+            (global.write_id(), self.seen.pledge, self.seen.version);
         match self.quantity {
             Some(0) => bail!(Usage(say!(
                 "nothing was released, because --quantity is 0; to release all the collateral, use --all"
             ))),
-            None if !self.all && global.origin != Origin::CommandLine => {
-                bail!(Usage(say!("enter a quantity, or choose to release all the collateral")))
+            Some(quantity_tco2e) => {
+                let request =
+                    ReleasePledgeRequest { request_id, pledge_id, version, quantity_tco2e };
+                let reply = global.bank()?.release_pledge(request.clone()).await;
+                show_or_propose(global, reply, BankOrder::PartialRelease(request)).await
             }
-            quantity => Ok(quantity.unwrap_or(0)),
+            None if self.all => {
+                let request = PledgeRequest { request_id, pledge_id, version };
+                let reply = global.bank()?.release_whole_pledge(request.clone()).await;
+                show_or_propose(global, reply, BankOrder::WholeRelease(request)).await
+            }
+            None => bail!(Usage(say!("enter a quantity, or choose to release all the collateral"))),
         }
-    }
-
-    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let request = ReleasePledgeRequest {
-            request_id: global.write_id(),
-            pledge_id: self.seen.pledge,
-            version: self.seen.version,
-            quantity_tco2e: self.quantity_on_wire(global)?,
-        };
-        let reply = global.bank()?.release_pledge(request.clone()).await;
-        let order = match self.quantity {
-            Some(_) => BankOrder::PartialRelease(request),
-            None => BankOrder::WholeRelease(PledgeRequest {
-                request_id: String::new(),
-                pledge_id: request.pledge_id,
-                version: request.version,
-            }),
-        };
-        show_or_propose(global, reply, order).await
     }
 }
 

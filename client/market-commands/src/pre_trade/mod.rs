@@ -4,7 +4,7 @@ pub(crate) mod view;
 
 use std::ops::ControlFlow;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use registry_client::PreTradeBook;
@@ -18,9 +18,7 @@ use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
 use registry_command_context::own;
 use registry_presentation::output::{Page, Record};
-use registry_presentation::say;
 use registry_presentation::views::stamp;
-use registry_support::errors::Usage;
 
 /// Pre-trade data and reservations.
 #[derive(Debug, Subcommand)]
@@ -35,7 +33,7 @@ pub enum PreTradeCommand {
     Reserve(Reserve),
     /// Release reservations before they expire (exchange, registry).
     ///
-    /// Without a quantity or an amount, all reservations of the account or the order are released.
+    /// With --order and without a quantity or an amount, all of that order's reservation is released.
     Release(Release),
     /// List the reservations that have an order id (exchange, registry, auditor, firm).
     Orders(Orders),
@@ -89,6 +87,8 @@ pub struct Reserve {
 }
 
 #[derive(Debug, Args)]
+#[command(group = clap::ArgGroup::new("extent").required(true).multiple(true)
+    .args(["instrument", "bank", "order", "all", "all_accounts"]))]
 pub struct Release {
     /// Account that placed the order.
     #[arg(long, required_unless_present = "all_accounts")]
@@ -98,6 +98,9 @@ pub struct Release {
     /// Release only the reservation with this order id.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     order: Option<String>,
+    /// Release all of the account's reservations.
+    #[arg(long, conflicts_with_all = ["instrument", "bank", "order", "all_accounts"])]
+    all: bool,
     /// Release every reservation of every account.
     #[arg(long, conflicts_with_all = ["account", "instrument", "bank", "order"])]
     all_accounts: bool,
@@ -174,13 +177,6 @@ impl Reserve {
 
 impl Release {
     async fn run(&self, global: &Global) -> Result<ReservationReply> {
-        // The node cannot tell these values from omitted flags, and would release everything.
-        let Asset { instrument, quantity, bank, amount } = &self.asset;
-        if (instrument.as_deref(), *quantity) == (Some(""), Some(0))
-            || (amount.as_deref(), *bank) == (Some(""), Some(0))
-        {
-            bail!(Usage(say!("nothing was released, because the part to release is empty")));
-        }
         let account_id = match &self.account {
             Some(account) => account.number(global).await?,
             None => 0,
@@ -194,6 +190,7 @@ impl Release {
             bank_id: self.asset.bank.unwrap_or_default(),
             amount_yuan: self.asset.amount.clone().unwrap_or_default(),
             order_id: self.order.clone().unwrap_or_default(),
+            all: self.all,
             all_accounts: self.all_accounts,
         };
         Ok(global.exchange()?.release_reservations(request).await?)

@@ -116,22 +116,14 @@ pub struct Bootstrap {
     /// supports.
     #[arg(long, value_name = "VERSION", default_value_t = 0, hide_default_value = true)]
     rules: u32,
-    /// Initial financial controls of a new registry.
-    #[arg(long, value_enum, default_value_t = Controls::Basic)]
-    controls: Controls,
+    /// Financial controls. They are always `strict`, so this flag changes nothing.
+    #[arg(long, value_name = "CONTROLS", hide = true)]
+    controls: Option<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-enum Controls {
-    /// One officer can book money and charge fees alone.
-    Basic,
-    /// No officer can move assets alone; use this in production.
-    Strict,
-}
-
-/// Explains the default controls to an operator.
+/// Explains to an operator why a registry under earlier rules is not safe.
 pub(crate) const BASIC_CONTROLS: &str = "the controls are `basic`, so one officer alone can book a deposit and thereby create money. \
-     Before the registry holds real money, have two officers run `parameter set controls strict`";
+     Have two officers activate the newest rules with `cluster rules activate`";
 
 pub(crate) fn controls_name(is_strict: bool) -> &'static str {
     if is_strict { "strict" } else { "basic" }
@@ -169,11 +161,18 @@ impl ClusterCommand {
 
 impl Bootstrap {
     async fn run(&self, global: &Global) -> Result<Page> {
+        if self.controls.as_deref().is_some_and(|controls| controls != "strict") {
+            bail!(Usage(say!(
+                "the controls are always `strict`, because otherwise one officer could create money; leave --controls out"
+            )));
+        }
         let operator = global.operator()?;
-        let strict_controls = self.controls == Controls::Strict;
         let recovery_city = self.recovery_city.clone();
-        let request =
-            BootstrapRequest { recovery_city, rules_version: self.rules, strict_controls };
+        let request = BootstrapRequest {
+            recovery_city,
+            rules_version: self.rules,
+            strict_controls: self.controls.is_some(),
+        };
         let reply = operator.bootstrap_as(request).await?;
         let record = Record::default()
             .with("cluster_id", reply.cluster_id)
@@ -182,19 +181,7 @@ impl Bootstrap {
             .with("rules_version", reply.rules_version)
             .with("controls", controls_name(reply.strict_controls));
         let page = Page::default().one(record);
-        if reply.strict_controls {
-            return Ok(page);
-        }
-        if !strict_controls {
-            return Ok(page.note(BASIC_CONTROLS.to_owned()));
-        }
-        Ok(page.with_alarm(Alarm {
-            text: "the cluster is formed, but strict controls are not in force".to_owned(),
-            exit_code: exit::OTHER,
-            hint: "have one officer run `parameter set controls strict`, and a second officer \
-                 approve it"
-                .to_owned(),
-        }))
+        Ok(if reply.strict_controls { page } else { page.note(BASIC_CONTROLS.to_owned()) })
     }
 }
 

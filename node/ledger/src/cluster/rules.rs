@@ -115,6 +115,7 @@ impl Ledger {
             self.adopt_interbank_positions();
             self.adopt_entitlements();
         }
+        self.fix_controls_from_today();
         let ChangeDescription { change, node_id, city, note } = told;
         let what = ClusterEvent::ClusterChanged { change, node_id, city, recovery_epoch, note };
         self.record(what, Vec::new());

@@ -7,8 +7,8 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::CORRECTIONS_FOLLOW_THE_FIRM;
-use crate::types::{AccountId, Quantity};
+use crate::rules::{CORRECTIONS_FOLLOW_THE_FIRM, SAFE_BY_DEFAULT};
+use crate::types::{AccountId, Date, Quantity};
 use crate::validation::text;
 
 impl Ledger {
@@ -25,6 +25,9 @@ impl Ledger {
             self.check_own_firm(by, account)?;
         }
         check_verified(verified)?;
+        if self.rules_version() >= SAFE_BY_DEFAULT {
+            self.check_year_has_begun(year)?;
+        }
         if let Some(line) = self.compliance.books.years.get(&(year, account)) {
             let message = messages::emissions_recorded(line.emissions, account.0, year);
             return Err(Rejection::new(Reason::EmissionsRecorded, "year", message));
@@ -40,6 +43,13 @@ impl Ledger {
             document: String::new(),
             recorded_at: self.now(),
         }))
+    }
+
+    pub(super) fn check_year_has_begun(&self, year: ComplianceYear) -> Result<(), Rejection> {
+        if Date::from_ymd(year.into(), 1, 1).is_some_and(|first| self.today() < first) {
+            return Err(Rejection::new(Reason::FutureDay, "year", messages::year_not_begun(year)));
+        }
+        Ok(())
     }
 
     pub(super) fn correct_emissions(

@@ -9,7 +9,7 @@ use crate::ledger::Ledger;
 use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::NAMED_STAFF;
+use crate::rules::{NAMED_STAFF, SAFE_BY_DEFAULT};
 use crate::types::BankId;
 use crate::validation::text;
 
@@ -46,13 +46,16 @@ pub(super) fn check_bank_deciders(deciders: [&str; 2], command: &Command) -> Res
 }
 
 impl Ledger {
-    /// Returns whether the bank has switched its requirement of a second person on.
+    /// Returns whether even the bank's shared identity may not give up security alone.
     #[must_use]
     pub fn bank_requires_second_person(&self, bank: BankId) -> bool {
         self.controls.bank_second_persons.contains_key(&bank)
     }
 
-    /// Rejects a directly submitted command for which the actor's bank requires a second person.
+    /// Rejects a directly submitted command that gives up security, if a staff member sends it.
+    ///
+    /// The bank's own system acts alone with the shared identity, because the bank approves inside
+    /// that system. A bank that has no such system can forbid this too.
     pub(super) fn check_bank_may_act_alone(
         &self,
         actor: &str,
@@ -60,7 +63,8 @@ impl Ledger {
     ) -> Result<(), Rejection> {
         if can_be_ordered(command)
             && let Some(bank) = bank_of(actor)
-            && self.bank_requires_second_person(bank)
+            && (self.bank_requires_second_person(bank)
+                || (is_staff_member(actor) && self.rules_version() >= SAFE_BY_DEFAULT))
         {
             let message = messages::two_staff_members_needed(bank.0);
             let ends_undertaking = matches!(

@@ -39,6 +39,7 @@ impl Ledger {
         self.set_time(to);
         self.clear_time_jump();
         self.put(record::TimeSetback(self.next_event()), to);
+        self.fix_controls_from_today();
         self.redate_topups();
         self.redate_opening_balances();
         self.redate_securities();

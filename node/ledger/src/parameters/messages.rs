@@ -12,6 +12,9 @@ crate::messages! {
     value_in_use(name: Text, first: Day) =
         "{name} was already applied on the days before {first} and cannot change for those days; \
          start the new value on that date or later";
+    control_is_fixed(name: Text, value: Text) =
+        "{name} is always {value}, because it protects the participants' money and allowances; \
+         it cannot be changed";
     too_many_dates(count: Integer, limit: Integer) = "{count} dates, at most {limit} are allowed";
     date_too_early(name: Text, earlier: Text, limit: Day) =
         "{name} cannot be before {earlier}, which is {limit}";

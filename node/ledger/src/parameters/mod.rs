@@ -28,6 +28,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::Table;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::SAFE_BY_DEFAULT;
 use crate::settlement::limits::HOLIDAYS_LIMIT;
 use crate::types::{AccountId, AccountKind, Date, LedgerTime};
 use crate::validation::text;
@@ -128,6 +129,7 @@ impl Ledger {
         if let Scope::Instrument(instrument) = setting.scope {
             self.known_instrument(instrument, "instrument")?;
         }
+        self.check_stays_fixed(setting)?;
         self.check_reserve_account(setting)?;
         text::check_line(document, "document")?;
         let valid_from = self.beginning(setting, valid_from)?;
@@ -157,6 +159,31 @@ impl Ledger {
         };
         self.record(what, Vec::new());
         Ok(Receipt::Parameter(Box::new(row)))
+    }
+
+    /// Rejects an attempt to switch a control off. Setting its safe value changes nothing.
+    fn check_stays_fixed(&self, setting: &Setting) -> Result<(), Rejection> {
+        let (name, today) = (setting.name, self.today());
+        let safe = name.default_of(0, today);
+        if !name.is_fixed() || setting.value == safe || self.had_optional_controls(today) {
+            return Ok(());
+        }
+        let message = messages::control_is_fixed(name, &safe);
+        Err(Rejection::new(Reason::OutOfRange, "value", message))
+    }
+
+    /// Returns the day from which the controls always apply.
+    pub(crate) fn first_safe_day(&self) -> Option<Date> {
+        self.parameters.rules_starts.get(&SAFE_BY_DEFAULT).copied()
+    }
+
+    /// Makes the controls apply from today at the latest. A setback of time calls this too, because
+    /// it would otherwise return to a day without them.
+    pub(crate) fn fix_controls_from_today(&mut self) {
+        let today = self.today();
+        if self.rules_version() >= SAFE_BY_DEFAULT && self.had_optional_controls(today) {
+            self.put(record::RulesStart(SAFE_BY_DEFAULT), today);
+        }
     }
 
     /// Checks that the reserve's account is an institution's. The reserve lends this account's
@@ -219,6 +246,9 @@ impl Ledger {
         scope: Scope,
         on: Date,
     ) -> Option<&ParameterRow> {
+        if name.is_fixed() && !self.had_optional_controls(on) {
+            return None;
+        }
         let Parameters { rows, by_day, .. } = &*self.parameters.rows;
         let of = |scope| {
             let ((found, of, _), number) = by_day.range(..=(name, scope, on)).next_back()?;
@@ -230,9 +260,12 @@ impl Ledger {
     /// Returns the value in force on a day.
     #[must_use]
     pub fn parameter(&self, name: ParameterName, scope: Scope, on: Date) -> Value {
+        let year = scope.year().map_or(0, |year| year.year());
         match self.parameter_row(name, scope, on) {
             Some(row) => row.setting.value.clone(),
-            None => name.default_of(scope.year().map_or(0, |year| year.year()), on),
+            None => {
+                self.earlier_default(name, year, on).unwrap_or_else(|| name.default_of(year, on))
+            }
         }
     }
 

@@ -1,8 +1,8 @@
 //! The table of parameters, each with the default that applies until officers set another value.
 //! `docs/market/parameters.md` has the source of each default.
 //!
-//! A default is part of the rules and must never change, because old log entries were applied with
-//! it. When a regulator changes a value, two officers enter a new row.
+//! A default is part of the rules. It changes only with a rules version, and `replay` then keeps the
+//! earlier default. When a regulator changes a value, two officers enter a new row.
 
 use std::fmt;
 
@@ -155,10 +155,10 @@ parameters! {
         |_| percent(15_000);
     /// Whether new repos may be offered and accepted. Repos that are already open can still be
     /// returned.
-    14 Repos "repos": Form::Switch, Never, ByToday, |_| Value::Switch(true);
-    /// Whether a firm that has set no daily limits needs a second person to approve each operation
-    /// that commits its assets, such as a withdrawal, pledge or surrender.
-    15 SecondPerson "second-person": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    14 Repos "repos": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    /// Always on. A firm that has set no daily limits needs a second person to approve each
+    /// operation that commits its assets, such as a withdrawal, pledge or surrender.
+    15 SecondPerson "second-person": Form::Switch, Never, ByToday, |_| Value::Switch(true);
     /// Whether individuals may open accounts.
     16 Persons "persons": Form::Switch, Never, ByToday, |_| Value::Switch(false);
     /// Whether the link to the CCER registry is in use. If it is, firms use CCER that are held in
@@ -209,10 +209,9 @@ parameters! {
     30 CarryOverCutOff "carry-over-cut-off": Form::Day, AlwaysByYear, ByToday,
         |year| last_day_of(year);
     /// The last day to apply for a carry-over into this vintage. The official deadline is known
-    /// only for 2025. For other years, officers must set it, because the default leaves no time to
-    /// apply.
+    /// only for 2025, and the default for other years has the same month and day.
     31 CarryOverDeadline "carry-over-deadline": Form::Day, AlwaysByYear, ByToday,
-        |year| if year == 2025 { day(2026, 6, 10) } else { last_day_of(year) };
+        |year| day(year.saturating_add(1), 6, 10);
     /// A firm that missed the surrender deadline of any of these years may not carry over.
     32 CarryOverYears "carry-over-years": Form::Vintages, AlwaysByYear, ByToday,
         |year| vintages(year.saturating_sub(2).max(2019), year.saturating_sub(1).max(2019));
@@ -226,16 +225,15 @@ parameters! {
     /// A group's compliance totals are published only if it has at least this many firms, so that
     /// no single firm's figures can be inferred.
     34 MinimumGroup "minimum-group": Form::Whole(3, 10_000), Never, ByToday, |_| Value::Whole(10);
-    /// The level of financial controls. `strict` adds safeguards to `basic`, such as a second
-    /// officer for more operations and security for debts to the reserve.
-    35 Controls "controls": Form::Controls, Never, ByToday, |_| Value::Controls(Controls::Basic);
-    /// Under `strict` controls, the most that one account may owe the reserve, in yuan.
+    /// Always `strict`. No officer can move assets alone, and debts to the reserve are secured.
+    35 Controls "controls": Form::Controls, Never, ByToday, |_| Value::Controls(Controls::Strict);
+    /// The most that one account may owe the reserve, in yuan.
     36 CoverLimit "cover-limit": Form::Whole(0, u32::MAX), Never, ByToday,
         |_| Value::Whole(10_000_000);
-    /// Under `strict` controls, the number of days that an account has to repay the reserve. After
+    /// The number of days that an account has to repay the reserve. After
     /// that, two officers can seize its security.
     37 RepaymentDays "repayment-days": Form::Whole(1, 365), Never, ByToday, |_| Value::Whole(5);
-    /// Under `strict` controls, a day's price can trigger margin calls only if at least this many
+    /// A day's price can trigger margin calls only if at least this many
     /// tonnes of listed trades were delivered on that day.
     38 MarginVolume "margin-volume": Form::Tonnes(1), ByInstrument, ByToday,
         |_| Value::Tonnes(Quantity(1_000));
@@ -246,18 +244,18 @@ parameters! {
     /// cent of its latest verified emissions.
     40 PreAllocationShareIndustry "pre-allocation-share-industry": Form::Percent(0, 10_000),
         ByYear, ByToday, |year| percent(if year <= 2025 { 7_000 } else { 5_000 });
-    /// Whether a request for a withdrawal is rejected at a bank whose latest report is below the
+    /// Always on. A withdrawal is rejected at a bank whose latest report is below the
     /// registry's books.
-    41 ShortBankHold "short-bank-hold": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    41 ShortBankHold "short-bank-hold": Form::Switch, Never, ByToday, |_| Value::Switch(true);
     /// Whether the proceeds of an accepted sale can back the seller's later purchases on that day,
     /// if both sides of the sale are reserved.
     42 SaleProceeds "sale-proceeds": Form::Switch, Never, ByTradeDate, |_| Value::Switch(false);
-    /// Whether `strict` has five more controls, for top-up windows, pending recalls, the delivered
+    /// Always on. Controls apply to top-up windows, pending recalls, the delivered
     /// price, successions between provinces and the accounts of inclusive platforms.
-    43 ExtraControls "extra-controls": Form::Switch, Never, ByToday, |_| Value::Switch(false);
-    /// Whether a bank needs the firm's search consent or a verification code to read a pledge to
+    43 ExtraControls "extra-controls": Form::Switch, Never, ByToday, |_| Value::Switch(true);
+    /// Always on. A bank needs the firm's search consent or a verification code to read a pledge to
     /// another bank.
-    44 PrivatePledges "private-pledges": Form::Switch, Never, ByToday, |_| Value::Switch(false);
+    44 PrivatePledges "private-pledges": Form::Switch, Never, ByToday, |_| Value::Switch(true);
 }
 
 impl ParameterName {
@@ -271,6 +269,19 @@ impl ParameterName {
             35..=40 => FINANCIAL_CONTROLS,
             _ => SHORT_BANKS_HOLD_WITHDRAWALS,
         }
+    }
+
+    /// Returns whether the parameter names a control that always has its default value.
+    #[must_use]
+    pub fn is_fixed(self) -> bool {
+        matches!(
+            self,
+            Self::Controls
+                | Self::ExtraControls
+                | Self::PrivatePledges
+                | Self::SecondPerson
+                | Self::ShortBankHold
+        )
     }
 
     /// Parses a value of this parameter. Returns `None` if the text is invalid.

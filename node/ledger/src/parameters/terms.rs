@@ -218,7 +218,8 @@ impl Ledger {
     /// Returns whether `strict` controls are in force today, by ledger time.
     #[must_use]
     pub fn is_strict(&self) -> bool {
-        self.parameters.rows.has_controls && self.is_strict_on(self.today())
+        self.first_safe_day().is_some()
+            || (self.parameters.rows.has_controls && self.is_strict_on(self.today()))
     }
 
     #[must_use]

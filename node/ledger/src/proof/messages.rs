@@ -26,6 +26,9 @@ crate::messages! {
     signature_required(actor: Text, from: Day) =
         "since {from}, {actor} must sign this kind of request; send it again, signed with a \
          registered key";
+    key_must_be_used(actor: Text) =
+        "{actor} has a registered signing key, and must sign this request with it; if the key is \
+         lost, have the registry revoke it";
     key_not_in_force(actor: Text) =
         "the request is signed with a key that is not in force for {actor}; two officers must \
          register the key first";

@@ -13,6 +13,7 @@ use crate::ledger::Ledger;
 use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::rules::SAFE_BY_DEFAULT;
 use crate::types::Date;
 use crate::validation::text;
 
@@ -80,7 +81,7 @@ pub struct Signed {
     pub made_for: Option<String>,
 }
 
-/// Returns whether a command must be signed when the caller's role is required to sign.
+/// Returns whether a caller that is required to sign must sign this command.
 fn needs_signature(command: &Command) -> bool {
     if let Command::Approve(approval) = command {
         // Officers need not sign the approval that lifts their own duty to sign. Otherwise officers
@@ -185,14 +186,7 @@ impl Ledger {
                 let message = messages::declaration_unsigned();
                 return Err(Rejection::new(Reason::SignatureNeeded, SIGNATURE, message));
             }
-            let role = SigningRole::of_actor(actor).filter(|_| needs_signature(&entry.command));
-            return match role.and_then(|role| self.signatures_demanded(role)) {
-                Some(from) if from <= self.today() => {
-                    let message = messages::signature_required(actor, from);
-                    Err(Rejection::new(Reason::SignatureNeeded, SIGNATURE, message))
-                }
-                _ => Ok(()),
-            };
+            return self.check_may_be_unsigned(actor, &entry.command);
         };
         let is_own = |key: &SigningKey| key.holder == *actor && key.revoked_event.is_none();
         if !self.proof.signing_keys.get(&signed.key).is_some_and(is_own) {
@@ -204,6 +198,39 @@ impl Ledger {
             return Err(Rejection::new(Reason::SignatureWrong, SIGNATURE, message));
         }
         Ok(())
+    }
+
+    /// Rejects an unsigned command if its sender's role must sign, or if its sender has a key.
+    fn check_may_be_unsigned(&self, actor: &str, command: &Command) -> Result<(), Rejection> {
+        let Some(role) = SigningRole::of_actor(actor).filter(|_| needs_signature(command)) else {
+            return Ok(());
+        };
+        let message = match self.signatures_demanded(role) {
+            Some(from) if from <= self.today() => messages::signature_required(actor, from),
+            _ if self.is_bound_by_key(actor, command) => messages::key_must_be_used(actor),
+            _ => return Ok(()),
+        };
+        Err(Rejection::new(Reason::SignatureNeeded, SIGNATURE, message))
+    }
+
+    /// Returns whether an actor has a key in force, and must therefore sign the command.
+    ///
+    /// The holder of a lost key may approve its revocation unsigned. Otherwise two officers who have
+    /// both lost their keys could never replace them.
+    fn is_bound_by_key(&self, actor: &str, command: &Command) -> bool {
+        let revoked = if let Command::Approve(approval) = command
+            && let Some((_, approved)) = &approval.content
+            && let Command::Proof(ProofCommand::RevokeKey { key, .. }) = &**approved
+        {
+            self.registered_key(key)
+        } else {
+            None
+        };
+        self.rules_version() >= SAFE_BY_DEFAULT
+            && revoked.is_none_or(|key| key.holder != actor)
+            && self
+                .signing_keys_after(Some(actor), None)
+                .any(|(_, key)| key.revoked_event.is_none())
     }
 
     /// Executes a log entry's command. If the request is signed, its signature is recorded as an

@@ -210,6 +210,9 @@ impl Ledger {
 
     /// Iterates over the daily values of the composite price index from `from` to `to` inclusive,
     /// in order of date. Only settlement days that are closed to further trades have a value.
+    ///
+    /// A day has no value after the last usable day of a vintage with a weight, because the close of
+    /// that vintage is no longer a market price.
     pub fn composite_index(
         &self,
         from: Option<Date>,
@@ -223,8 +226,11 @@ impl Ledger {
             let weights = self.index_weights(*date);
             let mut sum = None;
             for (vintage, weight) in weights.iter() {
-                let (_, line) =
+                let (code, line) =
                     day.prices.iter().find(|(code, _)| code.vintage() == Some(vintage))?;
+                if self.usable_until(*code).is_some_and(|last| last < *date) {
+                    return None;
+                }
                 let part = i128::from(line.close().0).saturating_mul(weight.0.into());
                 sum = Some(part.saturating_add(sum.unwrap_or_default()));
             }

@@ -148,6 +148,7 @@ kinds! {
     124 cash::FeesAccrued;
     125 inclusive::CreditedBatch;
     126 controls::TimeJump;
+    127 parameters::RulesStart;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

@@ -7,8 +7,7 @@ use registry_ledger::journal::{ComplianceEvent, EventKind, Subject};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand, ComplianceReceipt,
     ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, ProvinceCode, Quantity,
-    RULES_KNOWN, Reason, Retired, Succession, SurrenderQuantities, SurrenderState, Trade,
-    TransferCause,
+    Reason, Retired, Succession, SurrenderQuantities, SurrenderState, Trade, TransferCause,
 };
 
 use crate::fixture::*;
@@ -432,7 +431,7 @@ fn a_province_allocates_and_takes_back_what_was_too_much() {
 #[test]
 fn a_freeze_stops_what_the_holder_wants_and_nothing_else() {
     // Since version 8, a merger needs the decision of a province.
-    for rules in [7, RULES_KNOWN] {
+    for rules in [7, FIXTURE_RULES] {
         let _rules = pin_rules(rules);
         let mut world = frozen();
         world.ok(approve(hubei(), 1));
@@ -559,7 +558,7 @@ fn a_cancellation_is_for_good_and_listed() {
 #[test]
 fn a_transfer_moves_a_part_or_everything_registered() {
     // Since version 8, the province decides on a merger: see `holder::reorganisation`.
-    for rules in [7, RULES_KNOWN] {
+    for rules in [7, FIXTURE_RULES] {
         let _rules = pin_rules(rules);
         let mut world = due();
         world.ok(officers_transfer(SELLER, BUYER, Some((cea(), 500))));
@@ -579,7 +578,7 @@ fn a_transfer_moves_a_part_or_everything_registered() {
 #[test]
 fn what_needs_a_checker_has_one() {
     // Since version 8, two officers of the registry cannot decide on a merger.
-    for rules in [7, RULES_KNOWN] {
+    for rules in [7, FIXTURE_RULES] {
         let _rules = pin_rules(rules);
         let two = [
             allocate(SELLER, 1),
@@ -630,7 +629,7 @@ fn lived_through() -> World {
 
 #[test]
 fn postings_give_every_holding_and_control_account() {
-    for rules in [7, RULES_KNOWN] {
+    for rules in [7, FIXTURE_RULES] {
         let _rules = pin_rules(rules);
         let mut replay = Replay::default();
         let mut world = lived_through();

@@ -3,8 +3,8 @@
 use registry_ledger::{
     AuctionNotice, Command, ComplianceCommand, ComplianceReceipt, DayState, EntryFilter,
     FreePosition, FreezeTarget, InstrumentCode, Ledger, ObligationStatus, OffsetItem,
-    ParameterName as Name, Price, Quantity, RULES_KNOWN, Reason, Scope, SurrenderState, Trade,
-    TradeKind, calendar, history,
+    ParameterName as Name, Price, Quantity, Reason, Scope, SurrenderState, Trade, TradeKind,
+    calendar, history,
 };
 
 use crate::auctions::{announce, bid, notice};
@@ -137,7 +137,7 @@ fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrear
         }
         ready.ok(issue_of(FIRM, instrument, 1));
     }
-    let ready = at_least(RULES_KNOWN, version_9(ready));
+    let ready = at_least(FIXTURE_RULES, version_9(ready));
     for (of, day, expected) in rows {
         let mut world = ready.clone().after([record(FIRM, of, 100)]);
         world.now = calendar::beijing_midnight(date(day));

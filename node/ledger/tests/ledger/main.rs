@@ -29,6 +29,7 @@ mod journal;
 mod lists;
 mod locks;
 mod model;
+mod no_modes;
 mod offsets;
 mod opening;
 mod parameters;

@@ -2,8 +2,8 @@
 
 use registry_ledger::{
     AccountId, AccountKind, BankId, Command, DayState, Entry, Fen, OPENING_ACCOUNTS_LIMIT,
-    OpeningBooks, OpeningHolding, Price, Quantity, RULES_KNOWN, Reason, Receipt, Request, Trade,
-    TradeNumber, TradeResult, TradeStatus,
+    OpeningBooks, OpeningHolding, Price, Quantity, Reason, Receipt, Request, Trade, TradeNumber,
+    TradeResult, TradeStatus,
 };
 
 use crate::fixture::*;
@@ -52,7 +52,7 @@ fn accounts_are_numbered_in_the_order_given_without_gaps() {
 
 #[test]
 fn state_is_what_opening_issuing_moving_and_depositing_make() {
-    for rules in [11, RULES_KNOWN] {
+    for rules in [11, FIXTURE_RULES] {
         let _rules = pin_rules(rules);
         let mut taken_over = World::market();
         let nothing = OpeningBooks { holdings: vec![], cash: vec![], ..books(6) };

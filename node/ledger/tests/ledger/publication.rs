@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, Command, DayState, EarlierTotals, Fen, ObligationStatus, ParameterName as Name,
-    Price, Quantity, RULES_KNOWN, Reason, Trade, TradeKind, Volume, Volumes,
+    Price, Quantity, Reason, Trade, TradeKind, Volume, Volumes,
 };
 
 use crate::auctions::{announce, bid, notice};
@@ -91,7 +91,7 @@ fn earlier_totals_of_allowances_count_once_and_2019_is_in_one_line_with_2020() {
     let (instrument, reference_price) = (code("CEA-2019"), Price(4_306));
     let old = with_provinces().after([Command::RegisterInstrument { instrument, reference_price }]);
     let trades = [trade(1), of("CEA-2019", trade(2))];
-    let upgraded = at_least(RULES_KNOWN, version_9(old));
+    let upgraded = at_least(FIXTURE_RULES, version_9(old));
     let it = Checked::new(upgraded.day("2021-12-16", &trades, DayState::Closed));
     let it = it.after([earlier(&ccer().to_string(), "2021-12-15", volume(5, 5))]);
     assert_eq!(it.lean.daily_report(None).unwrap().counted_from, Some(today()));
@@ -138,7 +138,7 @@ fn the_index_is_the_closes_by_the_weights_of_their_day_rounded_half_up() {
 fn late_is_who_applied_late_and_a_provinces_delay_is_not_the_firms() {
     use ObligationStatus::{InArrears, Met, MetLate, Open};
     // Since version 12, a declined application gives the firm a grace period.
-    for rules in [11, RULES_KNOWN] {
+    for rules in [11, FIXTURE_RULES] {
         let _rules = pin_rules(rules);
         let status = |world: &World| {
             let line = world.ledger.obligation(SELLER, year(2020), None).unwrap();

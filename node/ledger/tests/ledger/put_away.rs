@@ -176,7 +176,7 @@ proptest! {
     fn nobody_can_tell_that_days_were_put_away(
         days in [any_trades(), any_trades(), any_trades()],
         // Version 8 is the last that rejects every objection to a final day.
-        version in prop_oneof![1 => Just(8), 3 => Just(registry_ledger::RULES_KNOWN)],
+        version in prop_oneof![1 => Just(8), 3 => Just(FIXTURE_RULES)],
     ) {
         let _rules = pin_rules(version);
         let mut twins = Twins::new();

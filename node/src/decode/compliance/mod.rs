@@ -198,6 +198,9 @@ pub(crate) fn transfer(order: &NonTradeTransfer) -> Result<Command, Rejection> {
     };
     let part = match (order.instrument.as_str(), order.quantity_tco2e) {
         ("", 0) => None,
+        _ if order.all => {
+            return Err(Rejection::new(Reason::Malformed, "all", messages::all_with_part()));
+        }
         // A quantity needs an instrument.
         ("", _) => return fields::missing("instrument"),
         (code, tonnes) => {

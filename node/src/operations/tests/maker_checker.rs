@@ -49,6 +49,8 @@ impl Messages {
             (".ReleaseReservationsRequest", "bank_id"),
             (".ReleaseReservationsRequest", "amount_yuan"),
             (".ReleaseReservationsRequest", "all_accounts"),
+            (".ReleaseReservationsRequest", "all"),
+            (".NonTradeTransfer", "all"),
         ];
         let fits = |field: &&FieldDescriptorProto| {
             !left_out.iter().any(|(of, name)| message.ends_with(of) && field.name() == *name)

@@ -4,7 +4,7 @@ mod events;
 pub(super) mod flows;
 mod repetition;
 
-use registry_ledger::{BankView, Ledger};
+use registry_ledger::{BankView, Ledger, SAFE_BY_DEFAULT};
 use registry_proto::registry as proto;
 use registry_proto::registry::cash_service_server::CashService;
 use registry_proto::registry::{Bank, Consistency, ListBanksReply, ListBanksRequest};
@@ -39,7 +39,10 @@ impl Cash {
     ///
     /// Under `basic` controls only officers book incoming money, so that no bank can create money.
     async fn require_may_book(&self, caller: Caller) -> Result<(), Status> {
-        if caller.principal.role != Role::Bank {
+        let topology = self.0.replica.directory().topology();
+        if caller.principal.role != Role::Bank
+            || topology.is_some_and(|it| it.rules_version >= SAFE_BY_DEFAULT)
+        {
             return Ok(());
         }
         let is_strict = |ledger: &Ledger| Ok(ledger.is_strict_on(today(ledger)));

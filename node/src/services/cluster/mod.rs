@@ -10,6 +10,7 @@ use bytes::Bytes;
 use prost::Message as _;
 use registry_core::attestation::ATTESTATION_PURPOSE;
 use registry_ledger::Receipt;
+use registry_ledger::SAFE_BY_DEFAULT;
 use registry_proof::KeyKind;
 use registry_proto::registry::cluster_service_server::ClusterService;
 use registry_proto::registry::{
@@ -134,7 +135,10 @@ impl ClusterService for Cluster {
         let BootstrapRequest { recovery_city, rules_version, strict_controls } = request.get_ref();
         let formed = consensus.bootstrap(actor.clone(), recovery_city, *rules_version).await;
         let log_index = formed.map_err(|error| status::bootstrap(&error))?;
-        if *strict_controls && let Err(error) = consensus.begin_with_strict_controls(&actor).await {
+        if *strict_controls
+            && consensus.rules().in_force < SAFE_BY_DEFAULT
+            && let Err(error) = consensus.begin_with_strict_controls(&actor).await
+        {
             // The cluster has been bootstrapped, so the call succeeds. Its response shows that
             // strict controls are off.
             tracing::warn!(%error, "strict controls were not switched on");

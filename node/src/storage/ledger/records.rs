@@ -18,8 +18,8 @@ use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, Changes, DATED_PARAMETERS, FINANCIAL_CONTROLS,
-    FREEZES_HAVE_TERMS, Ledger, ORDERS_CAN_RESERVE, PROOFS, RULES_V9, TIME_CAN_BE_SET_BACK,
-    Visitor, YEAR_FROM_FILES, is_dense,
+    FREEZES_HAVE_TERMS, Ledger, ORDERS_CAN_RESERVE, PROOFS, RULES_V9, SAFE_BY_DEFAULT,
+    TIME_CAN_BE_SET_BACK, Visitor, YEAR_FROM_FILES, is_dense,
 };
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
@@ -36,9 +36,11 @@ use crate::storage::{StorageError, direct_io, io_error};
 pub(super) const RECORD_PREFIX: u8 = b'r';
 pub(super) const SUMMARY_PREFIX: u8 = b'c';
 pub(super) const MARK_KEY: &[u8] = b"mark";
-/// The newest storage format that this release writes and reads. It is used from version 16 of the
+/// The newest storage format that this release writes and reads. It is used from version 17 of the
 /// rules on, because an older release would report that version's new records as corruption.
-pub(crate) const MARK_FORMAT: u32 = 14;
+pub(crate) const MARK_FORMAT: u32 = 15;
+/// The storage format of a ledger under version 16 of the rules.
+const MARK_FORMAT_OF_SETBACKS: u32 = 14;
 /// The storage format of a ledger under version 15 of the rules.
 const MARK_FORMAT_OF_FILES: u32 = 13;
 /// The storage format of a ledger under version 14 of the rules.
@@ -366,7 +368,8 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
 /// format can load it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
     match ledger.rules_version() {
-        TIME_CAN_BE_SET_BACK.. => MARK_FORMAT,
+        SAFE_BY_DEFAULT.. => MARK_FORMAT,
+        TIME_CAN_BE_SET_BACK => MARK_FORMAT_OF_SETBACKS,
         YEAR_FROM_FILES => MARK_FORMAT_OF_FILES,
         ORDERS_CAN_RESERVE => MARK_FORMAT_OF_RESERVATIONS,
         FREEZES_HAVE_TERMS => MARK_FORMAT_OF_FREEZE_TERMS,

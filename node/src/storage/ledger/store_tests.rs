@@ -136,19 +136,19 @@ fn records_of_payments_have_a_format_that_earlier_programs_refuse() {
         let mark = AppliedMark { format: *format, ..Default::default() };
         check_format(&mark, "the ledger").is_ok()
     };
-    assert_eq!((0..=20).filter(is_known).collect::<Vec<_>>(), (3..=14).collect::<Vec<_>>());
+    assert_eq!((0..=20).filter(is_known).collect::<Vec<_>>(), (3..=15).collect::<Vec<_>>());
 }
 
 #[test]
 fn later_rules_have_formats_that_earlier_programs_refuse() {
     let folder = tempfile::tempdir().expect("temporary folder");
     let mut written = Written::new(folder.path());
-    let formats = (2..=16).map(|rules_version| {
+    let formats = (2..=17).map(|rules_version| {
         let document = "decision".to_owned();
         written.apply(Command::Cluster(ClusterCommand::ActivateRules { rules_version, document }));
         mark_format(&written.ledger)
     });
-    assert_eq!(formats.collect::<Vec<_>>(), [3, 3, 3, 3, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]);
+    assert_eq!(formats.collect::<Vec<_>>(), [3, 3, 3, 3, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]);
 }
 
 #[test]

@@ -46,6 +46,9 @@ impl Calendar {
             E::DayOpened { date, .. } => self.last_opened = Some(*date),
             E::HolidaysSet { dates } => self.holidays = dates.iter().copied().collect(),
             E::ParameterSet { .. } => self.parameters.take(event, self.last_opened)?,
+            E::ClusterChanged { .. } | E::TimeSetBack { .. } => {
+                self.parameters.note_end_of_modes(event)
+            }
             _ => {}
         }
         Ok(())

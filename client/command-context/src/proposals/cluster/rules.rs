@@ -3,7 +3,7 @@
 use registry_presentation::sentence;
 
 /// The changes of each version that can be activated, beginning with version 2.
-const CHANGES: [&[&str]; 15] = [
+const CHANGES: [&[&str]; 16] = [
     // Version 2.
     &["Surrenders and carry-overs of an instrument are refused after its last usable day \
          (VINTAGE_EXPIRING)."],
@@ -144,6 +144,18 @@ const CHANGES: [&[&str]; 15] = [
          account 0. Upgrade the banks' registryctl first, and check their own programs.",
         "A reservation can name its order. Failed trades no longer move the price that limits repos \
          and the reserve's loans.",
+    ],
+    // Version 17.
+    &[
+        "The strict and the extra controls always apply. Only a bank books incoming money, pledges \
+         are private, and a bank that is short pays out no withdrawals.",
+        "A firm without daily limits needs a second person for every operation that commits its \
+         assets. A bank's named staff need a colleague to give up security.",
+        "An identity that has a registered signing key must sign (SIGNATURE_NEEDED).",
+        "A release or a transfer of everything must say so. Emissions cannot be recorded for a \
+         future year.",
+        "New repos are off unless officers have set the parameter `repos`. The default deadline for \
+         a carry-over is 10 June of the next year.",
     ],
 ];
 

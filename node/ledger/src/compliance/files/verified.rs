@@ -8,7 +8,7 @@ use crate::emissions::{
 };
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, Date};
+use crate::types::AccountId;
 
 /// The hours of a leap year.
 const YEAR_HOURS: Figure = Figure::new(8_784, 0);
@@ -20,10 +20,7 @@ impl Ledger {
         row: &FirmRow,
         account: AccountId,
     ) -> Result<RowResult, Rejection> {
-        if Date::from_ymd(header.year.into(), 1, 1).is_some_and(|first| self.today() < first) {
-            let message = messages::year_not_begun(header.year);
-            return Err(Rejection::new(Reason::FutureDay, "year", message));
-        }
+        self.check_year_has_begun(header.year)?;
         let figures = self.figures_of_row(row, account)?;
         let recorded = self.emissions_in_force(header, account);
         let changes = !recorded.as_ref().is_some_and(|it| is_same_total(it, row))

@@ -3,8 +3,8 @@
 use registry_ledger::Restricted::{self, All, Cash, Trading, Units};
 use registry_ledger::{
     AccountId, Authority, Command, Fen, FreePosition, FreezeTarget, LedgerTime, PledgeCommand,
-    PledgeId, Quantity, RESTRICTIONS_LIMIT, RULES_KNOWN, Reason, RepoCommand, RepoId, RepoState,
-    Restriction, Trade, TransferCause,
+    PledgeId, Quantity, RESTRICTIONS_LIMIT, Reason, RepoCommand, RepoId, RepoState, Restriction,
+    Trade, TransferCause,
 };
 
 use super::{Deed, after, at_once, deeds, firms, first_chunk, lift, repo_terms, transfer};
@@ -46,7 +46,7 @@ fn a_scope_forbids_its_deeds_also_as_orders_and_no_others() {
 #[test]
 fn a_scope_forbids_what_the_table_says_beside_deeds() {
     // Since version 12, a cash restriction also blocks the acceptance of the repo.
-    for rules in [11, RULES_KNOWN] {
+    for rules in [11, FIXTURE_RULES] {
         let _rules = pin_rules(rules);
         let given = |cause, province| transfer(cause, [SELLER, BUYER], province, Some(SELLER));
         let repo_scopes: &[_] =

@@ -112,3 +112,13 @@ fn the_requirement_is_golden() {
     assert_event_bytes(&world.ledger.take_events()[0].bytes, CHECKER, &golden("00"));
     assert!(!has_record(world, 113));
 }
+
+#[test]
+fn a_staff_member_always_needs_a_colleague_but_the_banks_own_system_does_not() {
+    let mut world = at_least(registry_ledger::SAFE_BY_DEFAULT, market());
+    by_two_staff_members(&mut world, requirement(false));
+    let release = || Command::Pledge(release_of(None));
+    assert_rejected(&mut world, MAKER, release(), (Reason::SecondPersonNeeded, "pledge_id"));
+    by_two_staff_members(&mut world.clone(), bank_order(ICBC, release_of(None)));
+    ok_as(&mut world, PLEDGEE, release());
+}

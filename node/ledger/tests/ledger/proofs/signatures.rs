@@ -1,7 +1,7 @@
 //! Who must sign what, and which key counts where in the log.
 
 use registry_ledger::journal::{EventKind, PledgeEvent, ProofEvent};
-use registry_ledger::{Command, Reason, Receipt, Request, Signed, SigningRole};
+use registry_ledger::{Command, Reason, Receipt, Request, SAFE_BY_DEFAULT, Signed, SigningRole};
 
 use super::{KEY, demand, pledged, register, revoke};
 use crate::fixture::*;
@@ -110,4 +110,22 @@ fn officers_who_lost_their_keys_can_still_waive_the_demand() {
     assert_eq!(refused.reason, Reason::SignatureNeeded);
     controlled(&mut world, demand(SigningRole::Registry, None)).unwrap();
     world.apply_as(CHECKER, approve).outcome.unwrap();
+}
+
+#[test]
+fn an_identity_must_sign_while_it_has_a_key() {
+    let keyed = || restarted(&mut at_least(SAFE_BY_DEFAULT, with_key()));
+    let unsigned = |mut world| send(&mut world, (PLEDGEE, "a"), None, release(3, None)).map(drop);
+    assert_eq!(unsigned(keyed()), Err(Reason::SignatureNeeded));
+    assert_eq!(unsigned(keyed().after([revoke(KEY)])), Ok(()));
+    send(&mut keyed(), (PLEDGEE, "a"), signed(KEY, Some("test")), release(3, None)).unwrap();
+}
+
+#[test]
+fn an_officer_who_has_lost_a_key_can_approve_only_its_revocation() {
+    let mut world = at_least(SAFE_BY_DEFAULT, with_key().after([register(CHECKER, [6; 32])]));
+    let refused = controlled(&mut world, revoke(KEY)).unwrap_err();
+    assert_eq!(refused.reason, Reason::SignatureNeeded);
+    controlled(&mut world, revoke([6; 32])).unwrap();
+    controlled(&mut world, revoke(KEY)).unwrap();
 }
