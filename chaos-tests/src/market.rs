@@ -5,11 +5,12 @@ use anyhow::{Context as _, ensure};
 use futures::StreamExt as _;
 use futures::TryStreamExt as _;
 use registry_client::amount::format_fen;
+use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
-    AccountKind, BookLoading, DepositRequest, Issuance, MoveHoldingRequest, OpenAccountRequest,
-    OpenBankRequest, OpenDayRequest, OpeningBooks, OpeningCash, OpeningHolding, Position,
-    RegisterInstrumentRequest, Trade, TradeKind,
+    AccountKind, AccountLimits, BookLoading, DailyLimits, DepositRequest, Issuance,
+    MoveHoldingRequest, OpenAccountRequest, OpenBankRequest, OpenDayRequest, OpeningBooks,
+    OpeningHolding, Position, RegisterInstrumentRequest, Trade, TradeKind,
 };
 use registry_client::{RegistryClient, TwoOfficers};
 use registry_ledger::{Date, calendar, uscc};
@@ -79,7 +80,7 @@ impl Market {
         cash_fen: i64,
     ) -> anyhow::Result<Self> {
         admit_banks(officers).await?;
-        let request = move |first| books_from(first, firms, tonnes, cash_fen);
+        let request = move |first| books_from(first, firms, tonnes);
         let (mut first, mut next) = (1, request(1));
         while !next.accounts.is_empty() {
             let following = first + next.accounts.len() as u64;
@@ -90,6 +91,12 @@ impl Market {
             ensure!(opened_first == first, "account {opened_first} was opened in place of {first}");
             (first, next) = (following, prepared.context("preparing the next accounts")?);
         }
+        // An import brings no money, so each bank books its customers' opening balances.
+        futures::stream::iter(1..=firms)
+            .map(|account_id| endow(officers, account_id, 0, cash_fen))
+            .buffer_unordered(if firms < 100 { 1 } else { CALLERS })
+            .try_collect::<()>()
+            .await?;
         Ok(Self { firms })
     }
 
@@ -205,6 +212,19 @@ pub fn deposit(request_id: &str, account_id: u64, amount_yuan: &str) -> DepositR
     }
 }
 
+/// Sets daily limits that are so high that one representative can do everything for a firm.
+///
+/// # Errors
+/// When the cluster refuses or does not answer.
+pub async fn let_act_alone(officers: &TwoOfficers, account_id: u64) -> anyhow::Result<()> {
+    let limits =
+        DailyLimits { daily_tco2e: 1_000_000_000, daily_yuan: "100000000000.00".to_owned() };
+    let document = "the firm's request".to_owned();
+    let order = AccountLimits { account_id, limits: Some(limits), document };
+    officers.carry_out("", Command::AccountLimits(order)).await.context("setting daily limits")?;
+    Ok(())
+}
+
 /// Admits the banks and registers the instrument.
 async fn admit_banks(officers: &TwoOfficers) -> anyhow::Result<()> {
     for bank_id in BANKS {
@@ -231,15 +251,15 @@ async fn admit_banks(officers: &TwoOfficers) -> anyhow::Result<()> {
 }
 
 /// The accounts from `first` on that one request may open.
-fn books_from(first: u64, firms: u64, tonnes: i64, cash_fen: i64) -> BookLoading {
+fn books_from(first: u64, firms: u64, tonnes: i64) -> BookLoading {
     let numbers = first..=firms.min(first + ACCOUNTS_PER_REQUEST - 1);
     BookLoading {
         document: "Books taken over".to_owned(),
-        accounts: numbers.map(|number| opening_books(number, tonnes, cash_fen)).collect(),
+        accounts: numbers.map(|number| opening_books(number, tonnes)).collect(),
     }
 }
 
-fn opening_books(number: u64, tonnes: i64, cash_fen: i64) -> OpeningBooks {
+fn opening_books(number: u64, tonnes: i64) -> OpeningBooks {
     OpeningBooks {
         uscc: credit_code(number),
         name: format!("Firm {number}"),
@@ -249,7 +269,7 @@ fn opening_books(number: u64, tonnes: i64, cash_fen: i64) -> OpeningBooks {
             trading_tco2e: tonnes,
             ..Default::default()
         }],
-        cash: vec![OpeningCash { bank_id: bank_of(number), amount_yuan: format_fen(cash_fen) }],
+        cash: Vec::new(),
     }
 }
 
@@ -288,7 +308,7 @@ async fn endow(
         registry.move_holding(request).await.context("moving to the trading position")?;
     }
     if cash_fen > 0 {
-        let request = deposit("", account_id, &format_fen(cash_fen));
+        let request = deposit(&format!("opening-{account_id}"), account_id, &format_fen(cash_fen));
         officers.deposit(request).await.context("depositing")?;
     }
     Ok(())

@@ -3,7 +3,7 @@
 use registry_client::proto::{AccountKind, OpenAccountRequest};
 
 use crate::cluster::Cluster;
-use crate::market::{Market, credit_code};
+use crate::market::{Market, credit_code, let_act_alone};
 use crate::year::YearEnd;
 
 /// The administrative code of the market's only province.
@@ -15,7 +15,7 @@ pub const HUBEI: u32 = 42;
 /// account 6 and emitter 7 have nothing.
 ///
 /// # Errors
-/// When the cluster already has accounts, has strict controls, or does not respond.
+/// When the cluster already has accounts, or does not respond.
 pub async fn open(cluster: &Cluster) -> anyhow::Result<YearEnd> {
     let year = YearEnd::new(cluster, 2025, &[HUBEI])?;
     Market::take_over(year.officers(), 4, 1_000, 1_000_000).await?;
@@ -24,6 +24,17 @@ pub async fn open(cluster: &Cluster) -> anyhow::Result<YearEnd> {
     year.registry().open_account(holder(7, AccountKind::Emitter)).await?;
     year.registry().open_account(holder(8, AccountKind::Institution)).await?;
     Ok(year)
+}
+
+/// Gives every firm of the market daily limits within which one representative can act.
+///
+/// # Errors
+/// When the cluster refuses or does not respond.
+pub async fn set_limits(year: &YearEnd) -> anyhow::Result<()> {
+    for account_id in [1, 2, 3, 4, 5, 7, 8] {
+        let_act_alone(year.officers(), account_id).await?;
+    }
+    Ok(())
 }
 
 fn holder(number: u64, kind: AccountKind) -> OpenAccountRequest {

@@ -87,11 +87,13 @@ pub fn offer(account: u64, bank: u32, tonnes: i64, close: &Close) -> ProposePled
             disposal_price_yuan: format_fen(price * 80 / 100),
             cure_period_ms: DAY_MS,
         }),
+        max_secured_yuan: format_fen(tonnes * price),
         ..Default::default()
     }
 }
 
-/// Offered, accepted and recognised.
+/// Offered, accepted and recognised. The firm needs daily limits, such as those of
+/// [`crate::market::let_act_alone`].
 ///
 /// # Errors
 /// When the cluster refuses or does not answer.

@@ -23,7 +23,6 @@ use crate::cluster::Cluster;
 pub struct YearEnd {
     year: u32,
     officers: TwoOfficers,
-    is_strict: bool,
     provinces: BTreeMap<u32, ProvinceClient>,
 }
 
@@ -39,12 +38,7 @@ impl YearEnd {
             let connector = cluster.connect_as(&format!("province-{code}"))?;
             clients.insert(*code, ProvinceClient::new(connector));
         }
-        Ok(Self {
-            year,
-            officers: cluster.officers()?,
-            provinces: clients,
-            is_strict: cluster.is_strict(),
-        })
+        Ok(Self { year, officers: cluster.officers()?, provinces: clients })
     }
 
     /// The same officers and provinces in another year.
@@ -169,7 +163,7 @@ impl YearEnd {
         instrument: &str,
         quantity_tco2e: i64,
     ) -> anyhow::Result<()> {
-        // Under strict controls, a second true-up of a firm needs another document.
+        // A second true-up of a firm needs another document.
         let document = format!("true-up of {quantity_tco2e} t");
         let kind = (AllocationKind::TrueUp, document.as_str());
         self.give(kind, province, account_id, instrument, quantity_tco2e).await
@@ -259,7 +253,7 @@ impl YearEnd {
             ..Default::default()
         };
         let applied = match self.registry().apply_surrender(request.clone()).await {
-            Err(refused) if self.is_strict && refused.is_rejected_with("SECOND_PERSON_NEEDED") => {
+            Err(refused) if refused.is_rejected_with("SECOND_PERSON_NEEDED") => {
                 let order =
                     FirmOrder { account_id, order: Some(firm_order::Order::Surrender(request)) };
                 match self.officers.carry_out("", Command::FirmOrder(order)).await?.result {

@@ -1,6 +1,5 @@
 //! Clients of a running cluster, with the identities of its development CA.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::ops::RangeInclusive;
 
@@ -51,18 +50,24 @@ impl Cluster {
         Ok(RegistryClient::new(self.connect_as("registry-officer-1")?))
     }
 
-    /// The first registry officer as maker, the second as checker.
+    /// The first registry officer as maker, the second as checker. The banks book their deposits.
     ///
     /// # Errors
     /// When a certificate cannot be read.
     pub fn officers(&self) -> anyhow::Result<TwoOfficers> {
         let checker = RegistryClient::new(self.connect_as("registry-officer-2")?);
-        let mut banks = BTreeMap::new();
-        for bank in SETTLEMENT_BANKS.iter().filter(|_| self.is_strict) {
-            let connector = self.connect_as(&format!("bank-{}", bank.bank_id))?;
-            banks.insert(bank.bank_id, BankClient::new(connector));
-        }
-        Ok(TwoOfficers::new(self.registry()?, checker).with_banks(banks))
+        let banks =
+            SETTLEMENT_BANKS.iter().map(|bank| Ok((bank.bank_id, self.bank(bank.bank_id)?)));
+        Ok(TwoOfficers::new(self.registry()?, checker)
+            .with_banks(banks.collect::<anyhow::Result<_>>()?))
+    }
+
+    /// Returns the client of a settlement bank's own system.
+    ///
+    /// # Errors
+    /// When the certificate cannot be read.
+    pub fn bank(&self, bank_id: u32) -> anyhow::Result<BankClient> {
+        Ok(BankClient::new(self.connect_as(&format!("bank-{bank_id}"))?))
     }
 
     /// Has two officers activate these versions of the rules, in order.
@@ -76,18 +81,6 @@ impl Cluster {
             officers.carry_out("", Command::RulesActivation(activation)).await?;
         }
         Ok(())
-    }
-
-    /// Makes the bootstrap switch strict controls on. The banks then book the officers' deposits.
-    #[must_use]
-    pub fn with_strict_controls(mut self, is_strict: bool) -> Self {
-        self.is_strict = is_strict;
-        self
-    }
-
-    #[must_use]
-    pub fn is_strict(&self) -> bool {
-        self.is_strict
     }
 
     /// The exchange's client.

@@ -39,8 +39,6 @@ pub struct Cluster {
     /// How far the clock of each node that is started is ahead of the machine's clock.
     clock_offset_ms: i64,
     pub(super) watcher: Watcher,
-    /// Whether the bootstrap switches strict controls on.
-    pub(super) is_strict: bool,
 }
 
 #[derive(Debug)]
@@ -121,8 +119,7 @@ impl Cluster {
         });
         let (nodes, watcher) = (nodes.collect(), Watcher::default());
         let clock_offset_ms = clock_offset_ms(plan.start_time_ms);
-        let mut cluster =
-            Self { nodes, links, binary, plan, clock_offset_ms, is_strict: false, watcher };
+        let mut cluster = Self { nodes, links, binary, plan, clock_offset_ms, watcher };
         cluster.start_all(&cluster.node_ids()).await?;
         Ok(cluster)
     }
@@ -154,8 +151,7 @@ impl Cluster {
     /// As [`Cluster::bootstrap`].
     pub async fn bootstrap_with_rules(&self, version: u32) -> anyhow::Result<BootstrapReply> {
         let operator = self.operator()?.with_timeout(BOOTSTRAP_TIMEOUT);
-        let (rules_version, strict_controls) = (version, self.is_strict);
-        let request = BootstrapRequest { rules_version, strict_controls, ..Default::default() };
+        let request = BootstrapRequest { rules_version: version, ..Default::default() };
         let formed = operator.bootstrap_as(request).await;
         self.with_logs(formed.context("bootstrap"))
     }

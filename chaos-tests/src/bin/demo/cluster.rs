@@ -79,7 +79,6 @@ pub(crate) async fn start(
     console: &Console,
     of: &ClusterArgs,
     work_dir: &Path,
-    is_strict: bool,
 ) -> anyhow::Result<()> {
     for folder in folders(work_dir) {
         ensure!(
@@ -96,10 +95,10 @@ pub(crate) async fn start(
     let plan = ClusterPlan::variant(&repository_root(), work_dir, of.layout.layout(), |_| {})?;
     let plan = plan.with_spares(spares)?.with_metrics()?;
     let links = start_links(&plan, of.rtt_ms).await?;
-    let cluster = Cluster::start_without_links(plan).await?.with_strict_controls(is_strict);
+    let cluster = Cluster::start_without_links(plan).await?;
     let operator = cluster.operator()?;
     let recovery_city = RECOVERY_CITY.to_owned();
-    let request = BootstrapRequest { recovery_city, rules_version: 0, strict_controls: is_strict };
+    let request = BootstrapRequest { recovery_city, ..Default::default() };
     cluster.with_logs(operator.bootstrap_as(request).await.context("bootstrap"))?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, ACCOUNTS, 1_000, 1_000_000).await?;

@@ -66,7 +66,6 @@ pub(crate) async fn run(
     console: &mut Console,
     of: &YearArgs,
     work_dir: &Path,
-    is_strict: bool,
 ) -> anyhow::Result<()> {
     ensure!(of.firms >= of.provinces.into(), "each province needs a firm: increase --firms");
     ensure!(
@@ -76,8 +75,7 @@ pub(crate) async fn run(
     );
     console.heading("Starting six nodes in two cities");
     let plan = ClusterPlan::variant(&repository_root(), work_dir, Layout::DualCity, |_| {})?;
-    let cluster = Cluster::start(plan, Duration::from_millis(of.rtt_ms)).await?;
-    let mut cluster = cluster.with_strict_controls(is_strict);
+    let mut cluster = Cluster::start(plan, Duration::from_millis(of.rtt_ms)).await?;
     cluster.bootstrap().await?;
     let outcome = Box::pin(acts(console, of, &cluster)).await;
     cluster.with_logs(outcome)?;

@@ -34,7 +34,6 @@ use registry_chaos_tests::cluster::{Layout, repository_root};
 use registry_chaos_tests::wait;
 
 use console::Console;
-use controls::Controls;
 
 /// Starts six nodes as two cities, settles a published trading day, and prints the results. It then
 /// demonstrates a pledge and several compliance years.
@@ -102,9 +101,9 @@ struct Args {
     /// when the demo starts. Default: target/demo.
     #[arg(long, global = true)]
     work_dir: Option<PathBuf>,
-    /// The registry's initial level of financial controls.
-    #[arg(long, global = true, value_enum, default_value_t = Controls::Basic)]
-    controls: Controls,
+    /// Financial controls. They are always `strict`, so this flag changes nothing.
+    #[arg(long = "controls", global = true, hide = true, value_parser = ["strict"])]
+    _controls: Option<String>,
 }
 
 #[derive(Subcommand)]
@@ -123,18 +122,17 @@ enum Command {
 async fn main() -> ExitCode {
     let args = Args::parse();
     let work_dir = args.work_dir.clone().unwrap_or_else(|| repository_root().join("target/demo"));
-    let is_strict = args.controls == Controls::Strict;
     let mut console = Console::new();
     let outcome = match args.command {
         Some(Command::Stop) => stop(&console, &work_dir).await,
         Some(Command::Cluster(of)) => tokio::select! {
-            outcome = Box::pin(cluster::start(&console, &of, &work_dir, is_strict)) => outcome,
+            outcome = Box::pin(cluster::start(&console, &of, &work_dir)) => outcome,
             outcome = asked_to_stop() => outcome,
         },
         Some(Command::Year(of)) => {
             let work_dir = args.work_dir.unwrap_or_else(|| work_dir.with_file_name("demo-year"));
             tokio::select! {
-                outcome = Box::pin(file_year::run(&mut console, &of, &work_dir, is_strict)) => outcome,
+                outcome = Box::pin(file_year::run(&mut console, &of, &work_dir)) => outcome,
                 outcome = asked_to_stop() => outcome,
             }
         }
@@ -152,7 +150,6 @@ async fn main() -> ExitCode {
                 history_days: args.history_days.unwrap_or(usual_days).into(),
                 seed: args.seed,
                 firms: args.firms,
-                is_strict,
                 work_dir,
             };
             // On a signal, the future of the run is dropped, which stops its processes.

@@ -49,7 +49,6 @@ pub(crate) struct Settings {
     pub(crate) history_days: usize,
     pub(crate) seed: u64,
     pub(crate) firms: usize,
-    pub(crate) is_strict: bool,
     pub(crate) work_dir: PathBuf,
 }
 
@@ -115,8 +114,7 @@ async fn start(
     };
     let links =
         if has_two_cities { Some(start_links(&plan, settings.rtt_ms).await?) } else { None };
-    let cluster =
-        Cluster::start_without_links(plan).await?.with_strict_controls(settings.is_strict);
+    let cluster = Cluster::start_without_links(plan).await?;
     console.say(match has_two_cities {
         true => "  TLS certificates created, link emulator started, all six nodes responding",
         false => "  TLS certificates created, the node is responding",
@@ -164,9 +162,7 @@ async fn settle(
 
     console
         .heading("The exchange sends the day's trades, and the registry clears and delivers them");
-    if settings.is_strict {
-        controls::open(&officers, &date).await?;
-    }
+    controls::open(&officers, &date).await?;
     let settled = day.settle_with_banks(&officers, &exchange, &loaded.accounts, RUN, |now| {
         console.progress(show::stage_name(now.stage), now.done, now.total);
     });

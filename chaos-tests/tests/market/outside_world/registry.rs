@@ -52,7 +52,7 @@ impl Registry {
         }
         let clock = TimeSource::new(&plan.work_dir().join("clock"))?;
         let plan = plan.run_by(&clock.node).starting_at(opening_ms(&FIRST_DATE.to_string())?);
-        let cluster = Cluster::start(plan, RTT).await?.with_strict_controls(true);
+        let cluster = Cluster::start(plan, RTT).await?;
         cluster.bootstrap_with_rules(rules).await?;
         let officers = cluster.officers()?;
         Market::set_up(&officers, FIRMS, OPENING_TONNES, 0).await?;

@@ -3,8 +3,6 @@
 use anyhow::bail;
 use registry_chaos_tests::cluster::{Layout, repository_root};
 use registry_chaos_tests::{beijing, opening_market, scratch};
-use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{ParameterChange, ParameterName};
 use registry_ledger::RULES_KNOWN;
 
 use crate::session::{Programs, Session, parse_time};
@@ -15,7 +13,7 @@ const DEFAULT_TIME: &str = "2026-10-14T18:00:00+08:00";
 pub(super) struct Setup {
     layout: Layout,
     rules: u32,
-    is_strict: bool,
+    has_limits: bool,
     has_market: bool,
     /// `None` means the machine's clock.
     time_ms: Option<i64>,
@@ -26,19 +24,19 @@ impl Setup {
         let mut setup = Self {
             layout: Layout::SingleNode,
             rules: RULES_KNOWN,
-            is_strict: false,
+            has_limits: true,
             has_market: true,
             time_ms: parse_time(DEFAULT_TIME)?,
         };
         for option in options.split_whitespace() {
             match (option, option.split_once('=')) {
                 ("six-nodes", _) => setup.layout = Layout::DualCity,
-                ("strict", _) => setup.is_strict = true,
+                ("no-limits", _) => setup.has_limits = false,
                 ("empty", _) => setup.has_market = false,
                 (_, Some(("rules", version))) => setup.rules = version.parse()?,
                 (_, Some(("clock", time))) => setup.time_ms = parse_time(time)?,
                 _ => bail!(
-                    "unknown option {option}: use empty, strict, six-nodes, rules=VERSION or \
+                    "unknown option {option}: use empty, no-limits, six-nodes, rules=VERSION or \
                      clock=TIME"
                 ),
             }
@@ -49,13 +47,11 @@ impl Setup {
     pub(super) async fn start(&self, name: &str) -> anyhow::Result<Session> {
         let plan = scratch::plan(name, self.layout, |_| {})?.starting_at(self.time_ms);
         let mut session = Session::start_on(plan, Programs::of_this_build()?, None).await?;
-        // Strict controls would refuse the money of the opening market, so they begin after it.
-        session.cluster = session.cluster.with_strict_controls(self.is_strict && !self.has_market);
         session.cluster.bootstrap_with_rules(self.rules).await?;
         if self.has_market {
             let year = opening_market::open(&session.cluster).await?;
-            if self.is_strict {
-                year.officers().carry_out("", strict_controls()).await?;
+            if self.has_limits && self.rules == RULES_KNOWN {
+                opening_market::set_limits(&year).await?;
             }
         }
         if self.time_ms.is_none() {
@@ -66,13 +62,4 @@ impl Setup {
         session.direct("file document.txt", "A document whose hash is recorded.\n").await?;
         Ok(session)
     }
-}
-
-fn strict_controls() -> Command {
-    Command::ParameterChange(ParameterChange {
-        name: ParameterName::Controls.into(),
-        value: "strict".to_owned(),
-        document: "notice on controls".to_owned(),
-        ..Default::default()
-    })
 }

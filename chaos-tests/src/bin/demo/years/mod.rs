@@ -45,9 +45,7 @@ pub(crate) async fn act(console: &mut Console, settings: &Settings) -> anyhow::R
         "Act three continues on a separate three-node cluster. 16 December 2024: compliance \
          year 2023",
     );
-    let mut stage =
-        Box::pin(Stage::set(&settings.work_dir.join("years"), "2024-12-16", settings.is_strict))
-            .await?;
+    let mut stage = Box::pin(Stage::set(&settings.work_dir.join("years"), "2024-12-16")).await?;
     let played = Box::pin(play(console, &mut stage, settings.seed)).await;
     stage.cluster.with_logs(played)?;
     stage.cluster.stop_all().await

@@ -47,10 +47,10 @@ pub(super) struct Stage {
 
 impl Stage {
     /// Empties `folder`, and bootstraps a cluster in it with the clocks set to `date`.
-    pub(super) async fn set(folder: &Path, date: &str, is_strict: bool) -> anyhow::Result<Self> {
+    pub(super) async fn set(folder: &Path, date: &str) -> anyhow::Result<Self> {
         let plan = ClusterPlan::variant(&repository_root(), folder, Layout::SingleCity, |_| {})?;
         let plan = plan.starting_at(opening_ms(date)? + AFTERNOON_MS);
-        let cluster = Cluster::start(plan, Duration::ZERO).await?.with_strict_controls(is_strict);
+        let cluster = Cluster::start(plan, Duration::ZERO).await?;
         cluster.bootstrap().await?;
         let stage = Self { year: YearEnd::new(&cluster, 2023, &[HUBEI])?, cluster };
         stage.cluster.with_logs(stage.open_accounts().await)?;
