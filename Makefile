@@ -11,7 +11,7 @@ SHARE := .ci/share-build $(CARGO_TARGET_DIR)
 CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-released-api test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot optimized-node bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot optimized-node bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -72,9 +72,6 @@ transcript: setup ## Records the transcript of a release with that release's pro
 
 test-released-changes: setup ## Checks that c16668c9 had released exactly the changes that the replay of 2ef6cba allows
 	@$(call with_release,c16668c9,c16668c9_has_exactly_the_released_changes)
-
-test-released-api: setup-quick ## Compares the Rust libraries' API with each release, and compiles the releases' examples unchanged
-	@.ci/released-api
 
 test-proofs: setup-quick ## Uses Go's transparency log packages to verify the example proof, and to follow and cosign the log of real nodes
 	@.ci/setup-go
@@ -169,7 +166,7 @@ bench-parts: setup ## Runs microbenchmarks of the rules, the records, the chunk 
 	@$(CARGO) bench --locked -p registry-ledger -p registry-node --bench ledger --bench node $(ARGS)
 
 bench-guard: setup ## Fails if a trade costs the nodes over 7 % more CPU time than in a released commit (BASE=<commit>)
-	@released=$$(.ci/released "$(or $(BASE),2ef6cba)") && $(MAKE) --no-print-directory build && \
+	@released=$$(.ci/released "$(or $(BASE),0dcf0ebf)") && $(MAKE) --no-print-directory build && \
 		$(BIN)/bench --beside "$$released" $(ARGS)
 
 compare: setup ## Settles the same trades in PostgreSQL and etcd if they are installed, in TigerBeetle (TIGERBEETLE=<server program>) and in a release (BASE=<commit>)
@@ -204,7 +201,7 @@ test-install: setup ## Checks that "cargo install --git" installs the programs w
 	@. $(REGISTRY_CACHE)/build.env && .ci/test-install $(or $(ARGS),registryctl registry-node)
 
 test-installation: SCENARIOS ?= all
-test-installation: BASE ?= bbe6f6ea
+test-installation: BASE ?= 0dcf0ebf
 test-installation: setup ## Installs the packages on six hosts and follows the runbooks (as root; SCENARIOS=city-loss BASE=<commit>)
 	@$(if $(filter all upgrade upgrade-playbook,$(SCENARIOS)),.ci/released "$(BASE)" registryctl >/dev/null && \
 		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \

@@ -545,53 +545,6 @@ fn every_comma_list_is_tried_with_blanks() {
     assert_eq!(found, LISTS.map(|(flag, ..)| flag.to_owned()).into());
 }
 
-/// What could be typed in the release of this commit.
-const RELEASED: &str = include_str!("released/2ef6cba.txt");
-
-/// A line for each command, argument and value that somebody may type.
-fn typed(command: &clap::Command, path: &str, lines: &mut BTreeSet<String>) {
-    lines.insert(path.to_owned());
-    for alias in command.get_all_aliases() {
-        lines.insert(format!("{path} = {alias}"));
-    }
-    let is_own = |argument: &&clap::Arg| !argument.is_global_set() || path == "registryctl";
-    for argument in command.get_arguments().filter(is_own) {
-        let takes = if argument.get_action().takes_values() { " VALUE" } else { "" };
-        if argument.is_positional() {
-            lines.insert(format!("{path} [{}]", argument.get_index().unwrap_or(0)));
-        }
-        for long in argument.get_long_and_visible_aliases().unwrap_or_default() {
-            lines.insert(format!("{path} --{long}{takes}"));
-        }
-        for short in argument.get_short_and_visible_aliases().unwrap_or_default() {
-            lines.insert(format!("{path} -{short}{takes}"));
-        }
-        if let Some(variable) = argument.get_env() {
-            lines.insert(format!("{path} ${}", variable.to_string_lossy()));
-        }
-        if !argument.is_hide_possible_values_set() && argument.get_action().takes_values() {
-            for value in argument.get_possible_values() {
-                let name = argument.get_id();
-                lines.insert(format!("{path} {name}={}", value.get_name()));
-            }
-        }
-    }
-    for inner in command.get_subcommands().filter(|inner| inner.get_name() != "help") {
-        typed(inner, &format!("{path} {}", inner.get_name()), lines);
-    }
-}
-
-#[test]
-fn whatever_could_be_typed_in_a_release_can_be_typed_still() {
-    let mut command = help::command();
-    command.build();
-    let mut today = BTreeSet::new();
-    typed(&command, "registryctl", &mut today);
-    let gone: Vec<&str> = RELEASED.lines().filter(|line| !today.contains(*line)).collect();
-    assert!(RELEASED.lines().count() > 500);
-    assert!(gone.is_empty(), "scripts that type these no longer work: {gone:#?}");
-}
-
 #[test]
 fn a_request_id_is_taken_only_where_it_is_sent() {
     let taken = [

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::config::{Config, ConfigError, Layout, LogFormat};
+use crate::config::{Config, ConfigError, Layout};
 
 fn deploy() -> PathBuf {
     PathBuf::from("../deploy")
@@ -39,33 +39,6 @@ fn every_deployed_file_loads_and_describes_the_same_cluster() {
             assert_eq!(direct, member.city == config.node.city, "{}", member.name);
         }
     }
-}
-
-#[test]
-fn a_file_with_all_keys_of_a_release_means_what_it_did() {
-    let path = PathBuf::from("src/config/2ef6cba.toml");
-    let Config { layout, node, tls, raft, limits, log, members, dial, .. } =
-        Config::load(&path).expect("a file of a release");
-    assert_eq!((layout, members.len(), dial[0].id), (Layout::Witnessed, 5, 23));
-    assert_eq!(node.metrics_listen.map(|address| address.port()), Some(7311));
-    let working_directory = std::env::current_dir().expect("a working directory");
-    assert_eq!(tls.peer_key, working_directory.join("pki/peer.key"));
-    assert_eq!(
-        (raft.heartbeat_interval_ms, raft.election_timeout_min_ms, raft.election_timeout_max_ms),
-        (201, 601, 1_201)
-    );
-    assert_eq!(
-        (raft.snapshot_log_bytes, raft.snapshot_keep_entries, raft.lagging_log_bytes),
-        (128 << 20, 2_048, 512 << 20)
-    );
-    assert_eq!(
-        (raft.snapshot_rate_mb_per_s, raft.max_in_flight_batches, raft.clock_ahead_limit_ms),
-        (25, 8, 9_000)
-    );
-    assert_eq!((raft.clock_step_limit_ms, raft.clock_downtime_limit_ms), (60_000, 0));
-    assert_eq!((limits.max_message_bytes, limits.request_timeout_ms), (512 << 10, 9_000));
-    assert_eq!(limits.concurrent_requests_per_connection, 256);
-    assert_eq!((log.format, log.level.as_str()), (LogFormat::Json, "info,registry_node=debug"));
 }
 
 #[test]

@@ -20,17 +20,9 @@ use registry_proto::registry::{
     ListSurrendersReply, ListTradesReply, ListTradesRequest, ListVouchersReply,
     ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest,
 };
-use registry_wording::text;
 
 /// The future response to an RPC, or its error.
 pub type Answer<'a, T> = BoxFuture<'a, Result<T, ClientError>>;
-
-/// Fails a call that an older implementation of [`Registry`] lacks. An empty list would instead let
-/// the audit pass without having seen the node's list.
-fn not_implemented<'a, T: Send + 'a>(method: &str) -> Answer<'a, T> {
-    let cause = text!("the audit needs Registry::{method}: implement that method in your program");
-    Box::pin(std::future::ready(Err(ClientError::Setup(cause))))
-}
 
 /// A client for the RPCs that the audit uses.
 pub trait Registry: Debug + Send + Sync + 'static {
@@ -43,31 +35,25 @@ pub trait Registry: Debug + Send + Sync + 'static {
     ) -> Answer<'_, GetReconciliationReply>;
     /// Calls `ListAccounts`.
     fn list_accounts(&self, request: ListAccountsRequest) -> Answer<'_, ListAccountsReply>;
-    /// Calls `ListAllocations`. The default fails, and so does the audit.
+    /// Calls `ListAllocations`.
     fn list_allocations(
         &self,
-        _request: ListComplianceRequest,
-    ) -> Answer<'_, ListAllocationsReply> {
-        not_implemented("list_allocations")
-    }
+        request: ListComplianceRequest,
+    ) -> Answer<'_, ListAllocationsReply>;
     /// Calls `ListBanks`.
     fn list_banks(&self, request: ListBanksRequest) -> Answer<'_, ListBanksReply>;
-    /// Calls `ListCancellations`. The default fails, and so does the audit.
+    /// Calls `ListCancellations`.
     fn list_cancellations(
         &self,
-        _request: ListCancellationsRequest,
-    ) -> Answer<'_, ListCancellationsReply> {
-        not_implemented("list_cancellations")
-    }
+        request: ListCancellationsRequest,
+    ) -> Answer<'_, ListCancellationsReply>;
     /// Calls `ListCarryOverApplications`.
     fn list_carry_over_applications(
         &self,
         request: ListCarryOverApplicationsRequest,
     ) -> Answer<'_, ListCarryOverApplicationsReply>;
-    /// Calls `ListCarryOvers`. The default fails, and so does the audit.
-    fn list_carry_overs(&self, _request: ListCarryOversRequest) -> Answer<'_, ListCarryOversReply> {
-        not_implemented("list_carry_overs")
-    }
+    /// Calls `ListCarryOvers`.
+    fn list_carry_overs(&self, request: ListCarryOversRequest) -> Answer<'_, ListCarryOversReply>;
     /// Calls `ListConsents`.
     fn list_consents(&self, request: ListConsentsRequest) -> Answer<'_, ListConsentsReply>;
     /// Calls `ListEmissions`.

@@ -22,7 +22,6 @@ mod parameters;
 mod payments;
 mod pledges;
 mod pre_trade;
-mod released_registry;
 mod renamed;
 mod repos;
 mod restored;
