@@ -132,9 +132,10 @@ mod tests {
     }
 
     #[test]
-    fn pages_get_plain_english_and_programs_get_the_released_sentence() {
-        let answer = json!({ "what": "the use of its tonnes", "name": "the use of its tonnes" });
-        let shown = json!({ "what": "the use of its allowances", "name": "the use of its tonnes" });
+    fn pages_get_plain_english_and_programs_get_the_frozen_sentence() {
+        let frozen = "lock 2 holds nothing any more";
+        let answer = json!({ "what": frozen, "name": frozen });
+        let shown = json!({ "what": "lock 2 has no allowances left", "name": frozen });
         assert_eq!(for_people(answer.clone()), shown);
         assert_eq!(for_programs(answer.clone()), answer);
     }

@@ -36,22 +36,23 @@ impl Health<'_> {
             None => faults.push("NO LEADER".to_owned()),
             Some(leader) if leader.quorum_age_ms > QUORUM_AGE_LIMIT_MS => {
                 let age_ms = leader.quorum_age_ms;
-                faults.push(text!("THE LEADER HEARS NO QUORUM SINCE {age_ms} ms"));
+                faults.push(text!("THE LEADER HEARS NO QUORUM (last contact {age_ms} ms ago)"));
             }
             Some(_) => {}
         }
         if let Some((one, other)) = halves(&self.answers) {
             faults.push(text!(
-                "THE CLUSTER IS SPLIT: {} AND {} LEAD WITHOUT EACH OTHER, STOP EVERY NODE OF ONE SIDE",
+                "THE CLUSTER IS SPLIT: {} and {} are both leaders, so stop every node on one \
+                 side",
                 one.node_name, other.node_name
             ));
         }
         if self.answers.iter().any(|status| status.bootstrapped && !status.membership_as_layout) {
-            faults.push("MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS".to_owned());
+            faults.push("THE VOTERS DO NOT MATCH THE LAYOUT".to_owned());
         }
         // Report the stall only if no more specific cause was found above.
         if faults.is_empty() && !self.commits() {
-            faults.push("NOTHING HAS BEEN COMMITTED IN THE LAST SECONDS".to_owned());
+            faults.push("NOTHING HAS BEEN COMMITTED RECENTLY".to_owned());
         }
         faults
     }

@@ -126,7 +126,7 @@ fn a_leader_that_is_cut_off_from_a_city_does_not_serve_though_all_answer() {
     };
     assert_eq!(aged(200), Vec::<String>::new());
     assert_eq!(aged(-1), Vec::<String>::new(), "it has just been elected");
-    assert_eq!(aged(4_000), ["THE LEADER HEARS NO QUORUM SINCE 4000 ms"]);
+    assert_eq!(aged(4_000), ["THE LEADER HEARS NO QUORUM (last contact 4000 ms ago)"]);
     let mut nodes = cluster(&[]);
     nodes[1] = changed(up(12), |status| status.quorum_age_ms = 4_000);
     assert_eq!(Health::new(&nodes).faults(), Vec::<String>::new(), "of a follower");
@@ -139,7 +139,7 @@ fn a_cluster_serves_only_while_its_leader_knows_of_a_commit() {
         nodes[0] = changed(up(11), change);
         Health::new(&nodes).faults()
     };
-    let stall = ["NOTHING HAS BEEN COMMITTED IN THE LAST SECONDS"];
+    let stall = ["NOTHING HAS BEEN COMMITTED RECENTLY"];
     assert_eq!(led_by(|leader| leader.commit_age_ms = 4_000), Vec::<String>::new());
     assert_eq!(led_by(|leader| leader.commit_age_ms = -1), stall);
     assert_eq!(
@@ -160,7 +160,7 @@ fn a_cluster_serves_only_while_its_leader_knows_of_a_commit() {
 fn a_missing_city_is_a_fault() {
     let mut nodes = cluster(&[]);
     nodes[3] = changed(up(21), |status| status.membership_as_layout = false);
-    assert_eq!(Health::new(&nodes).faults(), ["MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS"]);
+    assert_eq!(Health::new(&nodes).faults(), ["THE VOTERS DO NOT MATCH THE LAYOUT"]);
 }
 
 #[test]

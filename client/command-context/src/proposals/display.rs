@@ -66,7 +66,8 @@ pub fn with_looked_up(page: Page, effects: Effects) -> Page {
         Ok(effects) => effects,
         Err(ClientError::Denied { .. }) => Vec::new(),
         Err(ClientError::Rejected(refused)) => {
-            let why = refused.message;
+            let message = refused.message.as_str();
+            let why = language::of_results().map_or(message.into(), |it| it.say(message));
             vec![sentence!("as things stand this would be refused: {why}")]
         }
         Err(error) => vec![sentence!("the effects cannot be looked up now: {error}")],

@@ -53,7 +53,8 @@ pub(crate) fn emissions(entry: &Emissions) -> Record {
 }
 
 pub(crate) const APPLIED: &str =
-    "applied: nothing is surrendered until the province approves it with `compliance approve`";
+    "the application is submitted: nothing is surrendered until the province approves it with \
+     `compliance approve`";
 
 pub(crate) const CONFIRMING: &str =
     "approved: the obligation is reduced once the CCER registry has cancelled the offsets";

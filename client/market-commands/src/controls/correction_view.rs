@@ -25,7 +25,7 @@ pub(super) fn order_content(order: &OfficerOrder) -> Option<Record> {
 
 pub(super) fn order(order: &OfficerOrder) -> String {
     match &order.order {
-        None => "do what this version does not know; upgrade before you approve it".to_owned(),
+        None => "perform an operation that this release does not know; upgrade before you approve it".to_owned(),
         Some(Order::BankOpening(of)) => {
             let (bank, name) = (of.bank_id, &of.name);
             sentence!("admit settlement bank {bank} ({name})")
@@ -134,7 +134,7 @@ pub(super) fn reversal(of: &Reversal) -> String {
             "reverse event {event}, in which {yuan} yuan left the market at bank {bank} ({document})"
         ),
         ReversalKind::Unspecified => {
-            "do what this version does not know; upgrade before you approve it".to_owned()
+            "perform an operation that this release does not know; upgrade before you approve it".to_owned()
         }
     }
 }
@@ -162,19 +162,20 @@ pub(super) fn pending_recall(of: &PendingRecall) -> String {
 
 pub(super) fn excess_return(of: &ExcessReturn) -> String {
     let (tonnes, surrender, document) = (grouped(of.quantity_tco2e), of.surrender_id, &of.document);
-    sentence!("return {tonnes} t of surrender {surrender} to their holder ({document})")
+    sentence!("return {tonnes} t from surrender {surrender} to the holder ({document})")
 }
 
 pub(super) fn security_taking(of: &SecurityTaking) -> String {
     let SecurityTaking { account_id: account, bank_id: bank, instrument, document } = of;
     if !instrument.is_empty() {
         return sentence!(
-            "take the locked proceeds of account {account} at bank {bank} for its debt of \
+            "seize the locked proceeds of account {account} at bank {bank} for its debt of \
              {instrument} ({document})"
         );
     }
     sentence!(
-        "take the security of account {account} for its debt to the reserve at bank {bank} ({document})"
+        "seize the collateral of account {account} for its debt to the reserve at bank {bank} \
+         ({document})"
     )
 }
 
@@ -185,7 +186,7 @@ pub(super) fn topup_shortening(of: &TopupShortening) -> String {
 
 pub(super) fn max_secured_amount(of: &MaxSecuredAmount) -> String {
     let (pledge, yuan, document) = (of.pledge_id, grouped(&of.max_secured_yuan), &of.document);
-    sentence!("let pledge {pledge} secure up to {yuan} yuan ({document})")
+    sentence!("set the maximum secured amount of pledge {pledge} to {yuan} yuan ({document})")
 }
 
 pub(super) fn sectors(of: &AccountSectors) -> String {

@@ -25,10 +25,10 @@ pub(crate) fn does(command: &Command) -> String {
             sentence!("create {tonnes} t of {instrument} in account {account} ({})", of.document)
         }
         Command::BookLoading(books) => loading(books),
-        Command::Suspension(of) => sentence!("stop settlement day {}", of.date),
-        Command::Resumption(of) => sentence!("let settlement day {} go on", of.date),
+        Command::Suspension(of) => sentence!("suspend settlement day {}", of.date),
+        Command::Resumption(of) => sentence!("resume settlement day {}", of.date),
         Command::ReserveUse(of) => sentence!(
-            "deliver held trade {} of {} with money of the reserve ({})",
+            "deliver held trade {} of {} with money from the reserve ({})",
             of.trade_number,
             of.date,
             of.document
@@ -44,7 +44,7 @@ pub(crate) fn does(command: &Command) -> String {
         Command::Allocation(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
             sentence!(
-                "give {tonnes} t of {instrument} of province {} to account {} ({})",
+                "allocate {tonnes} t of {instrument} from province {} to account {} ({})",
                 of.province,
                 of.account_id,
                 of.document
@@ -53,13 +53,13 @@ pub(crate) fn does(command: &Command) -> String {
         Command::Recall(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
             sentence!(
-                "take {tonnes} t of {instrument} back from account {} for good ({})",
+                "permanently recall {tonnes} t of {instrument} from account {} ({})",
                 of.account_id,
                 of.document
             )
         }
         Command::EmissionsCorrection(of) => sentence!(
-            "replace the emissions of entry {} by {} t ({})",
+            "correct emissions record {} to {} t ({})",
             of.corrects_emissions_id,
             grouped(of.verified_tco2e),
             of.document
@@ -68,15 +68,15 @@ pub(crate) fn does(command: &Command) -> String {
             let (tonnes, from, to) =
                 (grouped(of.quantity_tco2e), &of.from_instrument, &of.to_instrument);
             let (account, document) = (of.account_id, &of.document);
-            sentence!("turn {tonnes} t of {from} in account {account} into {to} ({document})")
+            sentence!("carry over {tonnes} t of {from} in account {account} into {to} ({document})")
         }
         Command::CarryOverLimits(of) => {
             let (firms, to, document) = (of.firms.len(), &of.to_instrument, &of.document);
-            sentence!("fix what firms may carry over into {to}, {firms} of them ({document})")
+            sentence!("set the limits for carrying over into {to} for {firms} firms ({document})")
         }
         Command::CarryOverProcessing(of) => {
             let (count, document) = (of.application_ids.len(), &of.document);
-            sentence!("carry out applications to carry over, {count} of them ({document})")
+            sentence!("execute {count} carry-over applications ({document})")
         }
         Command::AuthorityAuction(order) => auctioning(order),
         Command::PreviousClose(of) => {
@@ -113,8 +113,8 @@ pub(crate) fn does(command: &Command) -> String {
             let (province, account, year) = (of.province, of.account_id, of.year);
             let document = &of.document;
             sentence!(
-                "surrender {tonnes} t of {instrument} that province {province} withheld, for what \
-                 account {account} owes for {year} ({document})"
+                "surrender {tonnes} t of {instrument} that province {province} withheld, towards \
+                 the {year} obligation of account {account} ({document})"
             )
         }
         Command::ParameterChange(change) => setting(change),
@@ -122,11 +122,11 @@ pub(crate) fn does(command: &Command) -> String {
             sentence!("put pledge {} in force (filed as {})", of.pledge_id, of.filing_reference)
         }
         Command::PledgeEnforcement(of) => {
-            sentence!("let the tonnes of pledge {} be sold ({})", of.pledge_id, of.document)
+            sentence!("allow the sale of the collateral of pledge {} ({})", of.pledge_id, of.document)
         }
         Command::CourtRelease(of) => {
             let (pledge, document) = (of.pledge_id, &of.document);
-            sentence!("give everything of pledge {pledge} back, as a court orders ({document})")
+            sentence!("release pledge {pledge} in full, by court order ({document})")
         }
         Command::FreezeOrder(order) => freeze(order),
         Command::FreezeRenewal(of) => {
@@ -140,9 +140,9 @@ pub(crate) fn does(command: &Command) -> String {
                 "pay {yuan} yuan of freeze {freeze} to {payee}, as a court orders ({document})"
             )
         }
-        Command::FreezeLifting(of) => sentence!("end freeze {} ({})", of.freeze_id, of.document),
+        Command::FreezeLifting(of) => sentence!("lift freeze {} ({})", of.freeze_id, of.document),
         Command::FreezeExecution(of) => sentence!(
-            "give {} t of freeze {} to account {}, as a court orders ({})",
+            "transfer {} t held under freeze {} to account {}, by court order ({})",
             grouped(of.quantity_tco2e),
             of.freeze_id,
             of.to_account_id,
@@ -154,20 +154,20 @@ pub(crate) fn does(command: &Command) -> String {
         }
         Command::PolicyChange(of) => {
             let sha256 = registry_client::hex(&<sha2::Sha256 as sha2::Digest>::digest(&of.policy));
-            sentence!("have checkpoints signed as the policy with the hash {sha256} says")
+            sentence!("sign log checkpoints under the policy file with the hash {sha256}")
         }
         Command::SigningKeyRegistration(of) => {
             sentence!("let {} sign with the key {} ({})", of.holder, of.public_key, of.document)
         }
         Command::SigningKeyRevocation(of) => {
-            sentence!("end the signing key {} for good ({})", of.public_key, of.document)
+            sentence!("permanently revoke the signing key {} ({})", of.public_key, of.document)
         }
         Command::SignatureDemand(of) if of.from_date.is_empty() => {
-            sentence!("stop demanding signatures of the role {} ({})", of.role, of.document)
+            sentence!("stop requiring signatures from the role {} ({})", of.role, of.document)
         }
         Command::SignatureDemand(of) => {
             sentence!(
-                "demand signatures of the role {} from {} on ({})",
+                "require signatures from the role {}, starting on {} ({})",
                 of.role,
                 of.from_date,
                 of.document
@@ -190,7 +190,7 @@ pub(crate) fn does(command: &Command) -> String {
 pub(crate) fn does_to(command: &Command, present_name: Option<&str>) -> String {
     let does = does(command);
     match present_name.map(plain) {
-        Some(name) => sentence!("{does}, whose name is {name} until then"),
+        Some(name) => sentence!("{does}; the holder's current name is {name}"),
         None => does,
     }
 }
@@ -201,7 +201,7 @@ fn loading(books: &BookLoading) -> String {
         i128::from(held.registered_tco2e) + i128::from(held.trading_tco2e)
     });
     let (accounts, tonnes) = (grouped(books.accounts.len()), grouped(tonnes.sum::<i128>()));
-    sentence!("open accounts with what they hold: {accounts}, with {tonnes} t ({})", books.document)
+    sentence!("open {accounts} accounts with opening balances of {tonnes} t in total ({})", books.document)
 }
 
 fn auctioning(order: &AuthorityAuction) -> String {
@@ -232,12 +232,13 @@ fn paying_out(payout: &Payout) -> String {
 fn renaming(change: &AccountChange) -> String {
     let AccountChange { account_id, name, uscc, document } = change;
     match (name.as_str(), uscc.as_str()) {
-        (name, "") => sentence!("call the holder of account {account_id} {name} ({document})"),
+        (name, "") => sentence!("rename the holder of account {account_id} to {name} ({document})"),
         ("", code) => {
             sentence!("give the holder of account {account_id} the credit code {code} ({document})")
         }
         (name, code) => sentence!(
-            "call the holder of account {account_id} {name}, with the credit code {code} ({document})"
+            "rename the holder of account {account_id} to {name}, with the credit code {code} \
+             ({document})"
         ),
     }
 }
@@ -261,7 +262,7 @@ fn transfer(order: &NonTradeTransfer) -> String {
     let moving = moving(order);
     match order.liable_account_id {
         0 => moving,
-        liable => sentence!("{moving}, with account {liable} liable for what the giver still owes"),
+        liable => sentence!("{moving}, with account {liable} liable for the sender's open obligations"),
     }
 }
 
@@ -270,12 +271,13 @@ fn moving(order: &NonTradeTransfer) -> String {
     let document = &order.document;
     match order.instrument.as_str() {
         "" => sentence!(
-            "give everything that is registered in account {from} to account {to} ({document})"
+            "transfer all registered holdings of account {from} to account {to} ({document})"
         ),
         instrument => {
             let tonnes = grouped(order.quantity_tco2e);
             sentence!(
-                "give {tonnes} t of {instrument} of account {from} to account {to} ({document})"
+                "transfer {tonnes} t of {instrument} from account {from} to account {to} \
+                 ({document})"
             )
         }
     }

@@ -26,7 +26,7 @@ pub(crate) fn is_open_to_officers(order: &Order) -> bool {
 pub(crate) fn does(of: &FirmOrder) -> String {
     let account = of.account_id;
     let Some(order) = &of.order else {
-        return "do what this version does not know; upgrade before you approve it".to_owned();
+        return "perform an operation that this release does not know; upgrade before you approve it".to_owned();
     };
     match order {
         Order::Surrender(of) if of.offset_id != 0 => {
@@ -43,8 +43,8 @@ pub(crate) fn does(of: &FirmOrder) -> String {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
             let (beneficiary, reason) = (&of.beneficiary, &of.reason);
             sentence!(
-                "cancel {tonnes} t of {instrument} of account {account} for good, in favour of \
-                 {beneficiary} ({reason})"
+                "permanently cancel {tonnes} t of {instrument} from account {account}, on behalf \
+                 of {beneficiary} ({reason})"
             )
         }
         Order::Withdrawal(of) => {
@@ -54,7 +54,8 @@ pub(crate) fn does(of: &FirmOrder) -> String {
         Order::Help(of) => {
             let request = of.surrender_id;
             sentence!(
-                "help another firm with tonnes of account {account}, as request {request} asks"
+                "provide allowances from account {account} for another firm's surrender \
+                 {request}"
             )
         }
         Order::Pledge(offer) => pledging(account, offer),
@@ -78,7 +79,8 @@ pub(crate) fn does(of: &FirmOrder) -> String {
         }
         Order::ClaimPayment(of) => {
             let (yuan, pledge) = (grouped(&of.amount_yuan), of.pledge_id);
-            sentence!("pay {yuan} yuan of account {account} on the claim of pledge {pledge}")
+            sentence!("pay {yuan} yuan from account {account} towards the debt that pledge {pledge} \
+                 secures")
         }
         Order::Undertaking(of) => undertaking(account, &of.terms.clone().unwrap_or_default()),
         Order::ClaimTakeover(of) => {
@@ -122,7 +124,8 @@ fn substituting(account: u64, offer: &OfferSubstitutionRequest) -> String {
     let (terms, pledge) = (offer.offer.clone().unwrap_or_default(), offer.pledge_id);
     let (tonnes, instrument) = (grouped(terms.quantity_tco2e), &terms.instrument);
     sentence!(
-        "offer {tonnes} t of {instrument} of account {account} in place of what pledge {pledge} holds"
+        "offer {tonnes} t of {instrument} from account {account} as substitute collateral for \
+         pledge {pledge}"
     )
 }
 

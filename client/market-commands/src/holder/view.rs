@@ -74,9 +74,9 @@ pub(crate) fn reorganisation(entry: &Reorganisation) -> Record {
 pub(crate) fn restricted(scope: RestrictionScope) -> &'static str {
     match scope {
         RestrictionScope::Trading => "its trading",
-        RestrictionScope::Units => "the use of its tonnes",
+        RestrictionScope::Units => "the use of its allowances",
         RestrictionScope::Cash => "the use of its money",
-        RestrictionScope::All => "its trading and the use of its tonnes and money",
+        RestrictionScope::All => "its trading and the use of its allowances and money",
         RestrictionScope::Unspecified => "something that this version does not know",
     }
 }
@@ -89,7 +89,8 @@ pub(crate) fn restricting(order: &AccountRestriction) -> String {
     let AccountRestriction { account_id, reason, document, .. } = order;
     let (what, who) = (restricted(order.scope()), authority(order.by_exchange));
     sentence!(
-        "restrict account {account_id} in {what}, as {who} decided because of {reason} ({document})"
+        "place a restriction on account {account_id} that covers {what}, as {who} decided \
+         because of {reason} ({document})"
     )
 }
 
@@ -104,21 +105,21 @@ pub(crate) fn lifting(order: &RestrictionLifting) -> String {
 pub(crate) fn limiting(order: &AccountLimits) -> String {
     let AccountLimits { account_id, limits, document } = order;
     let Some(limits) = limits else {
-        return sentence!("take the daily limits of account {account_id} away ({document})");
+        return sentence!("remove the daily limits of account {account_id} ({document})");
     };
     let (tonnes, yuan) = (grouped(limits.daily_tco2e), grouped(&limits.daily_yuan));
     sentence!(
-        "let those who act alone commit {tonnes} t and {yuan} yuan a day of account {account_id} \
-         ({document})"
+        "set the daily limits for one person on account {account_id} to {tonnes} t and {yuan} \
+         yuan ({document})"
     )
 }
 
 pub(crate) fn closing(order: &AccountClosure) -> String {
     let AccountClosure { account_id, successor_account_id, document } = order;
     match successor_account_id {
-        0 => sentence!("close account {account_id} for ever ({document})"),
+        0 => sentence!("close account {account_id} permanently ({document})"),
         successor => sentence!(
-            "close account {account_id} for ever, with account {successor} as its successor \
+            "close account {account_id} permanently, with account {successor} as its successor \
              ({document})"
         ),
     }

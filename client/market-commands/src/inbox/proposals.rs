@@ -110,7 +110,7 @@ fn items(
     let expiry = sentence!("proposal {id} by {maker} expires at {until} unless it is approved");
     let expiry = Item::new(List::Deadlines, "proposal_expiry", expiry);
     let told = command.map_or_else(
-        || "do what this version does not know; upgrade before you approve it".to_owned(),
+        || "perform an operation that this release does not know; upgrade before you approve it".to_owned(),
         proposal_words::does,
     );
     let may_read_names = matches!(reader.role, Role::Registry | Role::Auditor);

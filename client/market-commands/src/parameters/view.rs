@@ -32,45 +32,45 @@ fn described(name: Name) -> (Form, &'static str) {
     match name {
         Name::ListedBand => (Form::Percent, "the price band of listed trades"),
         Name::BlockBand => (Form::Percent, "the price band of block trades"),
-        Name::BlockThreshold => (Form::Tonnes, "the least size of a block trade"),
+        Name::BlockThreshold => (Form::Tonnes, "the minimum size of a block trade"),
         Name::ListedHours => (Form::Hours, "the hours of listed trades"),
         Name::BlockHours => (Form::Hours, "the hours of block trades"),
         Name::ClosedDays => (Form::Days, "the days without trading"),
-        Name::CcerShare => (Form::Percent, "the share that CCER may meet"),
-        Name::SurrenderDeadline => (Form::Day, "the deadline of surrender"),
-        Name::Vintages => (Form::Vintages, "the vintages until the deadline"),
-        Name::ArrearsVintages => (Form::Vintages, "the vintages of arrears"),
-        Name::PreAllocationShare => (Form::Percent, "the share of pre-allocation"),
-        Name::CarryOverBase => (Form::Tonnes, "the base of carry-over"),
+        Name::CcerShare => (Form::Percent, "the maximum share of an obligation that CCER may offset"),
+        Name::SurrenderDeadline => (Form::Day, "the surrender deadline"),
+        Name::Vintages => (Form::Vintages, "the vintages that can be surrendered until the deadline"),
+        Name::ArrearsVintages => (Form::Vintages, "the vintages that can be surrendered after the deadline"),
+        Name::PreAllocationShare => (Form::Percent, "the maximum pre-allocation share"),
+        Name::CarryOverBase => (Form::Tonnes, "the carry-over base quantity"),
         Name::CarryOverShare => (Form::Percent, "the share of net sales in carry-over"),
-        Name::Repos => (Form::Switch, "the making of repos"),
+        Name::Repos => (Form::Switch, "the permission for new repos"),
         Name::SecondPerson => (Form::Switch, "the need for a second person"),
-        Name::Persons => (Form::Switch, "the admission of persons"),
-        Name::CcerBridge => (Form::Switch, "the bridge to the registry of CCER"),
-        Name::CcerRegisteredFrom => (Form::Day, "the first day of registration of CCER"),
-        Name::OldCcerBefore => (Form::Day, "the end of the old scheme of CCER"),
+        Name::Persons => (Form::Switch, "the permission for individuals to open accounts"),
+        Name::CcerBridge => (Form::Switch, "the bridge to the CCER registry"),
+        Name::CcerRegisteredFrom => (Form::Day, "the earliest registration date of usable CCER"),
+        Name::OldCcerBefore => (Form::Day, "the end date of the old CCER scheme"),
         Name::OldCcerUntil => (Form::Day, "the last day to use old CCER"),
         Name::BuyerDeadline => (Form::Minutes, "a buyer's time to top up"),
         Name::SellerDeadline => (Form::Minutes, "a seller's time to top up"),
-        Name::BuyerCover => (Form::List, "the cover of a buyer's default"),
-        Name::SellerCover => (Form::List, "the cover of a seller's default"),
-        Name::ReserveAccount => (Form::Whole, "the account of the reserve's tonnes"),
-        Name::MustCover => (Form::Switch, "the duty to cover"),
+        Name::BuyerCover => (Form::List, "the sources that cover a buyer's default"),
+        Name::SellerCover => (Form::List, "the sources that cover a seller's default"),
+        Name::ReserveAccount => (Form::Whole, "the account that holds the reserve's allowances"),
+        Name::MustCover => (Form::Switch, "the rule that a buyer's default must be covered"),
         Name::TradingFee => (Form::Percent, "the trading fee"),
-        Name::CarryOverBaseIndustry => (Form::Tonnes, "the base of carry-over in industry"),
+        Name::CarryOverBaseIndustry => (Form::Tonnes, "the carry-over base quantity for steel, cement and aluminium"),
         Name::CarryOverSalesFrom => (Form::Day, "the first day of sales for carry-over"),
-        Name::CarryOverCutOff => (Form::Day, "the cut-off of carry-over"),
-        Name::CarryOverDeadline => (Form::Day, "the deadline of carry-over"),
-        Name::CarryOverYears => (Form::Vintages, "the years to be met for carry-over"),
+        Name::CarryOverCutOff => (Form::Day, "the carry-over cut-off date"),
+        Name::CarryOverDeadline => (Form::Day, "the deadline for carry-over applications"),
+        Name::CarryOverYears => (Form::Vintages, "the years in which a firm must have complied on time to carry over"),
         Name::IndexWeights => (Form::List, "the weights of the composite index"),
-        Name::MinimumGroup => (Form::Whole, "the smallest group that is published"),
+        Name::MinimumGroup => (Form::Whole, "the minimum number of firms in a published group"),
         Name::Controls => (Form::List, "the level of controls"),
         Name::CoverLimit => (Form::Whole, "the limit of an account's debt to the reserve"),
         Name::RepaymentDays => (Form::Whole, "the days to repay the reserve"),
         Name::MarginVolume => (Form::Tonnes, "the minimum volume for margin calls"),
         Name::GraceDays => (Form::Whole, "the days of grace for a surrender"),
         Name::PreAllocationShareIndustry => {
-            (Form::Percent, "the share of pre-allocation in industry")
+            (Form::Percent, "the maximum pre-allocation share for steel, cement and aluminium")
         }
         Name::ShortBankHold => (Form::Switch, "the hold on withdrawals at a short bank"),
         Name::SaleProceeds => (Form::Switch, "the use of sale proceeds for orders"),
@@ -135,7 +135,7 @@ pub(crate) fn change(change: &ParameterChange) -> Record {
 }
 
 /// The text that is shown as the start date of a parameter change that gives no date.
-pub(crate) const FIRST_FREE_DAY: &str = "the first day that is not decided";
+pub(crate) const FIRST_FREE_DAY: &str = "the first day for which the value can still change";
 
 fn setting(name: Name, value: &str, instrument: &str, year: u32) -> Record {
     let record = Record::default()

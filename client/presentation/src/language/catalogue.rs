@@ -1,5 +1,5 @@
-//! The catalogues, in gettext's format: Chinese translations, and plain English for sentences that
-//! cannot be reworded in the source.
+//! The catalogues, in gettext's format: Chinese translations, and today's English for the
+//! ledger's frozen sentences.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -10,26 +10,20 @@ use registry_wording::SEPARATORS;
 
 use super::index::Index;
 use super::template::Template;
-use super::{Language, messages, system};
+use super::{messages, system};
 
 /// The Chinese catalogues of sentences. There is one each for help, the commands, the libraries,
 /// the nodes, the ledger and the exceptions report.
-///
-/// The last catalogue is edited by hand. It has the sentences that older releases send or have
-/// stored, without their templates.
-pub const SENTENCES: [(&str, &str); 7] = [
+pub const SENTENCES: [(&str, &str); 6] = [
     ("help.po", include_str!("../../zh/help.po")),
     (COMMANDS, include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
     ("ledger.po", include_str!("../../zh/ledger.po")),
     ("exceptions.po", include_str!("../../zh/exceptions.po")),
-    (OLDER_NODES, include_str!("../../zh/older-nodes.po")),
 ];
 /// The catalogue of the templates of `say!` and `sentence!`.
 pub const COMMANDS: &str = "registryctl.po";
-/// The only catalogue of sentences against whose templates a finished sentence is matched.
-pub const OLDER_NODES: &str = "older-nodes.po";
 /// Codes, and the single words that are translated only as an argument of a template.
 const WORDS: &str = include_str!("../../zh/words.po");
 /// The titles of fields by key, and the names of enum values by wire name.
@@ -37,8 +31,6 @@ pub const FIELDS: &str = include_str!("../../zh/fields.po");
 /// The catalogue for the console's pages. The pages substitute the arguments themselves, in the
 /// browser.
 pub const PAGES: &str = include_str!("../../zh/console.po");
-/// Plain English for the commands' sentences that are also JSON or CSV values.
-pub const RELEASED: &str = include_str!("../../en/released.po");
 
 /// The catalogue for the texts that describe the console's forms.
 pub const FORMS: &str = include_str!("../../zh/forms.po");
@@ -49,22 +41,18 @@ pub const VERIFIER: &str = include_str!("../../zh/verifier.po");
 const DEPTH: usize = 6;
 
 static CHINESE: LazyLock<Catalogue> = LazyLock::new(|| {
-    let of = |is_matched: bool| {
-        let files =
-            SENTENCES.into_iter().filter(move |(name, _)| (*name == OLDER_NODES) == is_matched);
-        files.flat_map(|(_, file)| entries(file))
-    };
+    let sentences = SENTENCES.into_iter().flat_map(|(_, file)| entries(file));
     let (codes, words): (Vec<_>, Vec<_>) =
         entries(WORDS).into_iter().partition(|(word, _)| *word == word.to_uppercase());
     Catalogue {
         fields: entries(FIELDS).into_iter().collect(),
         translates_system_errors: true,
         words: words.into_iter().chain(messages::chinese_words()).collect(),
-        ..Catalogue::load(of(false).chain(codes), of(true).chain(messages::chinese_by_sentence()))
+        ..Catalogue::load(sentences.chain(codes), messages::chinese_by_sentence())
     }
 });
 static PLAIN_ENGLISH: LazyLock<Catalogue> =
-    LazyLock::new(|| Catalogue::load(entries(RELEASED), messages::english_by_sentence()));
+    LazyLock::new(|| Catalogue::load([], messages::english_by_sentence()));
 
 #[derive(Default)]
 struct Catalogue {
@@ -232,13 +220,9 @@ pub(super) fn plain_english(text: &str) -> Option<String> {
     PLAIN_ENGLISH.sentence(text, DEPTH)
 }
 
-/// Returns the template that people read instead of a command's source text, if the two differ.
-pub(super) fn own_template(language: Language, source: &str) -> Option<&'static str> {
-    let catalogue = match language {
-        Language::En => &PLAIN_ENGLISH,
-        Language::Zh => &CHINESE,
-    };
-    catalogue.own.get(source).map(String::as_str)
+/// Returns the Chinese template for a command's source text.
+pub(super) fn chinese_template(source: &str) -> Option<&'static str> {
+    CHINESE.own.get(source).map(String::as_str)
 }
 
 pub(super) fn field(name: &str) -> Option<&'static str> {

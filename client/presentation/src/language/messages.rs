@@ -13,7 +13,7 @@ use super::{Language, catalogue, of_results};
 
 /// The Chinese templates. An entry's context is the message's id.
 pub const CHINESE: &str = include_str!("../../zh/messages.po");
-/// The ledger's released sentences. Older nodes, and versions 1 to 15 of the rules, send no id.
+/// The ledger's frozen sentences. Versions 1 to 15 of the rules stored them without an id.
 const FROZEN: &str = include_str!("../../../../node/ledger/src/message/frozen.txt");
 
 /// A message's current templates.

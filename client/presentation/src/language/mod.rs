@@ -7,11 +7,10 @@
 //! - A library's text is finished English when it arrives, and [`say`](say()) looks it up. A text
 //!   without arguments is a key of the catalogue, and any other text has a remembered
 //!   [origin](registry_wording::Origin).
-//! - A text that an older release has sent or stored is matched against templates.
+//! - A frozen sentence of the ledger that arrives without an id is matched against templates.
 //!
 //! The catalogues are in `zh/*.po`. A text that they lack is shown in English. JSON output is always
-//! English. Some English sentences cannot change, because they are JSON or CSV values, so
-//! `en/released.po` maps them to the plain English that people read.
+//! English.
 
 pub mod catalogue;
 mod index;

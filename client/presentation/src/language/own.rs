@@ -30,12 +30,16 @@ pub fn for_result(template: &str, arguments: &Arguments<'_>) -> String {
 fn fill(language: Option<Language>, source: &str, arguments: &Arguments<'_>) -> String {
     let values: Vec<_> = arguments.iter().map(|(name, value)| (*name, value.to_string())).collect();
     let values: Vec<_> = values.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    let translated = language.and_then(|language| catalogue::own_template(language, source));
+    let language = language.unwrap_or_default();
+    let translated = match language {
+        Language::En => None,
+        Language::Zh => catalogue::chinese_template(source),
+    };
     // The macros accept only valid templates, and a test checks the catalogues.
     let Some(template) = Template::parse(translated.unwrap_or(source)) else {
         return source.to_owned();
     };
-    template.filled(&values, |phrase| language.unwrap_or_default().say(phrase).into_owned())
+    template.filled(&values, |phrase| language.say(phrase).into_owned())
 }
 
 #[cfg(test)]
@@ -49,7 +53,8 @@ mod tests {
 
     fn one_city() -> String {
         let (durable_city, city_out, document) = ("wuhan", "shanghai", DOCUMENT);
-        sentence!("commits are durable in {durable_city} only: {city_out} is out ({document})")
+        sentence!("commits are durable in {durable_city} only: {city_out} is out of the quorum \
+             ({document})")
     }
 
     #[test]
@@ -60,13 +65,11 @@ mod tests {
     }
 
     #[test]
-    fn only_people_get_the_plain_wording_of_a_value() {
-        let start = "commits are durable in wuhan only: shanghai is out";
+    fn a_value_stays_english_for_programs_and_spreadsheets() {
+        let start = "commits are durable in wuhan only: shanghai is out of the quorum";
         for reader in [Reader::Program, Reader::Spreadsheet(Language::Zh)] {
             assert_eq!(read_by(reader, one_city), format!("{start} ({DOCUMENT})"));
         }
-        let plain = read_by(Reader::Person(Language::En), one_city);
-        assert_eq!(plain, format!("{start} of the quorum ({DOCUMENT})"));
     }
 
     #[test]

@@ -79,14 +79,15 @@ pub fn one_city(topology: &Topology) -> String {
     let document = crate::language::messages::in_result(document_parts, document);
     match part(topology) {
         CityPhase::Leaving => sentence!(
-            "{city_out} is on its way out ({document}): commits need not be durable there any \
-             more, but its nodes are needed until the voters in force are those commanded"
+            "{city_out} is leaving the quorum ({document}): commits no longer have to be durable \
+             there, but keep its nodes running until `voters in force` equals `voters commanded`"
         ),
         CityPhase::Out => {
-            sentence!("commits are durable in {durable_city} only: {city_out} is out ({document})")
+            sentence!("commits are durable in {durable_city} only: {city_out} is out of the quorum \
+                 ({document})")
         }
         CityPhase::Returning => sentence!(
-            "commits are durable in {durable_city} only: {city_out} is out, on its way back \
+            "commits are durable in {durable_city} only: {city_out} is rejoining the quorum \
              ({document})"
         ),
     }
@@ -221,18 +222,18 @@ mod tests {
     #[test]
     fn a_city_is_told_to_be_out_only_once_its_nodes_are_not_needed() {
         let leaving = record(&WUHAN, &BOTH, false);
-        assert!(one_city(&leaving).contains("on its way out (change 7)"), "{}", one_city(&leaving));
+        assert!(one_city(&leaving).contains("leaving the quorum (change 7)"), "{}", one_city(&leaving));
         assert!(!one_city(&leaving).contains("wuhan only"), "{}", one_city(&leaving));
         assert!(next_step(&leaving).contains("stop no node of shanghai"));
         assert_eq!(standings(&leaving), ["voter, leaving", "voter"]);
 
         let out = record(&WUHAN, &WUHAN, false);
-        assert!(one_city(&out).contains("durable in wuhan only: shanghai is out (change 7)"));
+        assert!(one_city(&out).contains("durable in wuhan only: shanghai is out of the quorum (change 7)"));
         assert!(next_step(&out).contains("may be stopped"));
         assert_eq!(standings(&out), ["out", "voter"]);
 
         let mut back = record(&BOTH, &WUHAN, true);
-        assert!(one_city(&back).contains("on its way back"));
+        assert!(one_city(&back).contains("is rejoining the quorum"));
         assert!(next_step(&back).contains("`failover prefer --city`"));
         back.preferred_city = "wuhan".to_owned();
         assert!(!next_step(&back).contains("failover prefer"));
@@ -243,7 +244,7 @@ mod tests {
         let mut taken_back = leaving.clone();
         taken_back.one_city.as_mut().expect("out").document = "change 9".to_owned();
         let told = one_city(&taken_back);
-        assert!(told.contains("on its way out (change 9)") && told.contains("needed"), "{told}");
+        assert!(told.contains("leaving the quorum (change 9)") && told.contains("running"), "{told}");
         assert!(next_step(&taken_back).contains("decided, not done yet"));
         let (city, seats, voters) = ("shanghai".to_owned(), 1, 1);
         taken_back.cities = vec![CityRecord { city, seats, voters, is_witness: false }];

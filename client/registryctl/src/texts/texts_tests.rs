@@ -14,7 +14,7 @@ use prost_reflect::DescriptorPool;
 use registry_client::ClientError;
 use registry_client::journal::Finding;
 use registry_presentation::language::catalogue::{
-    self, COMMANDS, FIELDS, FORMS, OLDER_NODES, PAGES, SENTENCES, VERIFIER,
+    self, COMMANDS, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER,
 };
 use registry_presentation::language::template::Template;
 use registry_presentation::language::{Language, messages};
@@ -474,9 +474,7 @@ fn every_cluster_change_has_a_chinese_name() {
 fn every_text_is_found_again_with_long_arguments() {
     const LONG: &str = "/home/clerk/2021/december/books-of-2021-12-16.csv";
     let mut lost = Vec::new();
-    let matched = SENTENCES.into_iter().filter(|(name, _)| *name == OLDER_NODES);
-    let matched = matched.flat_map(|(_, file)| catalogue::entries(file));
-    for (en, _) in matched.chain(messages::chinese_by_sentence()) {
+    for (en, _) in messages::chinese_by_sentence() {
         let Some(template) = Template::parse(&en) else { continue };
         let arguments: Vec<_> = template.arguments().into_iter().map(|name| (name, LONG)).collect();
         if catalogue::sentence(&template.filled(&arguments, str::to_owned)).is_none() {

@@ -1,19 +1,18 @@
-//! People read plain English where programs get a sentence that cannot change.
+//! People read plain English where programs get a frozen sentence of the ledger.
 
 use std::collections::BTreeSet;
 
 use registry_command_context::advice::AdviceContext;
 use registry_command_context::exit;
 use registry_command_context::task::Task;
-use registry_presentation::language::catalogue::{self, OLDER_NODES, RELEASED, SENTENCES};
+use registry_presentation::language::catalogue::{self, SENTENCES};
 use registry_presentation::language::template::Template;
 use registry_presentation::language::{Language, messages, say};
 
 /// Returns the sentences of the current sources. Another test keeps the Chinese catalogues in step
 /// with the sources.
 fn current_sentences() -> BTreeSet<String> {
-    let current = SENTENCES.into_iter().filter(|(name, _)| *name != OLDER_NODES);
-    let current = current.flat_map(|(_, file)| catalogue::entries(file));
+    let current = SENTENCES.into_iter().flat_map(|(_, file)| catalogue::entries(file));
     current.chain(messages::chinese_by_sentence()).map(|(source, _)| source).collect()
 }
 
@@ -26,31 +25,13 @@ fn example(text: &str) -> Option<String> {
     Some(template.filled(&arguments, str::to_owned))
 }
 
-#[test]
-fn every_reworded_sentence_is_in_the_sources_and_keeps_its_placeholders() {
-    let (current, entries) = (current_sentences(), catalogue::entries(RELEASED));
-    assert_eq!(entries.len(), RELEASED.matches("\nmsgid ").count() - 1, "all but the header");
-    for (released, plain) in entries {
-        assert!(current.contains(&released), "no source has this sentence: {released}");
-        let [released, plain] = [&released, &plain].map(|text| Template::parse(text).expect(text));
-        assert_eq!(plain.arguments(), released.arguments(), "{released:?}");
-    }
-}
-
-/// Returns the finished sentences that people read in other words, with those words.
-fn reworded_sentences() -> Vec<(String, String)> {
-    let mut sentences = catalogue::entries(RELEASED);
-    sentences.retain(|(released, _)| !released.contains('{'));
-    [sentences, messages::english_by_sentence()].concat()
-}
-
 /// Some texts pass through `say` twice, so the plain wording must not match an entry itself.
 #[test]
 fn every_reworded_sentence_is_found_and_is_reworded_only_once() {
     let mut wrong = Vec::new();
-    for (released, plain) in reworded_sentences() {
-        let [released, plain] = [&released, &plain].map(|text| example(text).expect(text));
-        let shown = [&released, &plain].map(|text| Language::En.say(text).into_owned());
+    for (frozen, plain) in messages::english_by_sentence() {
+        let [frozen, plain] = [&frozen, &plain].map(|text| example(text).expect(text));
+        let shown = [&frozen, &plain].map(|text| Language::En.say(text).into_owned());
         wrong.extend(shown.into_iter().filter(|shown| *shown != plain));
     }
     assert_eq!(wrong, [""; 0]);
@@ -58,7 +39,7 @@ fn every_reworded_sentence_is_found_and_is_reworded_only_once() {
 
 #[test]
 fn other_sentences_are_not_reworded() {
-    let reworded = reworded_sentences().into_iter().map(|(released, _)| released);
+    let reworded = messages::english_by_sentence().into_iter().map(|(frozen, _)| frozen);
     let reworded: BTreeSet<String> = reworded.collect();
     let current = current_sentences();
     let others = current.difference(&reworded).filter_map(|text| example(text));
@@ -68,19 +49,10 @@ fn other_sentences_are_not_reworded() {
 
 #[test]
 fn a_sentence_after_a_separator_is_reworded() {
-    let cases = [
-        (
-            "the cluster does not serve: NO LEADER; MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS",
-            "the cluster does not serve: NO LEADER; THE VOTERS DO NOT MATCH THE LAYOUT",
-        ),
-        (
-            "Permission denied (os error 13): lock 2 holds nothing any more",
-            "Permission denied (os error 13): lock 2 has no allowances left",
-        ),
-    ];
-    for (released, plain) in cases {
-        assert_eq!(say(released), plain);
-    }
+    assert_eq!(
+        say("Permission denied (os error 13): lock 2 holds nothing any more"),
+        "Permission denied (os error 13): lock 2 has no allowances left"
+    );
 }
 
 #[test]
