@@ -8,7 +8,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use registry_client::pki::{self, LaterRole};
+use registry_client::pki::{self, Role};
 use registry_proto::ccer::reduction_registry_server::{ReductionRegistry, ReductionRegistryServer};
 use registry_proto::ccer::{
     AcknowledgeReply, AcknowledgeRequest, InstructReply, InstructRequest, ListFrozenReply,
@@ -57,7 +57,7 @@ impl ReferenceRegistry {
     pub fn start_tls(seed: u64, pki_dir: &Path) -> anyhow::Result<Self> {
         let layout = pki::Layout { nodes: vec![(1, "ccer".to_owned())], users: Vec::new() };
         pki::init(pki_dir, &layout)?;
-        pki::issue_later(pki_dir, LaterRole::Bridge, "carbon")?;
+        pki::issue_user(pki_dir, Role::Bridge, "carbon")?;
         let read = |file: &str| std::fs::read(pki_dir.join(file));
         let own =
             Identity::from_pem(read("nodes/ccer/client.pem")?, read("nodes/ccer/client.key")?);

@@ -13,7 +13,7 @@ use registry_chaos_tests::market::{credit_code, mix};
 use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::bridge::{Bridge, Notice, OtherRegistry};
-use registry_client::pki::{self, LaterRole};
+use registry_client::pki::{self, Role};
 use registry_client::proto::{
     AnswerInstructionRequest, DeclineSurrenderRequest, ListComplianceRequest,
     ListOffsetInstructionsRequest, ListOffsetsRequest, Offset, OffsetInstruction, OffsetItem,
@@ -42,7 +42,7 @@ async fn start(name: &str, layout: Layout) -> anyhow::Result<Scene> {
         scene.certify_firm(firm)?;
     }
     for bridge in ["a", "b"] {
-        pki::issue_later(&scene.cluster.plan().pki_dir(), LaterRole::Bridge, bridge)?;
+        pki::issue_user(&scene.cluster.plan().pki_dir(), Role::Bridge, bridge)?;
     }
     Ok(scene)
 }

@@ -126,7 +126,7 @@ async fn the_public_reads_the_report_and_the_index_as_they_were_published() -> a
     let day = SampleDay::make(day, 40, 1)?;
     let loaded = day.load(&cluster.officers()?, DATE, |_| {}).await?;
     day.settle(&cluster.registry()?, &cluster.exchange()?, &loaded.accounts, DATE, |_| {}).await?;
-    pki::issue_display(&cluster.plan().pki_dir(), "web")?;
+    pki::issue_user(&cluster.plan().pki_dir(), pki::Role::Display, "web")?;
     let wall = Wall::start(&cluster).await?;
 
     let report = wall.json("/v1/report.json").await?;
@@ -160,8 +160,8 @@ async fn a_wall_loads_renewed_certificates_without_a_restart() -> anyhow::Result
     let plan = scratch::plan("wall-renewal", Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
     let pki = cluster.plan().pki_dir();
-    pki::issue_display(&pki, "web")?;
-    pki::renew_display(&pki, "web", Renewal { days: -1, new_key: false })?;
+    pki::issue_user(&pki, pki::Role::Display, "web")?;
+    pki::renew_user(&pki, pki::Role::Display, "web", Renewal { days: -1, new_key: false })?;
     let mut wall = Wall::start(&cluster).await?;
     let mut log = BufReader::new(wall.process.stderr.take().context("its log")?).lines();
     let mut wait_for_log = async |text: &str| {
@@ -174,7 +174,7 @@ async fn a_wall_loads_renewed_certificates_without_a_restart() -> anyhow::Result
     };
 
     assert_eq!(wall.ask("GET", LIST).await?.status, 503, "its identity has expired");
-    pki::renew_display(&pki, "web", Renewal { new_key: true, ..Renewal::default() })?;
+    pki::renew_user(&pki, pki::Role::Display, "web", Renewal { new_key: true, ..Renewal::default() })?;
     wait_for_log("loaded the renewed identity").await?;
     wall.get(LIST).await?;
 

@@ -62,14 +62,7 @@ pub use journal::emissions::{
     Intensity, IntensityPeriod, Measure,
 };
 pub use journal::event::{Event, EventKind};
-// Aliases under which existing programs use these types.
 pub use finding::{AuditError, Finding, kind_name};
-#[doc(no_inline)]
-pub use journal::code::{
-    RepoState as RepoMark, TradeStatus as TradeMark, VoucherState as VoucherMark,
-};
-#[doc(no_inline)]
-pub use journal::event::EventKind as What;
 pub use journal::export::{ExportReport, export};
 pub use journal::export_file::{FileReport, Statement, audit_file, audit_file_with_books};
 pub use journal::posting::Posting;

@@ -19,10 +19,10 @@ pub use registry_audit::{
     HolderKind, Installation, InstallationActivity, InstallationClass, InstructionKind, Instrument,
     InstrumentEncumbrances, Intensity, IntensityPeriod, LockParties, Measure, Movement, NodeReport,
     OffsetItem, OffsetRefusal, OtherTonnes, OverAllocation, ParameterName, PledgeParties,
-    PledgeState, PledgeTerms, PositionPart, Posting, Reader, RepoState as RepoMark, RepoTerms,
+    PledgeState, PledgeTerms, PositionPart, Posting, Reader, RepoState, RepoTerms,
     RestrictionScope, Sector, Shortage, SigningRole, StateError, Statement, StatementFigures,
-    TradeLine, TradeRange, TradeStatus as TradeMark, TradeWay, TransferCause, Tree,
-    UndertakingTerms, VoucherState as VoucherMark, Wire, audit_file, audit_file_with_books,
+    TradeLine, TradeRange, TradeStatus, TradeWay, TransferCause, Tree,
+    UndertakingTerms, VoucherState, Wire, audit_file, audit_file_with_books,
     audit_node_from, kind_name, leaf_hash,
 };
 

@@ -9,8 +9,8 @@ use registry_wording::text;
 use super::certificates::Names;
 use super::issue::Subject;
 use super::{
-    AuthorityOf, Certificates, LaterRole, PkiError, Role, SigningRequest, check_number, checked,
-    history, is_number, unusable,
+    AuthorityOf, Certificates, PkiError, Role, SigningRequest, check_number, checked,
+    history, unusable,
 };
 
 /// A node or a user with a valid name. It determines every name and usage in its certificates, so
@@ -41,17 +41,6 @@ impl Applicant {
     /// `Name` or `Number` if the name is invalid for the role.
     pub fn user(role: Role, name: &str) -> Result<Self, PkiError> {
         check_number(role, name)?;
-        Self::new(role.as_str(), name, None)
-    }
-
-    /// Names a price display, a bridge or a clearing house.
-    ///
-    /// # Errors
-    /// Same as [`Applicant::user`].
-    pub fn later(role: LaterRole, name: &str) -> Result<Self, PkiError> {
-        if role == LaterRole::Clearing && !is_number(name) {
-            return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
-        }
         Self::new(role.as_str(), name, None)
     }
 

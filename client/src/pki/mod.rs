@@ -38,8 +38,7 @@ use issue::{Authority, Subject, Usage};
 
 use registry_wording::error_texts;
 pub use renew::{
-    AuthorityOf, Issued, Renewal, forget_authority, keep_authorities, list, renew_display,
-    renew_later, renew_node, renew_user, replace_authority,
+    AuthorityOf, Issued, Renewal, forget_authority, keep_authorities, list, renew_node, renew_user, replace_authority,
 };
 pub use revoke::{revoke_node, revoke_user};
 pub use signing_keys::{add_signing_keys, new_signing_key};
@@ -51,31 +50,6 @@ pub const SAMPLE_BANKS: [u32; 8] = [102, 103, 104, 105, 301, 302, 308, 310];
 
 /// The platform for which [`Layout::dual_city`] creates a user.
 pub const SAMPLE_PLATFORM: &str = "sh-carbon";
-
-/// Roles added after the first release. They are not variants of [`Role`], because existing
-/// programs match on that enum exhaustively.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum LaterRole {
-    /// A public price display, such as a screen in a trading hall.
-    Display,
-    /// The bridge to the CCER registry.
-    Bridge,
-    /// A clearing house. Its name is its account id.
-    Clearing,
-}
-
-impl LaterRole {
-    /// Returns the role's name in certificates and file names.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Display => "display",
-            Self::Bridge => "bridge",
-            Self::Clearing => "clearing",
-        }
-    }
-}
 
 /// Why a PKI operation failed.
 #[error_texts]
@@ -132,11 +106,17 @@ pub enum Role {
     Province,
     /// Inclusive platform (碳普惠平台), which credits emission reductions to its individual users.
     Platform,
+    /// A public price display, such as a screen in a trading hall.
+    Display,
+    /// The bridge to the CCER registry.
+    Bridge,
+    /// A clearing house; the name is its account id.
+    Clearing,
 }
 
 impl Role {
     /// Every role.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 11] = [
         Self::Exchange,
         Self::Registry,
         Self::Bank,
@@ -145,12 +125,10 @@ impl Role {
         Self::Auditor,
         Self::Province,
         Self::Platform,
+        Self::Display,
+        Self::Bridge,
+        Self::Clearing,
     ];
-
-    /// Returns whether the role's holders are named by their numeric id in the registry.
-    fn is_numbered(self) -> bool {
-        matches!(self, Self::Bank | Self::Firm | Self::Province)
-    }
 
     /// Returns the role's name in the certificate's URI.
     #[must_use]
@@ -164,6 +142,9 @@ impl Role {
             Self::Auditor => "auditor",
             Self::Province => "province",
             Self::Platform => "platform",
+            Self::Display => "display",
+            Self::Bridge => "bridge",
+            Self::Clearing => "clearing",
         }
     }
 }
@@ -241,26 +222,6 @@ pub fn issue_user(dir: &Path, role: Role, name: &str) -> Result<PathBuf, PkiErro
     write_user(dir, &client_ca, role, name)
 }
 
-/// Adds a price display, `display-<name>`, to a folder made by [`init`].
-///
-/// # Errors
-/// Same as [`issue_user`].
-pub fn issue_display(dir: &Path, name: &str) -> Result<PathBuf, PkiError> {
-    issue_later(dir, LaterRole::Display, name)
-}
-
-/// Adds a price display, a bridge or a clearing house, as `<role>-<name>`, to a folder made by
-/// [`init`].
-///
-/// # Errors
-/// Same as [`issue_user`].
-pub fn issue_later(dir: &Path, role: LaterRole, name: &str) -> Result<PathBuf, PkiError> {
-    if role == LaterRole::Clearing && !is_number(name) {
-        return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
-    }
-    write_holder(dir, &AuthorityOf::Client.load(dir)?, role.as_str(), name)
-}
-
 /// Adds a node to a folder made by [`init`]. A node id must never be reused.
 ///
 /// # Errors
@@ -299,31 +260,29 @@ fn write_user(
     name: &str,
 ) -> Result<PathBuf, PkiError> {
     check_number(role, name)?;
-    write_holder(dir, client_ca, role.as_str(), name)
-}
-
-/// Checks that the holder of a numbered role is named by its number.
-fn check_number(role: Role, name: &str) -> Result<(), PkiError> {
-    // One person of a firm, a bank or a province is named `<number>-<person>`.
-    let person = name.split_once('-').filter(|(_, who)| !who.is_empty());
-    if role.is_numbered() && !is_number(person.map_or(name, |(number, _)| number)) {
-        return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
-    }
-    Ok(())
-}
-
-fn write_holder(
-    dir: &Path,
-    client_ca: &Authority,
-    role: &str,
-    name: &str,
-) -> Result<PathBuf, PkiError> {
-    let user = format!("{role}-{}", checked(name)?);
-    let pair = client_ca.sign(&self::user(role, name, &user))?;
+    let user = format!("{}-{}", role.as_str(), checked(name)?);
+    let pair = client_ca.sign(&self::user(role.as_str(), name, &user))?;
     write_pair(&dir.join("users"), &user, &pair.cert_pem, &pair.key_pem)?;
     let path = dir.join("users").join(format!("{user}.pem"));
     history::record(dir, &path)?;
     Ok(path)
+}
+
+/// Checks that the holder of a numbered role is named by its number.
+fn check_number(role: Role, name: &str) -> Result<(), PkiError> {
+    let is_valid = match role {
+        // One person of a firm, a bank or a province is named `<number>-<person>`.
+        Role::Bank | Role::Firm | Role::Province => {
+            let person = name.split_once('-').filter(|(_, who)| !who.is_empty());
+            is_number(person.map_or(name, |(number, _)| number))
+        }
+        Role::Clearing => is_number(name),
+        _ => true,
+    };
+    if !is_valid {
+        return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
+    }
+    Ok(())
 }
 
 /// Builds the subject of a node's certificate for one of its ports.

@@ -87,31 +87,7 @@ pub fn renew_user(
     name: &str,
     renewal: Renewal,
 ) -> Result<PathBuf, PkiError> {
-    renew_holder(dir, role.as_str(), name, renewal)
-}
-
-/// Renews the certificate of a price display.
-///
-/// # Errors
-/// Same as [`renew_user`].
-pub fn renew_display(dir: &Path, name: &str, renewal: Renewal) -> Result<PathBuf, PkiError> {
-    renew_later(dir, super::LaterRole::Display, name, renewal)
-}
-
-/// Renews the certificate of a price display, a bridge or a clearing house.
-///
-/// # Errors
-/// Same as [`renew_user`].
-pub fn renew_later(
-    dir: &Path,
-    role: super::LaterRole,
-    name: &str,
-    renewal: Renewal,
-) -> Result<PathBuf, PkiError> {
-    renew_holder(dir, role.as_str(), name, renewal)
-}
-
-fn renew_holder(dir: &Path, role: &str, name: &str, renewal: Renewal) -> Result<PathBuf, PkiError> {
+    let role = role.as_str();
     let stem = format!("{role}-{}", checked(name)?);
     let authority = AuthorityOf::Client.load(dir)?;
     renew(dir, &dir.join("users"), &stem, &authority, &user(role, name, &stem), renewal)

@@ -177,8 +177,6 @@ mod tests {
     use super::*;
     use crate::sample::read_trades;
 
-    /// Matches every variant without a wildcard, as programs written for an earlier release do. If
-    /// a variant is added, this function stops compiling, as those programs would.
     fn kind(error: &SampleFileError) -> &'static str {
         match error {
             SampleFileError::Csv(_) => "csv",
@@ -188,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_is_one_that_programs_know() {
+    fn every_fault_has_its_kind_and_its_place() {
         let header = "trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,\
             seller_bank,quantity_tco2e,price_yuan,traded_at";
         let row = |tonnes| format!("1,listed,CCER,1,2,102,103,{tonnes},40,2021-12-16 9:30");

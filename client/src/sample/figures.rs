@@ -11,7 +11,7 @@ use super::cells::{SampleFileError, Values as _};
 use super::generate::DEFAULT_INSTRUMENT;
 use super::money::yuan;
 use super::rules::{self, volume_weighted_average_fen};
-use super::trade::{SampleTrade, TradeKind, instrument_on_wire, is_instrument};
+use super::trade::{DayTrade, Method, instrument_on_wire, is_instrument};
 
 /// The columns of a file of published figures.
 pub const WITH_AUCTIONS: &[Column] = &[
@@ -68,9 +68,10 @@ pub struct SessionPrices {
 }
 
 impl DayFigures {
-    /// Computes a day's figures from its trades, which must be in chronological order.
+    /// Computes a day's figures from its trades, which must be in chronological order. Auction
+    /// trades do not count.
     #[must_use]
-    pub fn of_trades(date: Date, previous_close_fen: i64, trades: &[SampleTrade]) -> Self {
+    pub fn of_trades(date: Date, previous_close_fen: i64, trades: &[DayTrade]) -> Self {
         let mut figures = Self {
             date,
             previous_close_fen,
@@ -84,7 +85,7 @@ impl DayFigures {
         for trade in trades {
             let amount_fen = trade.quantity_tco2e.saturating_mul(trade.price_fen);
             match trade.kind {
-                TradeKind::Listed => {
+                Method::Listed => {
                     figures.listed_quantity_tco2e =
                         figures.listed_quantity_tco2e.saturating_add(trade.quantity_tco2e);
                     figures.listed_amount_fen =
@@ -98,11 +99,12 @@ impl DayFigures {
                     session.high_fen = session.high_fen.max(price);
                     session.low_fen = session.low_fen.min(price);
                 }
-                TradeKind::Block => {
+                Method::Block => {
                     figures.block_quantity_tco2e =
                         figures.block_quantity_tco2e.saturating_add(trade.quantity_tco2e);
                     figures.block_amount_fen = figures.block_amount_fen.saturating_add(amount_fen);
                 }
+                Method::Auction => {}
             }
         }
         let average =

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashSet};
 use registry_wording::error_texts;
 
 use super::population::Population;
-use super::trade::{DayTrade, Method, SampleTrade};
+use super::trade::{DayTrade, Method};
 
 /// How many trades of a sample day should be held for lack of allowances or cash. Fewer are held if
 /// the day has too few suitable trades.
@@ -103,22 +103,10 @@ pub enum FundError {
 /// - A held trade does not affect other trades. The firm that is short does not trade again, and no
 ///   firm depends on the held trade's proceeds.
 /// - After their top-ups, the held trades can be delivered in any order.
+/// - An auction trade is never held.
 ///
 /// # Errors
 /// Fails if a trade does not match the population. Nothing is changed in that case.
-pub fn fund(
-    population: &mut Population,
-    trades: &[SampleTrade],
-    plan: HeldPlan,
-) -> Result<Vec<TopUp>, FundError> {
-    fund_day(population, &DayTrade::all_of(trades), plan)
-}
-
-/// Funds the firms like [`fund`], but also accepts auction trades. An auction trade is never chosen
-/// to be held.
-///
-/// # Errors
-/// Same as [`fund`].
 pub fn fund_day(
     population: &mut Population,
     trades: &[DayTrade],

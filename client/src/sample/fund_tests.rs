@@ -25,7 +25,7 @@ impl Model {
         }
     }
 
-    fn delivers(&mut self, trade: &SampleTrade) -> bool {
+    fn delivers(&mut self, trade: &DayTrade) -> bool {
         let (buyer, seller) = (trade.buyer_account as usize - 1, trade.seller_account as usize - 1);
         let amount_fen = trade.quantity_tco2e * trade.price_fen;
         if self.tonnes[seller] < trade.quantity_tco2e || self.fen[buyer] < amount_fen {
@@ -54,12 +54,12 @@ impl Model {
 
 /// Settles the day and gives the top-ups; panics unless exactly the held
 /// trades are held, for the planned reason, each until its own top-up.
-fn settle(mut population: Population, trades: &[SampleTrade], plan: HeldPlan) -> Vec<TopUp> {
-    let top_ups = fund(&mut population, trades, plan).unwrap();
+fn settle(mut population: Population, trades: &[DayTrade], plan: HeldPlan) -> Vec<TopUp> {
+    let top_ups = fund_day(&mut population, trades, plan).unwrap();
     let mut model = Model::new(&population);
-    let held: Vec<&SampleTrade> = trades.iter().filter(|trade| !model.delivers(trade)).collect();
+    let held: Vec<&DayTrade> = trades.iter().filter(|trade| !model.delivers(trade)).collect();
     let numbers =
-        |trades: &[&SampleTrade]| trades.iter().map(|trade| trade.trade_number).collect::<Vec<_>>();
+        |trades: &[&DayTrade]| trades.iter().map(|trade| trade.trade_number).collect::<Vec<_>>();
     assert_eq!(numbers(&held), top_ups.iter().map(TopUp::trade_number).collect::<Vec<_>>());
     // The worst order for trades that counted on each other: last first.
     for (trade, top_up) in held.iter().zip(&top_ups).rev() {
@@ -113,11 +113,11 @@ fn the_record_day_holds_two_short_sellers_and_one_short_buyer() {
 fn trades_that_do_not_fit_the_population_change_nothing() {
     let firms = Population::generate(10, 1);
     let good = generate_day(&shipped_days()[1], &firms, 1, &DayOptions::default()).unwrap();
-    let refused = |change: fn(&mut SampleTrade)| {
+    let refused = |change: fn(&mut DayTrade)| {
         let mut population = firms.clone();
         let mut trades = good.clone();
         change(trades.last_mut().unwrap());
-        let error = fund(&mut population, &trades, HeldPlan::default()).unwrap_err();
+        let error = fund_day(&mut population, &trades, HeldPlan::default()).unwrap_err();
         assert_eq!(population, firms);
         error
     };
@@ -147,8 +147,8 @@ fn needs_that_cannot_be_counted_are_refused() {
     let mut trade = day[0].clone();
     trade.price_fen = i64::MAX / trade.quantity_tco2e;
     let nobody = HeldPlan { goods_short: 0, cash_short: 0 };
-    assert_eq!(fund(&mut population, &[trade.clone()], nobody), Ok(Vec::new()));
-    let overflow = fund(&mut population, &[trade.clone(), trade.clone()], nobody);
+    assert_eq!(fund_day(&mut population, &[trade.clone()], nobody), Ok(Vec::new()));
+    let overflow = fund_day(&mut population, &[trade.clone(), trade.clone()], nobody);
     assert_eq!(overflow, Err(FundError::Overflow(trade.buyer_account)));
 }
 

@@ -10,7 +10,7 @@ use super::listed::listed_fills;
 use super::money::{MAX_AMOUNT_FEN, MAX_PRICE_FEN, MAX_QUANTITY_TCO2E};
 use super::population::Population;
 use super::rules::contradictions;
-use super::trade::{BEIJING, SampleTrade, TradeKind, is_instrument};
+use super::trade::{BEIJING, DayTrade, Method, is_instrument};
 use registry_core::random::Random;
 
 /// The instrument of the first compliance cycle (2019-2020), named after its last year. It is the
@@ -138,7 +138,7 @@ pub fn generate_day(
     population: &Population,
     seed: u64,
     options: &DayOptions,
-) -> Result<Vec<SampleTrade>, GenerateError> {
+) -> Result<Vec<DayTrade>, GenerateError> {
     if !is_instrument(&options.instrument) {
         return Err(GenerateError::Instrument(options.instrument.clone()));
     }
@@ -155,8 +155,8 @@ pub fn generate_day(
     let listed = listed_fills(figures, options.listed_trades, &mut random("listed"))?;
     let block = block_fills(figures, &mut random("block"))?;
 
-    let mut timed = at_times(TradeKind::Listed, listed, &mut random("listed times"));
-    timed.extend(at_times(TradeKind::Block, block, &mut random("block times")));
+    let mut timed = at_times(Method::Listed, listed, &mut random("listed times"));
+    timed.extend(at_times(Method::Block, block, &mut random("block times")));
     // The sort is stable, so listed trades in the same millisecond keep their order.
     timed.sort_by_key(|(time_of_day_ms, _, _)| *time_of_day_ms);
 
@@ -165,7 +165,7 @@ pub fn generate_day(
     let trades = timed.into_iter().zip(1..).map(|((time_of_day_ms, kind, fill), trade_number)| {
         let (buyer, seller) = parties.pair();
         let (buyer, seller) = (&population.firms()[buyer], &population.firms()[seller]);
-        SampleTrade {
+        DayTrade {
             trade_number,
             kind,
             instrument: options.instrument.clone(),

@@ -21,13 +21,13 @@ fn generate(
     figures: &DayFigures,
     seed: u64,
     listed_trades: Option<u64>,
-) -> Result<Vec<SampleTrade>, GenerateError> {
+) -> Result<Vec<DayTrade>, GenerateError> {
     let options = DayOptions { listed_trades, ..DayOptions::default() };
     generate_day(figures, &Population::generate(300, 5), seed, &options)
 }
 
 /// Every rule that a day's trades keep, and the figures they must add up to.
-fn check(figures: &DayFigures, trades: &[SampleTrade]) {
+fn check(figures: &DayFigures, trades: &[DayTrade]) {
     let (block_low, block_high) = figures.block_limits_fen();
     let (listed_low, listed_high) = figures.listed_limits_fen();
     let mut numbers = HashSet::new();
@@ -38,14 +38,15 @@ fn check(figures: &DayFigures, trades: &[SampleTrade]) {
         assert_eq!(trade.instrument, DEFAULT_INSTRUMENT);
         assert_ne!(trade.buyer_account, trade.seller_account);
         match trade.kind {
-            TradeKind::Listed => {
+            Method::Listed => {
                 assert!((1..BLOCK_MIN_TCO2E).contains(&trade.quantity_tco2e), "{trade:?}");
                 assert!((listed_low..=listed_high).contains(&trade.price_fen), "{trade:?}");
             }
-            TradeKind::Block => {
+            Method::Block => {
                 assert!(trade.quantity_tco2e >= BLOCK_MIN_TCO2E, "{trade:?}");
                 assert!((block_low..=block_high).contains(&trade.price_fen), "{trade:?}");
             }
+            Method::Auction => panic!("only a published day has auctions: {trade:?}"),
         }
         assert!(trade.traded_at_ms >= last_ms);
         last_ms = trade.traded_at_ms;
@@ -81,7 +82,7 @@ fn the_record_day_has_1800_varied_listed_trades() {
     assert_eq!(record.listed_amount_fen + record.block_amount_fen, 81_721_811_795);
     let trades = generate(record, 1, None).unwrap();
     let (listed, block): (Vec<_>, Vec<_>) =
-        trades.iter().partition(|trade| trade.kind == TradeKind::Listed);
+        trades.iter().partition(|trade| trade.kind == Method::Listed);
     assert_eq!((listed.len(), block.len()), (1_800, 111));
     let different = |values: Vec<i64>| values.into_iter().collect::<HashSet<_>>().len();
     assert!(different(listed.iter().map(|trade| trade.price_fen).collect()) > 50);
@@ -95,9 +96,9 @@ fn the_record_day_has_1800_varied_listed_trades() {
 #[test]
 fn block_trades_vary_only_where_the_total_lets_them() {
     let days = shipped_days();
-    let block = |day: usize| -> Vec<SampleTrade> {
+    let block = |day: usize| -> Vec<DayTrade> {
         let trades = generate(&days[day], 3, None).unwrap();
-        trades.into_iter().filter(|trade| trade.kind == TradeKind::Block).collect()
+        trades.into_iter().filter(|trade| trade.kind == Method::Block).collect()
     };
     let single = block(0);
     assert_eq!((single.len(), single[0].quantity_tco2e, single[0].price_fen), (1, 100_000, 5_292));
@@ -115,7 +116,7 @@ fn a_day_can_be_asked_for_in_any_number_of_listed_trades() {
             let trades = generate(&days[day], 1, Some(count)).unwrap();
             check(&days[day], &trades);
             assert_eq!(
-                trades.iter().filter(|trade| trade.kind == TradeKind::Listed).count() as u64,
+                trades.iter().filter(|trade| trade.kind == Method::Listed).count() as u64,
                 count
             );
         }
@@ -134,7 +135,7 @@ fn a_day_can_be_asked_for_in_any_number_of_listed_trades() {
 #[test]
 fn the_record_day_of_seed_1_never_changes() {
     let mut text = Vec::new();
-    write_trades(&mut text, &generate(&shipped_days()[5], 1, None).unwrap()).unwrap();
+    write_day_trades(&mut text, &generate(&shipped_days()[5], 1, None).unwrap()).unwrap();
     let digest = registry_core::ids::hex(&Sha256::digest(&text));
     assert_eq!(digest, "438ed8505bef05df319900c32610b99120ec8e8d788e6c5234c38a1d623c4545");
     assert_eq!(
@@ -223,8 +224,8 @@ fn a_day_without_trades_has_none() {
 
 const THURSDAY: Date = date!(2021 - 12 - 16);
 
-fn trade(kind: TradeKind, quantity_tco2e: i64, price_fen: i64) -> SampleTrade {
-    SampleTrade {
+fn trade(kind: Method, quantity_tco2e: i64, price_fen: i64) -> DayTrade {
+    DayTrade {
         trade_number: 1,
         kind,
         instrument: DEFAULT_INSTRUMENT.to_owned(),
@@ -252,10 +253,10 @@ fn feasible_figures() -> impl Strategy<Value = DayFigures> {
             let empty = DayFigures::of_trades(THURSDAY, previous_close_fen, &[]);
             let at = |(low, high): (i64, i64), part: i64| low + (high - low) * part / 1000;
             let listed = listed.into_iter().map(|(part, quantity)| {
-                trade(TradeKind::Listed, quantity, at(empty.listed_limits_fen(), part))
+                trade(Method::Listed, quantity, at(empty.listed_limits_fen(), part))
             });
             let block = block.into_iter().map(|(part, extra)| {
-                trade(TradeKind::Block, BLOCK_MIN_TCO2E + extra, at(empty.block_limits_fen(), part))
+                trade(Method::Block, BLOCK_MIN_TCO2E + extra, at(empty.block_limits_fen(), part))
             });
             DayFigures::of_trades(
                 THURSDAY,

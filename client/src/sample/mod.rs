@@ -5,7 +5,7 @@
 //! - [`contradictions`] validates a row against the market's rules.
 //! - [`Population`] generates the banks and firms.
 //! - [`generate_day`] generates trades whose totals and prices equal the published figures exactly.
-//! - [`fund()`] gives the firms the balances to deliver all but a chosen few of those trades.
+//! - [`fund_day`] gives the firms the balances to deliver all but a chosen few of those trades.
 //!
 //! All functions are pure and use only integers, so a seed gives the same day in every release and
 //! on every machine.
@@ -39,7 +39,7 @@ pub use figures::{
     DayFigures, SessionPrices, WITH_AUCTIONS as FIGURE_COLUMNS, read_figure_table, read_figures,
     read_instrument_figures, write_figures, write_instrument_figures,
 };
-pub use fund::{FundError, HeldPlan, TopUp, fund, fund_day};
+pub use fund::{FundError, HeldPlan, TopUp, fund_day};
 pub use generate::{
     DEFAULT_INSTRUMENT, DayOptions, GenerateError, MAX_LISTED_TRADES, generate_day,
 };
@@ -50,7 +50,6 @@ pub use published::{
 };
 pub use rules::contradictions;
 pub use trade::{
-    BEIJING, COLUMNS as TRADE_COLUMNS, DayTrade, Method, SampleTrade, TradeKind, TradeOf,
+    BEIJING, COLUMNS as TRADE_COLUMNS, DayTrade, Method,
     instrument_on_wire, read_trade_table, read_trade_table_with, read_trades, write_day_trades,
-    write_trades,
 };

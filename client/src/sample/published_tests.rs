@@ -58,7 +58,7 @@ fn a_day_without_auctions_is_the_one_it_always_was() {
         let day = PublishedDay::new(DEFAULT_INSTRUMENT, figures);
         assert_eq!(
             day.generate(&population, seed, None).unwrap(),
-            DayTrade::all_of(&before.unwrap())
+            before.unwrap()
         );
     }
 }

@@ -35,41 +35,24 @@ const KINDS: &[(&str, &[&str])] = &[
 /// Beijing time, in which the market's days begin and end.
 pub const BEIJING: UtcOffset = offset!(+8);
 
-/// The method of a trade, excluding auctions.
+/// The method of a trade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TradeKind {
+pub enum Method {
     /// Listed (挂牌): under 100,000 t, within 10 % of the previous close.
     Listed,
     /// Block (大宗): 100,000 t or more, within 30 % of the previous close.
-    Block,
-}
-
-/// The method of a trade, including auctions. It is separate because existing programs match
-/// exhaustively on [`TradeKind`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Method {
-    /// Same as [`TradeKind::Listed`].
-    Listed,
-    /// Same as [`TradeKind::Block`].
     Block,
     /// One-way auction (单向竞价): any size, within the price range of its notice.
     Auction,
 }
 
-/// A listed trade or a block trade.
-pub type SampleTrade = TradeOf<TradeKind>;
-/// A listed, block or auction trade. Each function that takes a [`SampleTrade`] has a counterpart
-/// for this type, with `day` in its name.
-pub type DayTrade = TradeOf<Method>;
-
 /// One trade as the exchange would send it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TradeOf<Kind> {
+pub struct DayTrade {
     /// The exchange's trade number, unique within the day.
     pub trade_number: u64,
     /// The trade's method.
-    pub kind: Kind,
+    pub kind: Method,
     /// The instrument code, such as `CEA-2020`.
     pub instrument: String,
     /// Account that receives the allowances.
@@ -88,67 +71,19 @@ pub struct TradeOf<Kind> {
     pub traded_at_ms: i64,
 }
 
-impl<Kind> TradeOf<Kind> {
-    fn with_kind<Other>(&self, kind: Other) -> TradeOf<Other> {
-        TradeOf {
-            trade_number: self.trade_number,
-            kind,
-            instrument: self.instrument.clone(),
-            buyer_account: self.buyer_account,
-            seller_account: self.seller_account,
-            buyer_bank: self.buyer_bank,
-            seller_bank: self.seller_bank,
-            quantity_tco2e: self.quantity_tco2e,
-            price_fen: self.price_fen,
-            traded_at_ms: self.traded_at_ms,
-        }
-    }
-}
-
-impl DayTrade {
-    /// Converts listed and block trades to the type that can also represent auction trades.
-    #[must_use]
-    pub fn all_of(trades: &[SampleTrade]) -> Vec<Self> {
-        trades.iter().map(Self::from).collect()
-    }
-
-    /// Converts the trade to a `SampleTrade`. Returns `None` for an auction trade.
-    #[must_use]
-    pub fn as_sample(&self) -> Option<SampleTrade> {
-        match self.kind {
-            Method::Listed => Some(self.with_kind(TradeKind::Listed)),
-            Method::Block => Some(self.with_kind(TradeKind::Block)),
-            Method::Auction => None,
-        }
-    }
-}
-
-impl From<&SampleTrade> for DayTrade {
-    fn from(trade: &SampleTrade) -> Self {
-        trade.with_kind(match trade.kind {
-            TradeKind::Listed => Method::Listed,
-            TradeKind::Block => Method::Block,
-        })
-    }
-}
-
-/// Reads a day's listed and block trades in file order.
+/// Reads a day's trades in file order.
 ///
 /// Only the format is checked. The registry decides whether a trade satisfies the market's rules.
 ///
 /// # Errors
 /// Fails at the first bad row. The error gives the column, its value and how to correct it. Trade
 /// numbers must be unique.
-pub fn read_trades<R: Read>(input: R) -> Result<Vec<SampleTrade>, SampleFileError> {
-    let table = read_as(input, Options::default(), |trade, row| {
-        let remedy = "write listed (挂牌协议) or block (大宗协议)";
-        trade.as_sample().ok_or_else(|| row.refuse("kind", remedy))
-    });
-    Ok(table.map_err(Fault::into_first)?.rows)
+pub fn read_trades<R: Read>(input: R) -> Result<Vec<DayTrade>, SampleFileError> {
+    Ok(read_trade_table(input)?.rows)
 }
 
-/// Reads trades like [`read_trades`], but including auction trades. Also returns each trade's line
-/// number and notes about the file.
+/// Reads trades like [`read_trades`], and also returns each trade's line number and notes about
+/// the file.
 ///
 /// # Errors
 /// Same as [`read_trades`].
@@ -164,14 +99,6 @@ pub fn read_trade_table_with<R: Read>(
     input: R,
     options: Options,
 ) -> Result<Table<DayTrade>, Fault> {
-    read_as(input, options, |trade, _| Ok(trade))
-}
-
-fn read_as<T>(
-    input: impl Read,
-    options: Options,
-    taken: impl Fn(DayTrade, &Row<'_>) -> Result<T, Fault>,
-) -> Result<Table<T>, Fault> {
     let mut numbers = HashSet::new();
     registry_tables::read_with(input, COLUMNS, options, |row| {
         let trade = read_row(row).map_err(|fault| fault.and(bad_cells(row)))?;
@@ -180,7 +107,7 @@ fn read_as<T>(
                 "give every trade of the day a unique number; this number already appears above";
             return Err(row.refuse("trade_number", remedy));
         }
-        taken(trade, row)
+        Ok(trade)
     })
 }
 
@@ -260,14 +187,6 @@ fn traded_at(row: &Row<'_>) -> Result<i64, Fault> {
 ///
 /// # Errors
 /// Fails if writing to `output` fails, or if a time is outside the years 0 to 9999.
-pub fn write_trades<W: Write>(output: W, trades: &[SampleTrade]) -> Result<(), SampleFileError> {
-    write_day_trades(output, &DayTrade::all_of(trades))
-}
-
-/// Writes trades in the form that [`read_trade_table`] reads.
-///
-/// # Errors
-/// Same as [`write_trades`].
 pub fn write_day_trades<W: Write>(output: W, trades: &[DayTrade]) -> Result<(), SampleFileError> {
     let mut writer = csv::Writer::from_writer(output);
     writer.write_record(COLUMNS.iter().map(|column| column.name))?;
@@ -361,7 +280,7 @@ mod tests {
         COLUMNS.iter().map(|column| column.name).collect::<Vec<_>>().join(",")
     }
 
-    fn read(fields: &[&str]) -> Result<Vec<SampleTrade>, SampleFileError> {
+    fn read(fields: &[&str]) -> Result<Vec<DayTrade>, SampleFileError> {
         read_trades(format!("{}\n{}\n", names(), fields.join(",")).as_bytes())
     }
 
@@ -371,7 +290,7 @@ mod tests {
         assert_eq!(trades[0].traded_at_ms, 1_639_618_200_000);
         assert_eq!(trades[0].price_fen, 4365);
         let mut text = Vec::new();
-        write_trades(&mut text, &trades).unwrap();
+        write_day_trades(&mut text, &trades).unwrap();
         assert_eq!(String::from_utf8(text).unwrap(), format!("{}\n{}\n", names(), GOOD.join(",")));
     }
 
@@ -436,7 +355,6 @@ mod tests {
             (0, "-1", "write a whole number of at least 1"),
             (0, "1.5", "write a whole number of at least 1"),
             (0, "9223372036854775808", "write a whole number of at least 1"),
-            (1, "auction", "write listed"),
             (1, "22", "write listed"),
             (2, "COMCEA", "write an instrument"),
             (2, "CEA-20", "write an instrument"),
@@ -476,7 +394,7 @@ mod tests {
         let mut trades = read(&GOOD).unwrap();
         trades[0].trade_number = 2_021_121_600_000_010;
         let mut text = Vec::new();
-        write_trades(&mut text, &trades).unwrap();
+        write_day_trades(&mut text, &trades).unwrap();
         assert!(String::from_utf8_lossy(&text).contains("\n2021121600000010,listed"));
         assert_eq!(read_trades(text.as_slice()).unwrap(), trades);
     }
@@ -485,6 +403,6 @@ mod tests {
     fn a_time_that_no_calendar_has_cannot_be_written() {
         let mut trades = read(&GOOD).unwrap();
         trades[0].traded_at_ms = i64::MAX;
-        assert!(write_trades(Vec::new(), &trades).is_err());
+        assert!(write_day_trades(Vec::new(), &trades).is_err());
     }
 }

@@ -15,7 +15,7 @@ use registry_wording::text;
 use super::{During as _, WorkflowError, numbered};
 use crate::amount::{format_fen, parse_fen};
 use crate::sample::{
-    DEFAULT_INSTRUMENT, DayTrade, Firm, Population, SETTLEMENT_BANKS, SampleTrade, SettlementBank,
+    DEFAULT_INSTRUMENT, DayTrade, Firm, Population, SETTLEMENT_BANKS, SettlementBank,
 };
 use crate::{ClientError, ReadClient, RegistryClient, TwoOfficers, is_valid_request_id};
 
@@ -60,12 +60,6 @@ impl LoadOptions {
 
     /// Gives each seller enough `registered` allowances to cover its shortfall in `trading` for the
     /// day. A move (划转) can then top up a held sale, as on a real day.
-    #[must_use]
-    pub fn with_reserves_for(self, population: &Population, trades: &[SampleTrade]) -> Self {
-        self.with_reserves_for_day(population, &DayTrade::all_of(trades))
-    }
-
-    /// Works like `with_reserves_for`, but also accepts auction trades.
     #[must_use]
     pub fn with_reserves_for_day(mut self, population: &Population, trades: &[DayTrade]) -> Self {
         let mut sold: BTreeMap<u64, i64> = BTreeMap::new();
@@ -238,7 +232,6 @@ pub async fn load_population(
 async fn open_banks(officers: &TwoOfficers, options: &LoadOptions) -> Result<(), WorkflowError> {
     for bank in SETTLEMENT_BANKS {
         let request = OpenBankRequest {
-            // Older releases sent the English name, under an id with `bank` instead of `admit`.
             request_id: format!("load:{}:admit:{}", options.run, bank.bank_id),
             bank_id: bank.bank_id,
             // Certificates state the registered name.

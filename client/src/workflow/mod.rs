@@ -19,7 +19,7 @@ pub use held::{HeldTrade, TopUp, TopUpKind, TopUps};
 pub use load::{AccountNumbers, LoadOptions, LoadProgress, LoadReport, load_population};
 pub use plan::{DayPlan, SettleProgress, SettleReport, Stage};
 pub use settle::{settle_day, settle_day_with_banks};
-pub use wire::{renumber, renumber_day, wire_day_trade, wire_day_trades, wire_trade, wire_trades};
+pub use wire::{renumber_day, wire_day_trade, wire_day_trades};
 
 use registry_wording::error_texts;
 

@@ -6,28 +6,14 @@ use registry_wording::text;
 use super::WorkflowError;
 use super::load::AccountNumbers;
 use crate::amount::format_fen;
-use crate::sample::{DayTrade, Method, SampleTrade, TradeOf};
+use crate::sample::{DayTrade, Method};
 
 /// Replaces the file's account numbers in trades with the registry's numbers.
 ///
 /// # Errors
 /// Fails if a trade uses an account that is not in `accounts`.
-pub fn renumber(
-    trades: &[SampleTrade],
-    accounts: &AccountNumbers,
-) -> Result<Vec<SampleTrade>, WorkflowError> {
-    renumber_day(trades, accounts)
-}
-
-/// Works like [`renumber`], but also accepts auction trades.
-///
-/// # Errors
-/// Same as [`renumber`].
-pub fn renumber_day<Kind: Clone>(
-    trades: &[TradeOf<Kind>],
-    accounts: &AccountNumbers,
-) -> Result<Vec<TradeOf<Kind>>, WorkflowError> {
-    let assigned = |trade: &TradeOf<Kind>, account_id: u64| {
+pub fn renumber_day(trades: &[DayTrade], accounts: &AccountNumbers) -> Result<Vec<DayTrade>, WorkflowError> {
+    let assigned = |trade: &DayTrade, account_id: u64| {
         accounts.assigned(account_id).ok_or_else(|| {
             WorkflowError::Plan(text!(
                 "trade {}: account {account_id} is not in the population file",
@@ -38,7 +24,7 @@ pub fn renumber_day<Kind: Clone>(
     trades
         .iter()
         .map(|trade| {
-            Ok(TradeOf {
+            Ok(DayTrade {
                 buyer_account: assigned(trade, trade.buyer_account)?,
                 seller_account: assigned(trade, trade.seller_account)?,
                 ..trade.clone()
@@ -50,18 +36,7 @@ pub fn renumber_day<Kind: Clone>(
 /// Converts a file's trades to wire messages with the registry's account numbers.
 ///
 /// # Errors
-/// Same as [`renumber`].
-pub fn wire_trades(
-    trades: &[SampleTrade],
-    accounts: &AccountNumbers,
-) -> Result<Vec<Trade>, WorkflowError> {
-    Ok(renumber(trades, accounts)?.iter().map(wire_trade).collect())
-}
-
-/// Works like [`wire_trades`], but also accepts auction trades.
-///
-/// # Errors
-/// Same as [`renumber`].
+/// Same as [`renumber_day`].
 pub fn wire_day_trades(
     trades: &[DayTrade],
     accounts: &AccountNumbers,
@@ -70,12 +45,6 @@ pub fn wire_day_trades(
 }
 
 /// Converts one trade to its wire message. Its account numbers must already be the registry's.
-#[must_use]
-pub fn wire_trade(trade: &SampleTrade) -> Trade {
-    wire_day_trade(&trade.into())
-}
-
-/// Works like [`wire_trade`], but also accepts an auction trade.
 #[must_use]
 pub fn wire_day_trade(trade: &DayTrade) -> Trade {
     Trade {

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 
 use registry_client::sample::{
     Population, SampleFileError, contradictions, read_figures, read_trades, write_figures,
-    write_trades,
+    write_day_trades,
 };
 
 pub(super) fn run(bytes: &[u8]) {
@@ -17,7 +17,7 @@ pub(super) fn run(bytes: &[u8]) {
             }
         }
         Some((1, file)) => {
-            kept(file, |from| read_trades(from), |trades, to| write_trades(to, trades));
+            kept(file, |from| read_trades(from), |trades, to| write_day_trades(to, trades));
         }
         Some((_, file)) => {
             kept(file, |from| Population::read(from), |firms, to| firms.write(to));

@@ -30,7 +30,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::pledging::DAY_MS;
-use registry_client::pki::{self, LaterRole, Role};
+use registry_client::pki::{self, Role};
 use registry_client::proto::Stamp;
 use registry_client::{ClientError, Cluster, Dialler, Identity};
 use registry_ledger::{LedgerTime, calendar};
@@ -82,8 +82,8 @@ pub fn users() -> Vec<(Role, String)> {
 
 /// Gives the bridge and the clearing house their certificates, and who signs its keys.
 pub(crate) fn certify_later_roles(folder: &Path) -> anyhow::Result<()> {
-    pki::issue_later(folder, LaterRole::Bridge, "ccer")?;
-    pki::issue_later(folder, LaterRole::Clearing, &HOUSE.to_string())?;
+    pki::issue_user(folder, Role::Bridge, "ccer")?;
+    pki::issue_user(folder, Role::Clearing, &HOUSE.to_string())?;
     proofs::fix_keys(folder)
 }
 

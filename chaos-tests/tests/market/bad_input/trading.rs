@@ -4,7 +4,7 @@ use registry_chaos_tests::ccer::item;
 use registry_chaos_tests::market::INSTRUMENT;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::BridgeClient;
-use registry_client::pki::{self, LaterRole};
+use registry_client::pki::{self, Role};
 use registry_client::proto::{
     AnnounceAuctionRequest, AuctionNotice, AuctionSide, ReceiveOffsetRequest,
 };
@@ -37,7 +37,7 @@ async fn auction_without_side(bench: &mut Bench) {
 
 async fn offsets(bench: &mut Bench) -> anyhow::Result<()> {
     YearEnd::new(&bench.cluster, 2025, &[])?.switch_bridge_on().await?;
-    pki::issue_later(&bench.cluster.plan().pki_dir(), LaterRole::Bridge, "a")?;
+    pki::issue_user(&bench.cluster.plan().pki_dir(), Role::Bridge, "a")?;
     let bridge = BridgeClient::new(bench.cluster.connect_as("bridge-a")?);
     let brought = |tonnes| ReceiveOffsetRequest {
         item: Some(item("F-1", 1, "2025-03-06", tonnes)),

@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::Cluster;
 use registry_client::Identity;
-use registry_client::pki::{self, LaterRole, Role};
+use registry_client::pki::{self, Role};
 
 /// The user who runs a command, and the user who approves the resulting proposal.
 pub(super) struct Actors {
@@ -35,17 +35,10 @@ fn certify(cluster: &Cluster, user: &str) -> anyhow::Result<String> {
     let [_, certificate, _] = Identity::files_in_pki(&directory, user);
     if user != "-" && !certificate.exists() {
         let (role, name) = user.split_once('-').with_context(|| format!("unknown user {user}"))?;
-        if let Some(role) = Role::ALL.into_iter().find(|it| it.as_str() == role) {
-            pki::issue_user(&directory, role, name)?;
-        } else {
-            let roles = [LaterRole::Display, LaterRole::Bridge, LaterRole::Clearing];
-            let later = roles.into_iter().find(|it| it.as_str() == role);
-            let later = later.with_context(|| {
-                let known = [&Role::ALL.map(Role::as_str)[..], &roles.map(LaterRole::as_str)];
-                format!("unknown role {role}: use one of {}", known.concat().join(", "))
-            })?;
-            pki::issue_later(&directory, later, name)?;
-        }
+        let known = Role::ALL.into_iter().find(|it| it.as_str() == role).with_context(|| {
+            format!("unknown role {role}: use one of {}", Role::ALL.map(Role::as_str).join(", "))
+        })?;
+        pki::issue_user(&directory, known, name)?;
     }
     Ok(user.to_owned())
 }

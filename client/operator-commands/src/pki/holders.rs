@@ -19,10 +19,9 @@ pub(super) struct Approval {
 
 /// Validates a holder's role, name and node id.
 pub(super) fn applicant(role: IssueRole, name: &str, id: Option<u64>) -> Result<Applicant> {
-    Ok(match (role.user(), role.later(), id) {
-        (Some(role), _, None) => Applicant::user(role, name)?,
-        (_, Some(role), None) => Applicant::later(role, name)?,
-        (None, None, Some(id)) => Applicant::node(id, name)?,
+    Ok(match (role.user(), id) {
+        (Some(role), None) => Applicant::user(role, name)?,
+        (None, Some(id)) => Applicant::node(id, name)?,
         _ => bail!(Usage("a node needs an id, and no other role has an id".to_owned())),
     })
 }

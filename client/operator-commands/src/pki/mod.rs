@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand, ValueEnum};
-use registry_client::pki::{self, AuthorityOf, LaterRole, Layout, Renewal, Role};
+use registry_client::pki::{self, AuthorityOf, Layout, Renewal, Role};
 use registry_command_context::global::Global;
 use registry_presentation::language::titled;
 use registry_presentation::output::{Page, Record};
@@ -221,16 +221,10 @@ impl IssueRole {
             Self::Auditor => Some(Role::Auditor),
             Self::Province => Some(Role::Province),
             Self::Platform => Some(Role::Platform),
-            Self::Display | Self::Bridge | Self::Clearing | Self::Node => None,
-        }
-    }
-
-    fn later(self) -> Option<LaterRole> {
-        match self {
-            Self::Display => Some(LaterRole::Display),
-            Self::Bridge => Some(LaterRole::Bridge),
-            Self::Clearing => Some(LaterRole::Clearing),
-            _ => None,
+            Self::Display => Some(Role::Display),
+Self::Bridge => Some(Role::Bridge),
+Self::Clearing => Some(Role::Clearing),
+Self::Node => None,
         }
     }
 }
@@ -338,11 +332,10 @@ impl Init {
 impl Issue {
     fn run(&self) -> Result<Page> {
         let Holder { dir, role, name } = &self.holder;
-        let path = match (role.user(), role.later(), self.id) {
-            (Some(role), ..) => pki::issue_user(dir, role, name)?,
-            (_, Some(role), _) => pki::issue_later(dir, role, name)?,
-            (.., Some(id)) => pki::issue_node(dir, id, name)?,
-            (.., None) => bail!(Usage("--role node requires --id".to_owned())),
+        let path = match (role.user(), self.id) {
+            (Some(role), _) => pki::issue_user(dir, role, name)?,
+            (None, Some(id)) => pki::issue_node(dir, id, name)?,
+            (None, None) => bail!(Usage("--role node requires --id".to_owned())),
         };
         // The Chinese title of `issued` is the term for allowances, so tables use another key.
         Ok(written(titled("issued"), &path)?
@@ -361,9 +354,8 @@ fn listed(paths: &[PathBuf]) -> Page {
 
 impl Holder {
     fn revoke(&self) -> Result<Page> {
-        let role = self.role.user().map(Role::as_str).or(self.role.later().map(LaterRole::as_str));
-        Ok(listed(&match role {
-            Some(role) => vec![pki::revoke_user(&self.dir, role, &self.name)?],
+        Ok(listed(&match self.role.user() {
+            Some(role) => vec![pki::revoke_user(&self.dir, role.as_str(), &self.name)?],
             None => pki::revoke_node(&self.dir, &self.name)?,
         }))
     }
@@ -373,10 +365,9 @@ impl Renew {
     fn run(&self) -> Result<Page> {
         let renewal = Renewal { days: self.days, new_key: self.new_key };
         let Holder { dir, role, name } = &self.holder;
-        let path = match (role.user(), role.later()) {
-            (Some(role), _) => pki::renew_user(dir, role, name, renewal)?,
-            (_, Some(role)) => pki::renew_later(dir, role, name, renewal)?,
-            (None, None) => pki::renew_node(dir, name, renewal)?,
+        let path = match role.user() {
+            Some(role) => pki::renew_user(dir, role, name, renewal)?,
+            None => pki::renew_node(dir, name, renewal)?,
         };
         written(titled("renewed"), &path)
     }

@@ -5,7 +5,7 @@
 use anyhow::ensure;
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::market::{INSTRUMENT, credit_code};
-use registry_client::pki::{self, LaterRole, Role};
+use registry_client::pki::{self, Role};
 use registry_client::proof::{KeyKind, NamedKey, ProofClient, PublicKey};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
@@ -27,8 +27,8 @@ type Answered = (u32, &'static str, Result<(), ClientError>);
 pub(super) fn prepare(cluster: &Cluster) -> anyhow::Result<()> {
     let (dir, name) = (cluster.plan().pki_dir(), NOBODY.to_string());
     pki::issue_user(&dir, Role::Firm, &name)?;
-    pki::issue_later(&dir, LaterRole::Clearing, &name)?;
-    pki::issue_later(&dir, LaterRole::Bridge, &name)?;
+    pki::issue_user(&dir, Role::Clearing, &name)?;
+    pki::issue_user(&dir, Role::Bridge, &name)?;
     Ok(())
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use registry_client::sample::{AuctionFigures, DayFigures, DayTrade, PublishedDay};
+use registry_client::sample::{AuctionFigures, DayFigures, PublishedDay};
 use time::macros::date;
 
 use super::*;
@@ -43,8 +43,7 @@ fn assert_chained(days: &Days, seed: u64) {
         let before = closes.insert(instrument, close_fen).unwrap_or(previous_close_fen);
         assert_eq!(before, previous_close_fen, "{instrument} on {date}, seed {seed}");
         if !trades.is_empty() {
-            let others: Vec<_> = trades.iter().filter_map(DayTrade::as_sample).collect();
-            let traded = DayFigures::of_trades(date, previous_close_fen, &others);
+            let traded = DayFigures::of_trades(date, previous_close_fen, trades);
             assert_eq!(traded, *figures, "{instrument}, seed {seed}");
             assert_eq!(AuctionFigures::of_trades(trades), *auctions, "{instrument}, seed {seed}");
         }

@@ -8,7 +8,7 @@ use registry_chaos_tests::ccer::{Faults, ReferenceRegistry};
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::bridge::{Bridge, OtherRegistry};
-use registry_client::pki::{self, LaterRole};
+use registry_client::pki::{self, Role};
 use registry_client::proto::{
     ListComplianceRequest, ListOffsetInstructionsRequest, ListOffsetsRequest, Offset, OffsetItem,
     ReleaseOffsetRequest, SurrenderState,
@@ -37,7 +37,7 @@ impl Reductions {
         stage.year.switch_bridge_on().await?;
         let other = ReferenceRegistry::start(seed)?;
         other.set_faults(UNRELIABLE);
-        pki::issue_later(&stage.cluster.plan().pki_dir(), LaterRole::Bridge, "ccer")?;
+        pki::issue_user(&stage.cluster.plan().pki_dir(), Role::Bridge, "ccer")?;
         let here = BridgeClient::new(stage.cluster.connect_as("bridge-ccer")?);
         let bridge = Bridge::new(here, OtherRegistry::new(&other.address(), None, CALL_TIMEOUT)?);
         Ok(Self { other, bridge, reads: stage.year.registry().reads().clone() })
