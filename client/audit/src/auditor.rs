@@ -147,12 +147,9 @@ pub struct Auditor {
 
 kept!(
     Auditor: books, tree, log_index, ledger_time_ms, holidays, day, last_date, loaded, counts,
-    proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster,
-    parameters, holders;
-    added past_days, auctions, fees, locks, cut_offs;
-    then lists;
-    lastly policies, signatures, cancellations;
-    newest controls;
+    proposals, dues, payments, compliance, pledges, freezes, persons, repos, cluster, parameters,
+    holders, past_days, auctions, fees, locks, cut_offs, lists, policies, signatures, cancellations,
+    controls;
     without checkpoint, root_then, selling, following, just_held
 );
 

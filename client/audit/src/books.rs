@@ -47,9 +47,8 @@ pub(crate) struct Books {
 }
 
 kept!(
-    Books: accounts, instruments, banks, pending_in, frozen, interbank_fen, trading_day, loaded_as;
-    added margin_prices;
-    then past_sales;
+    Books: accounts, instruments, banks, pending_in, frozen, interbank_fen, trading_day, loaded_as,
+    margin_prices, past_sales;
     without strict_day, just_delivered
 );
 

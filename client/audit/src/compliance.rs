@@ -71,11 +71,9 @@ pub(crate) struct Compliance {
     /// For each firm, the number of its open requests that another holder (a helper) surrender
     /// allowances on its behalf.
     waiting_for_help: BTreeMap<u64, u64>,
-    /// The day on which each surrender was applied for. A surrender audited by an older release has
-    /// no entry and counts as on time.
+    /// The day on which each surrender was applied for.
     applied_on: BTreeMap<u64, i64>,
-    /// The numbers of the declined surrenders. If an older release saved the audit state, the
-    /// surrenders declined before then are missing.
+    /// The numbers of the declined surrenders.
     declined: BTreeSet<u64>,
     offsets: Offsets,
     to_carry: Applications,
@@ -83,9 +81,6 @@ pub(crate) struct Compliance {
     /// By surrender number, the provincial account that provided the allowances of each entrusted
     /// surrender (one that a province makes for a firm).
     entrusted_from: BTreeMap<u64, u64>,
-    /// The first surrender number that `entrusted_from` covers. An audit state saved by an older
-    /// release has no data on earlier surrenders.
-    givers_known_from: Option<u64>,
     /// The tonnes that are still to be recalled, by account and instrument.
     pending_recalls: BTreeMap<(u64, Instrument), i64>,
     /// For each settlement day whose trades were delivered late, the day of the delivery, in days
@@ -104,11 +99,9 @@ pub(crate) struct Compliance {
 
 kept!(
     Compliance: provinces, allocators, allocations, emissions, surrenders, cancellations,
-    carry_overs, reorganisations, owed, carried, pre_allocated, waiting_for_help;
-    added applied_on, declined, offsets, to_carry;
-    then sectors, entrusted_from, givers_known_from;
-    lastly pending_recalls, late_deliveries, refused_help;
-    newest files, entitlements, plants, issued_documents
+    carry_overs, reorganisations, owed, carried, pre_allocated, waiting_for_help, applied_on,
+    declined, offsets, to_carry, sectors, entrusted_from, pending_recalls, late_deliveries,
+    refused_help, files, entitlements, plants, issued_documents
 );
 
 /// A firm's obligation for one year. In each pair, index 0 is allowances and index 1 is CCER.
@@ -122,7 +115,7 @@ struct Owed {
     confirming: i128,
 }
 
-kept!(Owed: emissions, tonnes, surrendered, pending; added confirming);
+kept!(Owed: emissions, tonnes, surrendered, pending, confirming);
 
 impl Compliance {
     /// Audits a compliance event. The form of its postings has already been checked. `open_day` is

@@ -73,11 +73,9 @@ pub(crate) struct Controls {
 }
 
 kept!(
-    Controls: reversals, documents, identities, securities, ceilings, balances;
-    added trade_reversals, locked_proceeds;
-    then reservations;
-    lastly bookings, loans, delivered_prices_fen;
-    newest allowances, second_person_banks, roster
+    Controls: reversals, documents, identities, securities, ceilings, balances, trade_reversals,
+    locked_proceeds, reservations, bookings, loans, delivered_prices_fen, allowances,
+    second_person_banks, roster
 );
 
 impl Auditor {

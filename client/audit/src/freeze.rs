@@ -40,8 +40,8 @@ pub(crate) struct Freeze {
 }
 
 kept!(
-    Freeze: account, target, court, document, imposed_at_ms, registered, trading, stayed;
-    added fen, queued, expires_on
+    Freeze: account, target, court, document, imposed_at_ms, registered, trading, stayed, fen,
+    queued, expires_on
 );
 
 /// All active freezes.

@@ -48,6 +48,7 @@ mod tests;
 
 pub use auditor::{AuditCounts, Auditor};
 pub use compliance::entitlements::OverAllocation;
+pub use finding::{AuditError, Finding, kind_name};
 pub use journal::bytes::{DecodeError, Reader, Wire};
 pub use journal::checkpoint::Checkpoint;
 pub use journal::code::{
@@ -62,7 +63,6 @@ pub use journal::emissions::{
     Intensity, IntensityPeriod, Measure,
 };
 pub use journal::event::{Event, EventKind};
-pub use finding::{AuditError, Finding, kind_name};
 pub use journal::export::{ExportReport, export};
 pub use journal::export_file::{FileReport, Statement, audit_file, audit_file_with_books};
 pub use journal::posting::Posting;

@@ -3,9 +3,6 @@
 //!
 //! The rebuilt rows are compared with the node's rows, field by field. The checks of proof
 //! certificates and of surrender deadlines also use them.
-//!
-//! An audit state saved by an older release contains no rows. For rows created before that state
-//! was saved, only the row number is compared.
 
 mod compliance;
 mod movements;
@@ -40,8 +37,6 @@ pub(crate) struct Lists {
     /// The last day on which a bank may see a firm's emissions, by account and bank. Withdrawn
     /// consents are omitted.
     consents: BTreeMap<(u64, u64), Date>,
-    /// Number of events from which `consents` was built.
-    consents_set: u64,
     allocations: Rows<Allocation>,
     carry_overs: Rows<CarryOver>,
     cancellations: Rows<Cancellation>,
@@ -51,9 +46,8 @@ pub(crate) struct Lists {
 }
 
 kept!(
-    Lists: emissions, surrenders, applications, offsets, instructions, locks, parameters,
-    consents, consents_set;
-    added allocations, carry_overs, cancellations, carry_over_sales
+    Lists: emissions, surrenders, applications, offsets, instructions, locks, parameters, consents,
+    allocations, carry_overs, cancellations, carry_over_sales
 );
 
 /// A row of a list that is numbered from 1 and from which no row is ever removed.
@@ -195,7 +189,6 @@ impl Lists {
 
     fn note_consent(&mut self, event: &Event) {
         let EventKind::ConsentSet { account, bank, until } = event.what else { return };
-        self.consents_set += 1;
         match until {
             Some(until) => self.consents.insert((account, bank), until),
             None => self.consents.remove(&(account, bank)),
@@ -249,7 +242,6 @@ impl Auditor {
                 Some(row) => {
                     return Err(Violation::new(T::LIST, format!("{row:?}"), format!("{found:?}")));
                 }
-                None if compared <= made => same(T::LIST, compared, found.number())?,
                 None => {
                     return Err(Violation::new(T::LIST, "no more entries", format!("{found:?}")));
                 }
@@ -262,16 +254,12 @@ impl Auditor {
     }
 
     /// Compares a node's consents with the books, for the account numbers in `after + 1..=through`.
-    /// Skipped if the audit state is missing any earlier `ConsentSet` event.
     pub(crate) fn compare_consents(
         &self,
         after: u64,
         through: u64,
         found: &[Consent],
     ) -> CheckResult {
-        if self.lists.consents_set < self.events_of(&["ConsentSet"]) {
-            return Ok(());
-        }
         let standing = self.lists.consents.range((after.saturating_add(1), 0)..);
         let standing = standing.take_while(|((account, _), _)| *account <= through);
         let expected = standing.map(|((account, bank), until)| Consent {

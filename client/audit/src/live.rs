@@ -10,12 +10,11 @@ use registry_wording::text;
 use std::sync::Arc;
 
 use super::live::feed::Feed;
-use super::live::pages::{FetchedEvent, Source};
+use super::live::pages::FetchedEvent;
 use registry_core::error::ClientError;
 
 use crate::auditor::{AuditCounts, Auditor};
 use crate::cluster::FINANCIAL_CONTROLS;
-use crate::compliance::entitlements::Entitlements;
 use crate::finding::{
     AuditError, CheckResult, Finding, NODE_STATE_KIND, Violation, same, same_hash,
 };
@@ -31,11 +30,11 @@ use crate::state::AuditState;
 mod cash;
 pub(crate) mod compare;
 pub(crate) mod encumbrances;
+pub(crate) mod events;
 pub(crate) mod feed;
 mod lists;
 pub(crate) mod pages;
 pub(crate) mod registry;
-pub(crate) mod replay;
 mod reservations;
 
 const PAGE_SIZE: u32 = 1_000;
@@ -135,20 +134,14 @@ pub async fn audit_node_from(
     let reads: &Arc<dyn Registry> = &(Arc::new(reads.clone()) as Arc<dyn Registry>);
     let consistency = consistency.into();
     let start = state.checkpoint().zip(Some(state.auditor.tree().clone()));
-    let (passed, mut auditor) = state.into_parts();
-    if let Some((saved, _)) = start
-        && !auditor.compliance.entitlements.cover(saved.event_count)
-    {
-        let (source, mut rebuilt) =
-            (Source { reads: Arc::clone(reads), consistency }, Entitlements::default());
-        Box::pin(replay::replay(&source, saved, |event| rebuilt.record(event))).await?;
-        auditor.compliance.entitlements = rebuilt;
-    }
+    let earlier = state.checkpoint_ahead();
+    let (passed, auditor) = state.into_parts();
     let mut audit = Audit {
         feed: Feed::behind(reads, consistency, auditor.event_count()),
         reads,
         consistency,
         auditor,
+        earlier,
         on_progress,
         total: 0,
         reached: 0,
@@ -196,6 +189,8 @@ struct Audit<'a, P> {
     /// The consistency level of every request.
     consistency: i32,
     auditor: Auditor,
+    /// The end of an earlier audit whose books were not kept, until this audit has passed it.
+    earlier: Option<Checkpoint>,
     on_progress: P,
     /// Number of events that the node last reported.
     total: u64,
@@ -207,6 +202,10 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
     async fn run(&mut self) -> Result<NodeReport, AuditError> {
         let consistency = self.consistency;
         self.root().await?;
+        if let Some(given) = self.earlier {
+            let found = text!("the journal has only {} events", self.auditor.event_count());
+            return Err(AuditError::OtherRoot { given, found });
+        }
 
         let banks = self.reads.list_banks(ListBanksRequest { consistency }).await?;
         self.advance(banks.stamp).await?;
@@ -440,6 +439,12 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
             self.restore_accepted_trades(&event, range, &mut trades).await?;
         }
         self.auditor.take(&wire.canonical, &event, &trades)?;
+        if let Some(given) = self.earlier.take_if(|it| it.event_count == event.number)
+            && given.root_sha256 != self.auditor.root()
+        {
+            let found = "the saved state belongs to another journal".to_owned();
+            return Err(AuditError::OtherRoot { given, found });
+        }
         (self.on_progress)(event.number, self.total.max(event.number));
         Ok(())
     }

@@ -108,7 +108,7 @@ impl Locks {
     }
 
     /// Locks the allowances of a reversed taking again. Only the lock's `row` describes an ended
-    /// lock, and books saved by an older release can lack that row.
+    /// lock.
     pub(crate) fn restore(
         &mut self,
         restored: Restoration,

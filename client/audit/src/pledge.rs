@@ -67,7 +67,7 @@ pub(crate) struct Pledge {
     pub(crate) expires_at_ms: i64,
     pub(crate) filing_reference: String,
     pub(crate) activated_log_index: u64,
-    /// `None` before the activation, and in books that an older release saved.
+    /// `None` before the activation.
     pub(crate) activated_at_ms: Option<i64>,
     pub(crate) cure_deadline_ms: Option<i64>,
     /// Number of court freezes that block the pledge.
@@ -78,9 +78,9 @@ pub(crate) struct Pledge {
 }
 
 kept!(
-    Pledge: parties, instrument, tonnes, agreed_tonnes, from, terms, stage, version,
-    expires_at_ms, filing_reference, activated_log_index, cure_deadline_ms, stays, claim_fen,
-    proceeds_fen, other; added activated_at_ms
+    Pledge: parties, instrument, tonnes, agreed_tonnes, from, terms, stage, version, expires_at_ms,
+    filing_reference, activated_log_index, cure_deadline_ms, stays, claim_fen, proceeds_fen, other,
+    activated_at_ms
 );
 
 /// All pledges. Pledge `n` is at index `n - 1` of `all`.
@@ -106,9 +106,7 @@ pub(crate) struct Pledges {
 }
 
 kept!(
-    Pledges: all, by_pledgor, held, usable_until;
-    added undertakings, insurers;
-    then sales, search_consents;
+    Pledges: all, by_pledgor, held, usable_until, undertakings, insurers, sales, search_consents;
     without unpaid_sale
 );
 

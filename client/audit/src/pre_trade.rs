@@ -70,7 +70,7 @@ pub(crate) struct Reservations {
     involved: BTreeSet<u64>,
 }
 
-kept!(Reservations: tonnes, fen; added orders, expected_fen, accepted, involved);
+kept!(Reservations: tonnes, fen, orders, expected_fen, accepted, involved);
 
 /// Adds `change` to an entry, and returns the result. The entry is removed if nothing is left.
 fn add<K: Ord>(amounts: &mut BTreeMap<K, i64>, key: K, change: i64) -> i64 {

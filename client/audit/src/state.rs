@@ -16,8 +16,9 @@ use registry_core::ids::hex;
 /// The first bytes of a state file.
 const MAGIC: &[u8] = b"registry.v1.audit\0";
 /// The format version, which must be raised when the meaning of existing fields changes.
-const FORMAT: u8 = 1;
+const FORMAT: u8 = 2;
 const HASH_BYTES: usize = 32;
+const CHECKPOINT_BYTES: usize = size_of::<u64>() + HASH_BYTES;
 
 /// The books and all other state derived from a prefix of the journal. The default is the state
 /// before the first event.
@@ -35,7 +36,7 @@ pub enum StateError {
     /// The file cannot be read.
     #[error("audit state: {0}")]
     File(#[from] io::Error),
-    /// The file is not an audit state, is damaged, or is from an incompatible release.
+    /// The file is not an audit state, or is damaged.
     #[error(
         "audit state: {0}; move the file away and audit again, which reads all events and \
          writes a new state file"
@@ -88,9 +89,12 @@ impl AuditState {
 
     /// Reads a state written by [`Self::write`].
     ///
+    /// If another release wrote the state, only its checkpoints are kept. The next audit then reads
+    /// all events, and compares the journal with the latest of those checkpoints.
+    ///
     /// # Errors
     /// [`StateError::File`] if reading fails. [`StateError::Unfit`] if the file is truncated,
-    /// modified, not an audit state, or from a release with different books.
+    /// modified, or not an audit state.
     pub fn read(mut from: impl Read) -> Result<Self, StateError> {
         let mut bytes = Vec::new();
         from.read_to_end(&mut bytes)?;
@@ -104,8 +108,10 @@ impl AuditState {
         if Sha256::digest(hashed)[..] != sha256[..] {
             return Err(unfit("the file was cut off or changed"));
         }
-        Self::read_content(content).map_err(|error| {
-            StateError::Unfit(text!("another version of this program wrote the file ({error})"))
+        Self::read_content(content).or_else(|_other_release| {
+            let passed = final_checkpoints(content)
+                .ok_or_else(|| unfit("the file is not an audit state"))?;
+            Ok(Self { passed, ..Self::default() })
         })
     }
 
@@ -151,8 +157,6 @@ impl AuditState {
     }
 
     /// Returns the firms that were given more than is due. See [`Auditor::over_allocations`].
-    ///
-    /// The state of an older release lists no firm until an audit has resumed from it.
     #[must_use]
     pub fn over_allocations(&self) -> Vec<crate::OverAllocation> {
         self.auditor.over_allocations()
@@ -191,7 +195,24 @@ impl AuditState {
         state
     }
 
+    /// Returns the latest checkpoint of an earlier audit, if the books do not include its events.
+    pub(crate) fn checkpoint_ahead(&self) -> Option<Checkpoint> {
+        let latest = self.passed.iter().max_by_key(|it| it.event_count);
+        latest.filter(|it| it.event_count > self.event_count()).copied()
+    }
+
     pub(crate) fn into_parts(self) -> (Vec<Checkpoint>, Auditor) {
         (self.passed, self.auditor)
     }
+}
+
+/// Reads the list of checkpoints with which every release ends a state, without reading the books
+/// before it. The list begins with its length, which the end of a root does not equal in practice.
+fn final_checkpoints(content: &[u8]) -> Option<Vec<Checkpoint>> {
+    let starts = (0..=content.len().checked_sub(size_of::<u64>())?).rev().step_by(CHECKPOINT_BYTES);
+    let is_length = |(length, start): &(u64, usize)| {
+        Reader::new(&content[*start..]).read::<u64>().is_ok_and(|stated| stated == *length)
+    };
+    let (_, start) = (0..).zip(starts).find(is_length)?;
+    Reader::new(&content[start..]).read().ok()
 }

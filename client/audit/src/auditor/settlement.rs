@@ -173,11 +173,11 @@ impl Auditor {
         )?;
         let mut day = Day::new(date, topup_window_ms)?;
         day.last_closes_fen = self.books.last_closes_fen();
-        self.past_days.open(date, self.last_date.is_none())?;
+        self.past_days.open(date)?;
         self.auctions.forget_before(date);
         self.controls.reservations.open_day();
         self.fees.retain_charged_days(|day| self.controls.trade_reversals.has_objection(day));
-        self.fees.fix_days(|day| self.controls.trade_reversals.are_impossible(day));
+        self.fees.fix_days(|day| !self.controls.trade_reversals.has_objection(day));
         self.day = Some(day);
         self.last_date = Some(date);
         self.counts.days += 1;

@@ -40,7 +40,7 @@ pub(crate) struct Dues {
     tonnes: BTreeMap<(u64, Instrument), i64>,
 }
 
-kept!(Dues: withdrawals, asked, claims; added tonnes);
+kept!(Dues: withdrawals, asked, claims, tonnes);
 
 impl Dues {
     /// Audits a withdrawal or repayment event. The form of its postings has already been checked.

@@ -26,10 +26,6 @@ pub(crate) struct Fees {
     /// A day's trades are added when the day is finalized. Before that, the day's entry is negative
     /// or zero, because it only subtracts the reversed trades.
     turnover_fen: BTreeMap<(u64, Date), i128>,
-    /// The rounding error that is allowed in the fee, by account and day. If an older release saved
-    /// the audit state, the turnover is unknown, so each trade reversal can leave the fee off by
-    /// one fen.
-    tolerance_fen: BTreeMap<(u64, Date), i128>,
     /// The turnover of charged days, for as long as a trade of the day can be reversed.
     charged_turnover_fen: BTreeMap<(u64, Date), i128>,
     /// The amount that reversals have added to each account's next charge.
@@ -38,12 +34,7 @@ pub(crate) struct Fees {
     fixed_fen: BTreeMap<u64, DailySums>,
 }
 
-kept!(
-    Fees: due_fen, charged;
-    added turnover_fen, tolerance_fen;
-    then charged_turnover_fen, adjustments_fen;
-    lastly fixed_fen
-);
+kept!(Fees: due_fen, charged, turnover_fen, charged_turnover_fen, adjustments_fen, fixed_fen);
 
 pub(crate) fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
     let whole = i128::from(WHOLE_BP);
@@ -78,13 +69,11 @@ impl Fees {
         if !is_final && fee_bp > 0 {
             *self.turnover_fen.entry(key).or_default() -= fen;
         }
-        let Some(due_fen) = self.due_fen.get_mut(&key) else { return };
-        if let Some(turnover_fen) = self.turnover_fen.get_mut(&key) {
+        if let (Some(due_fen), Some(turnover_fen)) =
+            (self.due_fen.get_mut(&key), self.turnover_fen.get_mut(&key))
+        {
             *turnover_fen -= fen;
             *due_fen = fee_rounded_half_up(*turnover_fen, fee_bp);
-        } else {
-            *due_fen = (*due_fen - fee_rounded_half_up(fen, fee_bp)).max(0);
-            *self.tolerance_fen.entry(key).or_default() += 1;
         }
     }
 
@@ -98,13 +87,10 @@ impl Fees {
     ) -> Option<Awaited> {
         self.charged.get(&account).filter(|through| date <= **through && fee_bp > 0)?;
         let fee = |fen| fee_rounded_half_up(fen, fee_bp);
-        // An older release did not save the turnover, so the rounding can differ by one fen.
-        let Some(turnover_fen) = self.charged_turnover_fen.get_mut(&key) else {
-            return Some(Awaited::FeeCredit { account, fen: -fee(fen) - 1..=-fee(fen) + 1 });
-        };
+        let turnover_fen = self.charged_turnover_fen.get_mut(&key)?;
         let change = fee(*turnover_fen - fen) - fee(*turnover_fen);
         *turnover_fen -= fen;
-        Some(Awaited::FeeCredit { account, fen: change..=change })
+        Some(Awaited::FeeCredit { account, fen: change })
     }
 
     pub(crate) fn adjust(&mut self, account: u64, fen: i64) {
@@ -119,8 +105,9 @@ impl Fees {
     /// Keeps only the fees of the days whose trades can no longer be reversed, without their turnover.
     pub(crate) fn fix_days(&mut self, is_fixed: impl Fn(Date) -> bool) {
         self.due_fen.retain(|key @ &(account, date), fen| {
-            let is_exact = is_fixed(date) && !self.tolerance_fen.contains_key(key);
-            let Some(fen) = i64::try_from(*fen).ok().filter(|_| is_exact) else { return true };
+            let Some(fen) = i64::try_from(*fen).ok().filter(|_| is_fixed(date)) else {
+                return true;
+            };
             self.fixed_fen.entry(account).or_default().add(date, fen);
             self.turnover_fen.remove(key);
             false
@@ -133,7 +120,7 @@ impl Fees {
         open.into_iter().for_each(|day| of_open_day.finish(day, fee_bp));
         let all = self.due_fen.iter().chain(&of_open_day.due_fen);
         let own = all.filter(|((of, _), _)| *of == account);
-        let days = own.map(|(key, fen)| (fen - self.tolerance_fen.get(key).unwrap_or(&0)).max(0));
+        let days = own.map(|(_, fen)| (*fen).max(0));
         let fixed = self.fixed_fen.get(&account).map_or(0, DailySums::total);
         (fixed + days.sum::<i128>() + self.adjustments_fen.get(&account).unwrap_or(&0)).max(0)
     }
@@ -154,7 +141,6 @@ impl Fees {
         let days: Vec<_> = days.map(|(key, _)| *key).take_while(|(of, _)| *of == account).collect();
         let fixed = self.fixed_fen.get_mut(&account).map_or(0, |days| days.take_through(through));
         let due = fixed + days.iter().filter_map(|key| self.due_fen.remove(key)).sum::<i128>();
-        let tolerance: i128 = days.iter().filter_map(|key| self.tolerance_fen.remove(key)).sum();
         for key in &days {
             self.charged_turnover_fen.extend(self.turnover_fen.remove_entry(key));
         }
@@ -162,7 +148,7 @@ impl Fees {
             self.adjustments_fen.insert(account, due + adjustment);
         }
         let due = (due + adjustment).max(0);
-        if (due - i128::from(fen)).abs() > tolerance {
+        if due != i128::from(fen) {
             return Err(Violation::new(text!("{what}, in fen"), due, fen));
         }
         event.postings.iter().try_for_each(|posting| match *posting {

@@ -43,18 +43,12 @@ struct Last {
 pub(crate) struct Payments {
     /// The amount of each payment that remains in suspense, by bank and reference.
     waiting_fen: BTreeMap<(u64, String), i64>,
-    /// By bank, the number of reversed deposits whose reference is unknown, because an older
-    /// release saved the audit state. Each such reversal allows one reference to be booked again.
-    unknown_freed: BTreeMap<u64, u64>,
-    /// By bank, the money that reversals returned to suspense for payments whose reference is
-    /// unknown, because an older release saved the audit state. Any payment may use this money.
-    unknown_refilled_fen: BTreeMap<u64, i64>,
     /// The payment in the previous event. The next event may give its bank reference.
     last: Option<Last>,
 }
 
 // `last` need not be saved, because a reference always follows its payment in the same log entry.
-kept!(Payments: waiting_fen; added unknown_freed; then unknown_refilled_fen; without last);
+kept!(Payments: waiting_fen; without last);
 
 impl Payments {
     /// Records the event's payment, in case the next event gives its reference.
@@ -66,14 +60,10 @@ impl Payments {
     }
 
     /// Allows the bank reference of a reversed deposit to be booked again. `tag` is the reference's
-    /// short hash, or `None` if the audit has no record of the deposit.
-    pub(crate) fn free(&mut self, bank: u64, tag: Option<[u8; 8]>) {
-        match tag {
-            Some(NO_REFERENCE) => {}
-            Some(tag) => {
-                self.waiting_fen.retain(|(at, it), _| *at != bank || reference_tag(it) != tag)
-            }
-            None => *self.unknown_freed.entry(bank).or_default() += 1,
+    /// short hash.
+    pub(crate) fn free(&mut self, bank: u64, tag: [u8; 8]) {
+        if tag != NO_REFERENCE {
+            self.waiting_fen.retain(|(at, it), _| *at != bank || reference_tag(it) != tag);
         }
     }
 
@@ -89,13 +79,9 @@ impl Payments {
         same(label!("amount of {what} that is in suspense, in fen"), suspense_fen, waiting)
     }
 
-    /// Returns money to a payment in suspense. `reference` is `None` if the audit has no record of
-    /// the reversed booking.
-    pub(crate) fn refill(&mut self, bank: u64, reference: Option<String>, fen: i64) {
-        let waiting = match reference {
-            Some(reference) => self.waiting_fen.entry((bank, reference)).or_default(),
-            None => self.unknown_refilled_fen.entry(bank).or_default(),
-        };
+    /// Returns money to a payment in suspense.
+    pub(crate) fn refill(&mut self, bank: u64, reference: String, fen: i64) {
+        let waiting = self.waiting_fen.entry((bank, reference)).or_default();
         *waiting = waiting.saturating_add(fen);
     }
 
@@ -117,19 +103,6 @@ impl Payments {
         same("actor that records the payment's reference", &last.actor, &event.actor)?;
         same("bank named in the payment's reference", last.bank, bank)?;
         let payment = (bank, reference.to_owned());
-        if let Some(freed @ 1..) = self.unknown_freed.get_mut(&bank)
-            && matches!(last.done, Done::Came { .. })
-            && self.waiting_fen.remove(&payment).is_some()
-        {
-            *freed -= 1;
-        }
-        if let Done::Left { fen } = last.done
-            && let Some(refilled) = self.unknown_refilled_fen.get_mut(&bank)
-            && let Some(waiting) = self.waiting_fen.get_mut(&payment)
-        {
-            let used = fen.saturating_sub(*waiting).clamp(0, *refilled);
-            (*waiting, *refilled) = (*waiting + used, *refilled - used);
-        }
         match (last.done, self.waiting_fen.get(&payment)) {
             (Done::Came { suspense_fen }, None) => {
                 self.waiting_fen.insert(payment, suspense_fen);

@@ -221,7 +221,7 @@ impl Compliance {
         books.must_be_of_kind(account, HolderKind::Emitter)?;
         let mut years = parameters.carry_over_years(vintage, today);
         let has_missed = |year: &u64| match in_force.rules_version >= FINANCIAL_CONTROLS {
-            true => self.was_late(account, *year, in_force) == Some(true),
+            true => self.was_late(account, *year, in_force),
             false => self.has_missed(account, *year, parameters, today),
         };
         match years.find(has_missed) {

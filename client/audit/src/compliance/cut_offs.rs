@@ -1,7 +1,7 @@
 //! Records emitters' holdings for carry-over limits. A limit depends on the holding at the end of
 //! the cut-off day, so a snapshot is taken for each day that can be a cut-off.
 //!
-//! A day has no snapshot if it became the cut-off retroactively, or if an older release audited it.
+//! A day has no snapshot if it became the cut-off retroactively.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,15 +23,14 @@ pub(crate) struct CutOffs {
     /// Net purchases that a snapshot in `passed` is missing, because they were delivered after it
     /// was taken.
     ///
-    /// The keys are the snapshot's first day and then the trade date. A snapshot made by an older
-    /// release has no entry.
+    /// The keys are the snapshot's first day and then the trade date.
     delivered_later: BTreeMap<i64, BTreeMap<i64, Held>>,
     /// The earlier trade dates of `delivered_later` in a compact form, by the snapshot's first day,
     /// account and vintage. A registry that catches up on many days would otherwise fill the memory.
     delivered_earlier: BTreeMap<(i64, u64, u64), DailySums>,
 }
 
-kept!(CutOffs: passed; added delivered_later; then delivered_earlier);
+kept!(CutOffs: passed, delivered_later, delivered_earlier);
 
 /// An account's holding at a carry-over cut-off, in tonnes.
 #[derive(Clone, Copy, Debug)]

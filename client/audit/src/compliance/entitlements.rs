@@ -23,8 +23,6 @@ type Key = (u64, Instrument);
 pub(crate) struct Entitlements {
     /// The tonnes that a province allocated to a firm or surrendered for it, minus recalls.
     received: BTreeMap<Key, i64>,
-    /// The number of recorded events. An older release counted only the allocations.
-    counted: u64,
     withheld: BTreeMap<Key, i64>,
     finalized: BTreeMap<Key, i64>,
     /// The tonnes that are still to be withheld, by account.
@@ -53,9 +51,8 @@ pub(crate) struct Entitlements {
 }
 
 kept!(
-    Entitlements: received, counted, withheld, finalized, remaining, orders;
-    added pending_recalls, carried, inherited, unexplained, due_since, entrusted, recalled,
-    uncounted, has_uncounted;
+    Entitlements: received, withheld, finalized, remaining, orders, pending_recalls, carried,
+    inherited, unexplained, due_since, entrusted, recalled, uncounted, has_uncounted;
     without reversal
 );
 
@@ -124,7 +121,6 @@ fn movements(postings: &[Posting]) -> impl Iterator<Item = (Key, i64)> {
 
 impl Entitlements {
     pub(crate) fn record(&mut self, event: &Event) {
-        self.counted += 1;
         if let Some((key, tonnes)) = self.receipt(event) {
             self.receive(&event.what, key, tonnes);
         }
@@ -245,11 +241,6 @@ impl Entitlements {
         if sender.finalized.is_none() && sender.unexplained > 0 {
             add(&mut self.unexplained, to, sender.unexplained.min(transferred));
         }
-    }
-
-    /// Returns false for figures that an older release saved, which must be rebuilt.
-    pub(crate) fn cover(&self, event_count: u64) -> bool {
-        self.counted == event_count
     }
 
     pub(crate) fn of(&self, key: Key) -> Entitlement {

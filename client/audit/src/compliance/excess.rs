@@ -38,14 +38,9 @@ impl Compliance {
         let (place, approved) = self.approved_surrender(number)?;
         same(label!("firm whose obligation surrender {number} covers"), approved.account, firm)?;
 
-        let (receiver, _, tonnes) = goods_of(&event.postings)?;
+        let (.., tonnes) = goods_of(&event.postings)?;
         let account = match self.entrusted_from.get(&number) {
             Some(province) => *province,
-            // If an older release saved the audit state, the provincial account that provided the
-            // allowances is unknown. Accept any provincial account as the receiver.
-            None if self.allocators.contains(&receiver) && self.may_be_entrusted(number) => {
-                receiver
-            }
             None => approved.helper.unwrap_or(firm),
         };
         let (instrument, part) = (approved.instrument, PositionPart::Registered);
@@ -62,10 +57,6 @@ impl Compliance {
         owed.surrendered[approved.kind()] -= i128::from(tonnes);
         self.surrenders[place].tonnes -= tonnes;
         Ok(())
-    }
-
-    pub(super) fn may_be_entrusted(&self, number: u64) -> bool {
-        self.givers_known_from.is_none_or(|first| number < first)
     }
 
     pub(crate) fn compare_excess(&self, year: u64, found: &[Obligation]) -> CheckResult {

@@ -44,7 +44,7 @@ pub(crate) struct Files {
     part: Option<OpenPart>,
 }
 
-kept!(Files: unapproved, approved, imported_codes; added overtaking_rows, corrections; without part);
+kept!(Files: unapproved, approved, imported_codes, overtaking_rows, corrections; without part);
 
 #[derive(Clone, Debug)]
 struct File {

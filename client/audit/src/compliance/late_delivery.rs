@@ -53,18 +53,16 @@ impl Auditor {
 }
 
 impl Compliance {
-    /// Returns a firm's net allocation of a year's vintage after `due_day` as at most one entry, or
-    /// `None` if an older release saved the audit state without the allocations.
+    /// Returns a firm's net allocation of a year's vintage after `due_day`, if it is positive.
     pub(super) fn late_allocations(
         &self,
         (account, year): (u64, u64),
         due_day: i64,
         in_force: InForce<'_>,
-    ) -> Option<Vec<LateAllowances>> {
-        if in_force.rules_version < LATE_ALLOCATIONS_EXCUSE || self.allocations == 0 {
-            return Some(Vec::new());
+    ) -> Option<LateAllowances> {
+        if in_force.rules_version < LATE_ALLOCATIONS_EXCUSE {
+            return None;
         }
-        in_force.lists.allocation(1)?;
         let (vintage, mut tonnes, mut last_day) = (format!("CEA-{year}"), 0, due_day);
         for row in in_force.lists.allocations().filter(|row| row.account_id == account) {
             let day = beijing_days(row.decided_at_ms);
@@ -76,7 +74,7 @@ impl Compliance {
             }
         }
         let excused_days = due_day..in_force.parameters.end_of_grace(last_day);
-        Some(Vec::from_iter((tonnes > 0).then_some(LateAllowances { tonnes, excused_days })))
+        (tonnes > 0).then_some(LateAllowances { tonnes, excused_days })
     }
 
     pub(super) fn late_purchases(

@@ -21,20 +21,17 @@ struct Span {
 impl Compliance {
     /// Returns whether the firm missed a due date: by that date, it had applied to surrender less
     /// than it owed.
-    ///
-    /// Returns `None` if an older release saved the audit state without some of the firm's records.
-    pub(crate) fn was_late(&self, account: u64, year: u64, in_force: InForce<'_>) -> Option<bool> {
+    pub(crate) fn was_late(&self, account: u64, year: u64, in_force: InForce<'_>) -> bool {
         let InForce { parameters, lists, today, .. } = in_force;
         let deadline = parameters.surrender_deadline(year, today).filter(|last| *last < today);
         let Some((owed, deadline)) = self.owed.get(&(year, account)).zip(deadline) else {
-            return Some(false);
+            return false;
         };
         // Each correction of the emissions can have its own due day. Go through the records from
         // newest to oldest, and collect each due day with the tonnes due by then. A later downward
         // correction reduces those tonnes.
         let (mut demands, mut next, mut least) = (Vec::new(), owed.emissions, i128::MAX);
-        while next > 0 {
-            let entry = lists.emissions(next)?;
+        while let Some(entry) = lists.emissions(next) {
             let day = beijing_days(entry.recorded_at_ms);
             next = entry.corrects_emissions_id;
             least = least.min(entry.verified_tco2e.into());
@@ -46,16 +43,15 @@ impl Compliance {
             (1..).zip(&self.surrenders).filter(|(_, it)| (it.account, it.year) == (account, year));
         let mut spans = Vec::new();
         for (number, _) in own {
-            let row = lists.surrender(number)?;
-            let Some(mut span) = Span::of(row, self.refused_help.contains(&number)) else {
+            let is_excused = self.refused_help.contains(&number);
+            let Some(mut span) = lists.surrender(number).and_then(|row| Span::of(row, is_excused))
+            else {
                 continue;
             };
-            if in_force.rules_version >= DELAYS_ARE_EXCUSED {
-                if self.entrusted_from.contains_key(&number) {
-                    span.applied_ms = i64::MIN;
-                } else if self.may_be_entrusted(number) && row.decided_at_ms == row.applied_at_ms {
-                    return None;
-                }
+            if in_force.rules_version >= DELAYS_ARE_EXCUSED
+                && self.entrusted_from.contains_key(&number)
+            {
+                span.applied_ms = i64::MIN;
             }
             spans.push(span);
         }
@@ -66,12 +62,12 @@ impl Compliance {
         let mut days: Vec<_> = days.collect();
         let mut late = self.late_purchases(account, &days, in_force);
         let first_due = demands.iter().map(|(due, _)| *due).min().unwrap_or(deadline);
-        late.extend(self.late_allocations((account, year), first_due, in_force)?);
+        late.extend(self.late_allocations((account, year), first_due, in_force));
         days.extend(late.iter().map(|it| it.excused_days.end));
         days.retain(|day| {
             *day < today && !in_force.awaits_delivery(*day) && !in_force.awaits_opening(*day)
         });
-        Some(days.into_iter().any(|day| {
+        days.into_iter().any(|day| {
             let last_ms = end_of_day_ms(day);
             let counts = |span: &&Span| {
                 span.applied_ms <= last_ms && span.declined_ms.is_none_or(|at| day < grace_ends(at))
@@ -88,7 +84,7 @@ impl Compliance {
             let excused = late.iter().filter(|it| it.excused_days.contains(&day));
             applied += excused.map(|it| it.tonnes).sum::<i128>();
             demands.iter().any(|(due, tonnes)| *due <= day && *tonnes > applied)
-        }))
+        })
     }
 }
 

@@ -22,27 +22,20 @@ impl Auditor {
         next("allocation", &mut self.compliance.allocations, negative)?;
         self.controls.allowances.void_allocations.extend([reversed, negative]);
         let holding = (restored.account, restored.instrument);
-        let (change, collected) = match restored.record {
-            Record::Recall { collected } => (restored.tonnes, collected),
-            _ => (-restored.tonnes, 0),
+        let collected = match restored.record {
+            Record::Recall { collected } => collected,
+            _ => 0,
         };
         let pending = self.compliance.pending_recall(holding).saturating_add(collected);
         same("quantity that is still to be recalled, in tonnes", pending, pending_recall)?;
         self.compliance.store_pending_recall(holding, pending);
         let recounted = self.recount_pre_allocated(holding);
-        // Books saved by an older release lack the earliest rows, so the recount can be too low.
-        // The sum cannot fall by more than the firm has given back.
-        let sum = self.compliance.pre_allocated.entry(holding).or_default();
-        *sum = recounted.max(*sum + i128::from(change.min(0)));
-
-        // Without the earliest rows, an unknown allocation may keep an undertaking due.
-        if self.lists.allocation(1).is_some() {
-            let newest = self
-                .allocations_in_force(holding)
-                .filter(|row| row.kind() != AllocationKind::Recall)
-                .fold(0, |newest, row| row.allocation_id.max(newest));
-            self.review_undertakings(holding, newest);
-        }
+        self.compliance.pre_allocated.insert(holding, recounted);
+        let newest = self
+            .allocations_in_force(holding)
+            .filter(|row| row.kind() != AllocationKind::Recall)
+            .fold(0, |newest, row| row.allocation_id.max(newest));
+        self.review_undertakings(holding, newest);
         Ok(())
     }
 
@@ -141,10 +134,7 @@ impl Compliance {
         let province = self.entrusted_from.get(&number);
         let has_source = match record {
             Record::EntrustedSurrender { true_up_for } => {
-                let is_possible =
-                    self.may_be_entrusted(number) && self.allocators.contains(&source);
-                province.map_or(is_possible, |known| *known == source)
-                    && true_up_for.is_none_or(|receiver| receiver == firm)
+                province == Some(&source) && true_up_for.is_none_or(|receiver| receiver == firm)
             }
             _ => province.is_none() && approved.helper.unwrap_or(firm) == source,
         };

@@ -147,7 +147,6 @@ impl Compliance {
         same("number of a new surrender", self.surrenders.len() as u64 + 1, number)?;
         let what = label!("province of account {}", new.account);
         same(what, self.province_of(new.account)?, new.province)?;
-        self.givers_known_from.get_or_insert(number);
         self.surrenders.push(new);
         Ok(())
     }

@@ -17,9 +17,6 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AllowanceBookings {
-    /// The first event that is recorded here. An audit state from an older release has no data on
-    /// earlier events, so their reversals are compared only with the restored records.
-    known_from: Option<u64>,
     by_event: BTreeMap<u64, AllowanceBooking>,
     /// The numbers of the reversed allocations and recalls, and of their negative entries.
     pub(crate) void_allocations: BTreeSet<u64>,
@@ -27,7 +24,7 @@ pub(crate) struct AllowanceBookings {
     pub(crate) before_undertakings: BTreeMap<u64, u64>,
 }
 
-kept!(AllowanceBookings: known_from, by_event, void_allocations, before_undertakings);
+kept!(AllowanceBookings: by_event, void_allocations, before_undertakings);
 
 #[derive(Clone, Debug)]
 struct AllowanceBooking {
@@ -45,8 +42,7 @@ kept!(AllowanceBooking: opposite, numbers, collected);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Restoration {
     pub(crate) record: Record,
-    /// The record's number, or `None` if the saved audit state lacks the booking.
-    number: Option<u64>,
+    number: u64,
     /// The firm of an allocation. For other records, the account that gets the allowances back.
     pub(crate) account: u64,
     pub(crate) instrument: Instrument,
@@ -63,7 +59,8 @@ pub(crate) enum Record {
 }
 
 impl Restoration {
-    /// Returns the records that a reversal restores, or `None` if its postings have another form.
+    /// Returns the records that a reversal restores, without their numbers, or `None` if its
+    /// postings have another form.
     fn all_of(postings: &[Posting], collected: i64) -> Option<Vec<Self>> {
         use GoodsPot::{Recalled, Surrendered};
         use PositionPart::{PendingOut, Registered};
@@ -72,7 +69,7 @@ impl Restoration {
         let Goods { account, instrument, part, tonnes: tonnes @ 1.. } = *credit else {
             return None;
         };
-        let of = |record| Self { record, number: None, account, instrument, tonnes };
+        let of = |record| Self { record, number: 0, account, instrument, tonnes };
         Some(match (part, debits) {
             (Registered, &[Goods { account, part: Registered, .. }]) => {
                 vec![Self { account, ..of(Record::Allocation) }]
@@ -117,14 +114,13 @@ impl Restoration {
             }
             _ => return false,
         };
-        self.number.is_none_or(|known| known == number)
+        self.number == number
     }
 }
 
 impl Auditor {
     /// Records a reversible booking of allowances. Called before the event changes the books.
     pub(crate) fn note_allowance_booking(&mut self, event: &Event) {
-        self.controls.allowances.known_from.get_or_insert(event.number);
         let numbers = match event.what {
             EventKind::Allocated { allocation: number, .. }
             | EventKind::SurrenderApproved { surrender: number }
@@ -163,25 +159,23 @@ impl Auditor {
         event: &Event,
         reversed: u64,
     ) -> CheckResult<Option<Vec<Awaited>>> {
-        let bookings = &mut self.controls.allowances;
-        let (numbers, collected) = match bookings.by_event.remove(&reversed) {
-            Some(AllowanceBooking { opposite, numbers, collected }) => {
-                let (expected, found) = (format!("{opposite:?}"), format!("{:?}", event.postings));
-                same(label!("postings that reverse event {reversed}"), expected, found)?;
-                (numbers, collected)
-            }
-            None if bookings.known_from.is_some_and(|first| first <= reversed) => return Ok(None),
-            // An older release audited the booking, so it precedes version 16 of the rules.
-            None => (Vec::new(), 0),
+        let Some(booking) = self.controls.allowances.by_event.remove(&reversed) else {
+            return Ok(None);
         };
-        let Some(records) = Restoration::all_of(&event.postings, collected) else {
+        let (expected, found) =
+            (format!("{:?}", booking.opposite), format!("{:?}", event.postings));
+        same(label!("postings that reverse event {reversed}"), expected, found)?;
+        let Some(records) = Restoration::all_of(&event.postings, booking.collected) else {
             return Ok(None);
         };
         let mut givers = event.postings.iter().filter_map(Posting::giver);
         givers.try_for_each(|account| self.books.must_not_be_frozen(account))?;
-        let mut numbers = numbers.into_iter();
-        let follows = records.into_iter().map(|it| Restoration { number: numbers.next(), ..it });
-        Ok(Some(follows.map(Awaited::Restoration).collect()))
+        let numbered = records.into_iter().zip(booking.numbers);
+        Ok(Some(
+            numbered
+                .map(|(it, number)| Awaited::Restoration(Restoration { number, ..it }))
+                .collect(),
+        ))
     }
 
     /// Checks an event that restores a record after a reversal, and updates the books.

@@ -1,7 +1,6 @@
 //! Tracks the events that must follow an earlier event in the same log entry.
 
 use std::collections::VecDeque;
-use std::ops::RangeInclusive;
 
 use registry_wording::text;
 
@@ -96,12 +95,10 @@ pub(crate) enum Awaited {
     /// An event that a reversal determines. The event may be missing if the reversal's proposal has
     /// at most the number `optional_through`.
     AfterReversal { what: Box<EventKind>, optional_through: u64 },
-    /// The bank's date of a reversed booking that the saved audit state knows no date for.
-    MaybeDate,
     /// The passing of an entitlement to a firm's heir.
     Inheritance { what: Box<EventKind>, is_required: bool },
-    /// The reopening of a withdrawal. Its number is `None` if the saved audit state lacks it.
-    Reopening { withdrawal: Option<u64>, account: u64, bank: u64, fen: i64 },
+    /// The reopening of a withdrawal.
+    Reopening { withdrawal: u64, account: u64, bank: u64, fen: i64 },
     /// The event that restores a record after the reversal of a booking of allowances.
     Restoration(Restoration),
     /// The move of allowances to `registered` for a pending recall, after a settlement day opens.
@@ -113,7 +110,7 @@ pub(crate) enum Awaited {
     /// The repayment of the money that the reserve lent for a reversed trade.
     Repayment { debit: Posting },
     /// The adjustment of fees that were charged for a reversed trade.
-    FeeCredit { account: u64, fen: RangeInclusive<i128> },
+    FeeCredit { account: u64, fen: i128 },
     /// The id of the order for which a reservation has just changed.
     OrderId { account: u64, is_required: bool },
     /// The event that explains why a release has ended orders: either the order's id, or the
@@ -150,7 +147,7 @@ impl Awaited {
                 Self::AfterReversal { optional_through, .. },
                 EventKind::Approved { proposal, .. },
             ) => proposal <= optional_through,
-            (Self::FeeCredit { fen, .. }, _) => fen.contains(&0),
+            (Self::FeeCredit { fen, .. }, _) => *fen == 0,
             _ => self.is_optional(),
         }
     }
@@ -174,16 +171,15 @@ impl Awaited {
                 Self::MaybeQueue { freeze: of, tonnes: rest },
                 E::FreezeQueued { freeze, tonnes, fen: 0, .. },
             ) => (of, rest) == (freeze, tonnes),
-            (Self::MaybeDate, E::PaymentDated { account, .. }) => account.is_empty(),
             (
                 Self::Reopening { withdrawal: known, account: of, bank: at, .. },
                 E::WithdrawalReopened { withdrawal, account, bank },
-            ) => (of, at) == (account, bank) && known.is_none_or(|known| known == *withdrawal),
+            ) => (known, of, at) == (withdrawal, account, bank),
             (Self::Repayment { debit }, E::ReserveRepaid { .. }) => event.postings.contains(debit),
             (
-                Self::FeeCredit { account: of, fen: range },
+                Self::FeeCredit { account: of, fen: credit },
                 E::TradingFeesAdjusted { account, fen },
-            ) => of == account && *fen < 0 && range.contains(&i128::from(*fen)),
+            ) => of == account && *fen < 0 && *credit == i128::from(*fen),
             (Self::OrderId { account: of, .. }, E::OrderNamed { account, .. })
             | (
                 Self::OrderIdOrRelease { account: of },
@@ -213,7 +209,6 @@ impl Awaited {
                 | Self::BankApproval { is_required: false, .. }
                 | Self::MaybeApproval
                 | Self::Expiry { .. }
-                | Self::MaybeDate
                 | Self::Inheritance { is_required: false, .. }
                 | Self::MaybeQueue { .. }
                 | Self::OrderId { is_required: false, .. }

@@ -31,7 +31,7 @@ pub(crate) struct DatedBalances {
 }
 
 // `last_payment` need not be saved, because a date follows its payment in the same log entry.
-kept!(DatedBalances: ends_of_days, reporters; added uninstructed_fen; without last_payment);
+kept!(DatedBalances: ends_of_days, reporters, uninstructed_fen; without last_payment);
 
 /// The maximum age of the date that a bank gives a payment, in days.
 pub(super) const BANK_DATE_AGE_LIMIT_DAYS: i64 = 366;
@@ -183,8 +183,7 @@ impl Auditor {
     }
 
     /// Compares two values that the node lists for a bank's last balance report: its sender, and
-    /// the book balance on its date. Skipped before version 12 of the rules, because older releases
-    /// list neither.
+    /// the book balance on its date. Skipped before version 12 of the rules.
     pub(crate) fn compare_dated_report(&self, bank: u64, found: &Reconciliation) -> CheckResult {
         let is_dated = self.cluster.rules_version() >= FINANCIAL_CONTROLS;
         let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };

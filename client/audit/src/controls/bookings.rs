@@ -15,9 +15,6 @@ use crate::state::stored_books::kept;
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Bookings {
-    /// The first event that is recorded here. An audit state from an older release has no data on
-    /// earlier events.
-    known_from: Option<u64>,
     /// The reversible bookings other than deposits, fees and issuances, by event.
     movements: BTreeMap<u64, Movement>,
     /// The events that charged trading fees.
@@ -32,7 +29,7 @@ pub(super) struct Bookings {
     pub(super) last_early_proposal: Option<u64>,
 }
 
-kept!(Bookings: known_from, movements, trading_fees, days, last_payment, last_early_proposal);
+kept!(Bookings: movements, trading_fees, days, last_payment, last_early_proposal);
 
 #[derive(Debug, Clone)]
 struct Movement {
@@ -93,7 +90,6 @@ fn opposite(postings: &[Posting]) -> Vec<Posting> {
 
 impl Bookings {
     pub(super) fn note(&mut self, event: &Event) {
-        self.known_from.get_or_insert(event.number);
         if external_payment(&event.postings).is_some() {
             self.last_payment = event.number;
             self.date_last_payment(beijing_days(event.ledger_time_ms));
@@ -139,10 +135,6 @@ impl Bookings {
         self.days.range(..=payment).next_back().map(|(_, day)| *day)
     }
 
-    fn knows(&self, event: u64) -> bool {
-        self.known_from.is_some_and(|first| first <= event)
-    }
-
     /// Returns the event that must follow the reversal of a deposit or a fee.
     pub(super) fn after_deposit_or_fee(&self, event: &Event, reversed: u64) -> Option<Awaited> {
         let early = self.last_early_proposal?;
@@ -150,19 +142,14 @@ impl Bookings {
             return self.backdating(event, reversed, early);
         };
         let what = Box::new(EventKind::TradingFeesAdjusted { account, fen });
-        match self.knows(reversed) {
-            true => self
-                .trading_fees
-                .contains(&reversed)
-                .then_some(Awaited::AfterReversal { what, optional_through: early }),
-            false => Some(Awaited::AfterReversal { what, optional_through: u64::MAX }),
-        }
+        let awaited = Awaited::AfterReversal { what, optional_through: early };
+        self.trading_fees.contains(&reversed).then_some(awaited)
     }
 
     /// Returns the event that must give a reversal the date of the reversed booking.
     fn backdating(&self, event: &Event, reversed: u64, optional_through: u64) -> Option<Awaited> {
         let (bank, amount_fen) = external_payment(&event.postings)?;
-        let Some(day) = self.day_of(reversed) else { return Some(Awaited::MaybeDate) };
+        let day = self.day_of(reversed)?;
         let age_days = beijing_days(event.ledger_time_ms) - day;
         let date =
             Date::from_days(day).filter(|_| (1..=BANK_DATE_AGE_LIMIT_DAYS).contains(&age_days))?;
@@ -180,31 +167,28 @@ impl Auditor {
         reversed: u64,
     ) -> CheckResult<Option<Vec<Awaited>>> {
         let bookings = &mut self.controls.bookings;
-        let movement = bookings.movements.remove(&reversed);
-        if let Some(Movement { opposite, .. }) = &movement {
-            let (expected, found) = (format!("{opposite:?}"), format!("{:?}", event.postings));
-            same(label!("postings that reverse event {reversed}"), expected, found)?;
-        } else if bookings.knows(reversed) {
+        let Some(Movement { opposite, withdrawal, reference }) =
+            bookings.movements.remove(&reversed)
+        else {
             return Ok(None);
-        }
+        };
+        let (expected, found) = (format!("{opposite:?}"), format!("{:?}", event.postings));
+        same(label!("postings that reverse event {reversed}"), expected, found)?;
         let Some(effect) = Effect::of(&event.postings) else { return Ok(None) };
         let mut givers = event.postings.iter().filter_map(Posting::giver);
         givers.try_for_each(|account| self.books.must_not_be_frozen(account))?;
         let mut follows = Vec::new();
-        match (effect, movement) {
-            (Effect::ReopensWithdrawal { account, bank, fen }, movement) => {
-                let withdrawal = movement.and_then(|it| it.withdrawal);
+        match (effect, withdrawal, reference) {
+            (Effect::ReopensWithdrawal { account, bank, fen }, Some(withdrawal), _) => {
                 follows.push(Awaited::Reopening { withdrawal, account, bank, fen });
             }
-            (Effect::None, _) | (_, Some(Movement { reference: None, .. })) => {}
-            (
-                Effect::FreesReference { bank, suspense_fen },
-                Some(Movement { reference: Some(reference), .. }),
-            ) => self.payments.cancel(bank, reference, suspense_fen)?,
-            (Effect::FreesReference { bank, .. }, None) => self.payments.free(bank, None),
-            (Effect::RefillsSuspense { bank, fen }, movement) => {
-                self.payments.refill(bank, movement.and_then(|it| it.reference), fen);
+            (Effect::FreesReference { bank, suspense_fen }, _, Some(reference)) => {
+                self.payments.cancel(bank, reference, suspense_fen)?;
             }
+            (Effect::RefillsSuspense { bank, fen }, _, Some(reference)) => {
+                self.payments.refill(bank, reference, fen);
+            }
+            _ => {}
         }
         // A pledgee really took its proceeds and has paid them back, so earlier balances stay
         // right.

@@ -25,7 +25,7 @@ pub(super) struct Documents {
     previous_user: BTreeMap<u64, u64>,
 }
 
-kept!(Documents: used_by; added previous_user);
+kept!(Documents: used_by, previous_user);
 
 impl Documents {
     pub(super) fn check_unused(&self, event: &Event) -> CheckResult {

@@ -15,11 +15,11 @@ use crate::journal::event::{Event, EventKind};
 pub(crate) struct Proposals {
     open: BTreeMap<u64, (String, i64)>,
     made: u64,
-    /// The content hash of each open proposal, except those in books saved by an older release.
+    /// The content hash of each open proposal.
     contents: BTreeMap<u64, [u8; 32]>,
 }
 
-crate::state::stored_books::kept!(Proposals: open, made; added contents);
+crate::state::stored_books::kept!(Proposals: open, made, contents);
 
 impl Proposals {
     /// Checks an approval against the operation that it executed. `awaited` is the approval that
@@ -82,7 +82,6 @@ impl Proposals {
             | Awaited::Expiry { .. }
             | Awaited::Freeze
             | Awaited::AfterReversal { .. }
-            | Awaited::MaybeDate
             | Awaited::Inheritance { .. }
             | Awaited::Reopening { .. }
             | Awaited::Restoration(_)

@@ -18,16 +18,12 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reversals {
-    /// The number of the first event that `originals` covers. An audit state from an older release
-    /// has no data on earlier events. If an earlier event is reversed, only the form of the
-    /// postings is checked.
-    known_from: Option<u64>,
     /// The reversible events, in order.
     originals: Vec<Original>,
     reversed: BTreeSet<u64>,
 }
 
-kept!(Reversals: known_from, originals, reversed);
+kept!(Reversals: originals, reversed);
 
 /// A 40-byte summary of an event that can be reversed.
 #[derive(Clone, Copy, Debug)]
@@ -55,9 +51,8 @@ struct Line {
 wire_struct!(Line: account, asset, change);
 
 impl Line {
-    /// Extracts the posting to the holder's account, and multiplies its amount by `sign`. For the
-    /// postings of a reversal, `sign` -1 gives the posting of the reversed event.
-    fn of(postings: &[Posting], sign: i64) -> Option<Self> {
+    /// Extracts the posting to the holder's account.
+    fn of(postings: &[Posting]) -> Option<Self> {
         let (account, asset, change) = postings.iter().find_map(|posting| match *posting {
             Posting::Goods { account, instrument, tonnes, .. } => {
                 Some((account, instrument.bytes(), tonnes))
@@ -65,7 +60,7 @@ impl Line {
             Posting::Cash { account, bank, fen, .. } => Some((account, bank.to_be_bytes(), fen)),
             _ => None,
         })?;
-        Some(Self { account, asset, change: change.checked_mul(sign)? })
+        Some(Self { account, asset, change })
     }
 
     fn instrument(self) -> Option<Instrument> {
@@ -100,7 +95,6 @@ impl Line {
 
 impl Reversals {
     pub(super) fn note(&mut self, event: &Event) {
-        self.known_from.get_or_insert(event.number);
         match &event.what {
             EventKind::Deposited {}
             | EventKind::FeeCharged { .. }
@@ -108,7 +102,7 @@ impl Reversals {
             | EventKind::Issued { .. } => {
                 let original =
                     |line| Original { event: event.number, line, reference: NO_REFERENCE };
-                self.originals.extend(Line::of(&event.postings, 1).map(original));
+                self.originals.extend(Line::of(&event.postings).map(original));
             }
             EventKind::PaymentReferenced { reference, .. } => {
                 let is_its = |last: &&mut Original| last.event + 1 == event.number;
@@ -120,18 +114,12 @@ impl Reversals {
         }
     }
 
-    /// Returns the summary of the event that is being reversed, or `None` if that event is older
-    /// than `known_from`.
-    fn original(&self, event: u64) -> CheckResult<Option<Original>> {
-        if self.known_from.is_none_or(|first| event < first) {
-            return Ok(None);
-        }
-        match self.originals.binary_search_by_key(&event, |original| original.event) {
-            Ok(place) => Ok(Some(self.originals[place])),
-            Err(_) => {
-                Err(Violation::new("reversed event", "a booking that can be reversed", event))
-            }
-        }
+    /// Returns the summary of the event that is being reversed.
+    fn original(&self, event: u64) -> CheckResult<Original> {
+        let place = self.originals.binary_search_by_key(&event, |original| original.event);
+        place
+            .map(|place| self.originals[place])
+            .map_err(|_| Violation::new("reversed event", "a booking that can be reversed", event))
     }
 }
 
@@ -142,7 +130,7 @@ impl Auditor {
         let is_first = self.controls.reversals.reversed.insert(reversed);
         same(label!("whether event {reversed} was reversed before"), false, !is_first)?;
         let original = self.controls.reversals.original(reversed);
-        if self.cluster.rules_version() >= COMPLETE_REVERSALS && !matches!(original, Ok(Some(_))) {
+        if self.cluster.rules_version() >= COMPLETE_REVERSALS && original.is_err() {
             if let Some(follows) = self.reverse_movement(event, reversed)? {
                 return Ok(follows);
             }
@@ -155,22 +143,8 @@ impl Auditor {
         Ok(Vec::from_iter(self.controls.bookings.after_deposit_or_fee(event, reversed)))
     }
 
-    fn reverse_line(
-        &mut self,
-        event: &Event,
-        reversed: u64,
-        original: Option<Original>,
-    ) -> CheckResult {
-        let stated =
-            Line::of(&event.postings, -1).filter(|it| it.change > 0 || it.instrument().is_none());
-        let none = || {
-            Violation::new(
-                "postings",
-                "the postings of a reversal",
-                format!("{:?}", event.postings),
-            )
-        };
-        let line = original.map(|original| original.line).or(stated).ok_or_else(none)?;
+    fn reverse_line(&mut self, event: &Event, reversed: u64, original: Original) -> CheckResult {
+        let line = original.line;
         let (expected, found) = (format!("{:?}", line.opposite()), format!("{:?}", event.postings));
         same(label!("postings that reverse event {reversed}"), expected, found)?;
 
@@ -180,7 +154,7 @@ impl Auditor {
         }
         match line.instrument() {
             Some(_) => self.controls.documents.free(&self.controls.reversals.reversed),
-            None => self.payments.free(line.bank(), original.map(|original| original.reference)),
+            None => self.payments.free(line.bank(), original.reference),
         }
         self.books.must_not_be_frozen(line.account)
     }

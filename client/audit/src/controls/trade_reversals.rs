@@ -20,9 +20,6 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TradeReversals {
-    /// The first settlement day whose trades and objections are recorded. An audit state from an
-    /// older release has no data on earlier days.
-    known_from: Option<Date>,
     /// The accounts that have objected, by day.
     objectors: BTreeMap<Date, BTreeSet<u64>>,
     /// The short hashes of the settled trades, by finalized day. A day is retained only if an
@@ -32,13 +29,12 @@ pub(crate) struct TradeReversals {
     reversed: BTreeSet<(Date, u64)>,
 }
 
-kept!(TradeReversals: known_from, objectors, settled, reversed);
+kept!(TradeReversals: objectors, settled, reversed);
 
 impl TradeReversals {
     pub(super) fn note(&mut self, event: &Event) {
         match event.what {
-            EventKind::DayOpened { date, .. } => {
-                self.known_from.get_or_insert(date);
+            EventKind::DayOpened { .. } => {
                 self.settled.retain(|day, _| self.objectors.contains_key(day));
             }
             EventKind::ObjectionRaised { date, account, .. } => {
@@ -50,11 +46,6 @@ impl TradeReversals {
 
     pub(crate) fn has_objection(&self, date: Date) -> bool {
         self.objectors.contains_key(&date)
-    }
-
-    /// Returns whether no trade of a day can be reversed once a later day has been opened.
-    pub(crate) fn are_impossible(&self, date: Date) -> bool {
-        self.known_from.is_some_and(|first| first <= date) && !self.has_objection(date)
     }
 
     pub(crate) fn finish(&mut self, day: &Day) {
@@ -69,9 +60,6 @@ impl TradeReversals {
         trade: &ReversedTrade,
         open: Option<&Day>,
     ) -> CheckResult {
-        if self.known_from.is_none_or(|first| date < first) {
-            return Ok(());
-        }
         let objectors = self.objectors.get(&date).into_iter().flatten();
         let has_objected = objectors.copied().any(|it| it == trade.buyer || it == trade.seller);
         same(

@@ -14,9 +14,9 @@ use super::state::ReportState;
 use crate::finding::{AuditError, same_hash};
 use crate::journal::code::Date;
 use crate::journal::trade::{TradeLine, TradeRange};
+use crate::live::events::{decode_event, event_pages};
 use crate::live::pages::Source;
 use crate::live::registry::Registry;
-use crate::live::replay::{decode_event, event_pages, replay};
 
 /// Maximum number of trades held in memory at one time.
 const TRADE_WINDOW: u64 = 8_000;
@@ -43,13 +43,8 @@ pub async fn read_report(
 ) -> Result<(Report, ReportState, Stamp), AuditError> {
     let source = Source { reads: Arc::new(reads.clone()), consistency: consistency.into() };
     let journal = reads.get_journal(GetJournalRequest { consistency: source.consistency }).await?;
-    let mut state = Reporter::new(date, state).state;
+    let state = Reporter::new(date, state).state;
     let (start, last) = (state.checkpoint(), journal.event_count);
-    if !state.history.entitlements.cover(start.event_count) {
-        let history = &mut state.history;
-        (history.entitlements, history.files) = Default::default();
-        Box::pin(replay(&source, start, |event| history.record_compliance(event))).await?;
-    }
     let mut setbacks = Setbacks::default();
     let reporter = loop {
         let mut reporter = Reporter::new(date, state.clone());

@@ -13,7 +13,7 @@ use crate::state::stored_books::kept;
 
 /// The first bytes of a state file. The last byte is the format version, which must be raised when
 /// the meaning of existing fields changes.
-const MAGIC: &[u8] = b"registry.v1.exceptions\0\x01";
+const MAGIC: &[u8] = b"registry.v1.exceptions\0\x02";
 const HASH_BYTES: usize = 32;
 
 /// Everything that a report needs to know about the events before its day. The default is the
@@ -38,18 +38,17 @@ pub enum ReportStateError {
     /// The file is not a report state.
     #[error("this file is not the state of an exceptions report; choose another file name")]
     OtherFile,
-    /// The file is damaged, or was written by a release with different fields.
-    #[error(
-        "the saved state is damaged or from another release; delete it and run the report again"
-    )]
+    /// The file is damaged.
+    #[error("the saved state is damaged; delete it and run the report again")]
     Unusable,
 }
 
 impl ReportState {
-    /// Decodes a state written by [`Self::to_bytes`].
+    /// Decodes a state written by [`Self::to_bytes`]. The state of another release counts as
+    /// empty, so that the report reads all events.
     ///
     /// # Errors
-    /// Fails if the file cannot be read, or is not an intact state of this release.
+    /// Fails if the file cannot be read, or is not an intact state.
     pub fn read(mut from: impl io::Read) -> Result<Self, ReportStateError> {
         let mut bytes = Vec::new();
         from.read_to_end(&mut bytes)?;
@@ -58,10 +57,11 @@ impl ReportState {
         }
         let intact = bytes.split_last_chunk::<HASH_BYTES>();
         let intact = intact.filter(|(content, hash)| Sha256::digest(content)[..] == hash[..]);
-        let content = intact.and_then(|(content, _)| content.strip_prefix(MAGIC));
-        let mut reader = Reader::new(content.ok_or(ReportStateError::Unusable)?);
-        let state = reader.read().and_then(|state| reader.finish().map(|()| state));
-        state.map_err(|_| ReportStateError::Unusable)
+        let (content, _) = intact.ok_or(ReportStateError::Unusable)?;
+        let own = content.strip_prefix(MAGIC).map(Reader::new).and_then(|mut reader| {
+            reader.read().and_then(|state| reader.finish().map(|()| state)).ok()
+        });
+        Ok(own.unwrap_or_default())
     }
 
     /// Returns the content of a state file, which ends with its SHA-256.
@@ -84,13 +84,6 @@ impl ReportState {
     #[must_use]
     pub fn precedes(&self, date: Date) -> bool {
         self.last_day.is_none_or(|last| last < date.days())
-    }
-
-    /// Returns the state as an older release would have saved it.
-    #[cfg(test)]
-    pub(crate) fn without_entitlements(mut self) -> Self {
-        self.history.entitlements = Default::default();
-        self
     }
 
     pub(super) fn checkpoint(&self) -> Checkpoint {

@@ -69,7 +69,6 @@ impl Lists {
             EventKind::CarriedOver { sold_from, sold_to, net_sold, .. } => {
                 (sold_from, sold_to, net_sold)
             }
-            // Books saved by an older release have the limit without its sales, and so get no row.
             _ if compliance.has_carry_over_limit(account, to) => {
                 *self.carry_over_sales.get(&(account, to))?
             }

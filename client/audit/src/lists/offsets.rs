@@ -46,10 +46,7 @@ impl Lists {
         else {
             return;
         };
-        // The offset is missing if an older release saved the audit state. The response to this
-        // instruction then cannot be tracked, so drop the surrender's row too.
         let Some(item) = self.offsets.get(offset).and_then(|row| row.item.as_ref()) else {
-            self.surrenders.0.remove(&surrender.unwrap_or(0));
             return;
         };
         let listed_kind = match kind {

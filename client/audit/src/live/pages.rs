@@ -138,10 +138,7 @@ impl Source {
         for wire in reply.events {
             let event = Event::from_bytes(&wire.canonical);
             let trades = event.as_ref().map_or(0, |event| range_of(event).map_or(0, |it| it.count));
-            // Nodes of older releases may omit events in the middle of a page. They return the
-            // omitted events when the next request starts at the gap.
-            let fits = wire.event == reached + 1 && named + trades <= TRADES_PER_PAGE;
-            if !events.is_empty() && !fits {
+            if !events.is_empty() && named + trades > TRADES_PER_PAGE {
                 break;
             }
             (reached, named) = (wire.event, named + trades);

@@ -36,10 +36,7 @@ pub trait Registry: Debug + Send + Sync + 'static {
     /// Calls `ListAccounts`.
     fn list_accounts(&self, request: ListAccountsRequest) -> Answer<'_, ListAccountsReply>;
     /// Calls `ListAllocations`.
-    fn list_allocations(
-        &self,
-        request: ListComplianceRequest,
-    ) -> Answer<'_, ListAllocationsReply>;
+    fn list_allocations(&self, request: ListComplianceRequest) -> Answer<'_, ListAllocationsReply>;
     /// Calls `ListBanks`.
     fn list_banks(&self, request: ListBanksRequest) -> Answer<'_, ListBanksReply>;
     /// Calls `ListCancellations`.

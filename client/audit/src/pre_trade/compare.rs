@@ -48,9 +48,7 @@ impl Auditor {
         let listed: Vec<_> = listed.map(|it| (it.instrument.clone(), it.reserved_tco2e)).collect();
         same_page(&what, tonnes, &listed, true)?;
 
-        // A node of an older release leaves the expected proceeds empty.
         let zero = format_fen(0);
-        let or_zero = |yuan: &String| if yuan.is_empty() { zero.clone() } else { yuan.clone() };
         let has_amount = |(_, amounts): &(u64, [String; 2])| amounts.iter().any(|it| *it != zero);
         let money = self.books.banks.keys().map(|bank| {
             let amounts = [&reservations.fen, &reservations.expected_fen]
@@ -58,7 +56,7 @@ impl Auditor {
             (*bank, amounts.map(|fen| format_fen(fen.copied().unwrap_or_default())))
         });
         let listed = found.money.iter().map(|it| {
-            (it.bank_id.into(), [&it.reserved_yuan, &it.expected_proceeds_yuan].map(or_zero))
+            (it.bank_id.into(), [&it.reserved_yuan, &it.expected_proceeds_yuan].map(String::clone))
         });
         let listed: Vec<_> = listed.filter(has_amount).collect();
         same_page(&what, money.filter(has_amount), &listed, true)

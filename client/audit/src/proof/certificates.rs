@@ -17,8 +17,7 @@ use crate::journal::terms::{Movement, StatementFigures};
 use crate::pledge::Stage;
 use crate::state::stored_books::kept;
 
-/// The cancellations, by number. Books saved by an older release are missing the earliest
-/// cancellations.
+/// The cancellations, by number.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cancellations {
     all: BTreeMap<u64, Cancelled>,
@@ -234,8 +233,8 @@ impl Auditor {
         tonnes > 0 || self.cluster.rules_version() < COMPLETE_REVERSALS
     }
 
-    /// Returns a firm's approved surrenders for a year, or `None` if books saved by an older release
-    /// are missing some of them.
+    /// Returns a firm's approved surrenders for a year, or `None` if they do not add up to the
+    /// firm's surrendered total.
     fn approved_surrenders(&self, account: u64, year: u64) -> Option<Vec<&Surrender>> {
         let (_, total) = self.compliance.verified_and_surrendered(account, year)?;
         let own = self.lists.surrenders().filter(|row| {
@@ -259,7 +258,7 @@ impl Auditor {
         let deadline =
             self.parameters.surrender_deadline(year, beijing_days(event.ledger_time_ms))?;
         let is_punctual = self.cluster.rules_version() >= FINANCIAL_CONTROLS
-            && !self.compliance.was_late(account, year, in_force!(self, event))?;
+            && !self.compliance.was_late(account, year, in_force!(self, event));
         let timely =
             rows.iter().filter(|row| is_punctual || beijing_days(row.applied_at_ms) <= deadline);
         Some(timely.map(|row| i128::from(row.quantity_tco2e)).sum())

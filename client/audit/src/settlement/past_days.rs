@@ -16,15 +16,14 @@ use crate::state::stored_books::kept;
 /// Maximum number of objections by one account to one day.
 const MAX_OBJECTIONS: u64 = 3;
 
-/// Facts about finalized settlement days. An audit state saved by an older release does not have
-/// these facts, and the checks that need them are then skipped.
+/// Facts about finalized settlement days.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PastDays {
     /// The first day that was opened.
     pub(crate) first: Option<Date>,
     finals: BTreeSet<Date>,
     /// The accounts that traded on the most recently finalized day.
-    traders: Option<BTreeSet<u64>>,
+    traders: BTreeSet<u64>,
     /// The instruments that had listed trades on the most recently finalized day.
     listed: BTreeSet<Instrument>,
     /// Number of objections to the last opened day, by account.
@@ -37,13 +36,11 @@ pub(crate) struct PastDays {
 kept!(PastDays: first, finals, traders, listed, objections, unanswered);
 
 impl PastDays {
-    pub(crate) fn open(&mut self, date: Date, is_first: bool) -> CheckResult {
+    pub(crate) fn open(&mut self, date: Date) -> CheckResult {
         let what = label!("number of unresolved objections when {date} opens");
         same(what, 0, self.unanswered.len())?;
         self.objections.clear();
-        if is_first {
-            self.first = Some(date);
-        }
+        self.first.get_or_insert(date);
         Ok(())
     }
 
@@ -56,7 +53,7 @@ impl PastDays {
                 self.listed.insert(trade.instrument);
             }
         }
-        self.traders = Some(traders);
+        self.traders = traders;
         self.finals.insert(day.date);
     }
 
@@ -94,7 +91,7 @@ impl Auditor {
                     past.unanswered.remove(&account),
                 );
             }
-            if past.traders.as_ref().is_some_and(|traders| !traders.contains(&account)) {
+            if !past.traders.contains(&account) {
                 return Err(Violation::new(
                     "account that objects",
                     "an account that traded on that day",
@@ -115,16 +112,8 @@ impl Auditor {
     }
 
     pub(crate) fn must_be_final(&self, date: Date) -> CheckResult {
-        let PastDays { first, finals, .. } = &self.past_days;
-        let is_unknown = first.is_none()
-            && self.last_date.is_some_and(|last| date <= last)
-            && finals.first().is_none_or(|known| date < *known)
-            && self.day.as_ref().is_none_or(|day| date < day.date);
-        same(
-            label!("whether {date} is a finalized settlement day"),
-            true,
-            finals.contains(&date) || is_unknown,
-        )
+        let is_final = self.past_days.finals.contains(&date);
+        same(label!("whether {date} is a finalized settlement day"), true, is_final)
     }
 
     /// Returns whether any day from `first` to `last` is a trading day in the current calendar.

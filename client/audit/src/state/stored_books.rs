@@ -1,7 +1,7 @@
 //! Serializes an audit's books, so that the next audit can resume from them.
 //!
-//! Each struct begins with a format tag computed from its name and fields. A release accepts its
-//! own tags and the tags that its structs had before fields were added, and rejects all others.
+//! Each struct begins with a format tag computed from its name and fields. A release reads only
+//! books with its own tags.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,16 +9,8 @@ use crate::journal::bytes::{DecodeError, Reader, Wire};
 
 /// Implements `Wire` for a struct of the books: its format tag, then the listed fields.
 ///
-/// Keywords separate the groups of fields:
-///
-/// - `added`: missing in books from before version 9 of the rules. A struct that gains its first
-///   new fields later also starts with `added`.
-/// - `then`: added after the `added` fields.
-/// - `lastly`: added with version 11.
-/// - `newest`: added with version 12.
-/// - `without`: not saved, because they have their default values between two log entries.
-///
-/// A missing field gets its default value, so that default must never cause a false finding.
+/// The fields after `without` are not saved, because they have their default values between two log
+/// entries.
 macro_rules! kept {
     ($name:ident: $($field:ident),+ $(; without $($other:ident),+)?) => {
         impl $crate::journal::bytes::Wire for $name {
@@ -32,53 +24,6 @@ macro_rules! kept {
             fn put(&self, to: &mut Vec<u8>) {
                 const { $crate::state::stored_books::Mark::of(stringify!($name $($field)+)) }.put(to);
                 $(self.$field.put(to);)+
-            }
-        }
-    };
-    (
-        $name:ident: $($field:ident),+; added $($added:ident),+ $(; then $($later:ident),+)?
-        $(; lastly $($last:ident),+)? $(; newest $($new:ident),+)? $(; without $($other:ident),+)?
-    ) => {
-        impl $crate::journal::bytes::Wire for $name {
-            fn read(
-                from: &mut $crate::journal::bytes::Reader<'_>,
-            ) -> Result<Self, $crate::journal::bytes::DecodeError> {
-                use $crate::state::stored_books::Mark;
-                let [first, second, third, fourth, whole] = const {[
-                    Mark::of(stringify!($name $($field)+)),
-                    Mark::of(stringify!($name $($field)+ $($added)+)),
-                    Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)?)),
-                    Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?)),
-                    Mark::of(stringify!(
-                        $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
-                    )),
-                ]};
-                let mark = Mark::one_of(&[first, second, third, fourth, whole], from)?;
-                Ok(Self {
-                    $($field: from.read()?,)+
-                    $($added: if mark != first { from.read()? } else { Default::default() },)+
-                    $($($later: match [third, fourth, whole].contains(&mark) {
-                        true => from.read()?,
-                        false => Default::default(),
-                    },)+)?
-                    $($($last: match [fourth, whole].contains(&mark) {
-                        true => from.read()?,
-                        false => Default::default(),
-                    },)+)?
-                    $($($new: if mark == whole { from.read()? } else { Default::default() },)+)?
-                    $($($other: Default::default(),)+)?
-                })
-            }
-            fn put(&self, to: &mut Vec<u8>) {
-                const WHOLE: &str = stringify!(
-                    $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
-                );
-                const { $crate::state::stored_books::Mark::of(WHOLE) }.put(to);
-                $(self.$field.put(to);)+
-                $(self.$added.put(to);)+
-                $($(self.$later.put(to);)+)?
-                $($(self.$last.put(to);)+)?
-                $($(self.$new.put(to);)+)?
             }
         }
     };
@@ -124,14 +69,9 @@ impl Mark {
     }
 
     pub(crate) fn expect_in(self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        Self::one_of(&[self], from).map(drop)
-    }
-
-    /// Reads a tag, and fails unless it is one of `known`.
-    pub(crate) fn one_of(known: &[Self], from: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        match from.read::<Self>()? {
-            mark if known.contains(&mark) => Ok(mark),
-            _ => from.bad("the saved books have fields that this release does not know"),
+        match from.read::<Self>()? == self {
+            true => Ok(()),
+            false => from.bad("the saved books have fields that this release does not know"),
         }
     }
 }

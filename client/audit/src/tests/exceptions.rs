@@ -18,8 +18,8 @@ async fn read(
 }
 
 #[tokio::test]
-async fn the_report_is_complete_when_a_node_omits_events_from_a_page() {
-    let node = Held { leaves_events_out: true, ..held_after(&life()) };
+async fn the_report_covers_every_page_of_events() {
+    let node = held_after(&life());
     let (report, _, events_read) = read(&node, DAY, ReportState::default()).await.expect("read");
     let count = |kind| report.lines.iter().filter(|line| line.kind == kind).count();
     assert_eq!((report.event_count, events_read), (45, 45));
@@ -52,10 +52,14 @@ async fn a_missing_event_or_trade_is_an_error_and_not_a_shorter_report() {
 }
 
 #[tokio::test]
-async fn the_state_of_an_older_release_is_completed() {
+async fn the_state_of_another_release_counts_as_empty() {
+    use sha2::{Digest as _, Sha256};
     let node = held_after(&life());
-    let (_, whole, _) = read(&node, DAY + 1, ReportState::default()).await.expect("read");
-    let older = whole.clone().without_entitlements();
-    let (_, completed, _) = read(&node, DAY + 1, older).await.expect("read");
-    assert_eq!(completed.to_bytes(), whole.to_bytes());
+    let (_, state, _) = read(&node, DAY + 1, ReportState::default()).await.expect("read");
+    let mut bytes = state.to_bytes();
+    assert_eq!(ReportState::read(&bytes[..]).expect("its own").event_count(), 45);
+    bytes.truncate(bytes.len() - 32);
+    bytes[b"registry.v1.exceptions\0".len()] = 1;
+    bytes.extend(Sha256::digest(&bytes));
+    assert_eq!(ReportState::read(&bytes[..]).expect("intact").event_count(), 0);
 }

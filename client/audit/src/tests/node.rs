@@ -29,8 +29,6 @@ pub(super) struct Held {
     pub(super) withdrawals: Vec<wire::Withdrawal>,
     pub(super) reconciliations: Vec<wire::Reconciliation>,
     pub(super) claims: Vec<wire::ReserveClaim>,
-    /// As programs before did it now and then: one event in the middle of a page.
-    pub(super) leaves_events_out: bool,
 }
 
 /// What follows from the life.
@@ -86,7 +84,6 @@ pub(super) fn held_after(steps: &[Step]) -> Held {
         withdrawals: Vec::new(),
         reconciliations: [102, 103].map(empty_reconciliation).into(),
         claims: Vec::new(),
-        leaves_events_out: false,
     }
 }
 
@@ -156,7 +153,7 @@ pub(super) fn serving(held: &Held) -> Scripted {
 }
 
 pub(super) fn script(held: &Held) -> Script {
-    let Held { stamp, accounts, journal, events, trades, leaves_events_out, .. } = held.clone();
+    let Held { stamp, accounts, journal, events, trades, .. } = held.clone();
     Script {
         stamp,
         banks: held.banks.clone(),
@@ -188,10 +185,7 @@ pub(super) fn script(held: &Held) -> Script {
                 _ => true,
             };
             let behind = events.iter().filter(|event| event.event > request.after_event);
-            let mut page: Vec<_> = behind.filter(wanted).take(7).cloned().collect();
-            if leaves_events_out && page.len() > 4 {
-                page.remove(3);
-            }
+            let page: Vec<_> = behind.filter(wanted).take(7).cloned().collect();
             let last = page.last().map_or(0, |event| event.event);
             let next_after_event = if page.len() >= 6 { last } else { 0 };
             wire::ListEventsReply { stamp, events: page, next_after_event }
@@ -213,14 +207,6 @@ async fn a_node_that_holds_what_its_events_add_up_to_is_right() {
     assert_eq!((report.banks, report.instruments, report.stamp.log_index), (2, 1, 1_000));
     assert_eq!(seen.len(), 45);
     assert_eq!(seen.last(), Some(&(45, 45)));
-}
-
-#[tokio::test]
-async fn events_that_a_node_leaves_out_are_asked_for_again() {
-    let node = Held { leaves_events_out: true, ..held() };
-    let reads = serving(&node);
-    let report = audit_node(&reads, LINEARIZABLE, None, |_, _| {}).await.expect("right");
-    assert_eq!(report.counts.events, 45);
 }
 
 #[tokio::test]

@@ -5,7 +5,6 @@ mod auctions;
 pub(super) mod carry_over;
 mod days;
 pub(super) mod defaults;
-mod earlier_state;
 mod lists;
 pub(super) mod locks;
 mod offsets;

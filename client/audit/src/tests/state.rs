@@ -108,58 +108,47 @@ fn a_file_that_does_not_fit_is_refused_in_words() {
     for end in [0, 1, 17, 18, 40, good.len() - 1] {
         assert!(refused(&good[..end]).contains("move the file away"), "{end} bytes");
     }
-    // The first mark, as another program with other books would write it.
-    let mut other = good[..good.len() - 32].to_vec();
-    other[19] ^= 1;
-    let sha256 = Sha256::digest(&other);
-    other.extend(sha256);
-    assert!(refused(&other).contains("another version of this program"), "{}", refused(&other));
 }
 
-/// Books as three programs keep them, one after the other.
-macro_rules! program {
-    ($name:ident { $($field:ident)+ } $($kept:tt)+) => {
-        mod $name {
-            #[derive(Debug, PartialEq)]
-            pub(super) struct Books { $(pub(super) $field: u64,)+ }
-            crate::state::stored_books::kept!(Books: $($kept)+);
-        }
-    };
-}
-program! { first { a } a }
-program! { second { a b } a; added b }
-program! { third { a b c } a; added b; then c }
-
-#[test]
-fn books_that_have_gained_fields_twice_read_those_of_both_programs_before() {
-    fn read<T: Wire>(written: &impl Wire) -> Result<T, DecodeError> {
-        let mut bytes = Vec::new();
-        written.put(&mut bytes);
-        let mut from = Reader::new(&bytes);
-        let books = from.read()?;
-        from.finish().map(|()| books)
-    }
-    let whole = |a, b, c| third::Books { a, b, c };
-    assert_eq!(read(&first::Books { a: 1 }).ok(), Some(whole(1, 0, 0)));
-    assert_eq!(read(&second::Books { a: 1, b: 2 }).ok(), Some(whole(1, 2, 0)));
-    assert_eq!(read(&whole(1, 2, 3)).ok(), Some(whole(1, 2, 3)));
-    read::<second::Books>(&whole(1, 2, 3)).expect_err("of a later program");
+/// Returns a state as it is read after another release has written it with other books.
+fn of_another_release(state: &AuditState) -> AuditState {
+    let mut bytes = written(state);
+    bytes.truncate(bytes.len() - 32);
+    // This byte belongs to the tag of the books.
+    bytes[19] ^= 1;
+    bytes.extend(Sha256::digest(&bytes));
+    AuditState::read(&bytes[..]).expect("an intact file")
 }
 
 #[tokio::test]
-async fn the_entitlements_that_an_older_release_did_not_save_are_rebuilt() {
-    let resumed = async |before| {
-        let reads = serving(&held_after(&life()));
-        let audited = Box::pin(audit_node_from(&reads, LINEARIZABLE, before, |_, _| {})).await;
-        audited.map(|(_, after)| written(&after))
+async fn the_state_of_another_release_is_rebuilt_and_its_root_is_compared() {
+    let steps = life();
+    let middle = entry_end(&steps, 30);
+    let resumed = async |node, before: &AuditState| {
+        let (reads, before) = (serving(&node), of_another_release(before));
+        assert_eq!(before.event_count(), 0);
+        Box::pin(audit_node_from(&reads, LINEARIZABLE, before, |_, _| {})).await
     };
-    let older = |steps: &[Step]| {
-        let mut state = state(steps);
-        state.auditor.compliance.entitlements = Default::default();
-        state
-    };
-    let whole = resumed(state(&life())).await.expect("right");
-    assert!(resumed(older(&life())).await.expect("right") == whole, "the books differ");
+    let before = state(&steps[..middle]);
+    let (report, after) = resumed(held_after(&steps), &before).await.expect("right");
+    assert_eq!(report.counts.events, 45);
+    after.expecting(before.checkpoint().expect("some events")).expect("it is remembered");
+
     let other = changed("AccountOpened", 0, |step| step.event.actor.push('x'));
-    assert!(matches!(resumed(older(&other)).await, Err(AuditError::OtherRoot { .. })));
+    let error = resumed(held_after(&steps), &state(&other[..middle])).await.expect_err("rewritten");
+    assert!(matches!(error, AuditError::OtherRoot { .. }), "{error}");
+
+    let longer = Checkpoint { event_count: 46, root_sha256: [7; 32] };
+    let longer = AuditState::after(vec![longer], audit(&steps).expect("a good life"));
+    let error = resumed(held_after(&steps), &longer).await.expect_err("shortened");
+    assert!(error.to_string().ends_with("the journal has only 45 events"), "{error}");
+}
+
+#[test]
+fn a_file_of_the_oldest_format_gives_its_count_and_root() {
+    let file = include_bytes!("state-of-rules-8.bin");
+    let applied = officer(super::compliance::applied(1, 2020, cea(), 600));
+    let audited = audit(&under(8, &[applied])).expect("sound");
+    let expected = Checkpoint { event_count: audited.event_count(), root_sha256: audited.root() };
+    assert_eq!(AuditState::read(&file[..]).expect("intact").checkpoint_ahead(), Some(expected));
 }

@@ -116,7 +116,7 @@ pub(super) struct Firm {
 struct EmissionsRecord {
     number: u64,
     tonnes: i64,
-    /// The hash of the report. Books saved by an older release do not have it.
+    /// The hash of the report.
     report_sha256: Option<[u8; 32]>,
 }
 
@@ -177,9 +177,7 @@ impl Firm {
         found: &[Effect],
     ) -> CheckResult {
         let demanded = self.demanded(header, row)?;
-        let is_known = |effect: &&Effect| self.can_recompute(effect);
-        let mut found = found.iter().filter(is_known);
-        let mut demanded = demanded.iter().filter(is_known);
+        let (mut demanded, mut found) = (demanded.iter(), found.iter());
         loop {
             let pair = [demanded.next(), found.next()];
             if pair[0] != pair[1] {
@@ -192,13 +190,6 @@ impl Firm {
                 return Ok(());
             }
         }
-    }
-
-    /// Returns false for an effect that depends on data which an older release did not save.
-    fn can_recompute(&self, effect: &Effect) -> bool {
-        let Effect::Event(what) = effect else { return true };
-        !matches!(**what, EventKind::EmissionsCorrected { .. })
-            || self.emissions.is_none_or(|record| record.report_sha256.is_some())
     }
 
     fn demanded(&self, header: &FileHeader, row: &FirmRow) -> CheckResult<Vec<Effect>> {

@@ -37,8 +37,7 @@ pub(crate) struct Accounts {
 
 kept!(
     Accounts: provinces, kinds, freezes, restrictions, issuances, uncharged_fen,
-    uncharged_turnover_fen;
-    added day_without_objection
+    uncharged_turnover_fen, day_without_objection
 );
 
 impl Accounts {

@@ -22,7 +22,7 @@ pub(crate) struct Banks {
     uninstructed_fen: Option<BTreeMap<u64, i64>>,
 }
 
-kept!(Banks: balances_fen, unconfirmed; added uninstructed_fen);
+kept!(Banks: balances_fen, unconfirmed, uninstructed_fen);
 
 /// A bank's confirmation of all deposits up to and including a day. The bank confirms them by
 /// reporting a balance that agrees with the books.

@@ -16,7 +16,7 @@ pub(crate) struct Contracts {
     pub(crate) claims_fen: BTreeMap<u64, i64>,
 }
 
-kept!(Contracts: principals_fen, repos; added claims_fen);
+kept!(Contracts: principals_fen, repos, claims_fen);
 
 /// A repo. It is retained after its return, because carry-over limits are set later.
 #[derive(Clone, Copy, Debug)]

@@ -23,7 +23,7 @@ pub(crate) struct Files {
     applying: Option<u64>,
 }
 
-kept!(Files: approvers; added documents, rows; without approving, applying);
+kept!(Files: approvers, documents, rows; without approving, applying);
 
 impl Files {
     pub(super) fn record(&mut self, event: &Event) {

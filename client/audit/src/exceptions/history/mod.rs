@@ -36,9 +36,8 @@ pub(super) struct History {
 }
 
 kept!(
-    History: accounts, banks, calendar, contracts, obligations, reserve, settlement;
-    added files;
-    then entitlements
+    History: accounts, banks, calendar, contracts, obligations, reserve, settlement, files,
+    entitlements
 );
 
 impl History {
@@ -47,7 +46,8 @@ impl History {
         self.accounts.record(event);
         self.banks.record(event);
         self.contracts.record(event);
-        self.record_compliance(event);
+        self.files.record(event);
+        self.entitlements.record(event);
         self.obligations.record(event);
         self.reserve.record(event);
         self.settlement.record(event);
@@ -88,12 +88,6 @@ impl History {
             _ => {}
         }
         Ok(())
-    }
-
-    /// Records the facts about files and entitlements, which the state of an older release lacks.
-    pub(super) fn record_compliance(&mut self, event: &Event) {
-        self.files.record(event);
-        self.entitlements.record(event);
     }
 
     /// Records the first attempt to deliver a trade. `position` is the trade's sequence number

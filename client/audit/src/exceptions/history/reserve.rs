@@ -19,18 +19,13 @@ pub(crate) struct Reserve {
     pub(crate) secured_until: BTreeMap<(u64, u64), Date>,
     /// The repayment date of each debt secured by locked proceeds, by account, instrument and bank.
     locked_until: BTreeMap<(u64, Instrument, u64), Date>,
-    /// The number of trades that make up each security in `secured_until`. A security from the
-    /// state of an older release has no entry. It includes older trades, so no reversal can empty
-    /// it.
+    /// The number of trades that make up each security in `secured_until`.
     secured_trades: BTreeMap<(u64, u64), u64>,
-    /// The number of trades that make up each lock in `locked_until`, if that number is known.
+    /// The number of trades that make up each lock in `locked_until`.
     locked_trades: BTreeMap<(u64, Instrument, u64), u64>,
 }
 
-kept!(
-    Reserve: debts_fen, debts_tonnes, secured_until, locked_until;
-    added secured_trades, locked_trades
-);
+kept!(Reserve: debts_fen, debts_tonnes, secured_until, locked_until, secured_trades, locked_trades);
 
 impl Reserve {
     /// Returns the earliest repayment date, if proceeds at any bank secure a debt of allowances.

@@ -33,8 +33,8 @@ pub(crate) struct Settlement {
 }
 
 kept!(
-    Settlement: closes_fen, previous_closes_fen, streamed, voided, held, listed, turnover;
-    added settled_end
+    Settlement: closes_fen, previous_closes_fen, streamed, voided, held, listed, turnover,
+    settled_end
 );
 
 impl Settlement {

@@ -39,7 +39,7 @@ fn an_increase_and_a_declined_application_each_give_time() {
         let auditor = judged(&steps).expect("nothing is wrong");
         let then = &mut steps.last().expect("an event").event.clone();
         then.ledger_time_ms += days * DAY_MS;
-        auditor.compliance.was_late(SELLER, 2020, in_force!(auditor, then)).expect("it is known")
+        auditor.compliance.was_late(SELLER, 2020, in_force!(auditor, then))
     };
     let short = [surrendered(1, 999)];
     assert_eq!([is_late(&short, 0), is_late(&short, 1), is_late(&met(), 9)], [false, true, false]);

@@ -3,7 +3,7 @@
 use super::*;
 use crate::tests::account_lifecycle::stories::frozen;
 use crate::tests::compliance::applied;
-use crate::{AuditState, Posting, Reader, Wire as _};
+use crate::{Posting, Reader, Wire as _};
 
 /// The issuance of 1,500 t to `SELLER` before the story.
 const ISSUANCE: u64 = 12;
@@ -67,33 +67,6 @@ fn a_fee_is_refunded_from_the_fees_even_to_a_frozen_account() {
         &all![charged, reversal(reversed, deposit(BUYER, 700).1)],
         "postings that reverse event",
     );
-}
-
-#[test]
-fn an_older_state_accepts_one_reversal_of_an_event_that_it_does_not_know() {
-    let written = include_bytes!("../rules_v9/state-of-rules-8.bin");
-    let state = AuditState::read(&written[..]).expect("an earlier release wrote it");
-    let before = under(8, &[officer(applied(1, 2020, cea(), 600))]);
-    let known = before.len();
-    let mut steps = (9..=12).fold(before, activated);
-    for _ in 0..2 {
-        let last = &steps.last().expect("an event").event;
-        let (log_index, now_ms) = (last.log_index, last.ledger_time_ms);
-        let made = steps.iter().filter(|step| step.event.what.name() == "Proposed").count();
-        let proposal = made as u64 + 1;
-        let (what, postings) = tonnes_back(ISSUANCE, 1_500).events.remove(0);
-        add_event(&mut steps, (log_index + 1, now_ms, MAKER), proposal_of(proposal), vec![]);
-        add_event(&mut steps, (log_index + 2, now_ms, OFFICER), what, postings);
-        add_event(&mut steps, (log_index + 2, now_ms, OFFICER), approval_of(proposal), vec![]);
-    }
-    let (_, mut auditor) = state.into_parts();
-    let finding = steps[known..].iter().find_map(|step| {
-        let taken = auditor.take(&step.event.to_bytes(), &step.event, &[]);
-        taken.err().map(|finding| (step.event.number, finding.to_string()))
-    });
-    let (number, finding) = finding.expect("the second reversal is wrong");
-    assert_eq!(number, steps.len() as u64 - 1);
-    assert!(finding.contains("was reversed before"), "{finding}");
 }
 
 #[test]

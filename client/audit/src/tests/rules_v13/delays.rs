@@ -17,7 +17,7 @@ fn is_late(version: u32, entries: &[Entry], days: i64) -> bool {
     let auditor = judged(&steps).expect("nothing is wrong");
     let then = &mut steps.last().expect("an event").event.clone();
     then.ledger_time_ms += days * DAY_MS;
-    auditor.compliance.was_late(SELLER, 2020, in_force!(auditor, then)).expect("it is known")
+    auditor.compliance.was_late(SELLER, 2020, in_force!(auditor, then))
 }
 
 /// The open day's trade is delivered `days` after the story begins.

@@ -232,28 +232,6 @@ fn an_ended_lock_is_accepted_again_unless_its_clearing_house_is_closed() {
 }
 
 #[test]
-fn a_state_without_the_bookings_compares_reversals_with_the_records_that_it_has() {
-    let resumed = |booked: &[Entry], follow_ups: &[EventKind], has_lists: bool| {
-        let mut auditor = sound(booked);
-        auditor.controls.allowances = Default::default();
-        if !has_lists {
-            (auditor.controls, auditor.lists) = Default::default();
-        }
-        let steps = story(16, &undone(booked, follow_ups));
-        let mut later = steps.iter().skip(auditor.event_count() as usize);
-        later.try_for_each(|Step { event, .. }| {
-            auditor.take(&event.to_bytes(), event, &[]).map_err(|finding| finding.to_string())
-        })
-    };
-    for (booked, follow_ups) in cases() {
-        assert_eq!(resumed(&booked, &follow_ups, true), Ok(()));
-        assert_eq!(resumed(&booked, &follow_ups, false), Ok(()));
-    }
-    let other = resumed(&[allocated(1, 5), allocated(2, 100)], &[negative(3, 1, 0)], true);
-    assert!(other.expect_err("another allocation").contains(MISMATCH));
-}
-
-#[test]
 fn a_later_or_pending_recall_blocks_the_reversal_of_an_entrusted_surrender() {
     let booked = all![officers(recalled(1, 5)), officers(entrusted(1, [600, 600], 0).1).later(5)];
     let back = reversal(&booked, &[unsurrendered(1, 600, false)]);

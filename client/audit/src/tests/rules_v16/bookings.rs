@@ -160,20 +160,3 @@ fn refunded_trading_fees_are_owed_again() {
     forged_with_fee(&all![booked, back().and(adjusted(BUYER, 2_583))], "TradingFeesAdjusted");
     forged(&[alone(OFFICER, adjusted(BUYER, -1))], NO_CAUSE);
 }
-
-#[test]
-fn a_state_without_the_bookings_accepts_their_reversals() {
-    let paid_out = all![withdrawn(1, 500), confirmed()];
-    let booked = all![paid_out, in_suspense(), allocated()];
-    let reopening = reversal(&paid_out, payment(-500)).and(reopened(1)).and(dated(103, DAY, 500));
-    let steps = story(
-        16,
-        &all![booked, reopening.later(DAY_MS), reversal(&booked, allocation(-500)), allocated()],
-    );
-    let mut auditor = sound(&booked);
-    auditor.controls = Default::default();
-    for step in &steps[story(16, &booked).len()..] {
-        auditor.take(&step.event.to_bytes(), &step.event, &[]).expect("nothing is wrong");
-    }
-    assert_eq!(Vec::from_iter(auditor.dues.withdrawals_of(SELLER)), [(1, 103)]);
-}

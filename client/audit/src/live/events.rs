@@ -1,41 +1,16 @@
 //! Reads a range of events without their trades.
 
-use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
+use futures::{Stream, StreamExt as _, stream};
 use registry_core::error::ClientError;
-use registry_proto::registry::{GetJournalRequest, ListEventsRequest};
+use registry_proto::registry::ListEventsRequest;
 use registry_wording::text;
 
 use super::PAGE_SIZE;
 use super::pages::Source;
-use crate::finding::{AuditError, Finding, Violation};
-use crate::journal::checkpoint::Checkpoint;
+use crate::finding::{Finding, Violation};
 use crate::journal::event::Event;
-use crate::journal::tree::{Tree, leaf_hash};
 
 const PAGES_IN_FLIGHT: usize = 8;
-
-/// Reads the events of a saved state again, for the facts that an older release did not save.
-/// Fails unless the events have the root of that state.
-pub(crate) async fn replay(
-    source: &Source,
-    saved: Checkpoint,
-    mut record: impl FnMut(&Event),
-) -> Result<(), AuditError> {
-    let request = GetJournalRequest { consistency: source.consistency };
-    let last = source.reads.get_journal(request).await?.event_count.min(saved.event_count);
-    let (mut pages, mut tree) = (event_pages(source, 0, last), Tree::default());
-    while let Some(page) = pages.try_next().await? {
-        for bytes in page {
-            tree.push(leaf_hash(&bytes));
-            record(&decode_event(&bytes, tree.leaves())?);
-        }
-    }
-    if tree.root() == saved.root_sha256 {
-        return Ok(());
-    }
-    let found = "the saved state belongs to another journal".to_owned();
-    Err(AuditError::OtherRoot { given: saved, found })
-}
 
 pub(crate) fn decode_event(bytes: &[u8], number: u64) -> Result<Event, Finding> {
     Event::from_bytes(bytes).map_err(|error| {
@@ -69,8 +44,6 @@ async fn read_events(
             ..Default::default()
         };
         let next = after + 1;
-        // Nodes of older releases may omit events in the middle of a page. They return the omitted
-        // events when the next request starts at the gap.
         for event in source.reads.list_events(request).await?.events {
             if event.event != after + 1 || after == last {
                 break;
