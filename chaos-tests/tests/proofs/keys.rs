@@ -114,6 +114,8 @@ async fn a_node_that_was_never_admitted_neither_leads_nor_reads() -> anyhow::Res
                         .metadata_mut()
                         .insert(key, value.parse().map_err(|_| Status::internal(key))?);
                 }
+                let process = tonic::metadata::MetadataValue::from_bytes(&[9; 16]);
+                request.metadata_mut().insert_bin("incarnation-bin", process);
                 Ok(request)
             });
         // Also after the node has asked the others about it.

@@ -14,7 +14,6 @@ use parking_lot::Mutex;
 use registry_ledger::Standing;
 use registry_proto::peer::IsMemberRequest;
 use tokio::time::{Instant, timeout};
-use tonic::Code;
 
 use crate::raft::consensus::Consensus;
 
@@ -69,13 +68,7 @@ impl Consensus {
             clients.map(async |mut client| client.is_member(IsMemberRequest { node_id }).await);
         let mut answers: FuturesUnordered<_> = asked.collect();
         while let Some(answer) = answers.next().await {
-            let is_member = match answer {
-                Ok(answer) => answer.into_inner().is_member,
-                // A member on an older release does not have this RPC, and accepts every unknown
-                // leader itself. Treat its response as a confirmation.
-                Err(refused) => refused.code() == Code::Unimplemented,
-            };
-            if is_member {
+            if answer.is_ok_and(|answer| answer.into_inner().is_member) {
                 self.inner.strangers.vouched_for.lock().insert(node_id);
                 return;
             }

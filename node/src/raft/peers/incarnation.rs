@@ -18,13 +18,13 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use registry_wording::error_texts;
+use registry_wording::{error_texts, text};
 use tonic::metadata::{BinaryMetadataValue, MetadataMap, MetadataValue};
 use tonic::{Request, Status};
 
 use crate::raft::membership::directory::STORAGE_ID;
 
-/// Metadata key for the incarnation id, on every peer call. Older releases do not send it.
+/// Metadata key for the incarnation id, on every peer call.
 const HEADER: &str = "incarnation-bin";
 /// Metadata key that marks a rejection because another process uses the caller's node id.
 const REFUSED: &str = "runs-twice";
@@ -65,9 +65,7 @@ pub(in crate::raft) fn is_refused(refusal: &Status) -> bool {
 #[derive(Clone, Debug)]
 pub(in crate::raft) struct Caller {
     node_id: u64,
-    /// The caller's incarnation (one start of its process), or `None` if the caller runs an older
-    /// release that does not send it.
-    incarnation: Option<Incarnation>,
+    incarnation: Incarnation,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,11 +75,17 @@ struct Incarnation {
 }
 
 impl Caller {
-    pub(in crate::raft) fn of<T>(node_id: u64, request: &Request<T>) -> Self {
+    /// Identifies the process behind a call. Fails if the call does not name its process, because a
+    /// clone of that node could not be detected.
+    pub(in crate::raft) fn of<T>(node_id: u64, request: &Request<T>) -> Result<Self, Status> {
         let header = |key| request.metadata().get_bin(key)?.to_bytes().ok();
-        let incarnation =
-            header(HEADER).map(|id| Incarnation { id, storage_id: header(STORAGE_ID) });
-        Self { node_id, incarnation }
+        let Some(id) = header(HEADER) else {
+            return Err(Status::failed_precondition(text!(
+                "node {node_id} runs a release that this node does not support: upgrade all nodes \
+                 to release 1.0.0 first"
+            )));
+        };
+        Ok(Self { node_id, incarnation: Incarnation { id, storage_id: header(STORAGE_ID) } })
     }
 }
 
@@ -93,7 +97,7 @@ impl Incarnations {
     /// Rejects a caller if a newer process of the same node has been seen. Otherwise returns
     /// whether this is the first call from the caller's process.
     pub(in crate::raft) fn check(&self, caller: &Caller) -> Result<bool, Status> {
-        let Some(incarnation) = &caller.incarnation else { return Ok(false) };
+        let incarnation = &caller.incarnation;
         let mut known = self.0.lock();
         let known = known.entry(caller.node_id).or_default();
         let latest = known.iter().rfind(|other| other.storage_id == incarnation.storage_id);
@@ -129,7 +133,7 @@ mod tests {
 
     fn on_storage(node_id: u64, id: &[u8], storage_id: &'static [u8]) -> Caller {
         let (id, storage_id) = (Bytes::copy_from_slice(id), Some(Bytes::from_static(storage_id)));
-        Caller { node_id, incarnation: Some(Incarnation { id, storage_id }) }
+        Caller { node_id, incarnation: Incarnation { id, storage_id } }
     }
 
     #[test]
@@ -151,7 +155,6 @@ mod tests {
         let refused = heard.check(&caller(11, b"first")).expect_err("it was followed");
         assert!(is_refused(&refused) && refused.message().contains("node 11"), "{refused}");
         heard.check(&caller(11, b"second")).expect("still the latest");
-        heard.check(&Caller { node_id: 11, incarnation: None }).expect("an earlier program");
         assert!(!is_refused(&Status::permission_denied("no member")));
     }
 
@@ -168,10 +171,12 @@ mod tests {
     }
 
     #[test]
-    fn a_call_names_its_incarnation() {
+    fn a_call_must_name_its_incarnation() {
         let (mut request, own) = (Request::new(()), own().expect("chance"));
+        let refused = Caller::of(11, &request).expect_err("it names no process");
+        assert!(refused.message().contains("release 1.0.0 first"), "{refused}");
         name(request.metadata_mut(), &own);
-        let named = Caller::of(11, &request).incarnation.expect("named").id;
+        let named = Caller::of(11, &request).expect("named").incarnation.id;
         assert_eq!((named.len(), Some(&named)), (BYTES, own.to_bytes().ok().as_ref()));
     }
 

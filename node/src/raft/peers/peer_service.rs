@@ -121,7 +121,7 @@ impl PeerService {
     /// - its cluster id is wrong
     /// - its node id differs from the id in its TLS certificate
     /// - it supports none of this node's protocol versions
-    /// - a newer process is running as the same node
+    /// - it does not name its process, or a newer process is running as the same node
     fn admit_of_cluster<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let certified = crate::security::peer_node_id(request)?;
         let text = |key: &str| {
@@ -145,7 +145,7 @@ impl PeerService {
             tracing::warn!(%refused, "a peer was rejected");
             Status::failed_precondition(refused.to_string())
         })?;
-        if self.incarnations.check(&Caller::of(certified, request))? {
+        if self.incarnations.check(&Caller::of(certified, request)?)? {
             self.consensus.inner.peer_health.has_started(certified);
         }
         Ok(certified)
@@ -254,7 +254,7 @@ impl RaftService for PeerService {
         &self,
         request: Request<Streaming<peer::AppendRequest>>,
     ) -> Result<Response<Self::StreamAppendStream>, Status> {
-        let caller = Caller::of(self.admit_leading(&request)?, &request);
+        let caller = Caller::of(self.admit_leading(&request)?, &request)?;
         // If the stream breaks or carries a malformed message, simply end it. The leader then opens
         // a new stream.
         let stream = (request.into_inner(), self.clone(), caller);

@@ -18,7 +18,6 @@ use registry_proto::peer::{RevocationListsReply, RevocationListsRequest};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
-use tonic::Code;
 
 use crate::env::blocking;
 use crate::raft::consensus::Consensus;
@@ -51,8 +50,6 @@ struct MemberLists {
     /// The revocation lists in the member's last response, and their digest.
     lists: OfferedLists,
     sha256: Bytes,
-    /// Whether the member runs an older release that does not exchange revocation lists.
-    is_older_release: bool,
     /// A revocation list that the member offers and this node needs, but whose signature this node
     /// cannot verify.
     unverified: Option<UnverifiedList>,
@@ -64,7 +61,6 @@ struct MemberLists {
 enum FetchResult {
     Changed(Bytes, OfferedLists),
     Unchanged,
-    OlderRelease,
     Failed,
 }
 
@@ -93,14 +89,8 @@ impl ListExchange {
         let lists = {
             let mut members = self.members.lock();
             let member = members.entry(node_id).or_default();
-            match result {
-                FetchResult::Changed(sha256, lists) => {
-                    (member.sha256, member.lists, member.is_older_release) = (sha256, lists, false);
-                }
-                FetchResult::OlderRelease => {
-                    *member = MemberLists { is_older_release: true, ..MemberLists::default() };
-                }
-                FetchResult::Unchanged | FetchResult::Failed => {}
+            if let FetchResult::Changed(sha256, lists) = result {
+                (member.sha256, member.lists) = (sha256, lists);
             }
             member.lists.clone()
         };
@@ -120,7 +110,7 @@ impl ListExchange {
     fn check_confirmations(&self) {
         let own = self.certificates.offered_lists();
         for member in self.members.lock().values_mut() {
-            let is_confirmed = member.is_older_release || own.is_covered_by(&member.lists);
+            let is_confirmed = own.is_covered_by(&member.lists);
             let since = member.unconfirmed_since.unwrap_or_else(Instant::now);
             member.unconfirmed_since = (!is_confirmed).then_some(since);
         }
@@ -139,9 +129,6 @@ async fn fetch(client: Option<PeerClient>, known_sha256: Bytes) -> FetchResult {
     let request = RevocationListsRequest { known_sha256: known_sha256.clone() };
     let reply = match timeout(FETCH_TIMEOUT, client.get_revocation_lists(request)).await {
         Ok(Ok(reply)) => reply.into_inner(),
-        Ok(Err(status)) if status.code() == Code::Unimplemented => {
-            return FetchResult::OlderRelease;
-        }
         Ok(Err(_)) | Err(_) => return FetchResult::Failed,
     };
     if reply.sha256 == known_sha256 {
@@ -251,18 +238,15 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_member_without_the_list_is_reported_unless_it_runs_an_older_release() {
+    async fn a_member_without_the_list_is_reported() {
         let node = node_with_list();
         let exchange = ListExchange::new(node.certificates.clone());
         let has = |lists| FetchResult::Changed(Bytes::new(), lists);
         exchange.record(12, FetchResult::Failed).await;
         exchange.record(13, has(OfferedLists::default())).await;
         exchange.record(21, has(node.certificates.offered_lists())).await;
-        exchange.record(22, FetchResult::OlderRelease).await;
         assert!(exchange.unconfirmed().is_empty(), "they still have time");
-        for id in [21, 22] {
-            exchange.record(id, FetchResult::Failed).await;
-        }
+        exchange.record(21, FetchResult::Failed).await;
         tokio::time::advance(CONFIRMATION_TIMEOUT).await;
         assert_eq!(exchange.unconfirmed(), [12, 13]);
         exchange.record(12, has(node.certificates.offered_lists())).await;

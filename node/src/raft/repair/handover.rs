@@ -81,8 +81,6 @@ pub(super) fn check_turn(own: u64, round: &Round) -> Result<(), Delay> {
     }
     let has_donor = round.reports.values().any(|report| report.condition == Condition::Intact);
     let newest = round.newest().filter(|_| has_donor).ok_or(Obstacle::TooFewIntact)?;
-    let votes = |id: u64| {
-        round.older.contains(&id) || round.reports.get(&id).is_some_and(Report::has_its_log)
-    };
+    let votes = |id: u64| round.reports.get(&id).is_some_and(Report::has_its_log);
     if is_quorum(&newest.voter_sets, votes) { Ok(()) } else { Err(Delay::Needed) }
 }

@@ -45,8 +45,6 @@ impl Report {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Round {
     pub(super) reports: BTreeMap<u64, Report>,
-    /// The peers that run an older release, which cannot take part in a repair.
-    pub(super) older: BTreeSet<u64>,
 }
 
 impl Round {
@@ -61,7 +59,7 @@ impl Round {
         let mut reports = earlier.reports.clone();
         reports.retain(|_, report| report.condition == Condition::Repairing);
         reports.extend(self.reports.clone());
-        Self { reports, older: self.older.clone() }
+        Self { reports }
     }
 
     /// Returns whether no repair is possible even if every silent peer returns intact. `members`
@@ -69,7 +67,7 @@ impl Round {
     pub(super) fn is_hopeless(&self, own: u64, members: &BTreeSet<u64>) -> bool {
         let is_useless = |id: u64| {
             let has_no_log = self.reports.get(&id).is_some_and(|report| !report.has_its_log());
-            id == own || self.older.contains(&id) || has_no_log
+            id == own || has_no_log
         };
         match self.newest() {
             Some(newest) => is_quorum(&newest.voter_sets, is_useless),
@@ -95,7 +93,7 @@ pub(super) struct Plan {
 #[error_texts]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Obstacle {
-    #[error("too few nodes with intact data and a current release respond")]
+    #[error("too few nodes with intact data respond")]
     TooFewIntact,
     #[error("node {0} may rely on this node's lost votes or entries, and it does not take part")]
     Silent(u64),

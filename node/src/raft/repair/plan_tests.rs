@@ -30,7 +30,7 @@ fn round(intact: &[u64]) -> Round {
         members: CITIES.as_flattened().iter().map(|id| (*id, storage_id(*id))).collect(),
         cosigned: Vec::new(),
     };
-    Round { reports: intact.iter().map(|id| (*id, report(id))).collect(), older: BTreeSet::new() }
+    Round { reports: intact.iter().map(|id| (*id, report(id))).collect() }
 }
 
 fn with(mut round: Round, ids: &[u64], change: impl Fn(&mut Report)) -> Round {
@@ -77,12 +77,6 @@ fn a_silent_leader_may_still_count_the_lost_acknowledgements_until_it_is_deposed
 }
 
 #[test]
-fn a_leader_of_an_older_release_counts_as_silent() {
-    let seen = Round { older: BTreeSet::from([11]), ..round(&[12, 13, 22, 23]) };
-    assert_eq!(planned((3, 11), &seen), Err(Obstacle::Silent(11)));
-}
-
-#[test]
 fn a_vote_that_no_peer_knows_is_kept_and_needs_every_voter() {
     // Node 13 may lead an earlier term, and the peers would still accept its entries.
     assert_eq!(planned((5, OWN), &round(&[11, 12, 22, 23])), Err(Obstacle::Silent(13)));
@@ -122,7 +116,6 @@ fn a_repair_is_hopeless_only_if_silent_peers_could_not_help() {
     assert!(!is_hopeless(&round(&[])));
     assert!(!is_hopeless(&with(round(&[11, 22, 23]), &[11, 22], repairing)));
     assert!(is_hopeless(&with(round(&[11, 12, 22, 23]), &[11, 12, 22], repairing)));
-    assert!(is_hopeless(&Round { older: BTreeSet::from([11, 12, 13, 22, 23]), ..round(&[]) }));
 }
 
 #[test]

@@ -9,7 +9,6 @@ use std::time::Duration;
 use futures::future::join_all;
 use registry_proto::peer::{ReplicaState, ReplicaStateRequest};
 use tokio::time::timeout;
-use tonic::Code;
 
 use super::plan::{Report, Round};
 use crate::consensus_types::wire;
@@ -75,9 +74,6 @@ impl Survey {
                 Ok(state) => {
                     state.members.iter().for_each(|it| self.add(it.node_id, &it.peer_address));
                     round.reports.extend(decode(state).map(|report| (node_id, report)));
-                }
-                Err(refused) if refused.code() == Code::Unimplemented => {
-                    round.older.insert(node_id);
                 }
                 Err(refused) => {
                     let directory = self.consensus.directory();

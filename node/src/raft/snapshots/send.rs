@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::client::GrpcService;
 use tonic::codegen::{Body, StdError};
-use tonic::{Code, Response, Status};
+use tonic::{Response, Status};
 
 use crate::consensus_types::Vote;
 use crate::consensus_types::wire;
@@ -55,13 +55,7 @@ where
         .map_err(|error| internal(&error))?
         .map_err(|error| internal(&error))?;
     let offer = SnapshotOffer { manifest: manifest.clone().into() };
-    let held = match client.offer_snapshot(offer).await {
-        Ok(held) => held.into_inner(),
-        // The receiver runs an older release, which does not have this RPC and keeps no partial
-        // snapshots. Send the whole snapshot.
-        Err(status) if status.code() == Code::Unimplemented => SnapshotHeld::default(),
-        Err(status) => return Err(status),
-    };
+    let held = client.offer_snapshot(offer).await?.into_inner();
     holds(held.files.iter().fold(0, |sum, file| sum.saturating_add(file.held_bytes)));
     let header = SnapshotHeader {
         vote: Some(wire::vote_out(&vote)),

@@ -32,8 +32,6 @@ const SENDER: u64 = 12;
 #[derive(Clone)]
 struct Receiver {
     snapshots: SnapshotStore,
-    /// A node of a version before offers answers them with UNIMPLEMENTED.
-    knows_offers: bool,
     breaks_off: Arc<AtomicBool>,
     installs_asked: Arc<AtomicU64>,
     /// Whom installing waits for as it begins, goes on and ends.
@@ -76,7 +74,7 @@ impl Service<http::Request<Body>> for Receiver {
                 Ok(Response::new(SnapshotReply::default()))
             };
             match request.uri().path() {
-                "/peer.v1.RaftService/OfferSnapshot" if node.knows_offers => {
+                "/peer.v1.RaftService/OfferSnapshot" => {
                     let mut grpc = tonic::server::Grpc::new(ProstCodec::default());
                     Ok(grpc.unary(service_fn(held), request).await)
                 }
@@ -84,7 +82,7 @@ impl Service<http::Request<Body>> for Receiver {
                     let mut grpc = tonic::server::Grpc::new(ProstCodec::default());
                     Ok(grpc.client_streaming(service_fn(install), request).await)
                 }
-                _ => Ok(Status::unimplemented("a method of a later version").into_http()),
+                _ => Ok(Status::unimplemented("not a method for snapshots").into_http()),
             }
         })
     }
@@ -99,7 +97,7 @@ struct Bed {
 
 impl Bed {
     /// The receiver has a snapshot of its own already, at log index 3.
-    async fn new(knows_offers: bool) -> Self {
+    async fn new() -> Self {
         let (_origin, sent) = made(5).await;
         let home = tempfile::tempdir().expect("temporary folder");
         let snapshots = SnapshotStore::open(home.path()).expect("snapshots").of_cluster("ours");
@@ -109,7 +107,6 @@ impl Bed {
         snapshots.keep(&own).expect("kept");
         let receiver = Receiver {
             snapshots,
-            knows_offers,
             breaks_off: Arc::default(),
             installs_asked: Arc::default(),
             installing: None,
@@ -156,15 +153,8 @@ impl Bed {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_knows_no_offers_gets_the_whole_snapshot() {
-    let bed = Bed::new(false).await;
-    bed.send().await.expect("taken");
-    bed.arrived();
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_holds_the_files_already_gets_the_manifest_alone() {
-    let mut bed = Bed::new(true).await;
+    let mut bed = Bed::new().await;
     bed.send().await.expect("taken");
     bed.arrived();
     // Started again before it was installed; then nothing can be read at the sender.
@@ -178,7 +168,7 @@ async fn a_node_that_holds_the_files_already_gets_the_manifest_alone() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_connection_is_no_reason_to_refuse_the_next_attempt() {
-    let bed = Bed::new(true).await;
+    let bed = Bed::new().await;
     bed.receiver.breaks_off.store(true, Ordering::Relaxed);
     assert_eq!(bed.refused().await.code(), Code::Unavailable);
     bed.receiver.breaks_off.store(false, Ordering::Relaxed);
@@ -188,7 +178,7 @@ async fn a_lost_connection_is_no_reason_to_refuse_the_next_attempt() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sender_that_goes_away_after_the_last_byte_leaves_an_installed_snapshot() {
-    let mut bed = Bed::new(true).await;
+    let mut bed = Bed::new().await;
     let installing = Arc::new(Barrier::new(2));
     bed.receiver.installing = Some(installing.clone());
     tokio::select! {
@@ -205,29 +195,27 @@ async fn a_sender_that_goes_away_after_the_last_byte_leaves_an_installed_snapsho
 
 #[tokio::test(flavor = "multi_thread")]
 async fn bytes_that_changed_on_the_way_are_refused_and_then_sent_again() {
-    for knows_offers in [true, false] {
-        let bed = Bed::new(knows_offers).await;
-        let table = bed.sent.files.iter().max_by_key(|file| file.length_bytes).expect("files");
-        let path = bed.sent.path.join(&table.name);
-        let right = fs::read(&path).expect("read");
-        let mut wrong = right.clone();
-        wrong[right.len() / 2] ^= 1;
-        fs::write(&path, wrong).expect("written");
-        let status = bed.refused().await;
-        assert_eq!(status.code(), Code::DataLoss, "{status}");
-        assert!(status.message().contains(&table.name), "{status}");
-        assert!(status.message().contains("resends it automatically"), "{status}");
+    let bed = Bed::new().await;
+    let table = bed.sent.files.iter().max_by_key(|file| file.length_bytes).expect("files");
+    let path = bed.sent.path.join(&table.name);
+    let right = fs::read(&path).expect("read");
+    let mut wrong = right.clone();
+    wrong[right.len() / 2] ^= 1;
+    fs::write(&path, wrong).expect("written");
+    let status = bed.refused().await;
+    assert_eq!(status.code(), Code::DataLoss, "{status}");
+    assert!(status.message().contains(&table.name), "{status}");
+    assert!(status.message().contains("resends it automatically"), "{status}");
 
-        fs::write(&path, right).expect("written");
-        bed.send().await.expect("taken");
-        bed.arrived();
-    }
+    fs::write(&path, right).expect("written");
+    bed.send().await.expect("taken");
+    bed.arrived();
 }
 
 /// As when a disk changes a table before it is hashed for the first time.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_table_that_was_rotten_when_it_was_hashed_goes_no_further() {
-    let bed = Bed::new(true).await;
+    let bed = Bed::new().await;
     let tables = bed.sent.files.iter().filter(|file| file.name.ends_with(".sst"));
     let table = tables.max_by_key(|file| file.length_bytes).expect("a table").clone();
     assert_eq!(bed.sent.unreadable().expect("looked at"), None);
@@ -284,7 +272,7 @@ async fn what_a_node_cannot_take_is_refused_with_the_reason_before_it_is_sent() 
         ),
     ];
     for (change, code, why) in cases {
-        let bed = Bed::new(true).await;
+        let bed = Bed::new().await;
         let right = fs::read(bed.sent.path.join(MANIFEST)).expect("read");
         bed.change_manifest(change);
         let status = bed.refused().await;

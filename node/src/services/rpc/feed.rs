@@ -69,8 +69,7 @@ impl Gateway {
     /// Returns the response metadata for a heartbeat, and the number of the last event.
     ///
     /// Even a node without a quorum sends a stream's first heartbeat, and the metadata shows that
-    /// it is stale. Clients of the first release keep retrying only if every node sends that first
-    /// heartbeat.
+    /// it is stale.
     ///
     /// # Errors
     /// Fails if this node may not serve reads. After the stream's first heartbeat, it also fails if
