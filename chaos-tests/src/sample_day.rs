@@ -221,8 +221,6 @@ pub async fn must_show(reads: &ReadClient, published: &PublishedDay) -> anyhow::
         [session.open_fen, session.high_fen, session.low_fen].map(format_fen)
     });
     let [open, high, low] = prices;
-    // A node of an earlier release says nothing of auctions.
-    let auction_yuan = if line.auction_yuan.is_empty() { "0.00" } else { &line.auction_yuan };
     let rows = [
         (
             "previous close",
@@ -238,7 +236,7 @@ pub async fn must_show(reads: &ReadClient, published: &PublishedDay) -> anyhow::
         ("block tonnes", figures.block_quantity_tco2e.to_string(), line.block_tco2e.to_string()),
         ("block yuan", format_fen(figures.block_amount_fen), line.block_yuan.clone()),
         ("auctioned tonnes", auctions.quantity_tco2e.to_string(), line.auction_tco2e.to_string()),
-        ("auctioned yuan", format_fen(auctions.amount_fen), auction_yuan.to_owned()),
+        ("auctioned yuan", format_fen(auctions.amount_fen), line.auction_yuan.clone()),
     ];
     must_agree(&format!("{instrument} on {date}"), &rows)?;
     ensure!(line.settled, "the price line of {date} is not settled");

@@ -19,8 +19,7 @@ impl OperatorClient {
     /// state at that index.
     ///
     /// # Errors
-    /// Any [`ClientError`]. A node of an older release that does not have this RPC returns
-    /// `Denied`.
+    /// Any [`ClientError`].
     pub async fn attest(
         &self,
         endpoint: &str,

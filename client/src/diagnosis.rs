@@ -11,8 +11,7 @@ impl OperatorClient {
     /// response also contains the node's recent log lines.
     ///
     /// # Errors
-    /// Any [`ClientError`]. A node of an older release that does not have this RPC returns
-    /// `Denied`.
+    /// Any [`ClientError`].
     pub async fn diagnose(
         &self,
         endpoint: &str,

@@ -171,14 +171,8 @@ pub(crate) fn holds_for_earlier_attempts(error: &ClientError) -> bool {
         || matches!(error, ClientError::Rejected(rejected) if rejected.code == Code::InvalidArgument)
 }
 
-/// Removes "; nothing was applied, …" from the end of a message. Nodes of older releases add that
-/// claim, but cannot know whether an earlier attempt was applied.
-fn without_outdated_claim(message: &str) -> &str {
-    message.split_once(r"; nothing was applied,").map_or(message, |(cause, _)| cause)
-}
-
 fn describe(reason: &str, status: &Status) -> String {
-    let message = without_outdated_claim(status.message());
+    let message = status.message();
     let mut text = format!("{}: {message}", or_code(reason, status.code()));
     let mut source = StdError::source(status);
     while let Some(error) = source {
@@ -273,12 +267,6 @@ mod tests {
                 "{status:?}"
             );
         }
-    }
-
-    #[test]
-    fn an_older_nodes_claim_that_nothing_was_applied_is_not_passed_on() {
-        let older = Status::unavailable("no leader is known here; nothing was applied, retry");
-        assert_eq!(describe("NO_LEADER", &older), "NO_LEADER: no leader is known here");
     }
 
     #[test]

@@ -174,7 +174,12 @@ async fn a_wall_loads_renewed_certificates_without_a_restart() -> anyhow::Result
     };
 
     assert_eq!(wall.ask("GET", LIST).await?.status, 503, "its identity has expired");
-    pki::renew_user(&pki, pki::Role::Display, "web", Renewal { new_key: true, ..Renewal::default() })?;
+    pki::renew_user(
+        &pki,
+        pki::Role::Display,
+        "web",
+        Renewal { new_key: true, ..Renewal::default() },
+    )?;
     wait_for_log("loaded the renewed identity").await?;
     wall.get(LIST).await?;
 

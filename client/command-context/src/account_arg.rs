@@ -5,14 +5,13 @@ use std::fmt;
 use std::str::FromStr;
 
 use anyhow::{Result, bail};
-use registry_client::proto::{Account, FindAccountsReply, FindAccountsRequest};
+use registry_client::proto::{Account, FindAccountsRequest};
 use registry_client::sample::uscc::{self, UsccError};
-use registry_client::{ClientError, Holder, ReadClient, RejectedError};
+use registry_client::{ClientError, Holder, RejectedError};
 use registry_presentation::say;
 use registry_support::errors::{Malformed, Usage};
 use registry_support::text::narrow;
 
-use crate::advice;
 use crate::global::Global;
 
 /// The length of a credit code. No account number is this long.
@@ -113,7 +112,7 @@ async fn of_code(global: &Global, code: &str) -> Result<Account> {
     // Always use a linearizable read. Credit codes can change, and a stale result could send a
     // write to the account that had this code before.
     let request = FindAccountsRequest { text: code.to_owned(), ..Default::default() };
-    let reply = find(&global.reads()?, global, request).await?;
+    let reply = global.reads()?.find_accounts(request).await?;
     let found = reply.accounts.into_iter().find(|account| account.uscc == code);
     Ok(found.ok_or_else(|| unknown(code))?)
 }
@@ -138,7 +137,7 @@ async fn namesakes(global: &Global, text: &str, name: &str) -> Result<Vec<Accoun
         let (text, page_size) = (text.to_owned(), 1_000);
         let request =
             FindAccountsRequest { text, after_account_id, page_size, ..Default::default() };
-        let reply = find(&reads, global, request).await?;
+        let reply = reads.find_accounts(request).await?;
         found.extend(reply.accounts.into_iter().filter(|of| comparable(&of.name) == name));
         after_account_id = reply.next_after_account_id;
         if after_account_id == 0 {
@@ -173,18 +172,6 @@ fn only_account(namesakes: &[Account], name: &str) -> Result<u64> {
             "accounts {one} and {other} both have the name {name}: give the account number instead"
         ))),
     }
-}
-
-async fn find(
-    reads: &ReadClient,
-    global: &Global,
-    request: FindAccountsRequest,
-) -> Result<FindAccountsReply> {
-    reads.find_accounts(request).await.map_err(|error| {
-        let advice = "the node runs an older release and cannot look up accounts by credit code: give \
-             the account number, or use an upgraded node (--endpoints)";
-        advice::for_older_node(error, global, advice)
-    })
 }
 
 /// Builds the rejection that a node returns for an unknown account.

@@ -3,9 +3,7 @@
 use registry_client::{CERTIFICATE_ENDED, ClientError};
 use registry_presentation::reasons;
 use registry_presentation::say;
-use registry_support::errors::Advice;
 
-use crate::global::Global;
 use crate::operations;
 use crate::task::Task;
 
@@ -157,15 +155,6 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
              --as, --identity, or --ca, --cert and --key"
                 .to_owned()
         }
-    }
-}
-
-/// Attaches `advice` to an error if it shows that the node runs an older release, in place of the
-/// general advice to use an upgraded node.
-pub fn for_older_node(error: ClientError, global: &Global, advice: &str) -> anyhow::Error {
-    match operations::is_from_older_node(&error, &global.role().unwrap_or_default()) {
-        true => anyhow::Error::from(error).context(Advice(advice.to_owned())),
-        false => error.into(),
     }
 }
 

@@ -9,7 +9,6 @@ use registry_presentation::say;
 use registry_support::date::Day;
 use registry_support::errors::{Malformed, Usage};
 
-use crate::advice;
 use crate::global::Global;
 
 /// The settlement day for a query: the latest day or a given date.
@@ -76,13 +75,7 @@ pub fn check_range(from: &Day, to: &Day) -> Result<(), Usage> {
 async fn last_two(global: &Global) -> Result<Vec<proto::Day>> {
     let consistency = global.consistency();
     let request = ListDaysRequest { page_size: 2, consistency, ..Default::default() };
-    let reply = global.reads()?.list_days(request).await;
-    let reply = reply.map_err(|error| {
-        let advice = "the node runs an older release and cannot report the latest day: give --date, or \
-             use an upgraded node (--endpoints)";
-        advice::for_older_node(error, global, advice)
-    })?;
-    Ok(reply.days)
+    Ok(global.reads()?.list_days(request).await?.days)
 }
 
 /// Builds the same rejection that a node returns for a settlement day that does not exist.

@@ -21,8 +21,8 @@ pub async fn run(command: impl Future<Output = Result<Page>>) -> Result<Page> {
         }
         Preview::Ended(result) => return result,
         Preview::Unsupported => bail!(Usage(
-            "this write has no dry run, because it is a stream or changes the cluster, your role may \
-             not write, or the leader runs an older release; nothing was sent"
+            "this write has no dry run, because it is a stream or changes the cluster, or your role \
+             may not write; nothing was sent"
                 .to_owned()
         )),
     };

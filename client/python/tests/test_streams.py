@@ -192,11 +192,11 @@ def test_a_cursor_that_does_not_advance_ends_the_list(nodes: Nodes, connect: Con
         list(connect(node).cash.list_withdrawals_pages())
 
 
-def test_events_that_a_node_omits_are_requested_again(nodes: Nodes, connect: Connect) -> None:
-    with_gap = event_pb2.ListEventsReply(events=events(0, 5, 6, 8).events)
-    node = nodes.start(with_gap, event_pb2.ListEventsReply(events=events(0, 7, 8).events))
-    pages = connect(node).event.list_events_pages(after_log_index=3)
-    assert [event.event for page in pages for event in page.events] == [5, 6, 7, 8]
+def test_a_page_of_events_with_a_gap_is_an_error(nodes: Nodes, connect: Connect) -> None:
+    first = event_pb2.ListEventsReply(events=events(0, 5, 6).events, next_after_event=6)
+    node = nodes.start(first, event_pb2.ListEventsReply(events=events(0, 7, 9).events))
+    with pytest.raises(ProtocolError, match="event 8 is missing"):
+        list(connect(node).event.list_events_pages(after_log_index=3))
     second = event_pb2.ListEventsRequest.FromString(node.calls[1].request)
     assert second == event_pb2.ListEventsRequest(after_event=6)
 

@@ -80,8 +80,7 @@ impl BackupClient {
     /// `passed_backup_at_ms` is the signing time of the tested backup, or `None` if the test failed.
     ///
     /// # Errors
-    /// Any [`ClientError`]. A node of an older release that does not have this RPC returns
-    /// `Denied`.
+    /// Any [`ClientError`].
     pub async fn record_restore_test(
         &self,
         endpoint: &str,

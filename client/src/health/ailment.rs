@@ -5,9 +5,6 @@ use std::fmt;
 use registry_core::fitness::{Fitness, Sickness};
 use registry_proto::registry::GetStatusReply;
 
-/// The first release has no alarm codes. Its only alarm about a node's fitness begins like this.
-const UNCODED_CLOCK_ALARM: &str = r"the clock of this node runs ";
-
 /// Why a node is not healthy. The most serious reason comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -79,9 +76,5 @@ impl fmt::Display for Ailment {
 /// Returns a node's fitness according to its own alarms.
 #[must_use]
 pub fn fitness(status: &GetStatusReply) -> Fitness {
-    let by_code = Fitness::from_alarms(status.alarm_list.iter().map(|alarm| &alarm.code));
-    match status.alarms.iter().any(|text| text.starts_with(UNCODED_CLOCK_ALARM)) {
-        true => by_code.max(Fitness::WrongClock),
-        false => by_code,
-    }
+    Fitness::from_alarms(status.alarm_list.iter().map(|alarm| &alarm.code))
 }

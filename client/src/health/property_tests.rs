@@ -39,10 +39,8 @@ pub(crate) fn for_each_seed(property: impl Fn(&mut Random)) {
 enum Truth {
     Well,
     WrongClock(&'static str),
-    /// The first release reports a wrong clock without a code.
-    WrongClockOfFirstRelease,
     Alarmed(&'static str),
-    /// The disk hangs, and the release has no alarm for that.
+    /// The disk hangs, and the node has not raised an alarm yet.
     SilentlyHung,
     FarBehind,
     Fenced,
@@ -51,10 +49,9 @@ enum Truth {
     Down,
 }
 
-const FAULTS: [Truth; 13] = [
+const FAULTS: [Truth; 12] = [
     Truth::WrongClock("CLOCK_AHEAD"),
     Truth::WrongClock("CLOCK_OF_A_LATER_RELEASE"),
-    Truth::WrongClockOfFirstRelease,
     Truth::Alarmed("DISK_STALLS"),
     Truth::Alarmed("DATA_DAMAGED"),
     Truth::Alarmed("NODE_REPAIRING"),
@@ -69,7 +66,7 @@ const FAULTS: [Truth; 13] = [
 
 impl Truth {
     fn has_wrong_clock(self) -> bool {
-        matches!(self, Self::WrongClock(_) | Self::WrongClockOfFirstRelease)
+        matches!(self, Self::WrongClock(_))
     }
 
     fn stores_entries(self) -> bool {
@@ -88,9 +85,6 @@ impl Truth {
         match self {
             Self::Well | Self::SilentlyHung => {}
             Self::WrongClock(code) | Self::Alarmed(code) => status.alarm_list.push(alarm(code)),
-            Self::WrongClockOfFirstRelease => {
-                status.alarms = vec!["the clock of this node runs 60000 ms ahead".to_owned()];
-            }
             Self::FarBehind => status.applied_log_index = 3,
             Self::Fenced => status.lacks_log_index = 90,
             Self::Empty => (status.bootstrapped, status.topology) = (false, None),

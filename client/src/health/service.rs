@@ -44,7 +44,8 @@ impl Health<'_> {
             faults.push(text!(
                 "THE CLUSTER IS SPLIT: {} and {} are both leaders, so stop every node on one \
                  side",
-                one.node_name, other.node_name
+                one.node_name,
+                other.node_name
             ));
         }
         if self.answers.iter().any(|status| status.bootstrapped && !status.membership_as_layout) {

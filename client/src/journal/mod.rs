@@ -21,9 +21,8 @@ pub use registry_audit::{
     OffsetItem, OffsetRefusal, OtherTonnes, OverAllocation, ParameterName, PledgeParties,
     PledgeState, PledgeTerms, PositionPart, Posting, Reader, RepoState, RepoTerms,
     RestrictionScope, Sector, Shortage, SigningRole, StateError, Statement, StatementFigures,
-    TradeLine, TradeRange, TradeStatus, TradeWay, TransferCause, Tree,
-    UndertakingTerms, VoucherState, Wire, audit_file, audit_file_with_books,
-    audit_node_from, kind_name, leaf_hash,
+    TradeLine, TradeRange, TradeStatus, TradeWay, TransferCause, Tree, UndertakingTerms,
+    VoucherState, Wire, audit_file, audit_file_with_books, audit_node_from, kind_name, leaf_hash,
 };
 
 /// Audits the registry that `reads` is connected to. See [`registry_audit::audit_node`].

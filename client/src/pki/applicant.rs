@@ -9,8 +9,8 @@ use registry_wording::text;
 use super::certificates::Names;
 use super::issue::Subject;
 use super::{
-    AuthorityOf, Certificates, PkiError, Role, SigningRequest, check_number, checked,
-    history, unusable,
+    AuthorityOf, Certificates, PkiError, Role, SigningRequest, check_number, checked, history,
+    unusable,
 };
 
 /// A node or a user with a valid name. It determines every name and usage in its certificates, so

@@ -38,7 +38,8 @@ use issue::{Authority, Subject, Usage};
 
 use registry_wording::error_texts;
 pub use renew::{
-    AuthorityOf, Issued, Renewal, forget_authority, keep_authorities, list, renew_node, renew_user, replace_authority,
+    AuthorityOf, Issued, Renewal, forget_authority, keep_authorities, list, renew_node, renew_user,
+    replace_authority,
 };
 pub use revoke::{revoke_node, revoke_user};
 pub use signing_keys::{add_signing_keys, new_signing_key};

@@ -2,9 +2,7 @@
 
 use std::collections::VecDeque;
 
-use registry_proto::registry::{
-    Consistency, Event, EventFilter, ListEventsReply, ListEventsRequest, Stamp,
-};
+use registry_proto::registry::{Consistency, Event, EventFilter, ListEventsRequest, Stamp};
 use registry_wording::text;
 
 use crate::error::ClientError;
@@ -56,10 +54,10 @@ impl EventPages {
                 consistency: self.consistency.into(),
                 ..Default::default()
             };
-            let mut reply = self.reads.list_events(request).await?;
+            let reply = self.reads.list_events(request).await?;
             in_order(&reply.events, self.after_event).map_err(ClientError::Protocol)?;
             if self.filter.is_none() {
-                self.without_gap(&mut reply)?;
+                self.check_complete(&reply.events).map_err(ClientError::Protocol)?;
             }
             self.ended = reply.next_after_event <= self.after_event;
             self.after_event = self.after_event.max(reply.next_after_event);
@@ -69,23 +67,12 @@ impl EventPages {
         Ok(self.page.pop_front())
     }
 
-    /// Truncates a page at the first missing event number. Nodes of older releases may omit events
-    /// from the middle of a page, but return them when they are requested again.
-    fn without_gap(&self, reply: &mut ListEventsReply) -> Result<(), ClientError> {
-        let due = self.after_event + 1..;
-        let good = reply.events.iter().zip(due).take_while(|(event, due)| event.event == *due);
-        let good = good.count();
-        if good < reply.events.len() {
-            reply.events.truncate(good);
-            let last = reply.events.last().map(|event| event.event);
-            reply.next_after_event = last.ok_or_else(|| {
-                ClientError::Protocol(text!(
-                    "event {} is missing from the node's response",
-                    self.after_event + 1
-                ))
-            })?;
+    /// Checks that a page of unfiltered events skips no event number.
+    fn check_complete(&self, events: &[Event]) -> Result<(), String> {
+        match events.iter().zip(self.after_event + 1..).find(|(event, due)| event.event != *due) {
+            Some((_, due)) => Err(text!("event {} is missing from the node's response", due)),
+            None => Ok(()),
         }
-        Ok(())
     }
 }
 
@@ -111,31 +98,19 @@ mod tests {
     use crate::transport::connect::Connector;
     use crate::transport::fake_node::{FakeNode, Script};
 
-    /// Nodes of older releases occasionally omitted events from a page.
     #[tokio::test]
-    async fn events_that_a_node_leaves_out_are_asked_for_again() {
-        const EVENTS: u64 = 45;
+    async fn a_page_with_a_gap_is_an_error() {
         let node = FakeNode::start(Script {
-            list_events: Box::new(|request| {
-                let behind = request.after_event + 1..=EVENTS;
-                let mut page: Vec<Event> =
-                    behind.take(7).map(|event| Event { event, ..Default::default() }).collect();
-                if page.len() > 4 {
-                    page.remove(3);
-                }
-                let last = page.last().map_or(0, |event| event.event);
-                let next_after_event = if page.len() >= 6 { last } else { 0 };
-                Ok(ListEventsReply { stamp: None, events: page, next_after_event })
+            list_events: Box::new(|_| {
+                let events = [1, 2, 4].map(|event| Event { event, ..Default::default() }).into();
+                Ok(ListEventsReply { stamp: None, events, next_after_event: 0 })
             }),
             ..Default::default()
         })
         .await;
-        let connector = Connector::plaintext(&[node.address], Duration::from_secs(5));
-        let reads = ReadClient::new(connector);
+        let reads = ReadClient::new(Connector::plaintext(&[node.address], Duration::from_secs(5)));
         let mut events = reads.all_events(0, None, Consistency::Linearizable);
-        for number in 1..=EVENTS {
-            assert_eq!(events.next().await.expect("a page").map(|event| event.event), Some(number));
-        }
-        assert_eq!(events.next().await.expect("the end"), None);
+        let error = events.next().await.expect_err("a gap").to_string();
+        assert!(error.contains("event 3 is missing"), "{error}");
     }
 }

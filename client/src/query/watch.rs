@@ -4,8 +4,7 @@
 //! another node.
 //!
 //! An idle registry sends a heartbeat every few seconds, and a partitioned node ends its stream. A
-//! silent stream therefore means that the node is down, or runs the first release, which has no
-//! heartbeats. In both cases the client moves to another node.
+//! silent stream therefore means that the node is down, and the client moves to another node.
 
 use std::ops::ControlFlow;
 

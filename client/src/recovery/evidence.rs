@@ -171,7 +171,7 @@ mod tests {
         let unknown = proof(&all, false);
         assert!(!unknown.is_proven);
         assert_eq!(unknown.doubtful, ["n-21", "n-22", "n-23"]);
-        // Nodes of older releases do not record which entries other nodes have acknowledged.
+        // No node knows which entries the other nodes have acknowledged.
         assert!(!proof(&survey(&[(21, 80, false, &[]), (22, 80, false, &[])]), false).is_proven);
     }
 

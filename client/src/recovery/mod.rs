@@ -143,9 +143,6 @@ impl OperatorClient {
     /// Has one survivor run the checks of [`Self::recover`], except for the approvals. Nothing is
     /// changed, and the override's secret is not sent.
     ///
-    /// Returns `false` if the node runs an older release, which checks a plan only when it executes
-    /// that plan.
-    ///
     /// # Errors
     /// `Rejected` with `NOT_RECOVERED` and an explanation if the node would refuse the plan.
     pub async fn rehearse_recovery(
@@ -153,7 +150,7 @@ impl OperatorClient {
         endpoint: &str,
         plan: &RecoveryPlan,
         sealed: Option<&SealedOverride>,
-    ) -> Result<bool, ClientError> {
+    ) -> Result<(), ClientError> {
         let mut rehearsal =
             RecoveryRehearsal { plan: plan.encode_to_vec().into(), ..Default::default() };
         if let Some(sealed) = sealed {
@@ -161,7 +158,7 @@ impl OperatorClient {
             rehearsal.override_statements.clone_from(&sealed.statements);
         }
         let request = InspectRequest { rehearsal: Some(rehearsal), ..Default::default() };
-        Ok(self.inspect_with(endpoint, request).await?.rehearsed)
+        self.inspect_with(endpoint, request).await.map(drop)
     }
 
     /// Approves a plan at one survivor. Returns the people who have approved it at that node so

@@ -62,8 +62,7 @@ impl ReadClient {
         get_account(GetAccountRequest) -> GetAccountReply;
         /// Returns one page of accounts.
         list_accounts(ListAccountsRequest) -> ListAccountsReply;
-        /// Finds accounts by part of the holder's name, or one account by its credit code. Nodes of
-        /// the first release do not support this call and deny access.
+        /// Finds accounts by part of the holder's name, or one account by its credit code.
         find_accounts(FindAccountsRequest) -> FindAccountsReply;
     }
 
@@ -88,8 +87,7 @@ impl ReadClient {
         get_clearing(GetDayRequest) -> ClearingReply;
         /// Returns one account's settlement statement for one day.
         get_statement(GetStatementRequest) -> GetStatementReply;
-        /// Returns one page of settlement days, latest first. Nodes of the first release do not
-        /// support this call and deny access.
+        /// Returns one page of settlement days, latest first.
         list_days(ListDaysRequest) -> ListDaysReply;
         /// Returns one page of a day's trades in order of acceptance.
         list_trades(ListTradesRequest) -> ListTradesReply;
@@ -122,8 +120,7 @@ impl ReadClient {
         get_daily_price(GetDailyPriceRequest) -> GetDailyPriceReply;
         /// Returns one page of the price board.
         list_daily_prices(ListDailyPricesRequest) -> ListDailyPricesReply;
-        /// Returns the price board of one day, or of the latest day with a trade. Nodes of the
-        /// first release do not support this call and deny access.
+        /// Returns the price board of one day, or of the latest day with a trade.
         get_price_board(GetPriceBoardRequest) -> GetPriceBoardReply;
     }
 

@@ -50,6 +50,6 @@ pub use published::{
 };
 pub use rules::contradictions;
 pub use trade::{
-    BEIJING, COLUMNS as TRADE_COLUMNS, DayTrade, Method,
-    instrument_on_wire, read_trade_table, read_trade_table_with, read_trades, write_day_trades,
+    BEIJING, COLUMNS as TRADE_COLUMNS, DayTrade, Method, instrument_on_wire, read_trade_table,
+    read_trade_table_with, read_trades, write_day_trades,
 };

@@ -53,8 +53,7 @@ impl PublishedDay {
         listed_trades: Option<u64>,
     ) -> Result<Vec<DayTrade>, GenerateError> {
         let options = DayOptions { instrument: self.instrument.clone(), listed_trades };
-        let mut trades =
-            generate_day(&self.figures, population, seed, &options)?;
+        let mut trades = generate_day(&self.figures, population, seed, &options)?;
         // A separate random stream keeps the other trades the same with or without an auction.
         let random = &mut Random::new(seed, &format!("{}:auction", self.figures.date));
         let fills = self.auctions.fills(random)?;

@@ -56,10 +56,7 @@ fn a_day_without_auctions_is_the_one_it_always_was() {
     for (figures, seed) in shipped_days().into_iter().zip(0..) {
         let before = generate_day(&figures, &population, seed, &DayOptions::default());
         let day = PublishedDay::new(DEFAULT_INSTRUMENT, figures);
-        assert_eq!(
-            day.generate(&population, seed, None).unwrap(),
-            before.unwrap()
-        );
+        assert_eq!(day.generate(&population, seed, None).unwrap(), before.unwrap());
     }
 }
 

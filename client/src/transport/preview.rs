@@ -25,7 +25,7 @@ pub enum Preview<T> {
     /// The job's first write would succeed.
     Accepted(PreviewReply),
     /// The job's first write cannot be previewed, because it is a stream or changes the cluster, or
-    /// because the leader runs an older release.
+    /// because the caller's role may not write.
     Unsupported,
 }
 
@@ -61,7 +61,7 @@ pub(crate) async fn before_write(
 fn is_unsupported(error: &ClientError) -> bool {
     match error {
         ClientError::Rejected(why) => why.code == Code::Unimplemented || why.field == "method",
-        // An older node denies every call that it does not know. Its message quotes the call's name.
+        // A role that never writes may not call `Preview`. The message quotes the call's name.
         ClientError::Denied { message, .. } => message.ends_with("PreviewService/Preview"),
         _ => false,
     }

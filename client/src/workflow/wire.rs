@@ -12,7 +12,10 @@ use crate::sample::{DayTrade, Method};
 ///
 /// # Errors
 /// Fails if a trade uses an account that is not in `accounts`.
-pub fn renumber_day(trades: &[DayTrade], accounts: &AccountNumbers) -> Result<Vec<DayTrade>, WorkflowError> {
+pub fn renumber_day(
+    trades: &[DayTrade],
+    accounts: &AccountNumbers,
+) -> Result<Vec<DayTrade>, WorkflowError> {
     let assigned = |trade: &DayTrade, account_id: u64| {
         accounts.assigned(account_id).ok_or_else(|| {
             WorkflowError::Plan(text!(

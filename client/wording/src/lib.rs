@@ -1,6 +1,6 @@
 //! Formats English sentences so that a program can translate them without parsing them.
 //!
-//! The libraries' released types hold a sentence in a `String`, and the same sentence may be
+//! The libraries' public types hold a sentence in a `String`, and the same sentence may be
 //! stored, signed or printed as JSON. It must therefore stay English until a person reads it.
 //! [`text!`] and [`error_texts`] return that English sentence, and also remember its [`Origin`]:
 //! the template and the arguments. A translator looks up the origin, and fills the arguments into

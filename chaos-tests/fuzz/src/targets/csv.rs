@@ -4,8 +4,8 @@
 use std::fmt::Debug;
 
 use registry_client::sample::{
-    Population, SampleFileError, contradictions, read_figures, read_trades, write_figures,
-    write_day_trades,
+    Population, SampleFileError, contradictions, read_figures, read_trades, write_day_trades,
+    write_figures,
 };
 
 pub(super) fn run(bytes: &[u8]) {

@@ -186,7 +186,7 @@ impl Trial {
         ensure!(survey.proof(&plan, None).is_proven, "the plan may lose entries");
         let endpoints = plan.survivors.iter().filter_map(|it| survey.endpoint_of(it.node_id));
         for endpoint in endpoints.clone() {
-            ensure!(self.operators[0].rehearse_recovery(endpoint, &plan, None).await?);
+            self.operators[0].rehearse_recovery(endpoint, &plan, None).await?;
             for operator in &self.operators {
                 operator.approve_recovery(endpoint, &plan).await?;
             }

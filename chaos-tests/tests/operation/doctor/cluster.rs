@@ -164,9 +164,8 @@ async fn a_cluster_is_healthy_once_it_has_an_override_a_backup_and_a_drill() -> 
         assert!(between_cities[key].as_f64() >= Some(12.0), "{between_cities}");
     }
 
-    // A node refuses an auditor in the same way as an older node refuses the unknown call.
     let report = doctor_as(&cluster, "auditor-1", &everything).await?;
-    report.names("NODE_NOT_CHECKED", "sh-1 sh-2 sh-3 wh-1 wh-2 wh-3", "older release")?;
+    report.names("NODE_NOT_CHECKED", "sh-1 sh-2 sh-3 wh-1 wh-2 wh-3", "not an operator")?;
     assert_eq!(could_lose(&report), ["not_checked", "not_checked"]);
 
     let report = doctor_as(&cluster, "operator-1", &["--max-fsync", "0ms"]).await?;

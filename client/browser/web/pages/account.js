@@ -143,7 +143,7 @@ function Overview({ account }) {
 function SetAside({ account }) {
   /** @param {string} name @param {string} title @param {import('../read.js').Got} got @param {Column[]} columns */
   const part = (name, title, got, columns) => {
-    // Hide two errors. `NOT_AUTHORISED` comes from an older node that does not have these lists. `UNKNOWN_ACCOUNT` is
+    // Hide two errors. `NOT_AUTHORISED` means that the role may not read these lists. `UNKNOWN_ACCOUNT` is
     // already shown in the overview section.
     const isTold = got.fault && !['NOT_AUTHORISED', 'UNKNOWN_ACCOUNT'].includes(got.fault.reason);
     return (got.data?.rows.length > 0 || isTold) && html`<${Section} name=${name} title=${title} got=${got}

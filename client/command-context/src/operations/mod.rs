@@ -25,14 +25,10 @@ pub(crate) fn roles_of_denied_call(error: &ClientError) -> Option<&'static [&'st
     table::ROLES.iter().find(|(path, _)| is_named(path)).map(|(_, roles)| *roles)
 }
 
-/// Returns whether the caller may not make the call, or the node does not implement it.
+/// Returns whether the node denied a call because of the caller's role or name.
 #[must_use]
-pub fn is_unknown_call(error: &ClientError) -> bool {
-    match error {
-        ClientError::Denied { reason, .. } => reason == "NOT_AUTHORISED",
-        ClientError::Rejected(refused) => refused.code == Code::Unimplemented,
-        _ => false,
-    }
+pub fn is_not_authorised(error: &ClientError) -> bool {
+    matches!(error, ClientError::Denied { reason, .. } if reason == "NOT_AUTHORISED")
 }
 
 /// Returns whether an error shows that the node runs a release without this call. Such a node does

@@ -258,7 +258,6 @@ impl Deposit {
 }
 
 /// Rewrites a `NOT_POSITIVE` rejection to quote the amount as the user entered it, with its flag.
-/// Nodes of release 0.1.0 quote it in fen.
 pub(crate) fn in_yuan(mut error: ClientError, flag: &str, text: &str) -> ClientError {
     if let ClientError::Rejected(rejected) = &mut error
         && rejected.reason == "NOT_POSITIVE"

@@ -128,9 +128,7 @@ impl Release {
 
 /// Checks that an offset exists before a surrender application names it.
 ///
-/// A node of an older release would ignore the application's offset, and surrender the CCER in the
-/// account's holdings instead. An offset can exist only after all nodes are upgraded, so this check
-/// rules that out.
+/// A node reads the number 0 as no offset, and would surrender the CCER in the account's holdings.
 pub(crate) async fn require(global: &Global, account_id: u64, offset_id: u64) -> Result<()> {
     let after_id = offset_id.saturating_sub(1);
     let request = ListOffsetsRequest { account_id, after_id, page_size: 1, ..Default::default() };

@@ -52,8 +52,7 @@ pub(crate) fn emissions(entry: &Emissions) -> Record {
     .narrowed_to(&["emissions_id", "account_id", "year", "verified_tco2e", "recorded_at_ms"])
 }
 
-pub(crate) const APPLIED: &str =
-    "the application is submitted: nothing is surrendered until the province approves it with \
+pub(crate) const APPLIED: &str = "the application is submitted: nothing is surrendered until the province approves it with \
      `compliance approve`";
 
 pub(crate) const CONFIRMING: &str =

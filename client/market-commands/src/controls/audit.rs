@@ -44,8 +44,8 @@ pub struct Audit {
     /// A --checkpoint must be newer than the saved books, unless an earlier audit with this file
     /// already verified that checkpoint.
     ///
-    /// If another release of registryctl wrote the file, it may be rejected. In that case, move the
-    /// file away and run one full audit.
+    /// If another release of registryctl wrote the file, the audit reads all events again, and
+    /// compares the journal with the saved root.
     #[arg(long, value_name = "FILE", conflicts_with = "file")]
     state: Option<PathBuf>,
 }

@@ -25,7 +25,10 @@ pub(super) fn order_content(order: &OfficerOrder) -> Option<Record> {
 
 pub(super) fn order(order: &OfficerOrder) -> String {
     match &order.order {
-        None => "perform an operation that this release does not know; upgrade before you approve it".to_owned(),
+        None => {
+            "perform an operation that this release does not know; upgrade before you approve it"
+                .to_owned()
+        }
         Some(Order::BankOpening(of)) => {
             let (bank, name) = (of.bank_id, &of.name);
             sentence!("admit settlement bank {bank} ({name})")
@@ -134,7 +137,8 @@ pub(super) fn reversal(of: &Reversal) -> String {
             "reverse event {event}, in which {yuan} yuan left the market at bank {bank} ({document})"
         ),
         ReversalKind::Unspecified => {
-            "perform an operation that this release does not know; upgrade before you approve it".to_owned()
+            "perform an operation that this release does not know; upgrade before you approve it"
+                .to_owned()
         }
     }
 }

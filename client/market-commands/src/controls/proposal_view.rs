@@ -29,7 +29,8 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
     let command = command(proposal);
     let does = command.as_ref().map(|command| proposal_words::does_to(command, present_name));
     let told = does.clone().unwrap_or_else(|| {
-        "perform an operation that this release does not know; upgrade before you approve it".to_owned()
+        "perform an operation that this release does not know; upgrade before you approve it"
+            .to_owned()
     });
     let (maker, until) = (&proposal.maker, moment(proposal.expires_at_ms));
     let sha256 = hex(&Sha256::digest(&proposal.content));

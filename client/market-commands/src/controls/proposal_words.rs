@@ -122,7 +122,11 @@ pub(crate) fn does(command: &Command) -> String {
             sentence!("put pledge {} in force (filed as {})", of.pledge_id, of.filing_reference)
         }
         Command::PledgeEnforcement(of) => {
-            sentence!("allow the sale of the collateral of pledge {} ({})", of.pledge_id, of.document)
+            sentence!(
+                "allow the sale of the collateral of pledge {} ({})",
+                of.pledge_id,
+                of.document
+            )
         }
         Command::CourtRelease(of) => {
             let (pledge, document) = (of.pledge_id, &of.document);
@@ -201,7 +205,10 @@ fn loading(books: &BookLoading) -> String {
         i128::from(held.registered_tco2e) + i128::from(held.trading_tco2e)
     });
     let (accounts, tonnes) = (grouped(books.accounts.len()), grouped(tonnes.sum::<i128>()));
-    sentence!("open {accounts} accounts with opening balances of {tonnes} t in total ({})", books.document)
+    sentence!(
+        "open {accounts} accounts with opening balances of {tonnes} t in total ({})",
+        books.document
+    )
 }
 
 fn auctioning(order: &AuthorityAuction) -> String {
@@ -262,7 +269,9 @@ fn transfer(order: &NonTradeTransfer) -> String {
     let moving = moving(order);
     match order.liable_account_id {
         0 => moving,
-        liable => sentence!("{moving}, with account {liable} liable for the sender's open obligations"),
+        liable => {
+            sentence!("{moving}, with account {liable} liable for the sender's open obligations")
+        }
     }
 }
 

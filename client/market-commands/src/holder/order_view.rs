@@ -79,8 +79,10 @@ pub(crate) fn does(of: &FirmOrder) -> String {
         }
         Order::ClaimPayment(of) => {
             let (yuan, pledge) = (grouped(&of.amount_yuan), of.pledge_id);
-            sentence!("pay {yuan} yuan from account {account} towards the debt that pledge {pledge} \
-                 secures")
+            sentence!(
+                "pay {yuan} yuan from account {account} towards the debt that pledge {pledge} \
+                 secures"
+            )
         }
         Order::Undertaking(of) => undertaking(account, &of.terms.clone().unwrap_or_default()),
         Order::ClaimTakeover(of) => {

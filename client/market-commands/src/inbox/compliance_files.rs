@@ -11,7 +11,7 @@ use registry_presentation::sentence;
 use super::action::Action;
 use super::item::{Findings, Item, List};
 use super::obligations::FIRST_YEAR;
-use super::reader::{Entries, PAGE_SIZE, Reader, empty_if_unknown, least_fresh};
+use super::reader::{Entries, PAGE_SIZE, Reader, least_fresh};
 
 /// No further file is read after this many parts.
 const PARTS_LIMIT: u32 = 500;
@@ -21,7 +21,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let files = Entries::read(|after_file_id| async move {
         let request =
             ListFilesRequest { province, after_file_id, page_size: PAGE_SIZE, consistency };
-        let page = empty_if_unknown(reader.reads.list_files(request).await)?;
+        let page = reader.reads.list_files(request).await?;
         Ok((page.files, page.next_after_file_id, page.stamp))
     });
     let Entries { mut entries, stamp, is_cut } = files.await?;
@@ -57,7 +57,7 @@ async fn read_outdated(reader: &Reader) -> Result<Findings> {
             consistency,
             ..Default::default()
         };
-        let page = empty_if_unknown(reader.reads.list_emitters(request).await)?;
+        let page = reader.reads.list_emitters(request).await?;
         Ok((page.emitters, page.next_after_account_id, page.stamp))
     });
     Ok(firms.await?.findings(|emitter| outdated_items(province, emitter)))

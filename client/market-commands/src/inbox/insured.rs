@@ -7,7 +7,7 @@ use registry_presentation::words::grouped;
 
 use super::action::Action;
 use super::item::{Findings, Item, List};
-use super::reader::{Entries, PAGE_SIZE, Reader, empty_if_unknown};
+use super::reader::{Entries, PAGE_SIZE, Reader};
 use crate::pledge::products_view::outstanding_yuan;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
@@ -18,7 +18,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             page_size: PAGE_SIZE,
             consistency: reader.consistency,
         };
-        let page = empty_if_unknown(reader.reads.list_insured_pledges(request).await)?;
+        let page = reader.reads.list_insured_pledges(request).await?;
         Ok((page.pledges, page.next_after_pledge_id, page.stamp))
     });
     Ok(pledges.await?.findings(|insured| Some(item(insured)?.about_pledge(true))))

@@ -14,7 +14,7 @@ use registry_support::text::plain;
 
 use super::action::Action;
 use super::item::{Findings, Item, List};
-use super::reader::{Entries, PAGE_SIZE, Reader, Role, empty_if_unknown};
+use super::reader::{Entries, PAGE_SIZE, Reader, Role};
 use crate::controls::outcomes::described;
 use crate::controls::proposal_view;
 
@@ -35,7 +35,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         consistency: reader.consistency,
         ..Default::default()
     };
-    let reply = empty_if_unknown(reader.reads.list_outcomes(request).await)?;
+    let reply = reader.reads.list_outcomes(request).await?;
     let is_news = |it: &&ProposalOutcome| {
         it.decided_at_ms >= reader.since_ms && it.decision() != ProposalDecision::Withdrawn
     };

@@ -11,7 +11,7 @@ use registry_presentation::words::grouped;
 
 use super::action::Action;
 use super::item::{Findings, Item, List};
-use super::reader::{Reader, empty_if_unknown, least_fresh};
+use super::reader::{Reader, least_fresh};
 use crate::controls::effect::entitlement::vintage;
 
 /// The number of rows that the ledger stores, and the number from which officers are warned.
@@ -30,14 +30,14 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         reader.reads.list_parameters(request),
         reader.reads.list_instruments(ListInstrumentsRequest { consistency }),
     );
-    let (parameters, instruments) = (empty_if_unknown(parameters)?, instruments?);
+    let (parameters, instruments) = (parameters?, instruments?);
     let year = parameters.date.get(..4).and_then(|year| year.parse().ok()).unwrap_or(0);
     let factors = reader.reads.list_factors(ListFactorsRequest { year, consistency }).await;
     let items = [
         outdated_index(&parameters, &instruments.instruments),
         missing_deadline(&parameters, &instruments.instruments, year),
         full_table(parameters.rows.len()),
-        full_factors(&empty_if_unknown(factors)?),
+        full_factors(&factors?),
     ];
     let stamp = least_fresh(parameters.stamp, instruments.stamp);
     Ok(Findings { items: items.into_iter().flatten().collect(), stamp, ..Findings::default() })

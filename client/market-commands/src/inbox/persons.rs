@@ -8,7 +8,7 @@ use registry_presentation::words::moment;
 use registry_support::text::plain;
 
 use super::item::{Findings, Item, List};
-use super::reader::{Reader, empty_if_unknown};
+use super::reader::Reader;
 use crate::roster::participant_of;
 
 const KIND: &str = "person_changed";
@@ -19,7 +19,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         consistency: reader.consistency,
         ..Default::default()
     };
-    let reply = empty_if_unknown(reader.reads.list_persons(request).await)?;
+    let reply = reader.reads.list_persons(request).await?;
     let others = reply.persons.iter().filter(|person| person.identity != reader.caller);
     let items = others.flat_map(|person| items(person, reader.since_ms)).flatten().collect();
     Ok(Findings { items, stamp: reply.stamp, ..Findings::default() })

@@ -13,7 +13,7 @@ use registry_presentation::words::{grouped, moment};
 
 use super::action::Action;
 use super::item::{Findings, Item, List, Step};
-use super::reader::{Entries, PAGE_SIZE, Reader, Role, empty_if_unknown, end_of};
+use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
 use crate::controls::effect::is_low_claim;
 use crate::pledge::products_view::outstanding_yuan;
 
@@ -57,7 +57,7 @@ async fn is_taken_over(reader: &Reader, pledge_id: u64) -> Result<bool> {
             consistency: reader.consistency,
             after_log_index: 0,
         };
-        let page = empty_if_unknown(reader.reads.list_events(request).await)?;
+        let page = reader.reads.list_events(request).await?;
         Ok((page.events, page.next_after_event, page.stamp))
     });
     Ok(events.await?.entries.iter().any(|it| matches!(it.what, Some(What::ClaimTakenOver(_)))))

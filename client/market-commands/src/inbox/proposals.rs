@@ -28,7 +28,7 @@ const PAGE_SIZE: u32 = 100;
 const FILE_ROWS_LIMIT: u32 = 5_000;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
-    // A bank's shared identity decides no proposal, and an older node would deny it the list.
+    // A bank's shared identity decides no proposal.
     if matches!(reader.role, Role::Bank(_)) && !reader.caller.contains('-') {
         return Ok(Findings::default());
     }
@@ -110,7 +110,10 @@ fn items(
     let expiry = sentence!("proposal {id} by {maker} expires at {until} unless it is approved");
     let expiry = Item::new(List::Deadlines, "proposal_expiry", expiry);
     let told = command.map_or_else(
-        || "perform an operation that this release does not know; upgrade before you approve it".to_owned(),
+        || {
+            "perform an operation that this release does not know; upgrade before you approve it"
+                .to_owned()
+        },
         proposal_words::does,
     );
     let may_read_names = matches!(reader.role, Role::Registry | Role::Auditor);

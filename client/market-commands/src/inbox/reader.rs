@@ -1,11 +1,10 @@
 //! The caller's role, its connection and its clock, which all topics of the inbox share.
 
 use anyhow::{Context as _, Result};
+use registry_client::ReadClient;
 use registry_client::proto::Stamp;
 use registry_client::sample::BEIJING;
-use registry_client::{ClientError, ReadClient};
 use registry_command_context::global::Global;
-use registry_command_context::operations::is_unknown_call;
 use registry_presentation::say;
 use registry_support::clock::now_ms;
 use time::Date;
@@ -144,12 +143,6 @@ impl<T> Entries<T> {
         let items = self.entries.into_iter().flat_map(items).collect();
         Findings { items, stamp: self.stamp, is_cut: self.is_cut, proposed: Vec::new() }
     }
-}
-
-/// Returns an empty page if the node is too old for the call. The rules that create the list's
-/// entries cannot be active while such a node serves.
-pub(super) fn empty_if_unknown<T: Default>(page: Result<T, ClientError>) -> Result<T, ClientError> {
-    page.or_else(|error| if is_unknown_call(&error) { Ok(T::default()) } else { Err(error) })
 }
 
 /// Returns the metadata of the less fresh response, because a combined result is only as fresh as

@@ -7,7 +7,7 @@ use registry_presentation::words::moment;
 
 use super::action::Action;
 use super::item::{Findings, Item, List};
-use super::reader::{DAY_MS, Reader, empty_if_unknown};
+use super::reader::{DAY_MS, Reader};
 
 /// How long a search stays in the inbox.
 const NOTICE_INTERVAL_MS: i64 = 7 * DAY_MS;
@@ -21,7 +21,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     };
     let page = match reader.reads.list_search_consents(request).await {
         Err(error) if error.reason() == Some("RULES_VERSION") => return Ok(Findings::default()),
-        page => empty_if_unknown(page)?,
+        page => page?,
     };
     let since_ms = reader.now_ms - NOTICE_INTERVAL_MS;
     let recent = page.consents.into_iter().filter(|it| it.last_searched_at_ms > since_ms);

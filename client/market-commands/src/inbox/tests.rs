@@ -13,7 +13,7 @@ use super::Source;
 use super::action::Action;
 use super::item::{Findings, Item, List};
 use super::names::{Names, Party};
-use super::reader::{Entries, empty_if_unknown, end_of};
+use super::reader::{Entries, end_of};
 use super::report::Report;
 
 fn unavailable() -> anyhow::Error {
@@ -82,14 +82,6 @@ async fn a_list_that_is_too_long_to_read_is_reported() {
     let results = vec![(Source::Locks, Ok(endless.findings(|_| None)))];
     let answer = chinese_page(Report::new(results).expect("read")).json();
     assert!(is_chinese(&answer["more"][0]["what"]), "{answer:#}");
-}
-
-#[test]
-fn a_list_that_an_older_node_does_not_know_is_empty() {
-    let denied =
-        |reason: &str| ClientError::Denied { reason: reason.into(), message: String::new() };
-    assert_eq!(empty_if_unknown::<Vec<u8>>(Err(denied("NOT_AUTHORISED"))).ok(), Some(Vec::new()));
-    assert!(empty_if_unknown::<Vec<u8>>(Err(denied("NO_IDENTITY"))).is_err());
 }
 
 #[test]

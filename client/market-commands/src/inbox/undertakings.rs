@@ -7,7 +7,7 @@ use registry_presentation::words::grouped;
 
 use super::action::Action;
 use super::item::{Findings, Item, List};
-use super::reader::{Entries, PAGE_SIZE, Reader, empty_if_unknown};
+use super::reader::{Entries, PAGE_SIZE, Reader};
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let undertakings = Entries::read(|after_account_id| async move {
@@ -18,7 +18,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
             page_size: PAGE_SIZE,
             consistency: reader.consistency,
         };
-        let page = empty_if_unknown(reader.reads.list_undertakings(request).await)?;
+        let page = reader.reads.list_undertakings(request).await?;
         Ok((page.undertakings, page.next_after_account_id, page.stamp))
     });
     Ok(undertakings.await?.findings(|undertaking| [item(undertaking)]))

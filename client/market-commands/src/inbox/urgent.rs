@@ -6,7 +6,7 @@ use registry_client::proto::ListPersonsRequest;
 use registry_command_context::global::Global;
 
 use super::item::{Item, List};
-use super::reader::{DAY_MS, Reader, empty_if_unknown};
+use super::reader::{DAY_MS, Reader};
 use super::report::Report;
 use super::{Source, names};
 use crate::roster::participant_of;
@@ -30,7 +30,7 @@ pub(crate) async fn of(global: &Global, identity: &str, since_ms: i64) -> Result
     if let Some(participant) = participant_of(identity) {
         let request =
             ListPersonsRequest { participant: participant.to_owned(), ..Default::default() };
-        let persons = empty_if_unknown(reader.reads.list_persons(request).await)?.persons;
+        let persons = reader.reads.list_persons(request).await?.persons;
         if persons.iter().any(|it| it.identity == identity && !it.suspended_by.is_empty()) {
             return Ok(Vec::new());
         }

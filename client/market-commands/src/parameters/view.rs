@@ -36,10 +36,16 @@ fn described(name: Name) -> (Form, &'static str) {
         Name::ListedHours => (Form::Hours, "the hours of listed trades"),
         Name::BlockHours => (Form::Hours, "the hours of block trades"),
         Name::ClosedDays => (Form::Days, "the days without trading"),
-        Name::CcerShare => (Form::Percent, "the maximum share of an obligation that CCER may offset"),
+        Name::CcerShare => {
+            (Form::Percent, "the maximum share of an obligation that CCER may offset")
+        }
         Name::SurrenderDeadline => (Form::Day, "the surrender deadline"),
-        Name::Vintages => (Form::Vintages, "the vintages that can be surrendered until the deadline"),
-        Name::ArrearsVintages => (Form::Vintages, "the vintages that can be surrendered after the deadline"),
+        Name::Vintages => {
+            (Form::Vintages, "the vintages that can be surrendered until the deadline")
+        }
+        Name::ArrearsVintages => {
+            (Form::Vintages, "the vintages that can be surrendered after the deadline")
+        }
         Name::PreAllocationShare => (Form::Percent, "the maximum pre-allocation share"),
         Name::CarryOverBase => (Form::Tonnes, "the carry-over base quantity"),
         Name::CarryOverShare => (Form::Percent, "the share of net sales in carry-over"),
@@ -57,11 +63,15 @@ fn described(name: Name) -> (Form, &'static str) {
         Name::ReserveAccount => (Form::Whole, "the account that holds the reserve's allowances"),
         Name::MustCover => (Form::Switch, "the rule that a buyer's default must be covered"),
         Name::TradingFee => (Form::Percent, "the trading fee"),
-        Name::CarryOverBaseIndustry => (Form::Tonnes, "the carry-over base quantity for steel, cement and aluminium"),
+        Name::CarryOverBaseIndustry => {
+            (Form::Tonnes, "the carry-over base quantity for steel, cement and aluminium")
+        }
         Name::CarryOverSalesFrom => (Form::Day, "the first day of sales for carry-over"),
         Name::CarryOverCutOff => (Form::Day, "the carry-over cut-off date"),
         Name::CarryOverDeadline => (Form::Day, "the deadline for carry-over applications"),
-        Name::CarryOverYears => (Form::Vintages, "the years in which a firm must have complied on time to carry over"),
+        Name::CarryOverYears => {
+            (Form::Vintages, "the years in which a firm must have complied on time to carry over")
+        }
         Name::IndexWeights => (Form::List, "the weights of the composite index"),
         Name::MinimumGroup => (Form::Whole, "the minimum number of firms in a published group"),
         Name::Controls => (Form::List, "the level of controls"),

@@ -113,7 +113,10 @@ pub(super) async fn page_or_propose(
 /// Completes the sentence "it would …" for an order.
 pub(crate) fn describe(order: &BankOrder) -> String {
     match &order.order {
-        None => "perform an operation that this release does not know; upgrade before you approve it".to_owned(),
+        None => {
+            "perform an operation that this release does not know; upgrade before you approve it"
+                .to_owned()
+        }
         Some(Order::WholeRelease(it)) => {
             sentence!("release all the collateral of pledge {}", it.pledge_id)
         }

@@ -31,10 +31,9 @@ impl Story {
         let (pledge, (page, at)) = (self.pledge.id(), verify.look(global).await?);
         let page = match steps(global, pledge).await {
             Ok(steps) => page.told("steps", steps).note(BEIJING_TIME.to_owned()),
-            Err(error) if operations::is_unknown_call(&error) => page.note(
+            Err(error) if operations::is_not_authorised(&error) => page.note(
                 "this pledge's history is not shown: only its parties, the registry and \
-                 auditors may see it, and nodes of an older release do not show it to the \
-                 parties"
+                 auditors may see it"
                     .to_owned(),
             ),
             Err(error) => return Err(error.into()),

@@ -13,8 +13,7 @@ use registry_presentation::views::message::{columns, is_absent};
 use registry_presentation::views::word;
 use serde_json::Value;
 
-/// The legal notice that is shown with every pledge. It is defined here, because older nodes do not
-/// send it.
+/// The legal notice that is shown with every pledge.
 pub(crate) const NOTICE: &str = "This record shows only the registration of the pledge; priority over other creditors is \
      not assured.";
 

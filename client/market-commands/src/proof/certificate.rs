@@ -16,7 +16,6 @@ use registry_client::proto::{
 use registry_command_context::account_arg::AccountArg;
 use registry_command_context::exit::UNAVAILABLE;
 use registry_command_context::global::Global;
-use registry_command_context::operations::is_unknown_call;
 use registry_command_context::{files, own};
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
@@ -282,11 +281,10 @@ impl OfPledge {
     }
 }
 
-/// Returns whether `CertifyPledge` may succeed where `IssuePledgeCertificate` failed. The node or the
-/// rules may be older, or the request may repeat a request from before an upgrade.
+/// Returns whether `CertifyPledge` may succeed where `IssuePledgeCertificate` failed. The rules
+/// may be older, or the request may repeat a request from before an upgrade.
 fn needs_older_call(error: &ClientError) -> bool {
-    is_unknown_call(error)
-        || matches!(error, ClientError::Rejected(refused)
+    matches!(error, ClientError::Rejected(refused)
             if refused.reason == "RULES_VERSION" || refused.reason == "REQUEST_ID_REUSED")
 }
 

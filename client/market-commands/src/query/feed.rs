@@ -31,7 +31,7 @@ pub(crate) type OnReply = Box<dyn FnMut(&WatchEventsReply) -> ControlFlow<()> + 
 #[derive(Debug, Default)]
 struct Feed {
     /// The latest time up to which all events are known to have been received. `None` until a node
-    /// reports how fresh its data is. Nodes of the first release never report that.
+    /// reports how fresh its data is.
     current_at: Option<Instant>,
     through_event: u64,
     is_cut_off: bool,

@@ -7,7 +7,6 @@ use registry_client::proto::{
     DailyPrice, GetDailyPriceRequest, GetPriceBoardRequest, ListDailyPricesRequest, PreviousClose,
     Stamp,
 };
-use registry_command_context::advice;
 use registry_command_context::day_arg::{self, DaySelector};
 use registry_command_context::global::Global;
 use registry_command_context::instrument_arg::instrument;
@@ -102,8 +101,6 @@ impl PriceCommand {
 
 impl Show {
     async fn run(&self, global: &Global) -> Result<Page> {
-        // If both the instrument and the date are given, use `GetDailyPrice`, because nodes of
-        // every release support it.
         if let (Some(instrument), DaySelector::Named(day)) = (&self.instrument, &self.date) {
             let request = GetDailyPriceRequest {
                 instrument: instrument.clone(),
@@ -121,11 +118,7 @@ impl Show {
             instrument: self.instrument.clone().unwrap_or_default(),
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.get_price_board(request).await.map_err(|error| {
-            let advice = "the node that responded runs an older release: give both --instrument and \
-                 --date, or query an upgraded node (--endpoints)";
-            advice::for_older_node(error, global, advice)
-        })?;
+        let reply = global.reads()?.get_price_board(request).await?;
         Ok(match (&self.instrument, &reply.prices[..]) {
             (Some(_), [price]) => one(price, reply.stamp),
             _ => Page::default()

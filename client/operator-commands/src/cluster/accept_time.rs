@@ -3,7 +3,6 @@
 use anyhow::Result;
 use clap::Args;
 use futures::future::join_all;
-use registry_client::ClientError;
 use registry_client::proto::{AcceptTimeReply, TimeAcceptance};
 use registry_command_context::exit;
 use registry_command_context::global::Global;
@@ -38,7 +37,7 @@ impl AcceptTime {
         let (mut rows, mut outcomes, mut failure) = (Vec::new(), Vec::new(), None);
         let mut has_any_failed = false;
         for (name, reply) in replies.await {
-            let has_failed = matches!(&reply, Some(Err(error)) if !is_older_release(error));
+            let has_failed = matches!(reply, Some(Err(_)));
             has_any_failed |= has_failed;
             let reply = reply.transpose().unwrap_or_else(|error| {
                 failure = Some(error);
@@ -52,12 +51,6 @@ impl AcceptTime {
             _ => Ok(with_verdict(Page::default().many("nodes", rows), &outcomes, has_any_failed)),
         }
     }
-}
-
-/// Returns whether the node does not know the call. An older release denies unknown calls, and
-/// always follows its wall clock.
-fn is_older_release(error: &ClientError) -> bool {
-    matches!(error, ClientError::Denied { message, .. } if message.ends_with("/AcceptTime"))
 }
 
 fn row(node: String, reply: Option<AcceptTimeReply>, has_failed: bool) -> Record {

@@ -14,7 +14,7 @@ use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::health::{Ailment, Observation};
 use registry_client::proto::{
-    BootstrapRequest, GetStatusReply, MemberStatus, MessagePart, NodeRecord, Restoration, Topology,
+    BootstrapRequest, GetStatusReply, MemberStatus, NodeRecord, Restoration, Topology,
 };
 use registry_client::{ClientError, NodeStatus, OperatorClient, hex, is_superseded};
 use registry_command_context::exit;
@@ -341,47 +341,23 @@ fn alarm(text: String) -> Alarm {
     Alarm { text, exit_code: exit::OTHER, hint }
 }
 
-/// An alarm and the nodes that report it.
-struct ReportedAlarm<'a> {
-    text: &'a str,
-    /// The text's id and arguments, if any of the nodes sent them.
-    parts: &'a [MessagePart],
-    /// The alarm's code and runbook. Both are empty if the node runs an older release.
-    code: (&'a str, &'a str),
-    by: Vec<&'a str>,
-}
-
 /// Returns one line for each distinct alarm, with the nodes that report it.
 fn alarm_lines(nodes: &[NodeStatus]) -> Vec<Record> {
-    let mut told: Vec<ReportedAlarm<'_>> = Vec::new();
+    let mut told: Vec<(&registry_client::proto::Alarm, Vec<&str>)> = Vec::new();
     for status in nodes.iter().filter_map(|node| node.status.as_ref().ok()) {
-        let coded = status
-            .alarm_list
-            .iter()
-            .map(|of| (&*of.text, &*of.text_parts, (&*of.code, &*of.runbook)));
-        let is_coded = |text: &String| status.alarm_list.iter().any(|of| of.text == *text);
-        let others = status.alarms.iter().filter(|text| !is_coded(text));
-        for (text, parts, code) in coded.chain(others.map(|text| (&**text, &[][..], ("", "")))) {
-            match told.iter_mut().find(|same| same.text == text) {
-                Some(same) => {
-                    same.code = same.code.max(code);
-                    if same.parts.is_empty() {
-                        same.parts = parts;
-                    }
-                    same.by.push(&status.node_name);
-                }
-                None => told.push(ReportedAlarm { text, parts, code, by: vec![&status.node_name] }),
+        for alarm in &status.alarm_list {
+            match told.iter_mut().find(|(same, _)| same.text == alarm.text) {
+                Some((_, by)) => by.push(&status.node_name),
+                None => told.push((alarm, vec![&status.node_name])),
             }
         }
     }
-    let has_codes = told.iter().any(|told| !told.code.0.is_empty());
-    let line = |ReportedAlarm { text, parts, code, by }: ReportedAlarm<'_>| {
-        let text = messages::in_result(parts, text);
-        let record = Record::default().with("nodes", by.join(" "));
-        match has_codes {
-            true => record.with("code", code.0).with("alarm", text).with_wide("runbook", code.1),
-            false => record.with("alarm", text),
-        }
+    let line = |(alarm, by): (&registry_client::proto::Alarm, Vec<&str>)| {
+        Record::default()
+            .with("nodes", by.join(" "))
+            .with("code", alarm.code.as_str())
+            .with("alarm", messages::in_result(&alarm.text_parts, &alarm.text))
+            .with_wide("runbook", alarm.runbook.as_str())
     };
     told.into_iter().map(line).collect()
 }
@@ -513,13 +489,19 @@ mod tests {
     }
 
     fn node(name: &str, superseded_by_epoch: u64, alarms: &[&str]) -> NodeStatus {
+        let alarm = |text: &&str| Alarm {
+            code: "CODE".to_owned(),
+            text: (*text).to_owned(),
+            runbook: "disk.md".to_owned(),
+            text_parts: Vec::new(),
+        };
         let status = GetStatusReply {
             node_name: name.to_owned(),
             raft_state: "follower".to_owned(),
             bootstrapped: true,
             applied_log_index: if superseded_by_epoch == 0 { 9 } else { 4 },
             superseded_by_epoch,
-            alarms: alarms.iter().map(|alarm| (*alarm).to_owned()).collect(),
+            alarm_list: alarms.iter().map(alarm).collect(),
             ..Default::default()
         };
         NodeStatus { endpoint: format!("{name}:1"), status: Ok(status), clock_offset_ms: 0 }
@@ -551,9 +533,9 @@ mod tests {
         ];
         let json = page(&nodes, common_log_index(&nodes)).json();
         let told = serde_json::json!([
-            {"nodes": "sh-1 sh-2", "alarm": "shanghai lacks 1 of its voters"},
-            {"nodes": "sh-1", "alarm": "the disk is full"},
-            {"nodes": "sh-3", "alarm": "wipe it"},
+            {"nodes": "sh-1 sh-2", "code": "CODE", "alarm": "shanghai lacks 1 of its voters", "runbook": "disk.md"},
+            {"nodes": "sh-1", "code": "CODE", "alarm": "the disk is full", "runbook": "disk.md"},
+            {"nodes": "sh-3", "code": "CODE", "alarm": "wipe it", "runbook": "disk.md"},
         ]);
         assert_eq!(json["node_alarms"], told);
         let none = page(&[node("sh-1", 0, &[])], 0).json();
@@ -561,37 +543,16 @@ mod tests {
     }
 
     #[test]
-    fn alarms_have_the_codes_that_later_versions_tell() {
-        let mut later = node("sh-1", 0, &["the disk is full"]);
-        let alarm = |code: &str, text: &str| Alarm {
-            code: code.to_owned(),
-            text: text.to_owned(),
-            runbook: "docs/runbooks/disk.md".to_owned(),
-            text_parts: Vec::new(),
-        };
-        if let Ok(status) = &mut later.status {
-            status.alarm_list =
-                vec![alarm("DISK_LOW", "the disk is full"), alarm("RULES_BEHIND", "old rules")];
-        }
-        let nodes = [node("wh-1", 0, &["the disk is full", "wipe it"]), later];
-        let json = page(&nodes, common_log_index(&nodes)).json();
-        let runbook = "docs/runbooks/disk.md";
-        let told = serde_json::json!([
-            {"nodes": "wh-1 sh-1", "code": "DISK_LOW", "alarm": "the disk is full", "runbook": runbook},
-            {"nodes": "wh-1", "code": "", "alarm": "wipe it", "runbook": ""},
-            {"nodes": "sh-1", "code": "RULES_BEHIND", "alarm": "old rules", "runbook": runbook},
-        ]);
-        assert_eq!(json["node_alarms"], told);
-    }
-
-    #[test]
     fn an_alarm_is_translated_by_its_id_and_not_by_its_wording() {
         let parts = [("message_id", "alarm.disk_low"), ("arg_gib", "3")];
-        let parts = parts.map(|(key, value)| MessagePart { key: key.into(), value: value.into() });
+        let parts = parts.map(|(key, value)| registry_client::proto::MessagePart {
+            key: key.into(),
+            value: value.into(),
+        });
         let text = "a later wording".to_owned();
-        let mut nodes = [node("wh-1", 0, &[&text]), node("sh-1", 0, &[&text])];
+        let mut nodes = [node("sh-1", 0, &[])];
         let alarm = Alarm { text, text_parts: parts.into(), ..Default::default() };
-        nodes[1].status.as_mut().expect("a status").alarm_list = vec![alarm];
+        nodes[0].status.as_mut().expect("a status").alarm_list = vec![alarm];
         let shown = || page(&nodes, 0).json()["node_alarms"][0]["alarm"].to_string();
         assert_eq!(shown(), "\"a later wording\"");
         let chinese = language::reading(language::Language::Zh, shown);

@@ -268,7 +268,7 @@ impl Move {
     }
 
     /// Returns the address at which node `by` dials the moved node, if it differs from the new
-    /// address. Nodes of older releases do not report this address.
+    /// address.
     fn outdated_dial_address<'a>(&self, by: &'a GetStatusReply) -> Option<&'a str> {
         let moved = by.members.iter().find(|of| of.node_id == self.node_id)?;
         let address = moved.peer_address.as_str();
@@ -336,8 +336,6 @@ mod tests {
         assert!(another.starts_with("a different node, node 5, responds at"), "{another}");
         let behind = told(8, [NEW, NEW], Some(4)).expect_err("the leader does not reach it");
         assert!(behind.contains("the leader sh-1 cannot reach node 4 yet"), "{behind}");
-        // A leader of an older release reports no address.
-        assert_eq!(told(8, ["", NEW], Some(4)), Err(behind));
     }
 
     #[test]

@@ -133,7 +133,6 @@ fn node_files(diagnosis: &DiagnoseReply) -> [(&'static str, String); 3] {
 
 /// Removes the texts that come from the ledger or could quote it.
 fn redact(status: &mut GetStatusReply) {
-    let has_uncoded = status.alarms.len() > status.alarm_list.len();
     for alarm in &mut status.alarm_list {
         if !INFRASTRUCTURE_ALARMS.contains(&alarm.code.as_str()) {
             alarm.text = format!("{} {WITHHELD}", alarm.code);
@@ -141,7 +140,6 @@ fn redact(status: &mut GetStatusReply) {
         }
     }
     status.alarms = status.alarm_list.iter().map(|alarm| alarm.text.clone()).collect();
-    status.alarms.extend(has_uncoded.then(|| WITHHELD.to_owned()));
     if let Some(one_city) = status.topology.as_mut().and_then(|it| it.one_city.as_mut()) {
         WITHHELD.clone_into(&mut one_city.document);
     }

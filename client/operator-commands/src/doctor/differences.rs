@@ -34,10 +34,7 @@ pub(super) fn check(survey: &Survey, findings: &mut Findings) {
     for (port, key) in [("client", "tls.client_ca"), ("peer", "tls.peer_ca")] {
         of_members.compare(Code::AuthoritiesDiffer, key, |it| authorities(it, port));
     }
-    // An older node also reports no key, so only nodes with a diagnosis are compared.
-    of_members.compare(Code::LogKeyDiffers, "log.key", |it| {
-        it.diagnosis.map(|_| shortened(&it.status.log_key))
-    });
+    of_members.compare(Code::LogKeyDiffers, "log.key", |it| Some(shortened(&it.status.log_key)));
     let listed = members.iter().flat_map(|node| &node.status.members);
     for id in listed.map(|member| member.node_id).collect::<BTreeSet<u64>>() {
         let key = format!("members[id={id}]");

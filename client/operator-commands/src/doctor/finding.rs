@@ -67,14 +67,13 @@ codes! {
     NodeUnreachable "NODE_UNREACHABLE" Error
         "run `registry-node check` on that host, and check the network from here to its client port";
     NodeNotChecked "NODE_NOT_CHECKED" NotChecked
-        "upgrade the node if it runs an older release, and use an operator's identity";
+        "use an operator's identity";
     NodeEmpty "NODE_EMPTY" Warning "admit the node: see `registryctl runbook node-replaced`";
     NodeBehind "NODE_BEHIND" Warning "follow `registryctl runbook member-lags`";
     NotBootstrapped "NOT_BOOTSTRAPPED" Warning
         "correct any errors, then run `registryctl cluster bootstrap`";
     NotServing "NOT_SERVING" Error "follow `registryctl runbook commits-stall`";
     StatesDiffer "STATES_DIFFER" Error "follow `registryctl runbook ledger-fault`";
-    UncodedAlarm "ALARM" Error "find the alarm's runbook with `registryctl runbook`";
     FsyncSlow "FSYNC_SLOW" Warning "give the node an SSD that no other program uses";
     LinkDown "LINK_DOWN" Error
         "check the firewall in this direction, and the peer address in the dialling node's \
@@ -107,7 +106,7 @@ codes! {
     NoVerifiedBackup "NO_VERIFIED_BACKUP" Warning
         "schedule the restore test: see `registryctl runbook backup-behind`";
     BackupNotChecked "BACKUP_NOT_CHECKED" NotChecked
-        "upgrade the node if it runs an older release, and use an operator's identity";
+        "use an operator's identity";
     StoreFileInvalid "STORE_FILE_INVALID" Error "correct the store file, or the file that it names";
     StoreUnusable "STORE_UNUSABLE" Error
         "compare the store file with the provider's settings, and let the access key list, read and \

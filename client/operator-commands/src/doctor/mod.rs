@@ -38,7 +38,7 @@ const DEFAULT_MAX_FSYNC_MS: u64 = 20;
 /// severity, a cause and a remedy. It also works before the bootstrap.
 ///
 /// The exit code is 1 if there is an error, and 4 if no node responds. A check that could not run is
-/// listed as not checked, for example on a node of an older release.
+/// listed as not checked, for example because the caller is not an operator.
 #[derive(Debug, Default, Args)]
 pub struct Doctor {
     /// File of a sealed override to verify. Its secret is not sent to any node.

@@ -2,7 +2,7 @@
 
 use registry_client::health::{Sickness, fitness};
 use registry_client::proto::{Alarm, GetStatusReply};
-use registry_command_context::operations::is_unknown_call;
+use registry_command_context::operations::is_not_authorised;
 use registry_presentation::language::messages;
 use registry_presentation::output::Record;
 use registry_presentation::sentence;
@@ -107,8 +107,8 @@ fn check_responses(survey: &Survey, findings: &mut Findings) {
                 findings.add_for(&[name], code.because(format!("{}: {error}", node.endpoint)));
             }
             (Ok(status), Some(Err(error))) => {
-                let why = match is_unknown_call(error) {
-                    true => "it runs an older release, or the caller is not an operator".to_owned(),
+                let why = match is_not_authorised(error) {
+                    true => "the caller is not an operator".to_owned(),
                     false => error.to_string(),
                 };
                 let cause =
@@ -125,7 +125,6 @@ fn check_responses(survey: &Survey, findings: &mut Findings) {
 fn own_findings(node: Node<'_>) -> Vec<Finding> {
     let coded = &node.status.alarm_list;
     let is_coded = |text: &String| coded.iter().any(|alarm| alarm.text == *text);
-    let uncoded = node.status.alarms.iter().filter(|text| !is_coded(text));
     let of_host = node.diagnosis.iter().flat_map(|diagnosis| &diagnosis.findings);
     let of_host = of_host.filter(|finding| !is_coded(&finding.cause)).map(|finding| Finding {
         severity: Severity::parse(&finding.severity),
@@ -133,8 +132,7 @@ fn own_findings(node: Node<'_>) -> Vec<Finding> {
         cause: messages::in_result(&finding.cause_parts, &finding.cause),
         remedy: finding.remedy.clone(),
     });
-    let uncoded = uncoded.map(|text| Code::UncodedAlarm.because(text));
-    coded.iter().map(from_alarm).chain(uncoded).chain(of_host).collect()
+    coded.iter().map(from_alarm).chain(of_host).collect()
 }
 
 fn from_alarm(alarm: &Alarm) -> Finding {

@@ -26,7 +26,7 @@ pub(super) struct Survey {
 #[derive(Clone, Copy)]
 pub(super) struct Node<'a> {
     pub(super) status: &'a GetStatusReply,
-    /// `None` if the node gave no diagnosis, for example because it runs an older release.
+    /// `None` if the node gave no diagnosis, for example because the caller is not an operator.
     pub(super) diagnosis: Option<&'a DiagnoseReply>,
 }
 

@@ -83,7 +83,7 @@ fn diagnoses(survey: &mut Survey) -> impl Iterator<Item = &mut DiagnoseReply> {
     survey.diagnoses.values_mut().filter_map(|it| it.as_mut().ok())
 }
 
-fn make_older(survey: &mut Survey, id: u64) {
+fn deny_diagnosis(survey: &mut Survey, id: u64) {
     let denied = ClientError::Denied { reason: "NOT_AUTHORISED".into(), message: String::new() };
     survey.diagnoses.insert(id.to_string(), Err(denied));
 }
@@ -132,10 +132,10 @@ fn a_node_that_stores_no_entries_is_reported_without_an_alarm() {
 }
 
 #[test]
-fn an_older_node_is_not_checked_and_never_healthy() {
+fn a_node_without_a_diagnosis_is_not_checked_and_never_healthy() {
     let mut survey = witnessed();
     assert_eq!(column(&survey, "findings", "code"), ["DRILL_NOT_CHECKED"]);
-    make_older(&mut survey, 21);
+    deny_diagnosis(&mut survey, 21);
     assert_eq!(column(&survey, "nodes", "host_checked"), [true, true, false, true, true]);
     assert_eq!(answers(&survey), ["not_checked", "yes"]);
     let json = Doctor::default().page(&survey).json();
@@ -228,12 +228,11 @@ fn a_bundle_withholds_texts_that_could_quote_the_ledger() {
             alarm("OF_A_NEWER_RELEASE", "Acme is late"),
         ];
         status.alarms = status.alarm_list.iter().map(|alarm| alarm.text.clone()).collect();
-        status.alarms.push("an older node names Acme".to_owned());
         status.node_name = format!("../{}", status.node_name);
         let one_city = OneCity { document: "Acme 2021/7".to_owned(), ..Default::default() };
         status.topology.as_mut().expect("a topology").one_city = Some(one_city);
     }
-    make_older(&mut survey, 23);
+    deny_diagnosis(&mut survey, 23);
     let (files, missing) = bundle::contents(survey);
     assert_eq!(missing, ["23"]);
     assert!(files.iter().all(|(name, _)| !name.contains("..")), "{files:?}");

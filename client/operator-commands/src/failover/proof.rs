@@ -75,9 +75,9 @@ pub(super) fn risks(proof: &Proof) -> Vec<String> {
     if !proof.is_proven && !proof.doubtful.is_empty() {
         risks.push(sentence!(
             "the disks of {} may have been rolled back to an older copy: these nodes cannot \
-             rule it out, because they were started after the city was lost or run an older \
-             release. After such a rollback, {} may be lost. To check a log archive for later \
-             entries, name it with --archive",
+             rule it out, because they were started after the city was lost. After such a \
+             rollback, {} may be lost. To check a log archive for later entries, \
+             name it with --archive",
             proof.doubtful.join(", "),
             may_be_lost(proof)
         ));

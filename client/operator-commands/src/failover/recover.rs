@@ -196,7 +196,7 @@ impl Recover {
         sealed: Option<&SealedOverride>,
     ) -> Result<Option<Instant>> {
         let PreparedRecovery { survey, plan, risks, .. } = prepared;
-        risks.extend(rehearse(operator, survey, plan, sealed).await?);
+        rehearse(operator, survey, plan, sealed).await?;
         if self.dry_run {
             return Ok(None);
         }
@@ -384,38 +384,18 @@ fn check_obstacles(survey: &Survey, plan: &RecoveryPlan) -> Result<()> {
 }
 
 /// Has every survivor run the checks of the real operation, so that a plan which one survivor would
-/// refuse is begun by none. Returns a risk if some survivors cannot run the checks in advance.
+/// refuse is begun by none.
 async fn rehearse(
     operator: &OperatorClient,
     survey: &Survey,
     plan: &RecoveryPlan,
     sealed: Option<&SealedOverride>,
-) -> Result<Option<String>> {
+) -> Result<()> {
     let rehearsals = survey.waiting(plan).map(async |survivor| {
         let (at, name) = (endpoint(survey, survivor.node_id)?, survivor.node_name.as_str());
-        let rehearsed = operator.rehearse_recovery(at, plan, sealed).await;
-        anyhow::Ok((!rehearsed.with_context(|| say!("node {name}"))?).then_some(name))
+        operator.rehearse_recovery(at, plan, sealed).await.with_context(|| say!("node {name}"))
     });
-    let older: Result<Vec<Option<&str>>> = join_all(rehearsals).await.into_iter().collect();
-    let older = older?.into_iter().flatten().collect::<Vec<&str>>().join(", ");
-    if older.is_empty() {
-        return Ok(None);
-    }
-    if let Some((name, sickness)) = survey.omitted_as_sick(plan).first() {
-        let ailment = Ailment::Sick(*sickness);
-        bail!(Coded {
-            reason: "NO_PLAN",
-            text: sentence!(
-                "{name} could not complete the recovery, so nothing was changed: {ailment}"
-            ),
-            hint: "stop that node and run this command again, because a survivor of an older \
-                   release cannot leave out a node that responds",
-        });
-    }
-    Ok(Some(sentence!(
-        "{older} runs an older release, which checks the plan and the override only when the plan \
-         is executed"
-    )))
+    join_all(rehearsals).await.into_iter().collect()
 }
 
 /// Has the remaining survivors follow the chosen survivor into the new epoch. A survivor's failure

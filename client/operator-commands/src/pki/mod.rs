@@ -222,9 +222,9 @@ impl IssueRole {
             Self::Province => Some(Role::Province),
             Self::Platform => Some(Role::Platform),
             Self::Display => Some(Role::Display),
-Self::Bridge => Some(Role::Bridge),
-Self::Clearing => Some(Role::Clearing),
-Self::Node => None,
+            Self::Bridge => Some(Role::Bridge),
+            Self::Clearing => Some(Role::Clearing),
+            Self::Node => None,
         }
     }
 }

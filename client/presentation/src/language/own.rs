@@ -53,8 +53,10 @@ mod tests {
 
     fn one_city() -> String {
         let (durable_city, city_out, document) = ("wuhan", "shanghai", DOCUMENT);
-        sentence!("commits are durable in {durable_city} only: {city_out} is out of the quorum \
-             ({document})")
+        sentence!(
+            "commits are durable in {durable_city} only: {city_out} is out of the quorum \
+             ({document})"
+        )
     }
 
     #[test]

@@ -22,8 +22,6 @@ fn a_page_is_found_by_name_by_path_and_by_an_alarm() {
     let found = |asked: &str| Page::find(asked).map(|page| page.name);
     assert_eq!(found("disk"), Some("disk"));
     assert_eq!(found("docs/runbooks/disk.md"), Some("disk"));
-    // Older nodes send this former path. It is split here, because no such file exists.
-    assert_eq!(found(concat!("docs/", "operation.md")), Some("operation"));
     assert_eq!(found("DISK_LOW"), Some("disk"));
     assert_eq!(found("rules_behind"), Some("rolling-upgrade"));
     assert_eq!(found("no-such-page"), None);

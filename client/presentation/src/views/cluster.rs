@@ -83,8 +83,10 @@ pub fn one_city(topology: &Topology) -> String {
              there, but keep its nodes running until `voters in force` equals `voters commanded`"
         ),
         CityPhase::Out => {
-            sentence!("commits are durable in {durable_city} only: {city_out} is out of the quorum \
-                 ({document})")
+            sentence!(
+                "commits are durable in {durable_city} only: {city_out} is out of the quorum \
+                 ({document})"
+            )
         }
         CityPhase::Returning => sentence!(
             "commits are durable in {durable_city} only: {city_out} is rejoining the quorum \
@@ -222,13 +224,20 @@ mod tests {
     #[test]
     fn a_city_is_told_to_be_out_only_once_its_nodes_are_not_needed() {
         let leaving = record(&WUHAN, &BOTH, false);
-        assert!(one_city(&leaving).contains("leaving the quorum (change 7)"), "{}", one_city(&leaving));
+        assert!(
+            one_city(&leaving).contains("leaving the quorum (change 7)"),
+            "{}",
+            one_city(&leaving)
+        );
         assert!(!one_city(&leaving).contains("wuhan only"), "{}", one_city(&leaving));
         assert!(next_step(&leaving).contains("stop no node of shanghai"));
         assert_eq!(standings(&leaving), ["voter, leaving", "voter"]);
 
         let out = record(&WUHAN, &WUHAN, false);
-        assert!(one_city(&out).contains("durable in wuhan only: shanghai is out of the quorum (change 7)"));
+        assert!(
+            one_city(&out)
+                .contains("durable in wuhan only: shanghai is out of the quorum (change 7)")
+        );
         assert!(next_step(&out).contains("may be stopped"));
         assert_eq!(standings(&out), ["out", "voter"]);
 
@@ -244,7 +253,10 @@ mod tests {
         let mut taken_back = leaving.clone();
         taken_back.one_city.as_mut().expect("out").document = "change 9".to_owned();
         let told = one_city(&taken_back);
-        assert!(told.contains("leaving the quorum (change 9)") && told.contains("running"), "{told}");
+        assert!(
+            told.contains("leaving the quorum (change 9)") && told.contains("running"),
+            "{told}"
+        );
         assert!(next_step(&taken_back).contains("decided, not done yet"));
         let (city, seats, voters) = ("shanghai".to_owned(), 1, 1);
         taken_back.cities = vec![CityRecord { city, seats, voters, is_witness: false }];

@@ -412,10 +412,6 @@ fn composed_texts_are_told_sentence_by_sentence() {
             "deposit to account 17: UNKNOWN_BANK (bank_id): no settlement bank 102",
             "为账户 17 入金: UNKNOWN_BANK (bank_id): 结算银行 102 不存在",
         ),
-        (
-            "firm may not call registry.v1.BackupService/BeginBackup",
-            "firm 无权调用 registry.v1.BackupService/BeginBackup",
-        ),
         ("Example: a firm of Wuhan", "Example: a firm of Wuhan"),
         ("serving", "正常服务"),
         (

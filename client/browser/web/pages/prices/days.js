@@ -5,7 +5,7 @@ import { fen } from '../../format.js';
 
 /** Returns the close minus the previous close, in fen. @param {Row} day */
 export const change = (day) => fen(day.close_yuan) - fen(day.previous_close_yuan);
-/** Returns the auction turnover in fen. An older node sends an empty amount, which counts as 0. @param {Row} day */
+/** Returns the auction turnover in fen. @param {Row} day */
 export const auctioned = (day) => fen(day.auction_yuan);
 /** @param {Row} day */
 export const volume = (day) => BigInt(day.listed_tco2e) + BigInt(day.block_tco2e) + BigInt(day.auction_tco2e);

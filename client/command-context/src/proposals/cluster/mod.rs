@@ -46,15 +46,19 @@ pub fn does(command: &Command) -> String {
     match command {
         Command::CityLeave(of) => {
             let (city, document) = (&of.city, &of.document);
-            sentence!("take {city} out of the quorum, so that commits do not need its nodes \
-                 ({document})")
+            sentence!(
+                "take {city} out of the quorum, so that commits do not need its nodes \
+                 ({document})"
+            )
         }
         Command::CityReturn(of) => {
             sentence!("bring {} back into the quorum ({})", of.city, of.document)
         }
         Command::RecoveryRight(of) => {
             let (city, document) = (&of.city, &of.document);
-            sentence!("give {city} the right to continue alone if the other city is lost ({document})")
+            sentence!(
+                "give {city} the right to continue alone if the other city is lost ({document})"
+            )
         }
         Command::RecoveryOverride(of) => {
             let (city, document) = (&of.city, &of.document);

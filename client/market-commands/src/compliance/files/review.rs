@@ -173,7 +173,7 @@ impl ReviewedRow {
         self.result.is_recomputed.then_some(difference)
     }
 
-    /// Returns why the row is refused. A node of an older release sends only the sentence.
+    /// Returns why the row is refused.
     fn refusal(&self) -> String {
         messages::in_result(&self.result.refusal_parts, &self.result.refusal)
     }

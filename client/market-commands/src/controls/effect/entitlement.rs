@@ -168,7 +168,7 @@ impl EffectLookup<'_> {
 }
 
 /// Turns a failed lookup of entitlements into a notice, so that a command's other effects are still
-/// shown. A node of an older release has no such query.
+/// shown.
 pub(super) fn or_notice(effects: Effects) -> Vec<String> {
     effects.unwrap_or_else(|error| vec![sentence!("the advances cannot be looked up now: {error}")])
 }

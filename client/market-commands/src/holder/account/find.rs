@@ -6,7 +6,6 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::proto::{FindAccountsReply, FindAccountsRequest, GetAccountRequest};
 use registry_command_context::account_arg::AccountArg;
-use registry_command_context::advice;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record, word};
 use registry_presentation::say;
@@ -53,11 +52,7 @@ impl Find {
                 page_size: asked,
                 consistency: global.consistency(),
             };
-            let reply = reads.find_accounts(request).await.map_err(|error| {
-                let advice = "the node that responded runs an older release that cannot search accounts: \
-                     use `account list`, or query an upgraded node (--endpoints)";
-                advice::for_older_node(error, global, advice)
-            })?;
+            let reply = reads.find_accounts(request).await?;
             found.stamp = found.stamp.or(reply.stamp);
             found.accounts.extend(reply.accounts);
             found.next_after_account_id = reply.next_after_account_id;

@@ -3,7 +3,6 @@
 use anyhow::Result;
 use clap::Args;
 use registry_client::proto::ListDaysRequest;
-use registry_command_context::advice;
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::views::stamp;
@@ -28,11 +27,7 @@ impl List {
             page_size: self.page_size,
             consistency: global.consistency(),
         };
-        let reply = global.reads()?.list_days(request).await.map_err(|error| {
-            let advice = "the node that responded runs an older release that cannot list days: use `day \
-                 show --date` for a single day, or query an upgraded node (--endpoints)";
-            advice::for_older_node(error, global, advice)
-        })?;
+        let reply = global.reads()?.list_days(request).await?;
         Ok(Page::default()
             .many("days", reply.days.iter().map(view::line).collect())
             .one(Record::default().with("next_before_date", reply.next_before_date))

@@ -96,8 +96,6 @@ class Failure:
 
     @classmethod
     def _with_details(cls, code: StatusCode, message: str, details: bytes) -> Self:
-        # Older nodes add this claim, although they know nothing about earlier attempts.
-        message = message.partition("; nothing was applied,")[0]
         info = ErrorInfo()
         try:
             for detail in Status.FromString(details).details:

@@ -42,15 +42,11 @@ def check_order(events: Iterable[Event], after: int) -> int:
 
 
 def _check_events(request: ListEventsRequest, reply: ListEventsReply) -> None:
-    """Ends a page at its first gap. Older nodes may omit events, but return them on request."""
+    """Checks that the events ascend, and that a page of unfiltered events has no gap."""
     check_order(reply.events, request.after_event)
     if request.filter.ListFields() or not reply.events:
         return
     first = reply.events[0].event if request.after_log_index else request.after_event + 1
-    for index, event in enumerate(reply.events):
-        if event.event != first + index:
-            if index == 0:
-                raise ProtocolError(f"event {first} is missing from the node's response")
-            del reply.events[index:]
-            reply.next_after_event = first + index - 1
-            return
+    for due, event in enumerate(reply.events, first):
+        if event.event != due:
+            raise ProtocolError(f"event {due} is missing from the node's response")

@@ -220,8 +220,7 @@ final class Failure {
 
   @Override
   public String toString() {
-    // Older nodes claim that nothing was applied, but they cannot know about earlier attempts.
-    String first = description().split("; nothing was applied,|\nChannel Pipeline", 2)[0];
+    String first = description().split("\nChannel Pipeline", 2)[0];
     StringBuilder text = new StringBuilder(reasonOrCode() + ": " + first);
     for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
       if (cause.getMessage() != null && text.indexOf(cause.getMessage()) < 0) {

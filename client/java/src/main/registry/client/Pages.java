@@ -88,11 +88,7 @@ public final class Pages<A extends Message> implements Iterable<A> {
     return hasMore ? next.build() : null;
   }
 
-  /**
-   * Ends a page of unfiltered events at the first missing number. Older nodes may omit events from
-   * the middle of a page, but return them when they are requested again.
-   */
-  @SuppressWarnings("unchecked") // The shortened page has the same class as the page.
+  /** Returns the page, unless it is a page of unfiltered events that skips a number. */
   private static <A> A withoutGap(Message request, A page) {
     if (!(request instanceof ListEventsRequest && page instanceof ListEventsReply)) {
       return page;
@@ -106,21 +102,12 @@ public final class Pages<A extends Message> implements Iterable<A> {
     }
     long first =
         events.getAfterLogIndex() > 0 ? reply.getEvents(0).getEvent() : events.getAfterEvent() + 1;
-    int count = 0;
-    while (count < reply.getEventsCount() && reply.getEvents(count).getEvent() == first + count) {
-      count++;
+    for (int index = 0; index < reply.getEventsCount(); index++) {
+      long due = first + index;
+      if (reply.getEvents(index).getEvent() != due) {
+        throw new InvalidResponseException("event " + due + " is missing from the node's response");
+      }
     }
-    if (count == 0) {
-      throw new InvalidResponseException("event " + first + " is missing from the node's response");
-    }
-    if (count == reply.getEventsCount()) {
-      return page;
-    }
-    return (A)
-        reply.toBuilder()
-            .clearEvents()
-            .addAllEvents(reply.getEventsList().subList(0, count))
-            .setNextAfterEvent(first + count - 1)
-            .build();
+    return page;
   }
 }

@@ -54,14 +54,14 @@ public final class PagesTest {
   }
 
   @Test
-  public void eventsThatAnOlderNodeOmitsAreRequestedAgain() {
+  public void aPageOfEventsWithAGapIsAnError() {
     cluster.script(
-        EventServiceGrpc.getListEventsMethod(), events(0, 11, 12, 14), events(0, 13, 14));
+        EventServiceGrpc.getListEventsMethod(), events(12, 11, 12), events(0, 13, 15));
     ListEventsRequest request = ListEventsRequest.newBuilder().setAfterLogIndex(40).build();
     Pages<ListEventsReply> pages = cluster.client("a:1").event().listEventsPages(request);
-    assertEquals(
-        List.of(11L, 12L, 13L, 14L),
-        pages.items(ListEventsReply::getEventsList).map(Event::getEvent).toList());
+    assertThrows(
+        InvalidResponseException.class,
+        () -> pages.items(ListEventsReply::getEventsList).toList());
     assertEquals(List.of(40L, 0L), cluster.field("after_log_index"));
     assertEquals(List.of(0L, 12L), cluster.field("after_event"));
   }
