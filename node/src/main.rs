@@ -15,6 +15,7 @@ use registry_node::{
     Config, LogFormat, RecentLog, RestoreOrder, RunsTwice, needs_other_certificates,
     needs_other_folder, needs_other_version,
 };
+use rustix::fs::Mode;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
@@ -92,6 +93,8 @@ fn main() -> ExitCode {
     if let Some(tool) = args.tool {
         return tool.run();
     }
+    // Everything that a node or a restore writes can contain the ledger's data.
+    rustix::process::umask(Mode::RWXG | Mode::RWXO);
     // `--config` is required unless a subcommand was given.
     let config = match Config::load(&args.config.unwrap_or_default()) {
         Ok(config) => config,

@@ -281,9 +281,11 @@ async fn an_archive_follows_the_log_over_a_leader_s_death_and_purges() -> anyhow
     // What came since is fetched later.
     let applied = bench.cluster.agreed_state(DEADLINE).await?.log_index;
     let (archive_text, out_text) = (archive.to_string_lossy(), out.to_string_lossy());
+    fs::set_permissions(&archive, fs::Permissions::from_mode(0o755))?;
     let caught_up = bench
         .backup(&["follow", "--out", &archive_text, "--from-backup", &out_text, "--once"])
         .await?;
+    assert_eq!(fs::metadata(&archive)?.permissions().mode() & 0o777, 0o750);
     // A leader that nobody writes to writes an empty entry now and then.
     let next_index = caught_up["next_log_index"].as_u64().expect("a number");
     assert!(next_index > applied, "{caught_up}");

@@ -17,6 +17,7 @@ use super::{DEADLINE, RTT, await_superseded, lose, recover, recovery_report, sta
 const WRAPPER: &str = r#"#!/bin/sh
 set -eu
 name=$(basename "$2" .toml)
+umask 022
 case $name in
 *-1) REGISTRY__NODE__DATA_DIR=$name exec "$NODE" "$@" ;;
 *-2)
@@ -39,6 +40,10 @@ fn write_wrapper(plan: &ClusterPlan) -> anyhow::Result<PathBuf> {
     fs::write(&path, WRAPPER.replace("$NODE", &node.to_string_lossy()))?;
     fs::set_permissions(&path, fs::Permissions::from_mode(0o755))?;
     Ok(path)
+}
+
+fn mode(path: &Path) -> anyhow::Result<u32> {
+    Ok(fs::metadata(path)?.permissions().mode() & 0o777)
 }
 
 /// Where a node's files really are.
@@ -67,6 +72,7 @@ async fn every_form_of_data_dir_survives_recovery_backup_wipe_and_restore() -> a
     assert_eq!((&recovered["rpo_entries"], &recovered["states_agree"]), (&0.into(), &true.into()));
     for copy in ["wh-1.before-epoch-1", "disks/wh-2.before-epoch-1", "disks/wh-3/before-epoch-1"] {
         assert!(home.join(copy).join("storage.id").exists(), "{copy}");
+        assert_eq!(mode(&home.join(copy))?, 0o700, "{copy}");
     }
 
     let peer_ca = cluster.peer_ca();
@@ -91,6 +97,7 @@ async fn every_form_of_data_dir_survives_recovery_backup_wipe_and_restore() -> a
             .await?;
         assert!(restored.status.success(), "{name}: {restored:?}");
         assert!(data.join("storage.id").exists() && !data.join("restoring").exists(), "{name}");
+        assert_eq!([mode(&data)?, mode(&data.join("storage.id"))?], [0o700, 0o600], "{name}");
     }
     Ok(())
 }

@@ -88,7 +88,7 @@ pub fn append_contact(path: &Path, contact: &Contact) -> Result<()> {
         Some('\n') => String::new(),
         Some(_) => "\n".to_owned(),
     };
-    let file = std::fs::OpenOptions::new().create(true).append(true).open(path);
+    let file = registry_client::backup::private_file().append(true).open(path);
     let written =
         file.and_then(|mut file| writeln!(file, "{start}{row}").and_then(|()| file.sync_all()));
     written.with_context(|| text!("cannot write {}", path.display()))

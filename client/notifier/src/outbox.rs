@@ -8,6 +8,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
+use registry_client::backup::create_private_folder;
 use registry_client::hex;
 use registry_support::output_file::{self, Audience};
 use registry_wording::text;
@@ -81,7 +82,7 @@ impl Outbox {
     /// Opens the queue in a folder, which is created if necessary.
     pub fn open(folder: &Path) -> Result<Self> {
         let cannot_write = || text!("cannot write {}", folder.display());
-        std::fs::create_dir_all(folder.join("persons")).with_context(cannot_write)?;
+        create_private_folder(&folder.join("persons")).with_context(cannot_write)?;
         let lock = File::create(folder.join("lock")).with_context(cannot_write)?;
         let is_locked = lock.try_lock().is_ok();
         ensure!(is_locked, text!("another notifier is using {}", folder.display()));

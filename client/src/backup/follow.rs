@@ -91,6 +91,8 @@ pub async fn follow(
     on_progress: impl FnMut(u64, u64),
 ) -> Result<FollowReport, BackupError> {
     let archive = ArchiveWriter::open(&options.out, options.segment_bytes)?;
+    #[cfg(unix)]
+    close_to_others(&options.out);
     if let (Some(archive), Some(backup)) = (&archive, &options.from_backup) {
         joins(archive, backup, &options.out)?;
     }
@@ -101,6 +103,18 @@ pub async fn follow(
         () = stop => {}
     }
     following.report()
+}
+
+/// Closes an existing folder to users outside its group. The group keeps its access, because
+/// operators grant it to the user that restores. A file system without modes refuses the change.
+#[cfg(unix)]
+fn close_to_others(folder: &Path) {
+    use std::os::unix::fs::PermissionsExt as _;
+    let Ok(mode) = folder.metadata().map(|found| found.permissions().mode()) else { return };
+    let closed = std::fs::Permissions::from_mode(mode & !0o007);
+    if let Err(error) = std::fs::set_permissions(folder, closed) {
+        tracing::warn!(%error, folder = %folder.display(), "cannot set the folder's mode");
+    }
 }
 
 /// The part of a cluster's log that [`stream_log`] reads.

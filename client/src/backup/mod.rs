@@ -17,7 +17,7 @@ pub use registry_core::backup::{
 };
 
 #[doc(hidden)]
-pub use registry_core::backup::inherit_access;
+pub use registry_core::backup::{create_private_folder, inherit_access, private_file};
 
 pub use calls::BackupClient;
 pub use create::{CreateOptions, CreatedBackup, create};

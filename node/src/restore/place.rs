@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::folder::RestoreError;
 use crate::storage::data_dir::{
-    RESTORING, companion, entries, free_bytes, own_entries, remove_if_present,
+    RESTORING, companion, entries, free_bytes, make_private, own_entries, remove_if_present,
 };
 use crate::storage::{StorageError, io_error, sync_folder};
 
@@ -75,6 +75,7 @@ impl Place {
         } else {
             rename(unfinished, data_dir)?;
         }
+        make_private(data_dir)?;
         sync_folder(self.staging_parent())?;
         made
     }

@@ -1,13 +1,13 @@
-//! Locks and wipes the data directory, and chooses where to create related directories, such as the
-//! copy that a recovery makes.
+//! Locks, protects and wipes the data directory, and chooses where to create related directories,
+//! such as the copy that a recovery makes.
 //!
 //! The directory may be a mount point under a read-only parent, so nothing here renames or removes
 //! the directory itself.
 
 use std::ffi::OsStr;
-use std::fs::{self, DirEntry, File, TryLockError};
+use std::fs::{self, DirEntry, File, Permissions, TryLockError};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use registry_core::backup::is_stray;
@@ -28,17 +28,49 @@ pub(crate) struct DataDirLock {
     _directory: File,
 }
 
-/// Creates the data directory if it is missing, and locks it.
+/// Creates the data directory if it is missing, closes it to other users, and locks it.
 ///
 /// RocksDB has locks of its own, but a starting node removes unfinished snapshots before it
 /// opens a database, and those snapshots may belong to a running node.
 pub(crate) fn lock(data_dir: &Path) -> Result<DataDirLock, StorageError> {
     fs::create_dir_all(data_dir).map_err(|e| io_error("create", data_dir, e))?;
+    make_private(data_dir)?;
     let directory = File::open(data_dir).map_err(|e| io_error("open", data_dir, e))?;
     match directory.try_lock() {
         Err(TryLockError::WouldBlock) => Err(StorageError::InUse(data_dir.to_owned())),
         // Some network file systems cannot lock a directory. RocksDB's locks still apply there.
         Ok(()) | Err(TryLockError::Error(_)) => Ok(DataDirLock { _directory: directory }),
+    }
+}
+
+/// Closes the data directory, and the copies that recoveries made beside it, to all other users.
+pub(crate) fn make_private(data_dir: &Path) -> Result<(), StorageError> {
+    let data_dir = fs::canonicalize(data_dir).map_err(|e| io_error("follow", data_dir, e))?;
+    if close(&data_dir).is_err() {
+        // The root of a container's volume can belong to another user. Closing each entry is as
+        // good, because the program's umask keeps new entries private.
+        for entry in entries(&data_dir)?.iter().filter(|entry| !is_stray(&entry.file_name())) {
+            close(&entry.path()).map_err(|e| io_error("set the mode of", &entry.path(), e))?;
+        }
+    }
+    let copies = data_dir.with_added_extension(RECOVERY_COPY);
+    let copies = copies.as_os_str().as_encoded_bytes();
+    let siblings = data_dir.parent().into_iter().flat_map(fs::read_dir).flatten().flatten();
+    for path in siblings.map(|sibling| sibling.path()) {
+        if path.as_os_str().as_encoded_bytes().starts_with(copies)
+            && let Err(error) = close(&path)
+        {
+            tracing::warn!(%error, path = %path.display(), "cannot make a recovery's copy private");
+        }
+    }
+    Ok(())
+}
+
+/// Removes the permissions of the group and of all other users.
+fn close(path: &Path) -> io::Result<()> {
+    match fs::metadata(path)?.mode() {
+        mode if mode & 0o077 == 0 => Ok(()),
+        mode => fs::set_permissions(path, Permissions::from_mode(mode & 0o700)),
     }
 }
 
@@ -156,6 +188,19 @@ mod tests {
         assert!(matches!(lock(&data), Err(StorageError::InUse(_))));
         drop(held);
         lock(&data).expect("released");
+    }
+
+    #[test]
+    fn an_existing_directory_and_its_recovery_copies_become_private() {
+        let home = tempfile::tempdir().expect("a directory");
+        let paths = ["data", "data.before-epoch-1", "data.notes"].map(|it| home.path().join(it));
+        for path in &paths {
+            fs::create_dir(path).expect("created");
+            fs::set_permissions(path, Permissions::from_mode(0o755)).expect("opened");
+        }
+        lock(&paths[0]).expect("locked");
+        let modes = paths.map(|path| fs::metadata(path).expect("there").mode() & 0o777);
+        assert_eq!(modes, [0o700, 0o700, 0o755]);
     }
 
     #[test]

@@ -1,6 +1,5 @@
 //! `year documents`: saves the signed notice or certificate of every firm in an applied file.
 
-use std::fs;
 use std::io::{Cursor, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -107,7 +106,8 @@ fn save(out: &Path, documents: &[(String, String)]) -> Result<()> {
         }
         return output_file::replace(out, &archive.finish()?.into_inner(), Audience::Owner);
     }
-    fs::create_dir_all(out).with_context(|| say!("cannot write {}", out.display()))?;
+    registry_client::backup::create_private_folder(out)
+        .with_context(|| say!("cannot write {}", out.display()))?;
     documents.iter().try_for_each(|(name, text)| {
         output_file::replace(&out.join(name), text.as_bytes(), Audience::Owner)
     })
