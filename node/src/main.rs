@@ -9,7 +9,7 @@ use std::io::{IsTerminal as _, Write as _};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::{ArgGroup, Parser};
 use registry_ledger::RULES_KNOWN;
 use registry_node::{
     Config, LogFormat, RecentLog, RestoreOrder, RunsTwice, needs_other_certificates,
@@ -25,6 +25,7 @@ use crate::tool::Tool;
 /// One member of the two-city carbon registry.
 #[derive(Debug, Parser)]
 #[command(version, about, args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+#[command(group(ArgGroup::new("end").args(["to_position", "expect_until_ms"]).multiple(true)))]
 struct Args {
     #[command(subcommand)]
     tool: Option<Tool>,
@@ -41,7 +42,7 @@ struct Args {
     despite_damage: bool,
     /// Create this node's data folder from a backup of another cluster, print the result or the
     /// error as JSON, and exit. Used by `registryctl backup restore`.
-    #[arg(long, value_name = "FOLDER", requires = "peer_ca", conflicts_with = "serve_copy")]
+    #[arg(long, value_name = "FOLDER", requires_all = ["peer_ca", "end"], conflicts_with = "serve_copy")]
     restore: Option<PathBuf>,
     /// PEM file of the source cluster's peer CA, used to verify the backup's signature.
     #[arg(long, value_name = "FILE", requires = "restore")]
@@ -49,9 +50,12 @@ struct Args {
     /// Archive of the log entries that follow the backup.
     #[arg(long, value_name = "FOLDER", requires = "restore")]
     archive: Option<PathBuf>,
-    /// The last log entry to restore. Default: the last available entry.
+    /// The last log entry to restore. --restore needs this option or --expect-until-ms.
     #[arg(long, value_name = "N", requires = "restore")]
     to_position: Option<u64>,
+    /// Fail unless the restored entries reach this ledger time, in Unix milliseconds.
+    #[arg(long, value_name = "MS", requires = "restore")]
+    expect_until_ms: Option<i64>,
     /// Rehearse an upgrade: support the rules only up to this version, like an older release. The
     /// node stops when a newer version is activated.
     #[arg(long, value_name = "VERSION", value_parser = clap::value_parser!(u32).range(1..=i64::from(RULES_KNOWN)))]
@@ -104,8 +108,9 @@ fn main() -> ExitCode {
         }
     };
     if let (Some(backup), Some(peer_ca)) = (args.restore, args.peer_ca) {
-        let (archive, to_position) = (args.archive, args.to_position);
-        return restore(&config, &RestoreOrder { backup, peer_ca, archive, to_position });
+        let Args { archive, to_position, expect_until_ms, .. } = args;
+        let order = RestoreOrder { backup, peer_ca, archive, to_position, expect_until_ms };
+        return restore(&config, &order);
     }
     start_logging(&config);
     #[cfg(feature = "planted")]
@@ -227,6 +232,16 @@ mod tests {
         for line in ["registry-node", "registry-node --clock-offset-ms 5", "registry-node health"] {
             assert_eq!(parse(line).expect_err(line).exit_code(), 2, "{line}");
         }
+    }
+
+    #[test]
+    fn a_restore_needs_its_end() {
+        let parse = |end: &str| {
+            let line = format!("registry-node --config a.toml --restore b --peer-ca c {end}");
+            Args::try_parse_from(line.split(' '))
+        };
+        assert!(parse("--to-position 7").is_ok() && parse("--expect-until-ms 7").is_ok());
+        assert!(parse("--archive log").is_err());
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, find_binary};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::scratch;
+use registry_client::backup::read_manifest;
 
 use super::{DEADLINE, RTT, await_superseded, lose, recover, recovery_report, start};
 
@@ -82,6 +83,7 @@ async fn every_form_of_data_dir_survives_recovery_backup_wipe_and_restore() -> a
         let create =
             ["backup", "create", "--out", &backup, "--peer-ca", &peer_ca, "--endpoints", &source];
         cluster.registryctl_alone("operator-1", create).await?;
+        let end = read_manifest(Path::new(&backup))?.0.log_index.to_string();
 
         let name = cluster.config(lost)?.node.name.clone();
         wipe_superseded(&mut cluster, lost, &name).await?;
@@ -91,6 +93,7 @@ async fn every_form_of_data_dir_survives_recovery_backup_wipe_and_restore() -> a
         let config = format!("{name}.toml");
         let restored = tokio::process::Command::new(&wrapper)
             .args(["--config", &config, "--restore", &backup, "--peer-ca", &peer_ca])
+            .args(["--to-position", &end])
             .env("REGISTRY__CLUSTER_ID", "restored")
             .current_dir(&home)
             .output()

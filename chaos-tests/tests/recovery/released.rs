@@ -119,6 +119,7 @@ async fn the_backup_of_a_release_is_restored_with_its_archive() -> anyhow::Resul
         .arg(&archive)
         .arg("--peer-ca")
         .arg(&peer_ca)
+        .args(["--to-position", &expected.last_log_index.to_string()])
         .arg("--node-config")
         .arg(config)
         .output()?;

@@ -206,14 +206,17 @@ async fn what_is_wrong_is_refused(of: &Restoring<'_>) -> anyhow::Result<()> {
     let elsewhere = source.kept("other-pki");
     pki::init(&elsewhere, &pki::Layout { nodes: Vec::new(), users: Vec::new() })?;
     let (config, ca) = (of.config(FIRST)?, elsewhere.join("peer-ca.pem"));
-    let arguments = ["--from", "--peer-ca", "--node-config"].map(OsStr::new);
-    let values = [backup.as_os_str(), ca.as_os_str(), config.as_os_str()];
+    let arguments = ["--from", "--peer-ca", "--node-config", "--to-position"].map(OsStr::new);
+    let values = [backup.as_os_str(), ca.as_os_str(), config.as_os_str(), OsStr::new("1")];
     let given: Vec<&OsStr> =
         arguments.into_iter().zip(values).flat_map(|(name, value)| [name, value]).collect();
     of.refused(of.run(&given).await, "BACKUP_BROKEN");
 
     of.refused(of.restore_to(FIRST, 1).await, "POSITION_NOT_HELD");
     of.refused(of.restore_to(FIRST, source.last_archived + 1).await, "POSITION_NOT_HELD");
+    let archive = source.kept("log").display().to_string();
+    let too_late = ["--archive", &archive, "--expect-until", "2999-01-01T00:00:00Z"];
+    of.refused(of.restore(FIRST, &backup, &too_late).await, "ARCHIVE_GAP");
     let segments = files(&source.kept("log"))?;
     ensure!(segments.len() > 2, "one segment has no gap behind it");
     of.refused_backup(&segments[1], "BACKUP_BROKEN", flip).await?;

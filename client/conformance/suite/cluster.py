@@ -187,9 +187,10 @@ class Cluster:
             for file in ("client.pem", "client.key"):
                 path = Path("nodes", node.name, file)
                 shutil.copy(original.pki / path, self.pki / path)
+        source = [backup, "--peer-ca", original.pki / "peer-ca.pem"]
+        end = json.loads(self.offline("backup", "verify", *source))["log_index"]
         self.offline(
-            *("backup", "restore", "--from", backup),
-            *("--peer-ca", original.pki / "peer-ca.pem"),
+            *("backup", "restore", "--from", *source, "--to-position", end),
             *("--node-config", f"{self.nodes[0].name}.toml"),
         )
         self.bootstrap()

@@ -126,8 +126,8 @@ pub struct Follow {
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("log").args(["archive", "store"])))]
-#[command(group(ArgGroup::new("end").args(["to_position", "expect_until"]).multiple(true)))]
-#[command(mut_arg("store", |store| store.requires("decrypt_with").requires("end")))]
+#[command(group(ArgGroup::new("end").args(["to_position", "expect_until"]).multiple(true).required(true)))]
+#[command(mut_arg("store", |store| store.requires("decrypt_with")))]
 #[command(mut_group("Source", |source| source.conflicts_with_all(["from", "peer_ca"])))]
 pub struct Restore {
     /// Folder that `backup create` made.
@@ -140,15 +140,15 @@ pub struct Restore {
     /// backup are restored too.
     #[arg(long, value_name = "FOLDER")]
     archive: Option<PathBuf>,
-    /// Restore up to and including this log index of the old cluster. Default: the end of the
-    /// archive.
-    #[arg(long, value_name = "N", requires = "log")]
+    /// Restore up to and including this log index of the old cluster, or fail. Take the index from
+    /// the original archive, because a copy may be incomplete.
+    #[arg(long, value_name = "N")]
     to_position: Option<u64>,
     #[command(flatten)]
     source: Source,
-    /// Fail unless the store has every write until this time, such as 2021-12-16T15:00:00+08:00.
-    /// --store needs this option or --to-position.
-    #[arg(long, value_name = "TIME", conflicts_with = "from", value_parser = parse_time)]
+    /// Fail unless the backup and its archive have every write until this time, such as
+    /// 2021-12-16T15:00:00+08:00. A restore needs this option or --to-position.
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
     expect_until: Option<i64>,
     /// Folder for temporary decrypted files. Default: the current folder.
     #[arg(long, value_name = "FOLDER", conflicts_with = "from")]
@@ -422,6 +422,7 @@ impl Restore {
             peer_ca: self.peer_ca.clone().unwrap_or_default(),
             archive: self.archive.clone(),
             to_position: self.to_position,
+            expect_until_ms: self.expect_until,
             node_config: self.node_config.clone(),
             node_program: self.node_program.clone(),
         };
@@ -429,8 +430,7 @@ impl Restore {
         let (restored, stored) = match &self.source.store {
             Some(store) => {
                 let work_dir = self.work_dir.as_deref().unwrap_or(Path::new("."));
-                let until = self.expect_until;
-                Box::pin(self.source.restore(global, store, options, until, work_dir)).await?
+                Box::pin(self.source.restore(global, store, options, work_dir)).await?
             }
             None => (restore(&options).await?, Record::default()),
         };

@@ -20,8 +20,11 @@ pub struct RestoreOptions {
     pub peer_ca: PathBuf,
     /// The log archive to replay after the backup, as written by [`follow`](super::follow()).
     pub archive: Option<PathBuf>,
-    /// The last log index to restore. Default: the last available entry.
+    /// The last log index to restore. Nothing in a folder shows that its copy is complete, so a
+    /// restore needs this field or `expect_until_ms`.
     pub to_position: Option<u64>,
+    /// The ledger time that the restored entries must reach, in Unix milliseconds.
+    pub expect_until_ms: Option<i64>,
     /// Configuration file of the new cluster's node. It provides the node id, the cluster id and
     /// the data folder.
     pub node_config: PathBuf,
@@ -44,6 +47,9 @@ pub async fn restore(options: &RestoreOptions) -> Result<Value, BackupError> {
     }
     if let Some(position) = options.to_position {
         command.arg("--to-position").arg(position.to_string());
+    }
+    if let Some(time_ms) = options.expect_until_ms {
+        command.arg(format!("--expect-until-ms={time_ms}"));
     }
     let ended = command.kill_on_drop(true).output().await.map_err(failed("run", &program))?;
     let mut told: Value = serde_json::from_slice(&ended.stdout).unwrap_or_default();

@@ -32,6 +32,9 @@ pub(crate) struct RestorePlan<'a> {
     /// The last log entry to restore. Default: the last entry of the archive, or of the backup if
     /// there is no archive.
     pub(crate) through_index: Option<u64>,
+    /// The ledger time that the restored entries must reach. The log is in the order of time, so
+    /// an entry of that time proves that no earlier write is missing.
+    pub(crate) expect_until: Option<LedgerTime>,
     /// The id of the new cluster.
     pub(crate) cluster_id: &'a str,
     /// The node that will bootstrap the new cluster.
@@ -141,6 +144,17 @@ pub(crate) enum RestoreError {
         /// The index of the last log entry that can be restored.
         last_index: u64,
     },
+    /// The entries end before the time until which the operator expects every write.
+    #[error(
+        "the restored log would end with entry {last_index}, which was written {early_s} seconds \
+         before the expected time, so later writes may be missing"
+    )]
+    EndsEarly {
+        /// The index of the last log entry that would be restored.
+        last_index: u64,
+        /// How long before the expected time that entry was written, rounded up.
+        early_s: u64,
+    },
     /// The ledger rejected the restore, for example because the cluster id was used before.
     #[error("{0}")]
     Refused(Rejection),
@@ -161,7 +175,7 @@ impl RestoreError {
             Self::NoSpace { .. } => "NO_SPACE",
             Self::Damaged { .. } => "BACKUP_BROKEN",
             Self::OtherFormat { .. } | Self::LaterRules(_) => "OTHER_FORMAT",
-            Self::Gap { .. } => "ARCHIVE_GAP",
+            Self::Gap { .. } | Self::EndsEarly { .. } => "ARCHIVE_GAP",
             Self::OtherCluster { .. } => "OTHER_CLUSTER",
             Self::BeforeBackup { .. } | Self::BeyondArchive { .. } => "POSITION_NOT_HELD",
             Self::Refused(rejection) if rejection.reason == Reason::AlreadyBootstrapped => {
@@ -235,6 +249,11 @@ fn make(plan: &RestorePlan<'_>, backup: &Backup, into: &Path) -> Result<Restored
     let last_index = replay.last_applied().index;
     if let Some(asked_index) = plan.through_index.filter(|asked| *asked > last_index) {
         return Err(RestoreError::BeyondArchive { asked_index, last_index });
+    }
+    let reached = replay.ledger_time();
+    if let Some(expected) = plan.expect_until.filter(|expected| expected.0 > reached.0) {
+        let early_s = expected.0.abs_diff(reached.0).div_ceil(1_000);
+        return Err(RestoreError::EndsEarly { last_index, early_s });
     }
     let snapshots = SnapshotStore::open(&into.join("snapshots"))?;
     let cut = replay.cut_off(plan, &snapshots)?;

@@ -38,6 +38,8 @@ pub struct RestoreOrder {
     pub archive: Option<PathBuf>,
     /// The last log entry to restore. Default: the last available entry.
     pub to_position: Option<u64>,
+    /// The ledger time that the restored entries must reach, in Unix milliseconds.
+    pub expect_until_ms: Option<i64>,
 }
 
 /// The result of a successful restore.
@@ -128,6 +130,7 @@ pub fn restore(config: &Config, order: &RestoreOrder) -> Result<RestoreReport, R
         backup: &order.backup,
         archive: order.archive.as_deref(),
         through_index: order.to_position,
+        expect_until: order.expect_until_ms.map(LedgerTime),
         cluster_id: &config.cluster_id,
         node_id: config.node.id,
         now: LedgerTime(now_ms()),

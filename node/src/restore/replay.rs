@@ -10,7 +10,7 @@ use openraft::vote::RaftLeaderId as _;
 use prost::bytes::Bytes;
 use registry_core::ids::random_bytes;
 use registry_ledger::journal::SealedEvent;
-use registry_ledger::{CutOff, Ledger, RULES_KNOWN, Restoration};
+use registry_ledger::{CutOff, Ledger, LedgerTime, RULES_KNOWN, Restoration};
 use registry_proto::storage::AppliedMark;
 use registry_wording::text;
 use rocksdb::checkpoint::Checkpoint;
@@ -88,6 +88,10 @@ impl Replay {
 
     pub(super) fn last_applied(&self) -> &LogId {
         &self.last_applied
+    }
+
+    pub(super) fn ledger_time(&self) -> LedgerTime {
+        self.ledger.ledger_time()
     }
 
     /// Applies one entry exactly as the source nodes did.

@@ -71,7 +71,7 @@ fn entry_of_format(index: u64, format: u32) -> Entry {
         5 => EntryContent::Blank,
         _ => {
             let commands = vec![command(index)];
-            let proposed_at_ms = 1_639_620_000_000;
+            let proposed_at_ms = 1_639_620_000_000 + index.cast_signed();
             let batch = LogBatch { format, proposed_at_ms, commands, ..Default::default() };
             EntryContent::Normal(Payload(batch.encode_to_vec().into()))
         }
@@ -99,12 +99,13 @@ async fn digest(machine: &mut StateMachine) -> (u64, Bytes) {
 struct Kept {
     folder: TempDir,
     downtime_limit_ms: u64,
+    expect_until: Option<LedgerTime>,
 }
 
 impl Kept {
     async fn new() -> Self {
-        let kept =
-            Self { folder: tempfile::tempdir().expect("temporary folder"), downtime_limit_ms: 0 };
+        let folder = tempfile::tempdir().expect("temporary folder");
+        let kept = Self { folder, downtime_limit_ms: 0, expect_until: None };
         let mut machine = open_machine(&kept.path("node"));
         apply(&mut machine, 0..BACKUP_END + 1).await;
         let backups = BackupStore::open(&kept.path("backups")).expect("a backups");
@@ -171,6 +172,7 @@ impl Kept {
             backup: &backup,
             archive: Some(archive.as_path()).filter(|archive| archive.exists()),
             through_index: through,
+            expect_until: self.expect_until,
             cluster_id,
             node_id: NODE,
             now: NOW,
@@ -414,4 +416,19 @@ async fn a_clock_that_fails_the_downtime_guard_does_not_date_the_restore() {
         let ledger = load(&database).expect("it loads").ledger;
         assert_eq!(ledger.ledger_time() == NOW, is_dated_now, "{limit_hours} hours");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_archive_must_reach_the_expected_time() {
+    // The last entry is older than `NOW`, so this limit leaves the ledger at that entry's time.
+    let whole = Kept { downtime_limit_ms: 1, ..Kept::new().await };
+    whole.restored("archive", None).expect("restored");
+    let end = ledger_in(&whole.path("data")).ledger_time();
+
+    let kept = Kept { expect_until: Some(end), ..Kept::new().await };
+    kept.archive("half-copied", CLUSTER, (2..ARCHIVE_END).map(entry));
+    for archive in ["half-copied", "none"] {
+        assert_eq!(kept.refused(archive, None).reason(), "ARCHIVE_GAP", "{archive}");
+    }
+    assert_eq!(kept.restored("archive", None).expect("complete").entries, ARCHIVE_END - BACKUP_END);
 }

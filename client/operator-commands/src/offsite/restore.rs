@@ -87,21 +87,17 @@ impl Source {
         Ok(Page::default().with_headline(headline).one(selection.record().and(record)))
     }
 
-    /// Downloads and restores a backup. `options` provides the node and the position. Returns the
+    /// Downloads and restores a backup. `options` provides the node and the end. Returns the
     /// node's report, and the fields that describe the stored backup.
     pub(crate) async fn restore(
         &self,
         global: &Global,
         store_file: &Path,
         options: RestoreOptions,
-        expect_until_ms: Option<i64>,
         work_dir: &Path,
     ) -> Result<(Value, Record)> {
         let selection =
             self.select(Store::open(store_file, global.timeout)?, options.to_position).await?;
-        if let Some(expected_ms) = expect_until_ms {
-            selection.require_writes_until(expected_ms)?;
-        }
         let (stop, work) = (Stop::listen()?, work_folder(work_dir)?);
         let restored = stop.cancelling(Box::pin(selection.restore(work.path(), options))).await?;
         Ok((restored, selection.record()))
@@ -126,7 +122,7 @@ impl Selection {
     }
 
     /// Fails unless a node's signature proves that every write until this time is included.
-    pub(super) fn require_writes_until(&self, expected_ms: i64) -> Result<()> {
+    fn require_writes_until(&self, expected_ms: i64) -> Result<()> {
         if self.log.anchor.at_ms >= expected_ms {
             return Ok(());
         }
@@ -144,6 +140,9 @@ impl Selection {
 
     /// Decrypts into `work`, and builds the node's data folder from those files.
     pub(super) async fn restore(&self, work: &Path, options: RestoreOptions) -> Result<Value> {
+        if let Some(expected_ms) = options.expect_until_ms {
+            self.require_writes_until(expected_ms)?;
+        }
         self.read(Some(work)).await?;
         let options = RestoreOptions {
             from: work.join(catalogue::FOLDER),
@@ -152,6 +151,9 @@ impl Selection {
                 .then(|| work.join(registry_offsite::log::FOLDER)),
             // With an explicit position, the node refuses an archive that ends early.
             to_position: options.to_position.or(Some(self.log.last_index)),
+            // The signed time is better evidence than the time of the last write, because it also
+            // advances while the registry is idle.
+            expect_until_ms: None,
             ..options
         };
         let restored = restore(&options).await?;

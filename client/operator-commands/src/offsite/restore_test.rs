@@ -32,8 +32,9 @@ const NODE: &str = include_str!("restore_test.toml");
 pub struct TestRestore {
     #[command(flatten)]
     source: Source,
-    /// Fail if the store lacks writes that are older than this, such as 15min or 26h.
-    #[arg(long, value_name = "DURATION", default_value = "15min", conflicts_with = "from")]
+    /// Fail if the backup and its archive lack writes that are older than this, such as 15min or
+    /// 26h.
+    #[arg(long, value_name = "DURATION", default_value = "15min")]
     max_age: Period,
     /// Folder that `backup create` made.
     #[arg(long, value_name = "FOLDER", requires = "peer_ca")]
@@ -89,20 +90,28 @@ impl TestRestore {
             peer_ca: self.peer_ca.clone().unwrap_or_default(),
             archive: self.archive.clone(),
             to_position: None,
+            expect_until_ms: None,
             node_config: write_node_config(work.path())?,
             node_program: self.node_program.clone(),
         };
         let Some(store_file) = &self.source.store else {
             let cluster_id = read_manifest(&options.from)?.0.cluster_id;
-            members(&global.operator()?, Some(&cluster_id)).await?;
+            let members = members(&global.operator()?, Some(&cluster_id)).await?;
+            // An idle registry has no recent write, so an archive with its last write is complete.
+            let last_write_ms = members.iter().map(|(_, status)| status.ledger_time_ms).max();
+            let due_ms = clock::now_ms().saturating_sub(self.max_age.ms());
+            let expect_until_ms = last_write_ms.map(|last_ms| last_ms.min(due_ms));
+            let options = RestoreOptions { expect_until_ms, ..options };
             return Ok((restore(&options).await?, Record::default()));
         };
         let selection = self.source.select(Store::open(store_file, global.timeout)?, None).await?;
         let now_ms = agreed_now_ms(global, &selection.store).await?;
-        selection.require_writes_until(now_ms.saturating_sub(self.max_age.ms()))?;
-        // Stop at the anchor, because a node has signed the state digest at that index.
-        let options =
-            RestoreOptions { to_position: Some(selection.log.anchor.log_index), ..options };
+        let options = RestoreOptions {
+            // Stop at the anchor, because a node has signed the state digest at that index.
+            to_position: Some(selection.log.anchor.log_index),
+            expect_until_ms: Some(now_ms.saturating_sub(self.max_age.ms())),
+            ..options
+        };
         let restored = Box::pin(selection.restore(work.path(), options)).await?;
         let content = Content {
             name: new_test_record(&selection.backup.name)?,

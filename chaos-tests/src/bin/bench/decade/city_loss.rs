@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, repository_root};
 use registry_chaos_tests::market::deposit;
+use registry_client::backup::read_manifest;
 
 use super::history::{AgedRegistry, CALL_TIMEOUT, evening_of};
 use super::measurements::run_registryctl;
@@ -38,7 +39,8 @@ impl RestoredCluster {
         let config = plan.config_paths().next().context("no nodes")?.display().to_string();
         let ca = source.cluster.peer_ca();
         let from = ["--from", &backup, "--peer-ca", &ca, "--node-config", &config];
-        let restore = [&["backup", "restore"], &from[..]].concat();
+        let end = read_manifest(Path::new(&backup))?.0.log_index.to_string();
+        let restore = [&["backup", "restore", "--to-position", &end], &from[..]].concat();
         let restore_mib = run_registryctl(plan.work_dir(), &restore).await?;
         fs::remove_dir_all(&backup)?;
 
