@@ -156,7 +156,8 @@ pub struct RaftConfig {
     pub clock_step_limit_ms: u64,
     /// Longest downtime after which a node believes its clock at boot. If the clock shows a longer
     /// downtime, the node accepts no writes until a running node or two operators confirm the time.
-    /// With 0, the node believes any clock. `deploy render` sets six hours.
+    /// The default of six hours catches a hardware clock that shows Beijing time instead of UTC.
+    /// With 0, the node believes any clock.
     pub clock_downtime_limit_ms: u64,
 }
 
@@ -362,7 +363,7 @@ impl Default for RaftConfig {
             max_in_flight_batches: 16,
             clock_ahead_limit_ms: 10_000,
             clock_step_limit_ms: 60_000,
-            clock_downtime_limit_ms: 0,
+            clock_downtime_limit_ms: 6 * 3_600_000,
         }
     }
 }

@@ -145,7 +145,8 @@ async fn two_officers_set_ledger_time_back_and_no_write_is_lost() -> Result<()> 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_long_downtime_blocks_writes_until_two_operators_confirm_the_time() -> Result<()> {
     let plan = scratch::plan("clock-guard", Layout::SingleNode, |raft| {
-        raft.clock_downtime_limit_ms = Some(6 * HOUR_MS.unsigned_abs());
+        // The demo's files turn the guard off, so remove the key to get the node's default.
+        raft.clock_downtime_limit_ms = None;
     })?;
     let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     time_is_stored(&cluster).await?;

@@ -26,12 +26,6 @@ pub(super) const RENDERED_KEYS: [&str; 13] = [
     "tls.peer_key",
 ];
 
-/// The key of a node's guard against booting with a wrong clock, in the section `raft`.
-const DOWNTIME_KEY: &str = "clock_downtime_limit_ms";
-/// Six hours. A hardware clock that is kept in Beijing time but read as UTC is eight hours ahead,
-/// and must not pass the guard.
-const DOWNTIME_LIMIT_MS: i64 = 6 * 3_600_000;
-
 pub(super) fn files(topology: &Topology) -> Files {
     let mut files = Files::new();
     for (city, host) in topology.hosts() {
@@ -125,8 +119,6 @@ fn configuration(topology: &Topology, city: &City, host: &Host) -> String {
             file["tls"][&format!("{port}_{key}")] = value(path);
         }
     }
-    file["raft"] = table();
-    file["raft"][DOWNTIME_KEY] = value(DOWNTIME_LIMIT_MS);
     for (section, settings) in &topology.settings {
         let section = file.entry(section).or_insert_with(table);
         for (key, setting) in settings {
@@ -136,10 +128,6 @@ fn configuration(topology: &Topology, city: &City, host: &Host) -> String {
                 Setting::Switch(is_on) => value(*is_on),
             };
         }
-    }
-    // An older release refuses the key, so leave the key out if the settings turn the guard off.
-    if let Some(raft) = file["raft"].as_table_mut() {
-        raft.retain(|key, setting| key != DOWNTIME_KEY || setting.as_integer() != Some(0));
     }
     file["members"] = Item::ArrayOfTables(members(topology, city, host));
     format!("{HEADER}{file}")

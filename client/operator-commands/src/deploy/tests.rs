@@ -192,18 +192,11 @@ fn settings_and_drill_commands_keep_their_text() {
 }
 
 #[test]
-fn a_rendered_node_has_the_downtime_guard_unless_the_settings_turn_it_off() {
-    for (setting, expected) in
-        [(None, Some(21_600_000)), (Some(7_200_000), Some(7_200_000)), (Some(0), None)]
-    {
-        let office = Office::new();
-        let line =
-            setting.map(|ms: i64| format!("[settings.raft]\nclock_downtime_limit_ms = {ms}\n"));
-        office.diff(edited("[ssh]", &format!("{}[ssh]", line.unwrap_or_default())));
-        let raft = &office.toml("hosts/wh-1/wh-1.toml")["raft"];
-        let limit = raft.get("clock_downtime_limit_ms");
-        assert_eq!(limit.map(|ms| ms.as_integer().expect("a number")), expected);
-    }
+fn a_setting_of_zero_reaches_the_rendered_node() {
+    let office = Office::new();
+    office.diff(edited("[ssh]", "[settings.raft]\nclock_downtime_limit_ms = 0\n[ssh]"));
+    let raft = &office.toml("hosts/wh-1/wh-1.toml")["raft"];
+    assert_eq!(raft["clock_downtime_limit_ms"].as_integer(), Some(0));
 }
 
 /// Returns a cluster whose nodes 11 to `last_retired` are retired, with one city out of the quorum.
