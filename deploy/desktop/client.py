@@ -128,6 +128,8 @@ class ClientTests(unittest.TestCase):
         self.ctl("journal policy draft --origin ets.example/registry --out policy.txt")
         self.addCleanup(policy.unlink)
         proposal = self.json("journal policy set policy.txt")
+        with (PKI / "accepted-policies.txt").open("a") as accepted:
+            print(proposal["policy_sha256"], file=accepted)
         approval = f"control approve --proposal {proposal['proposal_id']} --sha256 {proposal['content_sha256']}"
         query(approval, "registry-officer-2")
         self.addCleanup(shutil.rmtree, published)

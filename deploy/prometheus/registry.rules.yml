@@ -571,15 +571,6 @@ groups:
           summary: "A node's hardware module is absent, fails or is slow"
           runbook: docs/runbooks/checkpoints.md
 
-      - alert: RegistryAcceptedPoliciesMissing
-        expr: max by (job) (registry_alarm{code="ACCEPTED_POLICIES_MISSING"}) == 1
-        for: 1h
-        labels:
-          severity: ticket
-        annotations:
-          summary: "A node signs under any policy because it has no list of accepted policies"
-          runbook: docs/runbooks/checkpoints.md
-
       - alert: RegistryHistoriesDiffer
         expr: max by (job) (registry_alarm{code="HISTORIES_DIFFER"}) == 1
         labels:

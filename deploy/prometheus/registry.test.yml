@@ -733,8 +733,6 @@ tests:
         values: 1x120
       - series: registry_alarm{job="registry", instance="sh-1", code="REVOCATION_LIST_AT_RISK"}
         values: 1x120
-      - series: registry_alarm{job="registry", instance="sh-1", code="ACCEPTED_POLICIES_MISSING"}
-        values: 1x120
       - series: registry_alarm{job="registry", instance="sh-1", code="LIMIT_REACHED"}
         values: 1x120
       - series: registry_serving{job="registry", instance="sh-2"}
@@ -750,5 +748,4 @@ tests:
         exp_samples:
           - { labels: '{alertname="RegistryRevocationListUnconfirmed"}', value: 1 }
           - { labels: '{alertname="RegistryRevocationListAtRisk"}', value: 1 }
-          - { labels: '{alertname="RegistryAcceptedPoliciesMissing"}', value: 1 }
           - { labels: '{alertname="RegistryLimitReached"}', value: 1 }

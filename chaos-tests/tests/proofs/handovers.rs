@@ -3,11 +3,12 @@
 use std::fs;
 use std::time::Duration;
 
+use registry_chaos_tests::proving::accept_policy;
 use registry_chaos_tests::wait::eventually;
 use registry_client::hex;
 use sha2::{Digest as _, Sha256};
 
-use super::{ANYBODY, BANK, DEADLINE, Scene};
+use super::{ANYBODY, BANK, DEADLINE, OFFICER, ORIGIN, Scene};
 
 /// The alarms `CANNOT_COSIGN` of all nodes.
 async fn unable(scene: &Scene) -> anyhow::Result<Vec<String>> {
@@ -22,28 +23,17 @@ async fn become_unable(scene: &Scene, nodes: usize) -> anyhow::Result<Vec<String
     scene.cluster.with_logs(found.await)
 }
 
-/// Waits until this number of nodes warn that their list of accepted policies is missing.
-async fn become_warned(scene: &Scene, nodes: usize) -> anyhow::Result<()> {
-    let found = eventually("ACCEPTED_POLICIES_MISSING to come or go", DEADLINE, || async {
-        let alarms = scene.cluster.statuses(0).await?.into_iter().flat_map(|node| node.alarm_list);
-        let warnings = alarms.filter(|it| it.code == "ACCEPTED_POLICIES_MISSING");
-        Ok((warnings.count() == nodes).then_some(()))
-    });
-    scene.cluster.with_logs(found.await)
-}
-
 /// Two officers stand in for a leader that writes in their names.
 #[tokio::test(flavor = "multi_thread")]
 async fn no_key_vouches_for_a_policy_that_its_operator_has_not_accepted() -> anyhow::Result<()> {
     let scene = Scene::start("proofs-accepted").await?;
-    let accept =
-        |text: &str| fs::write(scene.cluster.plan().pki_dir().join("accepted-policies.txt"), text);
-    become_warned(&scene, 0).await?;
-    scene.set_policy("first.txt").await?;
-    become_warned(&scene, 6).await?;
-    let first = hex(&Sha256::digest(scene.read("first.txt")?));
-    accept(&first)?;
-    become_warned(&scene, 0).await?;
+    let accept = |policy: &str| accept_policy(&scene.cluster.plan().pki_dir(), policy);
+    // The nodes have no list yet.
+    scene.ok(OFFICER, &format!("journal policy draft --origin {ORIGIN} --out first.txt")).await?;
+    scene.by_two("journal policy set first.txt").await?;
+    become_unable(&scene, 6).await?;
+    accept(&scene.read("first.txt")?)?;
+    become_unable(&scene, 0).await?;
     let weak = scene.read("first.txt")?.replace("quorum registry", "quorum sh-1");
     fs::write(scene.path("weak.txt"), &weak)?;
     scene.by_two("journal policy set weak.txt").await?;
@@ -57,7 +47,7 @@ async fn no_key_vouches_for_a_policy_that_its_operator_has_not_accepted() -> any
     scene.fails(BANK, &early, (4, "does not list the policy")).await?;
     scene.fails(ANYBODY, "verify early.txt --policy first.txt", (7, "too few signatures")).await?;
 
-    accept(&format!("{first}\n{sha256}  weak.txt\n"))?;
+    accept(&weak)?;
     let event = scene.handed_over(1).await?;
     become_unable(&scene, 0).await?;
     scene.ok(BANK, &format!("journal proof --event {event} --out proof.txt")).await?;

@@ -17,6 +17,7 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
+use registry_chaos_tests::proving::accept_policy;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::pki::{self, Role};
@@ -126,6 +127,7 @@ impl Scene {
     /// As the runbook has it.
     async fn set_policy(&self, file: &str) -> anyhow::Result<()> {
         self.ok(OFFICER, &format!("journal policy draft --origin {ORIGIN} --out {file}")).await?;
+        accept_policy(&self.cluster.plan().pki_dir(), &self.read(file)?)?;
         self.by_two(&format!("journal policy set {file}")).await.map(drop)
     }
 

@@ -210,6 +210,12 @@ impl Session {
             let outcome = grpc::call(&self.cluster, &call.user, &call.arguments).await?;
             return Ok(Response { outcome, ..Response::default() });
         }
+        // The nodes' operators accept every policy that a script proposes.
+        if let Some(words) = call.arguments.windows(3).find(|it| it[..2] == ["policy", "set"])
+            && let Ok(policy) = std::fs::read_to_string(self.cluster.path_argument(&words[2]))
+        {
+            registry_chaos_tests::proving::accept_policy(&self.cluster.plan().pki_dir(), &policy)?;
+        }
         let mut command = Command::new(&self.programs.registryctl);
         command.current_dir(self.cluster.plan().work_dir()).stdin(Stdio::null()).kill_on_drop(true);
         if !call.arguments.iter().any(|word| word.split('=').next() == Some("--output")) {

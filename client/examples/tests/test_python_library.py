@@ -127,6 +127,8 @@ def test_a_bank_verifies_a_pledge_online_and_its_certificate_offline(
     pledge, policy = market.pledge(), tmp_path / "policy.txt"
     draft = ["--origin", "ets.example/test", "--out", policy]
     market.cluster.ctl_text(OFFICER, "journal", "policy", "draft", *draft)
+    accepted = market.ctl(OFFICER, "journal", "policy", "hash", policy)["policy_sha256"]
+    (market.pki / "accepted-policies.txt").write_text(accepted)
     market.approve(market.ctl(OFFICER, "journal", "policy", "set", policy))
     with connect(market, f"bank-{BANK}") as bank:
         requests = [VerifyPledgeRequest(pledge_id=it) for it in (999, pledge)]

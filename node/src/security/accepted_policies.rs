@@ -25,24 +25,19 @@ pub(crate) struct AcceptedPolicies {
 }
 
 impl AcceptedPolicies {
-    /// Reads the file. Returns `None` if it does not exist, in which case the node trusts the
-    /// ledger's policies.
+    /// Reads the file. A missing file accepts no policy.
     ///
     /// # Errors
     /// If the file exists but cannot be read.
-    pub(crate) fn read(tls: &TlsConfig) -> Result<Option<Self>, String> {
+    pub(crate) fn read(tls: &TlsConfig) -> Result<Self, String> {
         let path = tls.peer_ca.with_file_name(FILE);
         match std::fs::read(&path) {
-            Ok(bytes) => Ok(Some(Self { path, text: String::from_utf8_lossy(&bytes).into() })),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Ok(bytes) => Ok(Self { path, text: String::from_utf8_lossy(&bytes).into() }),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                Ok(Self { path, text: String::new() })
+            }
             Err(error) => Err(format!("{}: {error}", path.display())),
         }
-    }
-
-    /// Returns the path where the file of accepted policies is expected, if no such file exists.
-    pub(crate) fn missing_file(tls: &TlsConfig) -> Option<PathBuf> {
-        let path = tls.peer_ca.with_file_name(FILE);
-        matches!(path.try_exists(), Ok(false)).then_some(path)
     }
 
     /// # Errors

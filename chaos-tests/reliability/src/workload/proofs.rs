@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use registry_chaos_tests::proving::accept_policy;
 use registry_client::pki::SAMPLE_BANKS;
 use registry_client::proof::{
     Certificate, Policy, ProofClient, SecretKey, SignedCheckpoint, draft_policy,
@@ -64,8 +65,9 @@ pub(super) async fn set_up(
     // Spare machines do not answer.
     let nodes = operator.statuses(0).await.into_iter().filter_map(|node| node.status.ok());
     let nodes: Vec<_> = nodes.collect();
-    let mut orders =
-        vec![Command::PolicyChange(PolicyChange { policy: draft_policy(ORIGIN, &nodes)? })];
+    let policy = draft_policy(ORIGIN, &nodes)?;
+    accept_policy(&desk.site.pki, &policy)?;
+    let mut orders = vec![Command::PolicyChange(PolicyChange { policy })];
     for (holder, user) in signers() {
         let public_key = SecretKey::from_pem(key_of(&user).as_bytes())?.public().to_string();
         let document = "declaration 1".to_owned();
@@ -93,7 +95,8 @@ pub(super) async fn run(mut desk: Desk) -> anyhow::Result<()> {
     desk.begun().await;
     let proofs = ProofClient::new(desk.cluster("registry-officer-2")?.connector()?);
     let (officers, mut text, mut seen) = (Officers::new(&desk)?, None, 0);
-    for round in 1.. {
+    let mut changes = 0;
+    loop {
         sleep(ASKS_EVERY).await;
         if !desk.works() {
             break;
@@ -105,9 +108,11 @@ pub(super) async fn run(mut desk: Desk) -> anyhow::Result<()> {
         let Some(text) = &text else { continue };
         // All of them have the same keys.
         if desk.rng.chance(5) {
-            let change =
-                Command::PolicyChange(PolicyChange { policy: format!("# {round}\n{text}") });
-            officers.carry_out("a policy", &format!("policy-{round}"), change).await;
+            changes += 1;
+            let policy = format!("# {changes}\n{text}");
+            accept_policy(&desk.site.pki, &policy)?;
+            let change = Command::PolicyChange(PolicyChange { policy });
+            officers.carry_out("a policy", &format!("policy-{changes}"), change).await;
         }
         let policy: Policy = text.parse()?;
         let asked = CertifyPledgeRequest { pledge_id: 1 + desk.rng.below(3), ..Default::default() };

@@ -13,8 +13,7 @@ use super::survey::{Node, Survey};
 use crate::cluster::health::{digests_agree, health_name};
 
 /// The alarms that announce a future problem or a planned state. All other alarms are errors.
-const WARNING_ALARMS: [&str; 10] = [
-    "ACCEPTED_POLICIES_MISSING",
+const WARNING_ALARMS: [&str; 9] = [
     "CALENDAR_MISSING",
     "CERTIFICATE_ENDS",
     "LIMIT_REACHED",

@@ -4,7 +4,6 @@
 //! that the checkpoint is consistent with every checkpoint that the node has signed for the same
 //! log name (origin). The checkpoint is persisted before the signature is returned.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -157,11 +156,8 @@ impl Consensus {
         let accepted = accepted.map_err(NotSigned::NotAccepted)?;
         let (policy, size, root) = {
             let ledger = &self.ledger().read().await.ledger;
-            if let Some(accepted) = accepted {
-                let mut all = ledger.signing_policies();
-                all.try_for_each(|(_, it)| accepted.check(&it.text))
-                    .map_err(NotSigned::NotAccepted)?;
-            }
+            let mut all = ledger.signing_policies();
+            all.try_for_each(|(_, it)| accepted.check(&it.text)).map_err(NotSigned::NotAccepted)?;
             (
                 signing_under(ledger, policy_event),
                 ledger.journal().leaves(),
@@ -210,13 +206,6 @@ impl Consensus {
     /// Returns why this node cannot sign, if its last attempt failed.
     pub(crate) fn cannot_cosign(&self) -> Option<String> {
         self.inner.cosigner.unable.lock().as_ref().map(NotSigned::to_string)
-    }
-
-    /// Returns the path of the file that lists the signing policies that this node accepts, if that
-    /// file is needed but missing. The file is needed only once the ledger has a signing policy.
-    pub(crate) async fn missing_accepted_policies(&self) -> Option<PathBuf> {
-        let has_policy = self.ledger().read().await.ledger.signing_policies().next().is_some();
-        has_policy.then(|| AcceptedPolicies::missing_file(&self.inner.config.tls)).flatten()
     }
 
     /// Describes the two conflicting versions of the journal that this node detected, unless an

@@ -134,9 +134,6 @@ codes! {
     CannotCosign "CANNOT_COSIGN" "checkpoints";
     /// A hardware module that holds a signing key of this node is absent, fails or is slow.
     KeyModuleFails "KEY_MODULE_FAILS" "checkpoints";
-    /// The ledger has a signing policy, but this node has no file that lists the policies which its
-    /// operator has accepted.
-    AcceptedPoliciesMissing "ACCEPTED_POLICIES_MISSING" "checkpoints";
     /// This node has seen two conflicting histories of the journal. The alarm stays active, even
     /// across restarts, until an operator clears it.
     HistoriesDiffer "HISTORIES_DIFFER" "checkpoints";

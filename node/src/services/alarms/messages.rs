@@ -140,9 +140,6 @@ registry_ledger::messages! {
     cannot_cosign(cause: Text) = "this node cannot sign log checkpoints: {cause}";
     histories_differ(cause: Text) =
         "this node refused a log checkpoint because {cause}: preserve all disks and run an audit";
-    accepted_policies_missing(path: Text) =
-        "{path} does not exist, so this node trusts any signing policy that a leader writes: \
-         review the policies and list their hashes in that file";
     revocation_list_behind(member: Text, authority_file: Text, issuer: Text, list_file: Text) =
         "this node accepts certificates that {member} has revoked, because no CA in \
          {authority_file} signed the revocation list of \"{issuer}\": check that list, then \

@@ -17,14 +17,8 @@ pub(super) async fn of(consensus: &Consensus) -> Vec<Alarm> {
     let conflict = consensus
         .conflict_of_histories()
         .map(|why| Alarm::new(Code::HistoriesDiffer, messages::histories_differ(why)));
-    let unguarded = consensus.missing_accepted_policies().await.map(|path| {
-        Alarm::new(
-            Code::AcceptedPoliciesMissing,
-            messages::accepted_policies_missing(path.display()),
-        )
-    });
     let modules = consensus.key_module_problems().into_iter();
     let modules =
         modules.map(|cause| Alarm::new(Code::KeyModuleFails, messages::key_module_fails(cause)));
-    [conflict, stall, unable, unguarded].into_iter().flatten().chain(modules).collect()
+    [conflict, stall, unable].into_iter().flatten().chain(modules).collect()
 }
