@@ -15,6 +15,7 @@ mod file_year;
 mod first_hour;
 mod guides;
 mod inclusive;
+mod last_audit;
 mod numbered;
 mod offsets;
 mod outside_world;

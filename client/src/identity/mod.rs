@@ -81,6 +81,12 @@ impl Identity {
                 .eq(other.revocation_lists.iter().map(|list| list.id()))
     }
 
+    /// Returns the CA certificates against which the nodes are checked, in PEM.
+    #[must_use]
+    pub fn ca_pem(&self) -> &str {
+        &self.ca_pem
+    }
+
     /// Enables revocation checks with the lists in the file `crl` (PEM or DER).
     ///
     /// The client refuses a node if the node's certificate or its issuing CA is revoked, and calls

@@ -8,7 +8,7 @@ use registry_client::journal::{
     AuditCounts, AuditState, Checkpoint, OverAllocation, StateError, audit_file_with_books,
     audit_node_from, kind_name,
 };
-use registry_client::proto::GetStatusReply;
+use registry_client::proto::{GetJournalRequest, GetStatusReply};
 use registry_client::{hex, unhex};
 use registry_command_context::global::Global;
 use registry_command_context::progress::bar;
@@ -18,6 +18,8 @@ use registry_presentation::views::stamp;
 use registry_support::errors::{Coded, Usage};
 use registry_support::output_file::{Audience, OutputFile};
 use registry_support::table_file;
+
+use super::last_audit::LastAudit;
 
 #[derive(Debug, Args)]
 pub struct Audit {
@@ -29,7 +31,8 @@ pub struct Audit {
     #[arg(long)]
     file: Option<PathBuf>,
     /// Checkpoint from an earlier `journal show` or audit. The audit checks that the events up to
-    /// that checkpoint are unchanged.
+    /// that checkpoint are unchanged. Default: the checkpoint of your last audit of this registry
+    /// on this computer, except with --file.
     ///
     /// Without a checkpoint, an audit cannot detect that all events after some day were replaced by
     /// other events that also balance. With a checkpoint, any later audit detects this
@@ -86,15 +89,34 @@ impl Audit {
     /// Audits the running registry or, with `--stale-ok`, the local state of one node or copy.
     async fn run_on_node(&self, global: &Global) -> Result<Page> {
         let reads = global.reads()?;
-        let before = self.before()?;
+        let (mut before, last_audit) = (self.before()?, LastAudit::of(global)?);
+        let remembered = last_audit.read()?;
+        let mut default =
+            remembered.filter(|_| self.checkpoint.is_none() && before.event_count() == 0);
+        if global.stale_ok && default.is_some() {
+            // A copy or a lagging node may end before the last audit.
+            let request = GetJournalRequest { consistency: global.consistency() };
+            let events = reads.get_journal(request).await?.event_count;
+            default = default.filter(|it| it.event_count <= events);
+        }
+        if let Some(checkpoint) = default {
+            before = before.expecting(checkpoint)?;
+        }
         let known_events = before.event_count();
         let progress = bar("events");
         let audit = audit_node_from(&reads, global.freshness(), before, |done, total| {
             progress.set_length(total - known_events);
             progress.set_position(done - known_events);
         });
-        let (report, state) = Box::pin(audit).await?;
+        let (report, state) = Box::pin(audit).await.map_err(|error| match default {
+            Some(_) => last_audit.explain(error),
+            None => error.into(),
+        })?;
         progress.finish();
+        // Only an audit of the live journal that was compared with the remembered checkpoint may
+        // replace that checkpoint.
+        let next = state.checkpoint().filter(|_| !global.stale_ok && default == remembered);
+        let is_remembered = next.is_none_or(|checkpoint| last_audit.save(checkpoint));
         if let Some(path) = &self.state {
             save_state(&state, path)?;
         }
@@ -114,7 +136,7 @@ impl Audit {
             .with("freezes_compared", report.freezes)
             .with("withdrawals_compared", report.withdrawals)
             .with("claims_compared", report.claims)
-            .with("checkpoint_compared", self.checkpoint.is_some())
+            .with("checkpoint_compared", self.checkpoint.or(default).is_some())
             .with("root_sha256", hex(&report.root_sha256))
             .with("checkpoint", state.checkpoint().map(|at| at.to_string()).unwrap_or_default())
             .with("events_audited_before", known_events);
@@ -122,8 +144,15 @@ impl Audit {
             None => (record, None),
             Some(copy) => with_copy_fields(record, &copy, report.stamp.log_index),
         };
-        let page = with_over_allocations(page(&report.counts, record), &state.over_allocations())
-            .stamp(stamp(Some(report.stamp)));
+        let mut page =
+            with_over_allocations(page(&report.counts, record), &state.over_allocations())
+                .stamp(stamp(Some(report.stamp)));
+        if !is_remembered {
+            page = page.with_warning(say!(
+                "The checkpoint could not be stored in your state folder. Give it to the next \
+                 audit with --checkpoint."
+            ));
+        }
         Ok(match note {
             None => page,
             Some(note) => page.with_headline(format!("{RIGHT}; {note}")),

@@ -9,6 +9,7 @@ pub(super) mod effect;
 pub(crate) mod exceptions;
 mod exceptions_cache;
 pub(crate) mod exceptions_view;
+mod last_audit;
 pub(super) mod officer_order;
 pub(crate) mod outcomes;
 pub(crate) mod proposal_view;
