@@ -34,8 +34,8 @@ pub struct Monitor {
     state: PathBuf,
     /// Warn if a site's log checkpoint is older than this duration, such as 30m or 24h. The age
     /// counts from its signing.
-    #[arg(long, value_name = "AGE", value_parser = verify::age)]
-    max_age: Option<Duration>,
+    #[arg(long, value_name = "AGE", default_value = "30m", value_parser = verify::age)]
+    max_age: Duration,
 }
 
 /// A log checkpoint that the registry has signed, and the site from which it was read.
@@ -163,7 +163,7 @@ impl Monitor {
         let now_s = OffsetDateTime::now_utc().unix_timestamp();
         let is_old = |it: &&FetchedCheckpoint<'_>| {
             let age_s = u64::try_from(now_s.saturating_sub(it.at_s)).unwrap_or(0);
-            self.max_age.is_some_and(|most| age_s > most.as_secs())
+            age_s > self.max_age.as_secs()
         };
         alarms.extend(seen.iter().filter(is_old).map(|it| {
             let (place, when) = (it.place, moment(it.at_s.saturating_mul(1_000)));
@@ -249,4 +249,17 @@ fn two_histories(evidence: &Path) -> Coded {
          saved in {}",
         evidence.display()
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_that_is_no_longer_published_is_noticed_without_an_option() {
+        let words = ["--from", "log", "--policy", "policy.txt", "--state", "state"];
+        let (monitor, _): (Monitor, _) =
+            registry_command_context::global::parse_with(words).expect("a command");
+        assert_eq!(monitor.max_age, Duration::from_secs(1_800));
+    }
 }

@@ -75,8 +75,8 @@ pub struct DrillCommand {
     /// For `drill verify` and `drill readiness`: PEM file of a peer CA. The reports must be signed
     /// by nodes that this CA has certified.
     ///
-    /// `drill readiness` requires it. Without it, `drill verify` uses the CA included in each
-    /// report, because the CA of a local cluster is deleted with the cluster.
+    /// `drill readiness` requires it. Without it, `drill verify` accepts only the reports of local
+    /// clusters, whose CAs are deleted with those clusters.
     #[arg(long, value_name = "FILE")]
     peer_ca: Option<PathBuf>,
     #[command(flatten)]
@@ -357,11 +357,17 @@ impl DrillCommand {
 
     fn verify(&self) -> Result<Page> {
         let authority = self.peer_ca.as_deref().map(PeerAuthority::from_file).transpose()?;
-        let verified = registry_drill::chain::verify(
-            &self.reports,
-            self.newest.as_deref(),
-            authority.as_ref(),
-        )?;
+        let mut are_local = true;
+        let verified =
+            registry_drill::chain::follow(&self.reports, authority.as_ref(), |_, report, _| {
+                are_local &= report["target"] == registry_drill::signature::LOCAL;
+            })?;
+        verified.require_newest(self.newest.as_deref())?;
+        if authority.is_none() && !are_local {
+            let why = "the folder has reports of a real cluster, and anyone can sign a report with \
+                       a CA of their own: give the cluster's CA with --peer-ca";
+            return Err(Usage(why.to_owned()).into());
+        }
         let record = Record::default()
             .with("reports", verified.reports)
             .with("signed_reports", verified.signed)

@@ -109,6 +109,18 @@ impl Archive {
 }
 
 #[test]
+fn drill_verify_trusts_no_ca_from_the_report_of_a_real_cluster() {
+    for (target, is_accepted) in [("local", true), ("production", false)] {
+        let mut archive = Archive::new();
+        archive.add(changed(report("restore", 1), json!({ "target": target })));
+        let words = ["verify".into(), "--reports".into(), archive.path("").into_os_string()];
+        let (command, _): (crate::drill::DrillCommand, _) =
+            registry_command_context::global::parse_with(words).expect("a command");
+        assert_eq!(command.verify().is_ok(), is_accepted, "{target}");
+    }
+}
+
+#[test]
 fn a_period_is_ready_only_if_every_kind_of_drill_ran_and_no_drill_failed() {
     let mut archive = Archive::new();
     for drill in &Drill::ALL[1..] {
