@@ -64,7 +64,7 @@ async fn a_pledge_is_certified_and_believed_without_any_node() -> anyhow::Result
         ("one-city.txt", "wuhan"),
         ("forged.txt", "do not rely on"),
         ("other.txt", "is not a proof certificate"),
-        ("a.txt --max-age 0s", "older than --max-age"),
+        ("a.txt --max-age 0s", "is too old"),
     ] {
         let line = format!("verify {file} --policy policy.txt");
         eventually(file, DEADLINE, || async {

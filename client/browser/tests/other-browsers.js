@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { ESLint } from 'eslint';
-import { recorded } from '../verifier/tests/vectors.js';
+import { recorded, verdictOf } from '../verifier/tests/vectors.js';
 import { RUNS_ALL_TESTS, picture, serve } from './browser.js';
 import { market, officer, until } from './cluster.js';
 import { newCode } from './market.js';
@@ -100,8 +100,9 @@ async function submitsForm(t, driver, browserName) {
 async function givesVerdicts(t, driver, browserName) {
   for (const policy of recorded.policies) {
     await driver.open(pathToFileURL(await pageFor(t, policy.name)).href);
-    for (const { name, file, cause } of vectorsOf(policy.name)) {
-      assert.equal(await driver.evaluate(dropInPage, [{ name, base64: file }]), cause ?? 'yes', name);
+    for (const vector of vectorsOf(policy.name)) {
+      const { name, file } = vector;
+      assert.equal(await driver.evaluate(dropInPage, [{ name, base64: file }]), verdictOf(vector), name);
       if (name === 'pledge') await picture(driver, `${browserName}-verifier`);
     }
   }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { before, it } from 'node:test';
 import { parsePolicy } from '../verifier/policy.js';
 import { unlessRefused } from '../verifier/refusal.js';
-import { labelled, named, recorded } from '../verifier/tests/vectors.js';
+import { labelled, named, recorded, verdictOf } from '../verifier/tests/vectors.js';
 import { verify } from '../verifier/verify.js';
 import { DESK, PHONE, axe, overflows, picture, sees, serve } from './browser.js';
 import { ctl, issue, market, officer } from './cluster.js';
@@ -55,9 +55,10 @@ function sameAsCommandLine() {
       assert.equal(await page.locator('#fingerprint').textContent(), policy.sha256);
       const vectors = recorded.vectors.filter((vector) => vector.policy === policy.name);
       assert.ok(vectors.length > 0);
-      for (const { name, cause, zh, en } of vectors) {
-        assert.equal(await drop(page, name), cause ?? 'yes', name);
-        assert.equal(await page.locator('[data-answer]').getAttribute('data-answer'), cause ? 'no' : 'yes', name);
+      for (const vector of vectors) {
+        const { name, cause, expires, zh, en } = vector;
+        assert.equal(await drop(page, name), verdictOf(vector), name);
+        assert.equal(await page.locator('[data-answer]').getAttribute('data-answer'), cause || expires ? 'no' : 'yes', name);
         assert.equal(await page.locator(cause ? '#result :is(table, b)' : '#result :is(img, script)').count(), 0, name);
         assert.doesNotMatch(await page.locator('body').innerText(), /[\u202e\u200b]|undefined/, name);
         if (!cause) assert.deepEqual([await page.evaluate(displayed, 'zh'), await page.evaluate(displayed, 'en')], [zh, en && labelled(en)], name);
@@ -93,7 +94,7 @@ function usability() {
 
   it('takes a file by keyboard alone, and reads it again after it changed', async (t) => {
     const [page, file] = [await openVerifier(t, await pageFor(t, 'registry')), join(scratchFolder(t), '质押 17.txt')];
-    for (const [name, key, verdict] of [['pledge', 'Tab', /证书真实.*质押 17\.txt.*上海.*sh-1.*武汉.*wh-3/s], ['one city', 'Shift+Tab', /请勿采信.*武汉须有 2 个签名，现有 0 个/s]]) {
+    for (const [name, key, verdict] of [['pledge', 'Tab', /出具已久.*质押 17\.txt.*上海.*sh-1.*武汉.*wh-3/s], ['one city', 'Shift+Tab', /请勿采信.*武汉须有 2 个签名，现有 0 个/s]]) {
       writeFileSync(file, named(recorded.vectors, String(name)).file, 'base64');
       const chooser = page.waitForEvent('filechooser');
       await page.keyboard.press(String(key));
@@ -107,7 +108,7 @@ function usability() {
     const [page, folder] = [await openVerifier(t, await pageFor(t, 'registry')), scratchFolder(t)];
     writeFileSync(join(folder, 'pledge.txt'), named(recorded.vectors, 'pledge').file, 'base64');
     const session = await page.context().newCDPSession(page);
-    for (const [path, verdict] of [[join(folder, 'pledge.txt'), '证书真实'], [folder, '--peer-ca']]) {
+    for (const [path, verdict] of [[join(folder, 'pledge.txt'), '出具已久'], [folder, '--peer-ca']]) {
       for (const type of /** @type {const} */ (['dragEnter', 'dragOver', 'drop'])) {
         await session.send('Input.dispatchDragEvent', { type, x: 20, y: 20, data: { items: [], files: [path], dragOperationsMask: 1 } });
       }
@@ -119,7 +120,7 @@ function usability() {
     const page = await openVerifier(t, await pageFor(t, 'registry'));
     const file = { name: 'pledge.txt', base64: named(recorded.vectors, 'pledge').file };
     assert.equal(await page.evaluate(dropInPage, [file, file]), 'several-files');
-    assert.equal(await page.evaluate(dropInPage, [file]), 'yes');
+    assert.equal(await page.evaluate(dropInPage, [file]), 'too-old');
     await page.dispatchEvent('h1', 'drop');
     assert.equal(await page.locator('[data-answer]').count(), 0);
   });

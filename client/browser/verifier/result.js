@@ -10,6 +10,9 @@ import { groupName, plain, shown, t, title } from './words.js';
 
 /** The wordings of genuine certificates that a hurried reader could take for good news. */
 const ADVERSE = ['pledge_not_in_force', 'late_compliance', 'declared_intensity', 'other_claims', 'pledged', 'pledged_and_claimed'];
+/** The wordings of certificates whose facts can change at any time. A pledge that was active last week may have been released since. */
+const CURRENT_STATE = ['pledge', 'pledge_not_in_force', 'unencumbered', 'other_claims', 'pledged', 'pledged_and_claimed'];
+const CURRENT_STATE_MAX_AGE_MS = 24 * 3_600_000;
 /** The causes for which the page cannot say whether the file is genuine. @type {Cause[]} */
 const UNCHECKED = ['node-signed', 'unreadable', 'several-files'];
 
@@ -28,9 +31,12 @@ export function showProof(name, { claim, signers, isPrinted }) {
   const wording = settings.wordings[claim.wording];
   const time = shown('certified_at_ms', claim.facts.certified_at_ms);
   const printedWarning = t('Only the certificate\'s text at the foot of the printed page is signed. The tables of that page were not checked and may have been altered. Rely only on the facts below.');
-  return element('section', { 'data-answer': 'yes' },
+  const isTooOld = CURRENT_STATE.includes(claim.wording) && Date.now() - Number(claim.facts.certified_at_ms) > CURRENT_STATE_MAX_AGE_MS;
+  const genuine = isPrinted ? t('The signed text in this printed page is genuine') : t('This certificate is genuine');
+  return element('section', isTooOld ? { 'data-answer': 'no', 'data-cause': 'too-old' } : { 'data-answer': 'yes' },
     element('div', { class: 'verdict' },
-      element('h2', {}, isPrinted ? t('The signed text in this printed page is genuine') : t('This certificate is genuine')),
+      element('h2', {}, isTooOld ? t('Too old to show the current state') : genuine),
+      ...(isTooOld ? [element('p', {}, t('The signed text is genuine, but it is more than 24 hours old. Allowances may have been released or pledged since. Ask the holder for a new certificate.'))] : []),
       element('p', { class: ADVERSE.includes(claim.wording) ? 'kind attention' : 'kind' }, wording.title),
       element('p', { class: 'as-of' }, t('It shows the state as of {time}, Beijing time.', { time })),
       ...(isPrinted ? [element('p', { class: 'printed attention' }, printedWarning)] : []),

@@ -77,7 +77,11 @@ def test_a_file_that_proves_nothing_is_refused_for_the_recorded_cause(name: str)
 @pytest.mark.parametrize("name", [name for name, it in VECTORS.items() if "cause" not in it])
 def test_a_genuine_certificate_states_the_recorded_facts(name: str) -> None:
     vector, expected = VECTORS[name], VECTORS[name]["en"]
-    proof = verify(b64decode(vector["file"]), Policy(POLICIES[vector["policy"]]["text"]))
+    file, policy = b64decode(vector["file"]), Policy(POLICIES[vector["policy"]]["text"])
+    if vector["expires"]:
+        with pytest.raises(InvalidProofError, match="too old"):
+            verify(file, policy)
+    proof = verify(file, policy, max_age=timedelta.max if vector["expires"] else None)
     signers = [[it.witness, shown("_at_ms", it.signed_at_ms)[1]] for it in proof.cosignatures]
     assert signers == expected["signers"]
     if isinstance(proof.claim, PolicyClaim):
@@ -131,7 +135,7 @@ def test_exactly_the_recorded_changes_of_one_letter_are_harmless(
 
     def is_harmless(at: int) -> bool:
         try:
-            verify(text[:at] + letter + text[at + 1 :], trusted)
+            verify(text[:at] + letter + text[at + 1 :], trusted, max_age=timedelta.max)
         except InvalidProofError:
             return False
         return True

@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs';
  * @property {string} policy the name of the policy under which the file is verified
  * @property {string} file in base64
  * @property {string} [cause] why the file is refused
+ * @property {boolean} [expires] whether a genuine certificate is too old today under the default limit
  * @property {Displayed} [zh] what is displayed for a genuine certificate in Chinese
  * @property {Displayed} [en] what is displayed for a genuine certificate in English
  */
@@ -18,6 +19,9 @@ import { readFileSync } from 'node:fs';
  * @type {{ policies: { name: string, text: string, sha256: string }[], harmless_changes: [string, number[]][], vectors: Vector[] }}
  */
 export const recorded = JSON.parse(readFileSync(new URL('vectors.json', import.meta.url), 'utf8'));
+
+/** Returns `yes`, or the cause for which the page refuses a vector today. @param {Vector} vector */
+export const verdictOf = ({ cause, expires }) => cause ?? (expires ? 'too-old' : 'yes');
 
 /** @template {{ name: string }} T @param {T[]} items @param {string} name */
 export function named(items, name) {

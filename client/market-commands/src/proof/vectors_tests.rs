@@ -435,15 +435,21 @@ fn edge_cases() -> (String, Vec<Vector>) {
     (format!("log {log}\nwitness only {node}\nquorum only\n"), vectors)
 }
 
+/// Verifies a vector regardless of its age.
 fn run_verify(file: &[u8], policy: &str) -> Result<output::Page, String> {
+    run_verify_with(file, policy, &["--max-age", "36500d"])
+}
+
+fn run_verify_with(file: &[u8], policy: &str, options: &[&str]) -> Result<output::Page, String> {
     let dir = tempfile::tempdir().expect("a folder");
     let paths = ["certificate", "policy"].map(|name| dir.path().join(name));
     std::fs::write(&paths[0], file).expect("a file");
     std::fs::write(&paths[1], policy).expect("a file");
     let [file, policy] = paths.each_ref().map(|path| path.to_str().expect("UTF-8"));
-    let (verify, _): (verify::Verify, _) =
-        registry_command_context::global::parse_with([file, "--policy", policy])
-            .expect("a command");
+    let (verify, _): (verify::Verify, _) = registry_command_context::global::parse_with(
+        [file, "--policy", policy].iter().chain(options),
+    )
+    .expect("a command");
     verify.run(|kind, _, _| panic!("{kind:?} was given a peer CA")).map_err(|error| {
         assert_eq!(
             registry_command_context::exit::code(&error),
@@ -479,10 +485,13 @@ fn judged(policy_name: &str, policy: &str, (name, cause, file): &Vector) -> Valu
     match run_verify(file, policy) {
         Ok(_) => {
             assert_eq!(*cause, "", "{name} is accepted");
+            // Every vector is years old, so this shows whether its kind has a default age limit.
+            let expires = run_verify_with(file, policy, &[]).is_err();
             let policy = policy.parse().expect("a policy");
             for it in [Language::Zh, Language::En] {
                 vector[it.code()] = language::reading(it, || displayed(file, &policy));
             }
+            vector["expires"] = expires.into();
         }
         Err(why) => {
             assert_eq!(cause_of(&why), *cause, "{name}: {why}");
@@ -550,4 +559,14 @@ fn verify_refuses_the_printed_page() {
     let claim = || Claim::of(&active(), ORIGIN).expect("a certificate");
     let page = paper::page(claim, &issued(&active())).expect("a page");
     assert!(run_verify(page.as_bytes(), &policy("registry")).is_err());
+}
+
+#[test]
+fn a_pledge_certificate_is_too_old_after_a_day() {
+    for (age_hours, is_accepted) in [(23, true), (25, false)] {
+        let ledger_time_ms = registry_support::clock::now_ms() - age_hours * 3_600_000;
+        let certificate = issued(&Event { ledger_time_ms, ..active() });
+        let verdict = run_verify_with(certificate.as_bytes(), &policy("registry"), &[]);
+        assert_eq!(verdict.is_ok(), is_accepted, "{age_hours} hours");
+    }
 }

@@ -51,7 +51,8 @@ pub struct Verify {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["max_age", "any_event", "checkpoint", "out"])]
     peer_ca: Option<PathBuf>,
     /// Reject a proof certificate if the state that it shows is older than this duration, such as
-    /// 30m, 24h or 7d.
+    /// 30m, 24h or 7d. Default: 24h for a pledge certificate or a search report, and no limit for
+    /// a certificate of a past fact.
     #[arg(long, value_name = "AGE", value_parser = age)]
     max_age: Option<Duration>,
     /// Accept the inclusion proof of any event, as made by `journal proof`. Such a proof is not a
@@ -66,6 +67,10 @@ pub struct Verify {
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: Option<PathBuf>,
 }
+
+/// The default age limit of a certificate whose facts can change at any time. A pledge that was
+/// active last week may have been released since.
+const CURRENT_STATE_MAX_AGE: Duration = Duration::from_secs(24 * 3_600);
 
 pub(super) fn age(text: &str) -> Result<Duration, String> {
     let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)];
@@ -142,6 +147,28 @@ impl Verify {
         Ok(page.one(record).many("cosigned", signers(&cosigned)))
     }
 
+    fn check_age(&self, event: &Event) -> Result<(), Coded> {
+        let shows_current_state = matches!(
+            event.what,
+            What::PledgeCertified { .. }
+                | What::PledgeCertificateIssued { .. }
+                | What::EncumbrancesCertified { .. }
+        );
+        let limit = self.max_age.or(shows_current_state.then_some(CURRENT_STATE_MAX_AGE));
+        let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
+        if limit.is_none_or(|limit| u64::try_from(age_s).unwrap_or(0) <= limit.as_secs()) {
+            return Ok(());
+        }
+        let when = moment(event.ledger_time_ms);
+        let why = say!("the certificate is too old: it shows the state at {when}");
+        Err(Coded {
+            hint: "ask for a new certificate, because a renewed certificate shows the same old \
+                   state; to verify the state at that past time, give a longer --max-age, such as \
+                   3650d",
+            ..refused(&self.file, &why)
+        })
+    }
+
     fn verify_proof(&self, policy: &Path) -> Result<Page> {
         let (policy, policy_text) = text::policy(policy)?;
         let refused = |why: String| refused(&self.file, &why);
@@ -158,17 +185,7 @@ impl Verify {
                     .to_owned(),
             )
         })?;
-        let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
-        if self
-            .max_age
-            .is_some_and(|most| u64::try_from(age_s).is_ok_and(|age| age > most.as_secs()))
-        {
-            let when = moment(event.ledger_time_ms);
-            return Err(refused(say!(
-                "the certificate shows the state at {when}, which is older than --max-age allows"
-            ))
-            .into());
-        }
+        self.check_age(&event)?;
         if let What::PolicySet { policy: next } = &event.what {
             if follows(&policy_text).is_some_and(|before| event.number <= before) {
                 let why = "the policy in this proof is older than your policy file, and is no longer \

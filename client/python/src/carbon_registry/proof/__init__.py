@@ -1,6 +1,8 @@
 """Verifies proof certificates offline, with the same verdicts as `registryctl verify`."""
 
+import time
 from dataclasses import dataclass
+from datetime import timedelta
 
 from carbon_registry.proof.certificate import Certificate, Checkpoint
 from carbon_registry.proof.claims import (
@@ -53,6 +55,7 @@ __all__ = [
 ]
 
 _MAX_CERTIFICATE_BYTES = 1 << 20
+_CURRENT_STATE_MAX_AGE = timedelta(hours=24)
 
 
 @dataclass(frozen=True)
@@ -68,11 +71,14 @@ class Proof:
     cosignatures: tuple[Cosignature, ...]
 
 
-def verify(certificate: bytes | str, policy: Policy) -> Proof:
+def verify(certificate: bytes | str, policy: Policy, *, max_age: timedelta | None = None) -> Proof:
     """Verifies the content of a proof certificate's file, or raises `InvalidProofError`.
 
     Obtain the policy from the registry through a channel that you trust. A forger can supply a
     policy that matches the forged certificate.
+
+    A certificate that is older than `max_age` is refused. The default is 24 hours for a pledge
+    certificate or a search report, whose facts can change at any time, and no limit otherwise.
     """
     content = certificate.encode() if isinstance(certificate, str) else certificate
     if is_signed_by_nodes(content):
@@ -92,4 +98,8 @@ def verify(certificate: bytes | str, policy: Policy) -> Proof:
         raise InvalidProofError("not-a-certificate", "the event's number is not its position")
     if isinstance(claim, PolicyClaim) and event <= policy.follows_event:
         raise InvalidProofError("older-policy", "the certified policy is older than yours")
+    if max_age is None and isinstance(claim, PledgeClaim | EncumbrancesClaim):
+        max_age = _CURRENT_STATE_MAX_AGE
+    if max_age is not None and time.time() - time_ms / 1000 > max_age.total_seconds():
+        raise InvalidProofError("too-old", "the certificate is too old: ask for a new certificate")
     return Proof(claim, time_ms, parsed.checkpoint.origin, event, log_index, cosignatures)

@@ -16,6 +16,7 @@ Cause: TypeAlias = Literal[
     "checkpoint",
     "older-policy",
     "node-signed",
+    "too-old",
 ]
 
 

@@ -13,6 +13,7 @@ import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ public final class ProofTest {
   /** registryctl names the other kinds of file that it knows. Here they are simply malformed. */
   private static final Set<String> OTHER_DOCUMENTS = Set.of("checkpoint", "node-signed");
 
+  private static final Duration ANY_AGE = Duration.ofDays(36_500);
   private static final Map<String, JsonObject> BY_NAME = new HashMap<>();
   private static final Map<String, String> POLICIES = new HashMap<>();
   private static JsonObject recorded;
@@ -68,8 +70,11 @@ public final class ProofTest {
   }
 
   private static ProofCertificate verify(String name) throws ProofException {
-    return ProofCertificate.verify(
-        file(name), Policy.parse(POLICIES.get(text(BY_NAME.get(name), "policy"))));
+    return ProofCertificate.verify(file(name), policy(name), ANY_AGE);
+  }
+
+  private static Policy policy(String name) throws ProofException {
+    return Policy.parse(POLICIES.get(text(BY_NAME.get(name), "policy")));
   }
 
   @Test
@@ -79,11 +84,13 @@ public final class ProofTest {
     BY_NAME.forEach(
         (name, vector) -> {
           String expected = vector.has("cause") ? text(vector, "cause") : "genuine";
+          boolean expires = vector.has("expires") && vector.get("expires").getAsBoolean();
+          expected = expires ? "too-old" : expected;
           expected = OTHER_DOCUMENTS.contains(expected) ? "malformed" : expected;
           expected = name.equals(UNREDUCED_KEY) ? "bad-signature" : expected;
           String verdict = "genuine";
           try {
-            verify(name);
+            ProofCertificate.verify(file(name), policy(name));
           } catch (ProofException refused) {
             verdict = refused.reason().name().toLowerCase(Locale.ROOT).replace('_', '-');
           }
@@ -112,7 +119,7 @@ public final class ProofTest {
 
   private static boolean isGenuine(String text, Policy policy) {
     try {
-      ProofCertificate.verify(text, policy);
+      ProofCertificate.verify(text.getBytes(StandardCharsets.UTF_8), policy, ANY_AGE);
       return true;
     } catch (ProofException refused) {
       return false;

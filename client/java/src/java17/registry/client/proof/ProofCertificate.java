@@ -1,5 +1,6 @@
 package registry.client.proof;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +13,7 @@ import registry.client.proof.ProofException.Reason;
 public final class ProofCertificate {
   private static final String FIRST_LINE = "c2sp.org/tlog-proof@v1";
   private static final int FILE_BYTES_LIMIT = 1 << 20;
+  private static final Duration CURRENT_STATE_MAX_AGE = Duration.ofHours(24);
   private static final int HEAD_LINES = 3;
   private static final int CHECKPOINT_LINES = 3;
 
@@ -38,10 +40,37 @@ public final class ProofCertificate {
   /**
    * Verifies a file with a proof certificate. The file may have been quoted or wrapped in an email,
    * or saved as UTF-16 or GB18030. Check afterwards that the claim is the claim that you expect.
+   * A pledge certificate or a search report is refused after 24 hours, because its facts can change
+   * at any time.
    *
    * @throws ProofException if the file proves nothing under this policy
    */
   public static ProofCertificate verify(byte[] file, Policy policy) throws ProofException {
+    ProofCertificate proof = authenticate(file, policy);
+    boolean showsCurrentState =
+        proof.claim() instanceof Claim.Pledge || proof.claim() instanceof Claim.Encumbrances;
+    return showsCurrentState ? proof.noOlderThan(CURRENT_STATE_MAX_AGE) : proof;
+  }
+
+  /**
+   * Verifies a file with a proof certificate of any kind that is at most {@code maxAge} old.
+   *
+   * @throws ProofException if the file proves nothing under this policy, or is too old
+   */
+  public static ProofCertificate verify(byte[] file, Policy policy, Duration maxAge)
+      throws ProofException {
+    return authenticate(file, policy).noOlderThan(maxAge);
+  }
+
+  private ProofCertificate noOlderThan(Duration maxAge) throws ProofException {
+    if (Duration.between(certifiedAt(), Instant.now()).compareTo(maxAge) > 0) {
+      throw new ProofException(
+          Reason.TOO_OLD, "the certificate is too old: ask for a new certificate");
+    }
+    return this;
+  }
+
+  private static ProofCertificate authenticate(byte[] file, Policy policy) throws ProofException {
     Syntax.require(
         file.length <= FILE_BYTES_LIMIT, "the file is too large for a proof certificate");
     List<String> lines = CertificateText.lines(file);

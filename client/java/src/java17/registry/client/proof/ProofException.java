@@ -23,7 +23,9 @@ public final class ProofException extends Exception {
     /** The event is genuine, but is not of a kind that certifies a fact. */
     NOT_A_CERTIFICATE,
     /** The event sets a policy that is not newer than the trusted policy. */
-    OLDER_POLICY
+    OLDER_POLICY,
+    /** The certificate is genuine, but too old to show the current state. */
+    TOO_OLD
   }
 
   /** Why the file was refused. */
