@@ -4,6 +4,7 @@
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+export XDG_STATE_HOME=$work/state
 
 # Builds and installs the wheel. Python then finds it, the test tools and the conformance suite.
 install_wheel() {

@@ -3,7 +3,8 @@
     python generate.py PROTO_FOLDER PACKAGE_FOLDER
 
 The shape of a call decides how it is retried, so a new call needs no change here. A call of an
-unknown shape is never repeated after it may have taken effect.
+unknown shape is never repeated after it may have taken effect. A write needs the caller's request
+id unless it is listed in natural-keys.txt.
 """
 
 import keyword
@@ -105,6 +106,7 @@ class Protos:
         self.messages: dict[str, DescriptorProto] = {}
         self.python_names: dict[str, str] = {}
         self.comments: dict[str, str] = {}
+        self.natural_keys: dict[str, str] = {}
         for file in files.file:
             module = f"{Path(file.name).stem}_pb2"
             self.modules.append(module)
@@ -132,6 +134,24 @@ class Protos:
             self.python_names[f"{name}.{enum.name}"] = f"{python_name}.{enum.name}"
         for nested in message.nested_type:
             self._add_message(name, python_name, nested)
+
+    def read_natural_keys(self, table: Path) -> None:
+        """Reads the writes that need no request id, and checks the table against the protos."""
+        fields = {
+            f"{service.name}/{method.name}": {
+                f"{field.name}={field.number}"
+                for field in self.messages[method.input_type].field
+                if field.type == Field.TYPE_STRING
+            }
+            for service in self.services
+            for method in service.method
+        }
+        for line in table.read_text("utf-8").splitlines():
+            if line and not line.startswith("#"):
+                call, *condition = line.split(" ", 1)
+                if not {"request_id=1", *condition} <= fields.get(call, set()):
+                    sys.exit(f"{table}: the protos have no such write or text field: {line}")
+                self.natural_keys[call] = "".join(condition).partition("=")[0]
 
     def parameter(self, field: Field) -> str:
         """Returns the declaration of the keyword parameter for a request's field."""
@@ -199,8 +219,10 @@ class Call:
         return methods
 
     def _descriptor(self) -> str:
+        natural_key = self.protos.natural_keys.get(f"{self.service}/{self.method.name}")
         return (
-            f'Method("{self.service}", "{self.method.name}", Kind.{self.kind()}, {self.reply_type})'
+            f'Method("{self.service}", "{self.method.name}", Kind.{self.kind()}, '
+            f"{self.reply_type}, {natural_key!r})"
         )
 
     def _comment(self) -> str:
@@ -283,6 +305,7 @@ def main(proto_folder: Path, package: Path) -> None:
         outputs = [f"--python_out={work}", f"--pyi_out={work}", f"-o{descriptors}"]
         subprocess.run([*protoc, *outputs, "--include_source_info", *sources], check=True)
         protos = Protos(FileDescriptorSet.FromString(descriptors.read_bytes()))
+        protos.read_natural_keys(proto_folder / "natural-keys.txt")
         (package / "v1").mkdir()
         for module in Path(work, "registry", "v1").iterdir():
             # The messages move into the package, because `registry` is too common a name to

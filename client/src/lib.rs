@@ -6,9 +6,9 @@
 //! [`RegistryClient`], [`ExchangeClient`], [`BankClient`], [`FirmClient`], [`ProvinceClient`] and
 //! [`OperatorClient`]. Multi-step jobs are in [`workflow`].
 //!
-//! Writes are idempotent: a retry with the same request id gets the same response. A write with an
-//! empty `request_id` gets a random id. If a request must survive a crash of your program, choose
-//! the id yourself and store it with your books.
+//! Writes are idempotent: a retry with the same request id gets the same response. Choose the id
+//! yourself, and store it with your books before you send the write. A write with an empty
+//! `request_id` fails with [`ClientError::Setup`], unless it has a natural key such as a trade number.
 //!
 //! Request ids are scoped to the caller. A deposit therefore also carries the bank's payment
 //! reference ([`proto::DepositRequest`]), so that a payment is booked only once even if different
@@ -122,6 +122,7 @@ pub use settlement::submit::{SubmitOptions, SubmitReport};
 pub use transport::call_log::record_calls;
 pub use transport::connect::{Cluster, Connector, SERVER_NAME};
 pub use transport::preview::{Preview, preview};
+pub use transport::request_ids::RequestIdSource;
 #[doc(hidden)]
 pub use transport::tls_fault::ENDED as CERTIFICATE_ENDED;
 pub use transport::write_tracker::{WriteSummary, WriteTracker};

@@ -24,6 +24,8 @@ spec:
       workingDir: /pki
       env:
         - { name: REGISTRY_IDENTITY, value: "/pki/@OPERATOR@" }
+        # registryctl stores its request ids there, and the root file system is read-only.
+        - { name: XDG_STATE_HOME, value: /pki/state }
         # The pods' own names work without a quorum. The Services for clients do not.
         - name: REGISTRY_ENDPOINTS
           value: sh-1.shanghai:7100,sh-2.shanghai:7100,sh-3.shanghai:7100,wh-1.wuhan:7100,wh-2.wuhan:7100,wh-3.wuhan:7100

@@ -14,6 +14,12 @@ use tonic::transport::{self, Certificate, Channel, ClientTlsConfig};
 
 use super::running::Cluster;
 
+/// Connects with a random id for each write that has no id, because a test is never restarted.
+fn connect(endpoints: Vec<String>, identity: Identity) -> anyhow::Result<Connector> {
+    let cluster = registry_client::Cluster::new(endpoints, identity);
+    Ok(cluster.with_request_ids(|_| registry_client::new_request_id()).connector()?)
+}
+
 impl Cluster {
     /// Connects as a user of the development authority, e.g. `exchange-sh`.
     ///
@@ -21,7 +27,7 @@ impl Cluster {
     /// When the user has no certificate.
     pub fn connect_as(&self, user: &str) -> anyhow::Result<Connector> {
         let identity = Identity::from_pki(&self.plan().pki_dir(), user)?;
-        Ok(registry_client::Cluster::new(self.plan().endpoints(), identity).connector()?)
+        connect(self.plan().endpoints(), identity)
     }
 
     /// Connects as a user to these nodes only, the first one before the others.
@@ -31,7 +37,7 @@ impl Cluster {
     pub fn connect_to(&self, user: &str, nodes: &[u64]) -> anyhow::Result<Connector> {
         let identity = Identity::from_pki(&self.plan().pki_dir(), user)?;
         let endpoints: Result<Vec<_>, _> = nodes.iter().map(|id| self.endpoint(*id)).collect();
-        Ok(registry_client::Cluster::new(endpoints?, identity).connector()?)
+        connect(endpoints?, identity)
     }
 
     /// The operator's client.

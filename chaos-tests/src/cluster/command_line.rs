@@ -18,8 +18,9 @@ pub fn registryctl_command() -> anyhow::Result<tokio::process::Command> {
     command.env("COLUMNS", "10000");
     // A context of whoever runs this may mean another cluster.
     command.env("REGISTRYCTL_CONFIG", "/dev/null");
-    // No folder can be created there, so a command leaves no state behind.
-    command.env("XDG_STATE_HOME", "/dev/null");
+    // Each command gets its own state folder in the build's folder, so that no command affects another.
+    let states = std::env::current_exe()?.with_file_name("test-state");
+    command.env("XDG_STATE_HOME", states.join(registry_client::new_request_id()?));
     Ok(command)
 }
 

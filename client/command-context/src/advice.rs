@@ -150,6 +150,9 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
             "repair the hardware module, test it with `signing check-key`, then repeat the command"
                 .to_owned()
         }
+        ClientError::Setup(told) if told.contains("--request-id") => {
+            "remove the cause that the message names, then run the same command again".to_owned()
+        }
         ClientError::Setup(_) => {
             "correct the endpoint, or give a CA, certificate and key that the nodes accept: \
              --as, --identity, or --ca, --cert and --key"

@@ -9,6 +9,7 @@ use registry_presentation::language::{Language, Reader};
 use registry_presentation::output::{self, Colour, Format};
 
 use crate::context::{self, Caller, Connection};
+use crate::unfinished::UnfinishedRequests;
 
 /// The global flags: the cluster to connect to, the caller's identity and the output format.
 #[derive(Clone, Debug, Args)]
@@ -67,6 +68,9 @@ pub struct Global {
     /// An open connection to the cluster that is reused across commands. The console sets it.
     #[arg(skip)]
     pub held: Option<Connector>,
+    /// The store of request ids for writes without `--request-id`. The console has its own store.
+    #[arg(skip)]
+    pub unfinished: Option<UnfinishedRequests>,
     #[arg(skip)]
     pub origin: Origin,
 }

@@ -29,4 +29,5 @@ pub mod progress;
 pub mod proposals;
 pub mod stop;
 pub mod task;
+pub mod unfinished;
 pub mod write_outcome;

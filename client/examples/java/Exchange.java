@@ -29,7 +29,7 @@ import registry.v1.Settlement.TradeResult;
 final class Exchange {
   public static void main(String[] args) throws IOException {
     TradingDay day = new TradingDay(LocalDate.parse(args[2]), TradeFile.read(Path.of(args[3])));
-    RequestIds ids = RequestIds.permanent(Path.of(args[4]));
+    RequestIds ids = new RequestIds(Path.of(args[4]));
     try (RegistryClient exchange = connect(args, "exchange-sh");
         RegistryClient registry = connect(args, "registry-officer-1")) {
       settle(exchange, registry, ids, day);

@@ -27,7 +27,7 @@ final class ShortBank {
               .setAmountYuan(Yuan.format(Yuan.parse(args[5])))
               .setBankReference(reference)
               .build();
-      RequestIds ids = RequestIds.permanent(Paths.get(args[3]));
+      RequestIds ids = new RequestIds(Paths.get(args[3]));
       DepositReply reply = client.cash().deposit(deposit, ids, "deposit/" + reference);
       String available = reply.getBalance().getAvailableYuan();
       System.out.println(reference + ": booked, " + available + " yuan available");

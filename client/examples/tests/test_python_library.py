@@ -190,6 +190,7 @@ def test_a_broken_pre_trade_feed_shows_each_reservation_once(tmp_path: Path) -> 
             assert {market.firm, market.firm + 1} <= snapshot
             for reserved in (10, 20, 30, 40):
                 reply = exchange.pre_trade.reserve(
+                    request_id=f"{date}:order-{reserved}",
                     date=date,
                     account_id=market.firm,
                     instrument=INSTRUMENT,

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * Writes one typed client class for each gRPC service, with the protos' comments as Javadoc.
  *
- * <pre>java ServiceGenerator.java DESCRIPTOR_SET FOLDER</pre>
+ * <pre>java ServiceGenerator.java DESCRIPTOR_SET NATURAL_KEYS FOLDER</pre>
  *
  * A call is a write if its request has a request id, and a read if its name begins with a verb of
  * reading. Any other call stops the build, because nothing says that it is safe to retry.
@@ -65,7 +65,8 @@ final class ServiceGenerator {
         }
       """;
 
-  // The arguments: method name, request class, response class, gRPC descriptor, call name, comment.
+  // The arguments: method name, request class, response class, gRPC descriptor, call name, comment,
+  // and a write's rule for an empty request id as a sentence and as a condition.
   private static final String READ =
       """
 
@@ -90,12 +91,12 @@ final class ServiceGenerator {
         /**
          * Sends the write {@code %5$s} under the request's id.%6$s
          *
-         * <p>An empty request id is replaced with a random id, which a crash would lose.
+         * <p>%7$s
          *
          * @throws OutcomeUnknownException if the write may have been applied
          */
         public %3$s %1$s(%2$s request) {
-          return calls.write(%4$s, request);
+          return calls.write(%4$s, request, %8$s);
         }
 
         /**
@@ -112,11 +113,34 @@ final class ServiceGenerator {
 
   private record MessageType(String javaName, List<String> fields) {}
 
+  /** What a write's Javadoc says about an empty request id, and the condition that allows it. */
+  private record IdRule(String sentence, String hasNaturalKey) {}
+
+  private static final IdRule NEEDS_ID =
+      new IdRule("The request id must not be empty, because a repetition would book again.", "false");
+
   private final Map<String, MessageType> messages = new HashMap<>();
+  private final Map<String, IdRule> idRules = new HashMap<>();
 
   public static void main(String[] args) throws IOException {
     FileDescriptorSet protos = FileDescriptorSet.parseFrom(Files.readAllBytes(Path.of(args[0])));
-    new ServiceGenerator().write(protos.getFileList(), Path.of(args[1]));
+    ServiceGenerator generator = new ServiceGenerator();
+    Files.readAllLines(Path.of(args[1])).forEach(generator::addNaturalKey);
+    generator.write(protos.getFileList(), Path.of(args[2]));
+  }
+
+  private void addNaturalKey(String line) {
+    if (line.isEmpty() || line.startsWith("#")) {
+      return;
+    }
+    String[] words = line.split("[ =]");
+    idRules.put(
+        words[0],
+        words.length == 1
+            ? new IdRule("The request id may be empty, because a repetition books nothing.", "true")
+            : new IdRule(
+                "The request id may be empty only if the request has a {@code " + words[1] + "}.",
+                "!request.get" + upperCamel(words[1]) + "().isEmpty()"));
   }
 
   private void write(List<FileDescriptorProto> files, Path folder) throws IOException {
@@ -180,16 +204,21 @@ final class ServiceGenerator {
               + READ_NAME);
     }
     String descriptor = "registry.v1." + service + "Grpc.get" + name + "Method()";
+    IdRule rule = idRules.getOrDefault(service + "/" + name, NEEDS_ID);
     return template.formatted(
-        lowerFirst(name), request.javaName(), response.javaName(), descriptor, name, comment);
+        lowerFirst(name),
+        request.javaName(),
+        response.javaName(),
+        descriptor,
+        name,
+        comment,
+        rule.sentence(),
+        rule.hasNaturalKey());
   }
 
   /** Returns the name that protoc gives to the class around a file's messages. */
   private static String outerClass(FileDescriptorProto file) {
-    String name =
-        Arrays.stream(file.getName().replaceAll(".*/|\\.proto$", "").split("_"))
-            .map(word -> Character.toUpperCase(word.charAt(0)) + word.substring(1))
-            .collect(Collectors.joining());
+    String name = upperCamel(file.getName().replaceAll(".*/|\\.proto$", ""));
     boolean isTaken =
         file.getServiceList().stream().anyMatch(it -> it.getName().equals(name))
             || file.getEnumTypeList().stream().anyMatch(it -> it.getName().equals(name))
@@ -222,6 +251,12 @@ final class ServiceGenerator {
         .mapToObj(it -> "&<>@*\\".indexOf(it) < 0 ? Character.toString(it) : "&#" + it + ";")
         .collect(Collectors.joining())
         .replaceAll("(?m)^", "   * ");
+  }
+
+  private static String upperCamel(String snakeCase) {
+    return Arrays.stream(snakeCase.split("_"))
+        .map(word -> Character.toUpperCase(word.charAt(0)) + word.substring(1))
+        .collect(Collectors.joining());
   }
 
   private static String lowerFirst(String name) {

@@ -67,7 +67,9 @@ def test_concurrent_calls_of_one_client_get_their_own_responses(
 ) -> None:
     cash = connect(nodes.start(BROKEN), nodes.start(echo_account)).cash
     with ThreadPoolExecutor(8) as threads:
-        replies = threads.map(lambda it: cash.deposit(account_id=it), range(1, 101))
+        replies = threads.map(
+            lambda it: cash.deposit(request_id=f"pay-{it}", account_id=it), range(1, 101)
+        )
     assert [reply.stamp.log_index for reply in replies] == list(range(1, 101))
 
 

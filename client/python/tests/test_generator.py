@@ -5,6 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 from mocks import BROKEN, Nodes
 
 import carbon_registry
@@ -30,7 +31,12 @@ import sys
 from decimal import Decimal
 from carbon_registry import Identity, Registry
 with Registry(sys.argv[1], Identity.from_pki(sys.argv[2], "bank-102")) as registry:
-    print(registry.later.pay_later(parts_yuan=[Decimal("1.5")], in_={"a": 1}).cursor)
+    try:
+        registry.later.pay_later()
+    except ValueError as error:
+        print("request_id" in str(error))
+    reply = registry.later.pay_later(request_id="p", parts_yuan=[Decimal("1.5")], in_={"a": 1})
+    print(reply.cursor)
     feed = registry.later.watch_later()
     print(next(feed).cursor, next(feed).cursor)
 """
@@ -40,7 +46,7 @@ def test_a_new_service_retries_its_writes_and_resumes_its_feeds(
     nodes: Nodes, tmp_path: Path
 ) -> None:
     protos, package = tmp_path / "proto", tmp_path / "carbon_registry"
-    shutil.copytree(PYTHON.parents[1] / "proto" / "registry", protos / "registry")
+    shutil.copytree(PYTHON.parents[1] / "proto", protos)
     (protos / "registry" / "v1" / "later.proto").write_text(NEW_SERVICE)
     installed = Path(carbon_registry.__file__).parent
     shutil.copytree(installed, package, ignore=shutil.ignore_patterns("v1"))
@@ -50,7 +56,18 @@ def test_a_new_service_retries_its_writes_and_resumes_its_feeds(
     first, second, third = (HasCursor(cursor=cursor) for cursor in "cba")
     node = nodes.start(BROKEN, first, [second, BROKEN], third)
     command = [sys.executable, "-c", PROGRAM, node.address, str(tmp_path)]
-    assert subprocess.check_output(command, cwd=tmp_path, text=True) == "c\nb a\n"
+    assert subprocess.check_output(command, cwd=tmp_path, text=True) == "True\nc\nb a\n"
     payment, retry, _, resumed = (call.request for call in node.calls)
     assert payment == retry and b"1.50" in payment
     assert HasCursor.FromString(resumed) == second
+
+
+@pytest.mark.parametrize("line", ["CashService/ListBanks", "CashService/Deposit bank_reference=4"])
+def test_a_wrong_line_in_the_table_of_natural_keys_stops_the_build(
+    tmp_path: Path, line: str
+) -> None:
+    shutil.copytree(PYTHON.parents[1] / "proto" / "registry", tmp_path / "registry")
+    (tmp_path / "natural-keys.txt").write_text(line)
+    command = [sys.executable, str(PYTHON / "generate.py"), str(tmp_path), str(tmp_path)]
+    built = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert built.returncode == 1 and line in built.stderr

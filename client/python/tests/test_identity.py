@@ -92,7 +92,7 @@ def test_binding_requests_are_signed_with_the_newest_key_in_the_folder(
     registry.pledge.declare_default()
     registry.pledge.release_whole_pledge()
     registry.pledge.release_part_of_pledge()
-    registry.pledge.correct_claim()
+    registry.pledge.correct_claim(request_id="claim-1")
     registry.pledge.decline_pledge()
     registry.settlement.submit_trades(date="2021-12-16", chunk_number=1, trades=[])
     lookup, *signed, declined, submitted = node.calls

@@ -32,7 +32,7 @@ def run(folder: Path, *command: object, **environment: str) -> str:
 
 def git_url(folder: Path) -> str:
     """Commits the parts of the working tree that the build needs to a new repository."""
-    for part in ("client/python", "proto/registry"):
+    for part in ("client/python", "proto"):
         shutil.copytree(ROOT / part, folder / part)
     for file in ("Cargo.toml", "LICENSE"):
         shutil.copy(ROOT / file, folder)

@@ -40,6 +40,19 @@ def test_a_write_follows_the_named_leader_and_stays_there(nodes: Nodes, connect:
     assert DepositRequest.FromString(leader.calls[0].request).amount_yuan == "7.50"
 
 
+def test_only_a_write_with_a_natural_key_is_sent_without_the_callers_id(
+    nodes: Nodes, connect: Connect
+) -> None:
+    node = nodes.start(BOOKED)
+    cash = connect(node).cash
+    for write in (cash.deposit, cash.request_withdrawal):
+        with pytest.raises(ValueError, match="request_id"):
+            write(account_id=1, amount_yuan="7.50")
+    assert not node.calls
+    cash.deposit(account_id=1, amount_yuan="7.50", bank_reference="in-1")
+    assert DepositRequest.FromString(node.calls[0].request).request_id
+
+
 def test_a_client_can_be_limited_to_its_own_endpoints(nodes: Nodes, connect: Connect) -> None:
     leader, listed = nodes.start(BOOKED), nodes.start(BOOKED)
     follower = nodes.start(not_applied("NOT_LEADER", leader_address=leader.address))

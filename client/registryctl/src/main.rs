@@ -25,6 +25,7 @@ use std::process::ExitCode;
 use registry_client::WriteTracker;
 use registry_command_context::advice::AdviceContext;
 use registry_command_context::task::Task;
+use registry_command_context::unfinished::UnfinishedRequests;
 
 use crate::args::Cli;
 
@@ -76,19 +77,22 @@ fn execute(arguments: Vec<OsString>) -> ExitCode {
     // irrelevant.
     let role = if task == Task::SettleDay { None } else { cli.global.role() };
     let asked = AdviceContext { task, role: role.unwrap_or_default() };
-    let writes = WriteTracker::default();
-    match run(&cli, &asked, &writes) {
+    let (writes, unfinished) = (WriteTracker::default(), UnfinishedRequests::default());
+    cli.global.unfinished = cli.command.changes_cluster().then(|| unfinished.clone());
+    let result = run(&cli, &asked, &writes);
+    let (given_id, resumed_id) = (cli.global.request_id.as_deref(), unfinished.resumed_id());
+    unfinished.finish(result.as_ref().err(), given_id, &writes.summary());
+    match result {
         Ok(()) => {
             registry_presentation::warnings::flush();
             ExitCode::SUCCESS
         }
         Err(error) => {
             let error = cli.global.explain_cluster_mismatch(error);
-            let request_id = cli.global.request_id.as_deref();
             let error = registry_command_context::write_outcome::annotate(
                 error,
                 task,
-                request_id,
+                given_id.or(resumed_id.as_deref()),
                 &writes.summary(),
             );
             registry_command_context::exit::report(&error, cli.global.output, &asked)

@@ -80,3 +80,111 @@ fn a_write_under_nohup_survives_a_hangup() {
     let (signal, report) = interrupt(child, &["HUP", "TERM"]);
     assert_eq!(signal, Some(15), "{report}");
 }
+
+/// Returns a command that moves allowances, which would move them again under a new request id.
+fn move_command(bed: &Bed, flags: &str) -> Command {
+    let line = format!("account move --account 17 --instrument CEA-2020 --from registered {flags}");
+    let mut command = isolated::command(env!("CARGO_BIN_EXE_registryctl"));
+    command.args(line.split(' ')).current_dir(bed.dir.path());
+    command.args(["--endpoints", &bed.address, "--identity", "pki/registry-officer-1"]);
+    command.env("XDG_STATE_HOME", bed.dir.path().join("state")).stdin(Stdio::null());
+    command
+}
+
+/// Runs a move that succeeds, and returns its request id.
+fn moved(bed: &Bed, flags: &str) -> String {
+    let output = move_command(bed, flags).output().expect("the program");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    bed.request_ids().pop().expect("a request")
+}
+
+/// Starts a move of 5 t to which the node does not respond. Returns the process and the request id.
+fn hanging_move(bed: &Bed) -> (Child, String) {
+    let hang = bed.dir.path().join("hang");
+    std::fs::write(&hang, "").expect("a file");
+    let child = move_command(bed, "--quantity 5 --timeout 120").spawn().expect("the program");
+    let deadline = Instant::now() + SEND_TIMEOUT;
+    while bed.request_ids().is_empty() {
+        assert!(Instant::now() < deadline, "the write did not reach the node");
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    // A stopped process keeps its lock, and does not retry.
+    let stop = format!("kill -s STOP {}", child.id());
+    assert!(Command::new("/bin/sh").args(["-c", &stop]).status().expect("a shell").success());
+    std::fs::remove_file(hang).expect("a file");
+    (child, bed.request_ids().remove(0))
+}
+
+/// Kills a move of 5 t whose request has reached the node, and returns its request id.
+fn crashed_move(bed: &Bed) -> String {
+    let (child, id) = hanging_move(bed);
+    assert_eq!(interrupt(child, &["KILL"]).0, Some(9));
+    id
+}
+
+#[test]
+fn a_command_that_is_typed_again_after_a_crash_repeats_its_request_once() {
+    let bed = Bed::new();
+    let id = crashed_move(&bed);
+    assert_ne!(moved(&bed, "--quantity 6"), id, "other content is another request");
+    let output = move_command(&bed, "--output json --quantity=5").output().expect("the program");
+    let result: Value = serde_json::from_slice(&output.stdout).expect("a result");
+    assert!(result["notes"][0].as_str().is_some_and(|note| note.contains(&id)), "{result}");
+    assert_eq!(bed.request_ids().last(), Some(&id));
+    let deliberate = moved(&bed, "--quantity 5");
+    assert_ne!(deliberate, id);
+    assert_ne!(moved(&bed, "--quantity 5"), deliberate);
+}
+
+#[test]
+fn an_unknown_outcome_stays_unfinished_until_a_run_learns_it() {
+    let bed = Bed::new();
+    let id = crashed_move(&bed);
+    let hang = bed.dir.path().join("hang");
+    std::fs::write(&hang, "").expect("a file");
+    let unknown = move_command(&bed, "--quantity 5 --timeout 2").output().expect("the program");
+    assert!(matches!(unknown.status.code(), Some(4 | 5)), "{unknown:?}");
+    std::fs::remove_file(hang).expect("a file");
+    assert_eq!(moved(&bed, "--quantity 5"), id);
+}
+
+#[test]
+fn a_repetition_with_the_reported_id_finishes_the_request() {
+    let bed = Bed::new();
+    let id = crashed_move(&bed);
+    moved(&bed, &format!("--quantity 5 --request-id {id}"));
+    assert_ne!(moved(&bed, "--quantity 5"), id);
+}
+
+#[test]
+fn equal_commands_that_run_concurrently_are_two_requests() {
+    let bed = Bed::new();
+    let (child, id) = hanging_move(&bed);
+    let second = move_command(&bed, "--quantity 5").output();
+    interrupt(child, &["KILL"]);
+    assert!(second.expect("the program").status.success());
+    assert_ne!(bed.request_ids().last(), Some(&id));
+    assert_eq!(moved(&bed, "--quantity 5"), id);
+}
+
+#[test]
+fn a_write_is_not_sent_if_its_id_is_too_old_or_cannot_be_stored() {
+    let bed = Bed::new();
+    let id = crashed_move(&bed);
+    let folder = bed.dir.path().join("state/registryctl/unfinished");
+    let file = folder.read_dir().expect("a folder").flatten().next().expect("a request");
+    let name = file.file_name().into_string().expect("a name");
+    let (key, _) = name.split_once('.').expect("a key");
+    std::fs::rename(file.path(), folder.join(format!("{key}.1000.{id}"))).expect("renamed");
+    let sent = bed.request_ids();
+    let mut unwritable = move_command(&bed, "--quantity 5");
+    unwritable.env("XDG_STATE_HOME", "/dev/null");
+    for (mut command, why) in
+        [(move_command(&bed, "--quantity 5"), &*id), (unwritable, "/dev/null")]
+    {
+        let output = command.output().expect("the program");
+        assert_eq!(output.status.code(), Some(1), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stderr).contains(why), "{output:?}");
+    }
+    assert_eq!(bed.request_ids(), sent);
+}

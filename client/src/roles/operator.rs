@@ -19,7 +19,7 @@ use crate::error::{ClientError, Failure, Reach, Retry, classify};
 use crate::transport::calls::write_calls;
 use crate::transport::connect::{Connector, Route};
 use crate::transport::leader::Call;
-use crate::transport::unary::{Unary, identified_write};
+use crate::transport::unary::Unary;
 
 /// Client for calls made with an operator's identity.
 #[derive(Clone, Debug)]
@@ -214,15 +214,13 @@ impl OperatorClient {
     /// the request id to retry with.
     pub fn move_node(
         &self,
-        mut request: MoveNodeRequest,
+        request: MoveNodeRequest,
     ) -> BoxFuture<'_, Result<ClusterReply, ClientError>> {
-        Box::pin(async move {
-            let call = identified_write("move_node", &mut request.request_id)?;
-            Unary::new(cluster_service::move_node, &request)
-                .map_status(make_unreachable_final)
-                .send(&self.connector, call, Route::Leader)
-                .await
-        })
+        Unary::new(cluster_service::move_node, &request).map_status(make_unreachable_final).write(
+            &self.connector,
+            "move_node",
+            request.request_id,
+        )
     }
 
     /// Transfers leadership to a city or to a specific node. The call is idempotent: repeating it

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use prost::Message as _;
+use registry_proto::methods::control_service;
 use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::controlled_command::Command;
 use registry_proto::registry::{
@@ -16,7 +17,8 @@ use sha2::{Digest as _, Sha256};
 use crate::BankClient;
 use crate::error::ClientError;
 use crate::roles::registry::RegistryClient;
-use registry_core::ids::{MAX_REQUEST_ID_BYTES, new_request_id};
+use crate::transport::request_ids;
+use registry_core::ids::MAX_REQUEST_ID_BYTES;
 
 /// Maximum length of the request id that maker and checker share. It leaves room for the suffix
 /// that each officer's request adds.
@@ -56,9 +58,8 @@ impl TwoOfficers {
 
     /// Proposes and approves a command.
     ///
-    /// The command is executed at most once per `request_id`, which has at most 56 characters. An
-    /// empty id is replaced with a random one. If the approval is rejected, the proposal is
-    /// withdrawn, so that no other officer can approve it later.
+    /// The command is executed at most once per `request_id`, which has 1 to 56 characters. If the
+    /// approval is rejected, the proposal is withdrawn, so that no other officer can approve it later.
     ///
     /// # Errors
     /// Any [`ClientError`]. `Unknown` contains the request id of the whole operation. Retry with
@@ -68,8 +69,11 @@ impl TwoOfficers {
         request_id: &str,
         command: Command,
     ) -> Result<ApproveReply, ClientError> {
+        let content = ControlledCommand { command: Some(command) }.encode_to_vec();
         let id = match request_id {
-            "" => new_request_id()?,
+            "" => {
+                request_ids::choose(&self.maker.connector, control_service::propose.path, &content)?
+            }
             given if given.len() <= MAX_SHARED_ID_BYTES => given.to_owned(),
             given => {
                 return Err(ClientError::Setup(text!(
@@ -85,7 +89,6 @@ impl TwoOfficers {
             }
             other => other,
         };
-        let content = ControlledCommand { command: Some(command) }.encode_to_vec();
         // Compute the hash locally instead of trusting the node's response, so that the checker
         // approves exactly this content.
         let content_sha256 = Sha256::digest(&content).to_vec();

@@ -39,8 +39,9 @@ pub(crate) async fn settle_trade(
     connector: &Connector,
     mut request: SettleTradeRequest,
 ) -> Result<SettleTradeReply, ClientError> {
+    // The trade number is a natural key, so a repetition under another id cannot settle twice.
     if request.request_id.is_empty() {
-        request.request_id = connector.request_ids().draw()?;
+        request.request_id = connector.random_ids().draw()?;
     }
     // An oversized request could break the stream for every caller that shares it.
     if request.encoded_len() > SHARED_BYTES {

@@ -5,7 +5,7 @@
 
 /// Defines methods that send a write to the leader.
 ///
-/// An empty request id is replaced with a new one, and every attempt uses the same id. A method
+/// Every attempt uses the same request id, and [`super::request_ids`] handles an empty id. A method
 /// marked `signed as` carries the caller's signature if the caller has a signing key.
 macro_rules! write_calls {
     ($service:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty $(, signed as $operation:ident)?;)+) => {
@@ -14,13 +14,10 @@ macro_rules! write_calls {
             ///
             /// # Errors
             /// Any [`crate::ClientError`]. `Unknown` contains the request id to retry with.
-            pub fn $method(&self, mut request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
-                match crate::transport::unary::identified_write(stringify!($method), &mut request.request_id) {
-                    Ok(call) => crate::transport::unary::Unary::new(registry_proto::methods::$service::$method, &request)
-                        $(.signed_as(registry_proof::request::Operation::$operation))?
-                        .send(&self.connector, call, crate::transport::connect::Route::Leader),
-                    Err(error) => Box::pin(std::future::ready(Err(error))),
-                }
+            pub fn $method(&self, request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
+                crate::transport::unary::Unary::new(registry_proto::methods::$service::$method, &request)
+                    $(.signed_as(registry_proof::request::Operation::$operation))?
+                    .write(&self.connector, stringify!($method), request.request_id)
             }
         )+
     };

@@ -16,7 +16,8 @@ use crate::identity::{Credentials, Identity};
 use crate::query::verify::Verifications;
 use crate::settlement::settle::EncodedTrade;
 use crate::transport::hedge::SlowNodes;
-use crate::transport::request_ids::RequestIds;
+use crate::transport::random_ids::RandomIds;
+use crate::transport::request_ids::RequestIdSource;
 use crate::transport::shared_stream::SharedStreams;
 use registry_core::dial::{Dialler, NodeConnector};
 
@@ -80,6 +81,8 @@ pub struct Cluster {
     pub learns_nodes: bool,
     /// A custom transport that replaces TCP.
     pub dialler: Option<Dialler>,
+    /// The function that [`Cluster::with_request_ids`] has set.
+    pub request_id_source: Option<RequestIdSource>,
 }
 
 impl Cluster {
@@ -98,7 +101,21 @@ impl Cluster {
             stream_stall_timeout: Duration::from_secs(10),
             learns_nodes: true,
             dialler: None,
+            request_id_source: None,
         }
+    }
+
+    /// Takes request ids from your own function, for a program that stores its ids in one place.
+    ///
+    /// The function is called for each write that needs an id and has an empty `request_id`. It gets
+    /// a hash of the call and its content. It must store the id before it returns, and must return
+    /// the same id when a restarted program repeats the operation.
+    #[must_use]
+    pub fn with_request_ids(
+        self,
+        id_for: impl Fn([u8; 32]) -> Result<String, ClientError> + Send + Sync + 'static,
+    ) -> Self {
+        Self { request_id_source: Some(RequestIdSource(Arc::new(id_for))), ..self }
     }
 
     /// Prepares a channel per node. Connects at the first call, so it needs a
@@ -134,7 +151,8 @@ struct Shared {
     leader: AtomicUsize,
     reader: AtomicUsize,
     trade_streams: SharedStreams<EncodedTrade>,
-    request_ids: RequestIds,
+    random_ids: RandomIds,
+    request_id_source: Option<RequestIdSource>,
     verifications: Verifications,
     /// The highest recovery epoch seen in a response.
     recovery_epoch: AtomicU64,
@@ -174,7 +192,8 @@ impl Connector {
             hanging: SlowNodes::default(),
             leader: AtomicUsize::new(0),
             trade_streams: SharedStreams::default(),
-            request_ids: RequestIds::default(),
+            random_ids: RandomIds::default(),
+            request_id_source: cluster.request_id_source.clone(),
             verifications: Verifications::default(),
             reader: AtomicUsize::new(0),
             recovery_epoch: AtomicU64::new(0),
@@ -339,8 +358,12 @@ impl Connector {
         &self.shared.trade_streams
     }
 
-    pub(crate) fn request_ids(&self) -> &RequestIds {
-        &self.shared.request_ids
+    pub(crate) fn random_ids(&self) -> &RandomIds {
+        &self.shared.random_ids
+    }
+
+    pub(crate) fn request_id_source(&self) -> Option<&RequestIdSource> {
+        self.shared.request_id_source.as_ref()
     }
 
     pub(crate) fn verifications(&self) -> &Verifications {

@@ -13,6 +13,7 @@ pub(crate) mod leader;
 #[cfg(test)]
 mod leader_tests;
 pub(crate) mod preview;
+pub(crate) mod random_ids;
 pub(crate) mod request_ids;
 pub(crate) mod retry;
 pub(crate) mod shared_stream;

@@ -1,54 +1,118 @@
-//! Request ids for calls that are so frequent that a system call for each id would matter.
+//! Decides what happens to a write whose caller gave no request id.
+//!
+//! A random id protects only the retries of one call. A restarted program would get another id and
+//! book the write again, so only the writes in `proto/natural-keys.txt` get a random id.
 
-use std::sync::{Mutex, PoisonError};
+use std::fmt;
+use std::sync::Arc;
 
-use registry_core::ids::{hex, random_bytes};
+use prost::encoding::{DecodeContext, decode_key, skip_field};
+use registry_core::ids::new_request_id;
+use registry_wording::text;
+use sha2::{Digest as _, Sha256};
 
 use crate::error::ClientError;
+use crate::transport::connect::Connector;
+use crate::transport::write_tracker;
 
-const ID_BYTES: usize = 16;
-/// How many ids one system call provides.
-const IDS_PER_DRAW: usize = 64;
+const NATURAL_KEYS: &str = include_str!("../../../proto/natural-keys.txt");
 
-/// Random ids that were drawn in advance. They look like those of
-/// [`registry_core::ids::new_request_id`].
-///
-/// The ids belong to a connector, which a forked process cannot use. If a whole machine is cloned,
-/// both copies may use the same few ids. A node then rejects the second request with
-/// `REQUEST_ID_REUSED`, unless it is the same request.
-#[derive(Debug, Default)]
-pub(crate) struct RequestIds(Mutex<Vec<[u8; ID_BYTES]>>);
+/// A program's own function that names its writes. See [`crate::Cluster::with_request_ids`].
+#[derive(Clone)]
+pub struct RequestIdSource(pub(crate) Arc<NameWrite>);
 
-impl RequestIds {
-    /// Returns a new request id.
-    ///
-    /// # Errors
-    /// `Setup` if the operating system's random source fails.
-    pub(crate) fn draw(&self) -> Result<String, ClientError> {
-        let mut unused = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        loop {
-            if let Some(id) = unused.pop() {
-                return Ok(hex(&id));
-            }
-            unused.extend_from_slice(random_bytes::<{ ID_BYTES * IDS_PER_DRAW }>()?.as_chunks().0);
+type NameWrite = dyn Fn([u8; 32]) -> Result<String, ClientError> + Send + Sync;
+
+impl fmt::Debug for RequestIdSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RequestIdSource").finish_non_exhaustive()
+    }
+}
+
+/// Returns the id for a request that has no id. `path` is the HTTP path of the RPC, and `body` is
+/// the encoded request.
+pub(crate) fn choose(
+    connector: &Connector,
+    path: &str,
+    body: &[u8],
+) -> Result<String, ClientError> {
+    let call = path.trim_start_matches("/registry.v1.");
+    // A previewed write is never sent, so it cannot book anything.
+    if has_natural_key(call, body) || write_tracker::blocks_writes() {
+        return new_request_id();
+    }
+    let Some(source) = connector.request_id_source() else {
+        return Err(ClientError::Setup(text!(
+            "{call} was not sent, because it has no request_id, and repeating it would book it \
+             again. Choose an id for this operation, store it in your own records, and give it as \
+             request_id in every attempt"
+        )));
+    };
+    source.0(Sha256::new_with_prefix(call).chain_update([0]).chain_update(body).finalize().into())
+}
+
+fn has_natural_key(call: &str, body: &[u8]) -> bool {
+    let mut lines = NATURAL_KEYS.lines().map(str::split_whitespace);
+    lines.any(|mut words| {
+        words.next() == Some(call)
+            && words.next().is_none_or(|field| {
+                let number = field.split_once('=').and_then(|(_, number)| number.parse().ok());
+                number.is_some_and(|number| has_field(body, number))
+            })
+    })
+}
+
+/// Returns whether an encoded message has a field. Protobuf leaves out an empty text.
+fn has_field(mut message: &[u8], number: u32) -> bool {
+    while let Ok((found, wire_type)) = decode_key(&mut message) {
+        if found == number {
+            return true;
+        }
+        if skip_field(wire_type, found, &mut message, DecodeContext::default()).is_err() {
+            break;
         }
     }
+    false
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use std::time::Duration;
 
-    use registry_core::ids::is_valid_request_id;
+    use registry_proto::registry::{DepositRequest, RequestWithdrawalRequest};
 
     use super::*;
+    use crate::transport::fake_node::{FakeNode, Script};
+    use crate::{RegistryClient, TwoOfficers, WriteTracker};
+
+    fn needs_id<T>(outcome: Result<T, ClientError>) -> bool {
+        matches!(outcome, Err(ClientError::Setup(why)) if why.contains("request_id"))
+    }
+
+    #[tokio::test]
+    async fn only_a_write_with_a_natural_key_is_sent_without_the_callers_id() {
+        let node = FakeNode::start(Script::default()).await;
+        let addresses = std::slice::from_ref(&node.address);
+        let client = RegistryClient::new(Connector::plaintext(addresses, Duration::from_secs(20)));
+        let withdrawal = RequestWithdrawalRequest::default;
+        let deposit = DepositRequest { amount_yuan: "5.00".to_owned(), ..Default::default() };
+        let officers = TwoOfficers::new(client.clone(), client.clone());
+        assert!(needs_id(client.request_withdrawal(withdrawal()).await));
+        assert!(needs_id(client.deposit(deposit.clone()).await));
+        assert!(needs_id(officers.suspend_day("", "2021-12-16").await));
+        assert!(node.asked().is_empty());
+
+        let named = RequestWithdrawalRequest { request_id: "w-1".to_owned(), ..withdrawal() };
+        let referenced = DepositRequest { bank_reference: "in-1".to_owned(), ..deposit };
+        assert!(!needs_id(client.request_withdrawal(named).await));
+        assert!(!needs_id(client.deposit(referenced).await));
+        let previewed = WriteTracker::until_first_write(client.request_withdrawal(withdrawal()));
+        assert!(previewed.await.is_none());
+    }
 
     #[test]
-    fn ids_differ_across_draws_and_connectors() {
-        let sources = [RequestIds::default(), RequestIds::default()];
-        let drawn = sources.iter().cycle().take(5 * IDS_PER_DRAW).map(RequestIds::draw);
-        let ids: BTreeSet<String> = drawn.collect::<Result<_, _>>().expect("random bytes");
-        assert_eq!(ids.len(), 5 * IDS_PER_DRAW);
-        assert!(ids.iter().all(|id| id.len() == 32 && is_valid_request_id(id)), "{ids:?}");
+    fn a_call_that_is_not_listed_needs_an_id() {
+        assert!(has_natural_key("AccountService/OpenAccount", &[]));
+        assert!(!has_natural_key("AccountService/Open", &[]));
     }
 }

@@ -7,7 +7,6 @@ use std::sync::{Mutex, PoisonError};
 
 use futures::future::BoxFuture;
 use prost::bytes::Bytes;
-use registry_core::ids::new_request_id;
 use registry_proof::request::Operation;
 use registry_proto::unary::{BytesCodec, Method, WireMessage};
 use registry_wording::text;
@@ -20,7 +19,10 @@ use crate::identity::signer::{Signer, with_header};
 use crate::transport::connect::{Connector, Route};
 use crate::transport::leader::{Attempt, Call};
 use crate::transport::ticket::AttemptChannel;
-use crate::transport::{call_log, preview};
+use crate::transport::{call_log, preview, request_ids};
+
+/// The number of the field `request_id` in the request of every write.
+const REQUEST_ID_FIELD: u32 = 1;
 
 /// A unary request whose response is an `R`.
 pub(crate) struct Unary<R> {
@@ -54,6 +56,21 @@ impl<R: WireMessage + Default> Unary<R> {
         self
     }
 
+    /// Sends a write to the leader. `request_id` is the id that the request has, which may be empty.
+    pub(crate) fn write<'a>(
+        mut self,
+        connector: &'a Connector,
+        name: &'static str,
+        request_id: String,
+    ) -> BoxFuture<'a, Result<R, ClientError>> {
+        Box::pin(async move {
+            let call = Call::write(name, self.request.identify(connector, request_id)?);
+            let mut response = R::default();
+            self.request.send(connector, call, Route::Leader, &mut response).await?;
+            Ok(response)
+        })
+    }
+
     /// Retries the request until it succeeds, is rejected or reaches its deadline.
     pub(crate) fn send(
         self,
@@ -70,6 +87,19 @@ impl<R: WireMessage + Default> Unary<R> {
 }
 
 impl EncodedRequest {
+    /// Returns the write's request id, after adding an id to a request that has an empty id.
+    fn identify(&mut self, connector: &Connector, given: String) -> Result<String, ClientError> {
+        if !given.is_empty() {
+            return Ok(given);
+        }
+        let id = request_ids::choose(connector, self.path, &self.body)?;
+        let mut body = Vec::new();
+        prost::encoding::string::encode(REQUEST_ID_FIELD, &id, &mut body);
+        body.extend_from_slice(&self.body);
+        self.body = body.into();
+        Ok(id)
+    }
+
     fn send<'a>(
         self,
         connector: &'a Connector,
@@ -102,17 +132,6 @@ impl EncodedRequest {
             connector.call(call, route, send).await.inspect(|()| call_log::record(path))
         })
     }
-}
-
-/// Describes a write. An empty request id is first replaced with a new id.
-pub(crate) fn identified_write(
-    name: &'static str,
-    request_id: &mut String,
-) -> Result<Call, ClientError> {
-    if request_id.is_empty() {
-        *request_id = new_request_id()?;
-    }
-    Ok(Call::write(name, request_id.as_str()))
 }
 
 /// Waits until the channel accepts a request.

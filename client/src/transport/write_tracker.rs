@@ -20,8 +20,8 @@ pub struct WriteSummary {
     pub unresolved: BTreeSet<String>,
     /// The request id of the write that was acknowledged last.
     pub last_applied: Option<String>,
-    /// Whether any write got a rejection that is recorded in the Raft log. A retry with the same
-    /// request id gets the same rejection.
+    /// Whether the last write got a rejection that is recorded in the Raft log. A retry with the
+    /// same request id gets the same rejection.
     pub has_final_rejection: bool,
 }
 
@@ -88,6 +88,11 @@ impl WriteTracker {
     }
 }
 
+/// Returns whether the running job's writes are held back instead of being sent.
+pub(crate) fn blocks_writes() -> bool {
+    CURRENT.try_with(|tracker| tracker.state().is_stopped).unwrap_or(false)
+}
+
 /// One write of a tracked job. If it is dropped before `end` is called, the write's outcome stays
 /// recorded as unknown.
 pub(crate) struct TrackedWrite(Option<(WriteTracker, String)>);
@@ -123,9 +128,9 @@ impl TrackedWrite {
         }
         let summary = &mut tracker.state().summary;
         summary.unresolved.remove(&request_id);
-        match error {
-            None => summary.last_applied = Some(request_id),
-            Some(error) => summary.has_final_rejection |= is_decided_by_log(error),
+        summary.has_final_rejection = error.is_some_and(is_decided_by_log);
+        if error.is_none() {
+            summary.last_applied = Some(request_id);
         }
     }
 }

@@ -332,7 +332,7 @@ impl Desk {
         cluster.call_timeout = Duration::from_secs(2);
         cluster.connect_timeout = Duration::from_millis(500);
         cluster.stream_stall_timeout = Duration::from_secs(1);
-        Ok(cluster)
+        Ok(cluster.with_request_ids(|_| registry_client::new_request_id()))
     }
 
     /// One who asks one thing at a time, as the log names him.

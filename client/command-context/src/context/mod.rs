@@ -68,8 +68,8 @@ impl Global {
         Ok(ReadClient::new(self.connector()?))
     }
 
-    /// Returns the value of `--request-id`. Without that flag it returns an empty string, which
-    /// makes the client library generate an id.
+    /// Returns the value of `--request-id`. Without that flag it returns an empty string, and the
+    /// connector then takes an id from [`crate::unfinished`] if the write could book twice.
     pub fn write_id(&self) -> String {
         self.request_id.clone().unwrap_or_default()
     }
@@ -112,7 +112,10 @@ impl Global {
     }
 
     fn connector_to(&self, endpoints: Vec<String>, identity: Identity) -> Result<Connector> {
-        let mut cluster = Cluster::new(endpoints, identity);
+        let mut cluster = Cluster::new(endpoints, identity.clone());
+        if let Some(unfinished) = self.unfinished.clone() {
+            cluster = cluster.with_request_ids(move |write| unfinished.id_for(&identity, write));
+        }
         cluster.cluster_id = self.connection.cluster_id()?.map(|(_, id)| id);
         cluster.call_timeout = Duration::from_secs(self.timeout);
         Ok(cluster.connector()?)

@@ -89,6 +89,7 @@ final class RealNodes {
   private static long reserveAndWatch(RegistryClient exchange, String date, Trade sale) {
     ReserveRequest order =
         ReserveRequest.newBuilder()
+            .setRequestId(date + ":order-" + sale.getTradeNumber())
             .setDate(date)
             .setAccountId(sale.getSellerAccount())
             .setInstrument(sale.getInstrument())

@@ -60,6 +60,7 @@ impl<'a> Parties<'a> {
         let mut cluster = Cluster::new([self.settings.endpoint()], identity);
         cluster.cluster_id = Some(self.settings.cluster_id.clone());
         cluster.learns_nodes = false;
-        Ok(cluster.connector()?)
+        // The sandbox never repeats a write after a restart, so its ids need not be stored.
+        Ok(cluster.with_request_ids(|_| registry_client::new_request_id()).connector()?)
     }
 }

@@ -1,6 +1,6 @@
 //! A mock node that opens accounts, with certificates for one registry officer.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use registry_client::pki::{self, Layout, Role};
@@ -16,8 +16,10 @@ use tonic::transport::{Certificate, Identity, Server, ServerTlsConfig};
 use tonic::{Request, Response, Status};
 
 /// Opens an account whenever it is asked to. It never responds if the account's name is `Hang`.
-#[derive(Clone, Default)]
+/// It also moves holdings, and never responds to a move while `dir` has a file named `hang`.
+#[derive(Clone)]
 struct Node {
+    dir: PathBuf,
     request_ids: Arc<Mutex<Vec<String>>>,
 }
 
@@ -58,9 +60,15 @@ impl AccountService for Node {
 
     async fn move_holding(
         &self,
-        _: Request<MoveHoldingRequest>,
+        request: Request<MoveHoldingRequest>,
     ) -> Result<Response<MoveHoldingReply>, Status> {
-        Err(Status::unimplemented("not in this test"))
+        let hangs = self.dir.join("hang").exists();
+        let request_id = request.into_inner().request_id;
+        self.request_ids.lock().expect("no panic while held").push(request_id);
+        if hangs {
+            std::future::pending::<()>().await;
+        }
+        Ok(Response::new(MoveHoldingReply::default()))
     }
 
     async fn get_account(
@@ -89,7 +97,7 @@ impl Bed {
         };
         pki::init(&pki, &layout).expect("a fresh folder");
         let runtime = Runtime::new().expect("a runtime");
-        let node = Node::default();
+        let node = Node { dir: dir.path().to_owned(), request_ids: Arc::default() };
         let address = runtime.block_on(async {
             let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).expect("a free port");
             let address = incoming.local_addr().expect("bound").to_string();
@@ -101,7 +109,7 @@ impl Bed {
         Self { node, address, dir, _runtime: runtime }
     }
 
-    /// The request ids of the account openings that the node has accepted, oldest first.
+    /// The request ids of the writes that the node has accepted, oldest first.
     pub(crate) fn request_ids(&self) -> Vec<String> {
         self.node.request_ids.lock().expect("no panic while held").clone()
     }

@@ -7,7 +7,7 @@ use registry_client::proto::{
     ComplianceFile, Consistency, ControlledCommand, FileApproval, FileState, ListProposalsRequest,
     ProposeRequest,
 };
-use registry_client::{ClientError, ReadClient, RegistryClient, hex};
+use registry_client::{ClientError, ReadClient, RegistryClient, hex, new_request_id};
 use registry_command_context::proposals::display;
 use registry_presentation::output::Record;
 use sha2::{Digest as _, Sha256};
@@ -83,7 +83,7 @@ pub(super) async fn propose_once(
         let derived = Sha256::new_with_prefix(&content).chain_update(ended_proposal.to_be_bytes());
         let reply = match client.propose(request(hex(&derived.finalize()))).await {
             // The rejection may be a stored response whose cause has been removed since.
-            Err(ClientError::Rejected(_)) => client.propose(request(String::new())).await?,
+            Err(ClientError::Rejected(_)) => client.propose(request(new_request_id()?)).await?,
             reply => reply?,
         };
         if let Some(open) = open_proposals(reads).await?.into_iter().find(|it| it.is_for(file)) {

@@ -39,6 +39,8 @@ class Method(Generic[Reply]):
     name: str
     kind: Kind
     reply_type: type[Reply]
+    natural_key: str | None = None
+    """The field with which a write cannot book twice, or "" if it never can book twice."""
 
     @property
     def path(self) -> str:

@@ -23,7 +23,7 @@ _LIST_POLICIES = Method("ProofService", "ListPolicies", Kind.READ, ListPoliciesR
 
 
 async def call(session: Session, method: Method[Reply], request: Message) -> Reply:
-    """Performs a unary call. A write without a request id gets a random id for all its attempts."""
+    """Performs a unary call. All attempts of a write have the same request id."""
     if method.name == "ReleasePledge" and not getattr(request, "quantity_tco2e", 0):
         # `warnings.warn` would break programs that treat warnings as errors.
         _log.warning(
@@ -32,7 +32,7 @@ async def call(session: Session, method: Method[Reply], request: Message) -> Rep
         )
     request_ids = []
     if method.kind == Kind.WRITE:
-        request_ids = [request_id_of(request) or new_request_id()]
+        request_ids = [request_id_of(request) or _random_id(method, request)]
         setattr(request, "request_id", request_ids[0])  # noqa: B010 (the type has no such field)
     message = encode(request)
     signature = await sign(session, method, message)
@@ -43,6 +43,18 @@ async def call(session: Session, method: Method[Reply], request: Message) -> Rep
             attempt.channel, method, message, attempt.timeout, attempt.headers + extra_headers
         ),
     )
+
+
+def _random_id(method: Method[Reply], request: Message) -> str:
+    """Returns an id for a write with a natural key. A restart would lose that id."""
+    key = method.natural_key
+    if key is None or (key and not getattr(request, key)):
+        raise ValueError(
+            f"{method.name} was not sent, because it has no request_id, and repeating it would "
+            "book it again. Pass request_id=ids.get(key), where ids is a RequestIds and key is "
+            "your own name for this operation" + (f", or give its {key}" if key else "")
+        )
+    return new_request_id()
 
 
 async def call_stream(

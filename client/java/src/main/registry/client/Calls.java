@@ -14,7 +14,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import registry.client.Nodes.Route;
@@ -70,8 +69,15 @@ final class Calls {
     return single(retries(method, route), request);
   }
 
-  /** Sends a write under the request's own id, or under a random id if that is empty. */
-  <Q extends Message, A> A write(MethodDescriptor<Q, A> method, Q request) {
+  /** Sends a write under the request's own id. Only a write with a natural key may have no id. */
+  <Q extends Message, A> A write(MethodDescriptor<Q, A> method, Q request, boolean hasNaturalKey) {
+    if (!hasNaturalKey && requestId(request).isEmpty()) {
+      throw new IllegalArgumentException(
+          method.getBareMethodName()
+              + " was not sent, because it has no request_id, and repeating it would book it "
+              + "again. Pass a RequestIds object and your own key for this operation, or set an "
+              + "id that you have stored");
+    }
     return signAndWrite(method, identified(request), false);
   }
 
@@ -82,25 +88,8 @@ final class Calls {
       throw new IllegalArgumentException(
           "the request has a request id, so it cannot also use the stored id of " + key);
     }
-    return withStoredId(
-        ids, key, id -> signAndWrite(method, withRequestId(request, id.value()), !id.isNew()));
-  }
-
-  static <A> A withStoredId(RequestIds ids, String key, Function<RequestIds.Id, A> write) {
     RequestIds.Id id = ids.acquire(key);
-    try {
-      return write.apply(id);
-    } catch (RejectedException rejected) {
-      if (ids.renewsAutomatically() && rejected.needsNewRequestId()) {
-        try {
-          ids.replace(key, id.value());
-        } catch (SetupException unwritable) {
-          // The old id stays, which is safe: it gets the same rejection again.
-          rejected.addSuppressed(unwritable);
-        }
-      }
-      throw rejected;
-    }
+    return signAndWrite(method, withRequestId(request, id.value()), !id.isNew());
   }
 
   private <Q extends Message, A> A signAndWrite(

@@ -28,7 +28,7 @@ import registry.v1.PledgeServiceGrpc;
  *
  * <pre>{@code
  * Identity identity = Identity.fromPki(Path.of("pki"), "bank-102");
- * RequestIds ids = RequestIds.permanent(Path.of("request-ids"));
+ * RequestIds ids = new RequestIds(Path.of("request-ids"));
  * try (RegistryClient client = RegistryClient.connect(List.of("127.0.0.1:7111"), identity)) {
  *   client.cash().deposit(request, ids, "deposit/17");
  * }

@@ -74,7 +74,6 @@ public final class RequestIds {
   }
 
   private final Path path;
-  private final boolean renewsAutomatically;
   private final Map<String, String> ids = new HashMap<>();
 
   /** The length of the file's part that {@link #ids} reflects, and the last line of that part. */
@@ -87,18 +86,13 @@ public final class RequestIds {
   private boolean isSynced = true;
 
   /**
-   * Names a file in which a key gets a new id automatically after a stored rejection.
+   * Names a file in which a key keeps its id until you call {@link #renew}. Repeating a write under
+   * its key then always returns the first outcome, even if that was a rejection.
    *
-   * <p>A program that repeats its writes after a crash can then book a write that was rejected
-   * before, such as a trade that the exchange has cancelled since. Prefer {@link #permanent}.
+   * <p>The file is created when the first id is stored. Its folder must exist.
    */
   public RequestIds(Path file) {
-    this(file, true);
-  }
-
-  private RequestIds(Path file, boolean renewsAutomatically) {
     this.path = file.toAbsolutePath();
-    this.renewsAutomatically = renewsAutomatically;
     // Read the ids now, to notice if the file is lost before its first use.
     if (Files.exists(path)) {
       try {
@@ -109,14 +103,9 @@ public final class RequestIds {
     }
   }
 
-  /**
-   * Names a file in which a key keeps its id until you call {@link #renew}. Repeating a write under
-   * its key then always returns the first outcome, even if that was a rejection.
-   *
-   * <p>The file is created when the first id is stored. Its folder must exist.
-   */
+  /** Does the same as {@link #RequestIds(Path)}. */
   public static RequestIds permanent(Path file) {
-    return new RequestIds(file, false);
+    return new RequestIds(file);
   }
 
   /**
@@ -132,10 +121,6 @@ public final class RequestIds {
       key = ids.keySet().stream().filter(it -> ids.get(it).equals(rejected)).findAny();
     }
     return rejection.needsNewRequestId() && key.isPresent() && replace(key.get(), rejected);
-  }
-
-  boolean renewsAutomatically() {
-    return renewsAutomatically;
   }
 
   /**

@@ -37,7 +37,8 @@ public final class TradeStreams {
    * has accepted for the day. The chunks are signed if the identity has a signing key.
    *
    * <p>After an exception or a restart, call this method again with the same trades. The chunks'
-   * request ids are stored under the keys {@code DATE/chunk-NUMBER}.
+   * request ids are stored under the keys {@code DATE/chunk-NUMBER}. After a rejection, call {@link
+   * RequestIds#renew} first.
    */
   public long submit(TradingDay day, RequestIds ids) {
     List<Trade> trades = day.trades();
@@ -60,7 +61,8 @@ public final class TradeStreams {
    * before you submit the next chunk, which could otherwise overtake this chunk.
    */
   public SubmitTradesReply submitChunk(TradeChunk chunk, RequestIds ids, String key) {
-    return Calls.withStoredId(ids, key, id -> send(chunk.toByteString(), id.value(), !id.isNew()));
+    RequestIds.Id id = ids.acquire(key);
+    return send(chunk.toByteString(), id.value(), !id.isNew());
   }
 
   private SubmitTradesReply send(ByteString chunk, String id, boolean wasUsed) {
@@ -121,8 +123,8 @@ public final class TradeStreams {
    * Each trade succeeds or fails independently, so check every outcome. A retried trade can be
    * settled after a later trade of the list.
    *
-   * <p>A request with an empty id gets a random id. To survive a crash, set ids that you have
-   * stored.
+   * <p>A request with an empty id gets a random id, because the ledger settles each trade number
+   * once. Set ids that you have stored if a rejected trade must stay rejected when it is repeated.
    */
   public List<Outcome<SettleTradeRequest, SettleTradeReply>> settle(
       List<SettleTradeRequest> trades) {

@@ -24,6 +24,7 @@ import org.junit.Test;
 import org.junit.rules.TemporaryFolder;
 import registry.client.MockCluster.Step;
 import registry.v1.Cash.DepositRequest;
+import registry.v1.Cash.RequestWithdrawalRequest;
 import registry.v1.CashServiceGrpc;
 
 public final class RequestIdsTest {
@@ -57,12 +58,30 @@ public final class RequestIdsTest {
   }
 
   @Test
-  public void onlyAStoredRejectionGivesTheKeyANewId() {
+  public void noRejectionGivesTheKeyANewId() {
     depositFailing(refuse(Status.ALREADY_EXISTS, "REQUEST_ID_REUSED", "log_index", "7"));
     depositFailing(refuse(Status.FAILED_PRECONDITION, "SIGNATURE_NEEDED", "log_index", "8"));
     depositFailing(refuse(Status.NOT_FOUND, "UNKNOWN_ACCOUNT", "log_index", "9"));
     assertEquals(1, cluster.field("request_id").stream().distinct().count());
-    assertNotEquals(cluster.field("request_id").get(0), new RequestIds(file).idOf("付款-1"));
+    assertEquals(cluster.field("request_id").get(0), new RequestIds(file).idOf("付款-1"));
+  }
+
+  @Test
+  public void onlyAWriteWithANaturalKeyIsSentWithoutTheCallersId() {
+    cluster.script(CashServiceGrpc.getDepositMethod(), refuse(Status.NOT_FOUND, "UNKNOWN_ACCOUNT"));
+    CashClient cash = cluster.client("a:1").cash();
+    List<Runnable> unnamed =
+        List.of(
+            () -> cash.deposit(DepositRequest.getDefaultInstance()),
+            () -> cash.requestWithdrawal(RequestWithdrawalRequest.getDefaultInstance()));
+    for (Runnable write : unnamed) {
+      String message = assertThrows(IllegalArgumentException.class, write::run).getMessage();
+      assertTrue(message, message.contains("request_id"));
+    }
+    DepositRequest referenced = DepositRequest.newBuilder().setBankReference("in-1").build();
+    assertThrows(RejectedException.class, () -> cash.deposit(referenced));
+    assertEquals(List.of("in-1"), cluster.field("bank_reference"));
+    assertNotEquals(List.of(""), cluster.field("request_id"));
   }
 
   @Test

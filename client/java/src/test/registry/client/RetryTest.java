@@ -41,7 +41,7 @@ public final class RetryTest {
   }
 
   private static void deposit(RegistryClient client) {
-    client.cash().deposit(DepositRequest.getDefaultInstance());
+    client.cash().deposit(DepositRequest.newBuilder().setBankReference("in-1").build());
   }
 
   private static Step notLeader(String leader) {
