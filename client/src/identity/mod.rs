@@ -28,7 +28,7 @@ pub struct Identity {
     pub(crate) files: String,
     pub(crate) signing_key: Option<SigningKey>,
     /// The revocation lists against which the nodes' certificates are checked. Empty if the caller
-    /// has not enabled that check.
+    /// has no such list.
     revocation_lists: Vec<Arc<RevocationList>>,
 }
 
@@ -38,6 +38,10 @@ impl Identity {
     /// If a signing key is in the same directory as the private key, the identity
     /// [signs requests with that key](Identity::signing_with). For `bank-102.key`, the signing key
     /// is `bank-102.signing.key`.
+    ///
+    /// If a revocation list is in the same directory as the CA certificate, the identity
+    /// [refuses revoked nodes](Identity::checking_revocation). For `client-ca.pem`, the list is
+    /// `client-ca.crl`.
     ///
     /// # Errors
     /// `Setup`, naming the file that cannot be read or contains no PEM.
@@ -50,6 +54,10 @@ impl Identity {
             key_pem: read_pem(key, "PRIVATE KEY")?,
             files: text!("CA certificate {} and certificate {}", ca.display(), cert.display()),
         };
+        let list = ca.with_extension("crl");
+        // A link to a missing file is an error, because somebody meant the list to be checked.
+        let has_list = list.symlink_metadata().is_ok();
+        let identity = if has_list { identity.checking_revocation(&list)? } else { identity };
         let beside = key.with_extension("signing.key");
         if beside.exists() { identity.signing_with(&beside) } else { Ok(identity) }
     }
@@ -87,7 +95,7 @@ impl Identity {
         &self.ca_pem
     }
 
-    /// Enables revocation checks with the lists in the file `crl` (PEM or DER).
+    /// Adds the revocation lists in the file `crl` (PEM or DER).
     ///
     /// The client refuses a node if the node's certificate or its issuing CA is revoked, and calls
     /// the remaining nodes instead.

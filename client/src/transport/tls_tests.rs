@@ -157,9 +157,9 @@ async fn a_revoked_node_is_refused_by_a_client_with_the_list_even_after_a_renewa
     let dir = tempfile::tempdir().expect("a folder");
     make_pki(dir.path());
     let revoked = start_node(dir.path()).await;
-    let list = pki::revoke_node(dir.path(), "sh-1").expect("revoked").remove(0);
     let plain = Identity::from_pki(dir.path(), "registry-officer-1").expect("made by init");
-    let checking = plain.clone().checking_revocation(&list).expect("the client CA's list");
+    pki::revoke_node(dir.path(), "sh-1").expect("revoked");
+    let checking = Identity::from_pki(dir.path(), "registry-officer-1").expect("made by init");
 
     let registry = client(&revoked, checking.clone());
     assert!(refused(&registry).await.contains("a node's certificate is revoked"));
@@ -176,7 +176,7 @@ async fn a_revoked_node_is_refused_by_a_client_with_the_list_even_after_a_renewa
     assert!(revoked.asked().is_empty());
 
     let unchecked = client(&revoked, plain).open_account(OpenAccountRequest::default()).await;
-    unchecked.expect("the check is opt-in");
+    unchecked.expect("this identity was read before the list existed");
 }
 
 #[test]
@@ -193,4 +193,7 @@ fn a_missing_damaged_or_foreign_revocation_list_is_an_error() {
         let error = identity.checking_revocation(&dir.path().join(file)).expect_err(file);
         assert!(error.to_string().contains(why), "{error}");
     }
+    std::fs::write(dir.path().join("client-ca.crl"), "half a copy").expect("a file");
+    let error = Identity::from_pki(dir.path(), "registry-officer-1").expect_err("a damaged list");
+    assert!(error.to_string().contains("client-ca.crl cannot be used"), "{error}");
 }

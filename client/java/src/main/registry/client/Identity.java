@@ -7,6 +7,7 @@ import io.grpc.TlsChannelCredentials;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -73,7 +74,12 @@ public final class Identity {
         : identity;
   }
 
-  /** Reads the CA certificates, the caller's TLS certificate and its PKCS #8 key from PEM files. */
+  /**
+   * Reads the CA certificates, the caller's TLS certificate and its PKCS #8 key from PEM files.
+   *
+   * <p>If the CA file's folder has a revocation list of the same name, such as {@code
+   * client-ca.crl} for {@code client-ca.pem}, every identity refuses the nodes on that list.
+   */
   public static Identity fromFiles(Path ca, Path certificate, Path privateKey) {
     List<byte[]> chain = PemFiles.sections(certificate, PemFiles.text(certificate), "CERTIFICATE");
     List<byte[]> keys = PemFiles.sections(privateKey, PemFiles.text(privateKey), "PRIVATE KEY");
@@ -84,7 +90,8 @@ public final class Identity {
                 new ByteArrayInputStream(PemFiles.encode("PRIVATE KEY", keys.subList(0, 1))));
     String description = "CA certificate " + ca + " and TLS certificate " + certificate;
     return new Identity(
-        description, authorities(ca), parse(certificate, chain), key, emptyList(), null);
+            description, authorities(ca), parse(certificate, chain), key, emptyList(), null)
+        .checkingListBeside(ca);
   }
 
   /** Takes the caller's TLS certificate and key from key managers, for example of a key store. */
@@ -92,7 +99,14 @@ public final class Identity {
     KeyManager[] copy = keyManagers.clone();
     String description = "CA certificate " + ca + " and the program's key manager";
     return new Identity(
-        description, authorities(ca), emptyList(), it -> it.keyManager(copy), emptyList(), null);
+            description, authorities(ca), emptyList(), it -> it.keyManager(copy), emptyList(), null)
+        .checkingListBeside(ca);
+  }
+
+  private Identity checkingListBeside(Path ca) {
+    Path list = ca.resolveSibling(ca.getFileName().toString().replaceFirst("\\.[^.]*$", "") + ".crl");
+    // A link to a missing file is an error, because somebody meant the list to be checked.
+    return Files.exists(list, LinkOption.NOFOLLOW_LINKS) ? checkingRevocation(list) : this;
   }
 
   private static List<X509Certificate> authorities(Path ca) {

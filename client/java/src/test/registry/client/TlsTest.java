@@ -54,7 +54,7 @@ public final class TlsTest {
   }
 
   private static void deposit(RegistryClient client) {
-    client.cash().deposit(DepositRequest.getDefaultInstance());
+    client.cash().deposit(DepositRequest.newBuilder().setRequestId("deposit-1").build());
   }
 
   private void assertBookedAtTheValidNode(Identity identity, String... nodes) {
@@ -66,9 +66,8 @@ public final class TlsTest {
 
   @Test
   public void nodesWithBadCertificatesGetNoRequest() throws IOException {
-    Identity identity = identity("user").checkingRevocation(PKI.resolve("ca.crl"));
     assertBookedAtTheValidNode(
-        identity,
+        identity("user"),
         start("expired-node"),
         start("misnamed-node"),
         start("foreign-node"),
@@ -78,9 +77,10 @@ public final class TlsTest {
 
   @Test
   public void revocationListOutlivesARenewalAndEndsTheCallEarly() throws IOException {
-    Identity identity = identity("user").checkingRevocation(PKI.resolve("ca.crl"));
-    try (RegistryClient client = settings(identity, start("revoked-node")).build()) {
-      client.renew(identity("user"));
+    Path caWithoutList = Files.copy(PKI.resolve("ca.pem"), folder.getRoot().toPath().resolve("ca"));
+    try (RegistryClient client = settings(identity("user"), start("revoked-node")).build()) {
+      client.renew(
+          Identity.fromFiles(caWithoutList, PKI.resolve("user.pem"), PKI.resolve("user.key")));
       SetupException error = assertThrows(SetupException.class, () -> deposit(client));
       assertTrue(error.getMessage(), error.getMessage().contains("is revoked"));
     }
