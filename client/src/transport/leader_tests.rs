@@ -133,11 +133,13 @@ async fn a_tracker_knows_the_outcome_of_each_write_and_lets_none_begin_once_stop
     let (client, tracker) = (client(&[&node.address], PATIENT), WriteTracker::default());
     for id in ["applied", "rejected", "unknown", "denied"] {
         drop(tracker.track(client.open_account(request(id))).await);
+        if id != "unknown" {
+            assert_eq!(tracker.summary().has_final_rejection, id == "rejected", "{id}");
+        }
     }
     let summary = tracker.stop();
     assert_eq!(summary.unresolved.iter().collect::<Vec<_>>(), ["unknown"]);
     assert_eq!(summary.last_applied.as_deref(), Some("applied"));
-    assert!(summary.has_final_rejection);
 
     let late = tracker.track(client.open_account(request("late")));
     assert!(futures::FutureExt::now_or_never(late).is_none());
