@@ -52,7 +52,7 @@ async fn indexed(file: &Path) -> anyhow::Result<Vec<u8>> {
     eventually("the day to be indexed", DEADLINE, || async { Ok(fs::read(file).ok()) }).await
 }
 
-/// Settles both days. Returns the first day's trades of firm 1, and its other trades.
+/// Settles both days. Returns the first day's trades as firm 1 sees its own, and the others.
 async fn settle_days(scene: &Scene) -> anyhow::Result<(Vec<Trade>, Vec<Trade>)> {
     let market = scene.open_firms(8, 100_000).await?;
     let (registry, exchange) = (scene.year.registry(), scene.cluster.exchange()?);
@@ -61,7 +61,12 @@ async fn settle_days(scene: &Scene) -> anyhow::Result<(Vec<Trade>, Vec<Trade>)> 
         Box::pin(day.settle(registry, &exchange, 64)).await?;
     }
     let is_own = |trade: &Trade| trade.buyer_account == 1 || trade.seller_account == 1;
-    Ok(market.trades(DAYS[0], 1, 200)?.into_iter().partition(is_own))
+    let (own, others): (Vec<_>, _) = market.trades(DAYS[0], 1, 200)?.into_iter().partition(is_own);
+    let own_side = |trade: Trade| match trade.buyer_account {
+        1 => Trade { seller_account: 0, seller_bank: 0, ..trade },
+        _ => Trade { buyer_account: 0, buyer_bank: 0, ..trade },
+    };
+    Ok((own.into_iter().map(own_side).collect(), others))
 }
 
 /// Damages the trades of account 1, with which the file begins. The node notices the damage only if

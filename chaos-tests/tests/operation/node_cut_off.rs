@@ -54,7 +54,7 @@ async fn pledged(cluster: &Cluster, close: &Close, nodes: &[u64]) -> anyhow::Res
 
 /// Reads of a bank at one node, which asks no other.
 fn only_at(cluster: &Cluster, node: u64) -> anyhow::Result<ReadClient> {
-    let identity = Identity::from_pki(&cluster.plan().pki_dir(), "bank-105")?;
+    let identity = Identity::from_pki(&cluster.plan().pki_dir(), &format!("bank-{PLEDGEE}"))?;
     let mut there = registry_client::Cluster::new([cluster.endpoint(node)?], identity);
     there.learns_nodes = false;
     Ok(ReadClient::new(there.connector()?.with_timeout(DEADLINE)))
@@ -177,7 +177,7 @@ async fn a_node_cut_off_denies_no_pledge_and_its_feed_ends() -> anyhow::Result<(
     let found = alone.verify_pledge(verification(known, Consistency::StaleOk)).await?;
     assert!(found.recognised && found.stamp.is_some_and(|stamp| stamp.stale));
     // Whoever knows another node learns the truth there, also of what there is not.
-    let reads = ReadClient::new(cluster.connect_to("bank-105", &[lonely, leader])?);
+    let reads = ReadClient::new(cluster.connect_to(&format!("bank-{PLEDGEE}"), &[lonely, leader])?);
     let found = reads.verify_pledge(verification(unheard, Consistency::StaleOk)).await?;
     assert!(found.recognised);
     let none = reads.verify_pledge(verification(999, Consistency::StaleOk)).await;

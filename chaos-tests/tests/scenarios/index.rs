@@ -227,6 +227,7 @@ topic! { queries:
     a_caller_lists_its_own_records_without_a_flag
     a_caller_looks_up_its_own_request
     a_firm_sees_only_its_own_trades
+    a_listed_trade_hides_the_other_party
     a_wrong_question_names_its_field
     an_overview_shows_each_role_its_part
     balances_and_statements_show_earlier_positions

@@ -80,6 +80,8 @@ export const bankNamed = (id) => (Number(id) > 0 ? html`${id}<${Name} party=${`b
 
 /** Returns an account's number, as a link if the user can open other accounts. @param {number} id */
 export function accountLink(id) {
+  // The other party of a firm's listed trade has no number.
+  if (!id) return '';
   const { now } = present();
   const mayLook = now?.pages.includes('account') && now.role !== 'firm';
   return mayLook ? html`<a href=${link('account', { account: id })}>${id}</a>` : id;

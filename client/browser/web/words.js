@@ -50,6 +50,7 @@ export function heldFor(code) {
   if (code === 'CASH_SHORT') return t('insufficient cash');
   if (code === 'PLEDGED') return t('allowances are pledged');
   if (code === 'ACCOUNT_FROZEN') return t('account is frozen');
+  if (code === 'UNDISCLOSED') return t('not disclosed');
   return code;
 }
 

@@ -188,7 +188,7 @@ operations! {
     }
     // The ledger checks that a firm requests certificates only for its own pledges.
     ProofService {
-        151 CertifyPledge: proof::pledge, by &[REGISTRY, EXCHANGE, BANK, FIRM], since 11;
+        151 CertifyPledge: proof::pledge, by &[REGISTRY, BANK, FIRM], since 11;
         152 CertifyCompliance: proof::compliance, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id, since 11;
         153 CertifyCancellation: proof::cancellation, by &[REGISTRY, FIRM_OWN],
@@ -203,7 +203,7 @@ operations! {
             of account |asked| asked.account_id, since 15;
         157 CertifyMeasure: emissions::certify_measure, by &[REGISTRY, BANK, FIRM_OWN],
             of account |asked| asked.account_id, since 15;
-        158 IssuePledgeCertificate: asked::dated_pledge, by &[REGISTRY, EXCHANGE, BANK, FIRM],
+        158 IssuePledgeCertificate: asked::dated_pledge, by &[REGISTRY, BANK, FIRM],
             with request, since 16;
     }
     EmissionsService {

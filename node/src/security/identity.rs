@@ -314,7 +314,7 @@ impl Caller {
     /// Returns the caller without checking which party it may act for.
     ///
     /// This is for an RPC whose parties are known only after a lookup. The handler must then check
-    /// the caller itself, for example with [`Caller::require_account`].
+    /// the caller itself, for example with [`Caller::is`].
     pub(crate) fn of_party(extensions: &Extensions) -> Result<Self, AccessError> {
         Self::any(extensions)
     }
@@ -359,26 +359,6 @@ impl Caller {
             }
             (true, _, Role::Bank) => Err(self.denied("act for a bank other than itself")),
             (true, ..) => Err(self.denied("do this for any account other than its own")),
-        }
-    }
-
-    /// If the caller may act only for itself (`Scope::Own`), checks that it is the holder of this
-    /// account.
-    pub(crate) fn require_account(&self, account_id: u64) -> Result<(), AccessError> {
-        match self.scope {
-            Scope::Own if !self.is(Role::Firm, account_id) => {
-                Err(self.denied("see another party's data"))
-            }
-            Scope::Own | Scope::All | Scope::Names => Ok(()),
-        }
-    }
-
-    /// Returns whether the caller may read the loan contract of a pledge to the bank `pledgee`.
-    /// Other banks and the exchange see only the collateral, the pledgee and the value.
-    pub(crate) fn may_see_contract_of(&self, pledgee: u64) -> bool {
-        match self.principal.role {
-            Role::Bank => self.is(Role::Bank, pledgee),
-            role => role != Role::Exchange,
         }
     }
 
@@ -447,7 +427,7 @@ impl Caller {
 
     /// Returns whether the caller has this role and id. The role matters because a firm, a bank and
     /// a province may share an id.
-    fn is(&self, role: Role, id: u64) -> bool {
+    pub(crate) fn is(&self, role: Role, id: u64) -> bool {
         self.principal.role == role && self.principal.id() == Some(id)
     }
 

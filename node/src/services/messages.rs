@@ -59,6 +59,7 @@ registry_ledger::messages! {
     day_not_cleared(date: Day, state: Quoted) =
         "{date} is {state}; its clearing result is available only after the day is cleared";
     pledge_step_of_other_party() = "this step of the pledge must be taken by another party";
+    pledge_not_for_sale() = "this pledge is not under enforcement, so its collateral cannot be sold";
     proposal_of_other_user() =
         "another user submitted this proposal; only that user may withdraw it";
     repo_allowances_short() =

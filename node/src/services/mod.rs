@@ -32,6 +32,7 @@ mod repo;
 mod roster;
 pub(crate) mod rpc;
 mod settlement;
+mod view;
 
 use std::future::{Future, pending};
 use std::pin::pin;

@@ -96,6 +96,8 @@ pub(crate) async fn act(
         step.pledge_id
     ));
 
+    // The consent for the search also lets the other bank verify the pledge.
+    search(console, cluster, owner.account_id, pledged).await?;
     let mut rows = Vec::new();
     for node in cluster.node_ids() {
         let reads = ReadClient::new(cluster.connect_to(&format!("bank-{OTHER}"), &[node])?);
@@ -116,7 +118,6 @@ pub(crate) async fn act(
         ]);
     }
     console.table(&["node", "log index", "status", "value (yuan)", "close"], rows);
-    search(console, cluster, owner.account_id, pledged).await?;
 
     // Offer one tonne more than the firm has free, so that the offer must include a pledged tonne.
     let held = GetAccountRequest { account_id: owner.account_id, ..Default::default() };

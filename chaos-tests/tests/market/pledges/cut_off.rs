@@ -37,8 +37,8 @@ async fn a_city_cut_off_says_unavailable_and_never_that_there_is_none() -> anyho
     let (firm, bank) = (firm_in(&scene, 1, "wuhan")?, bank_in(&scene, 105, "shanghai")?);
     let active = pledge(&firm, &bank, scene.year.officers(), offer(1, 105, 500, &close)).await?;
     assert!(verify_everywhere(&scene, "bank-105").await?.recognised);
-    let foreign = verify_everywhere(&scene, "bank-103").await?;
-    assert_eq!(foreign.pledge.context("a pledge")?.terms, None, "another bank sees the loan");
+    let foreign = bank_in(&scene, 103, "wuhan")?.reads().verify_pledge(verification(1)).await;
+    assert_eq!(reason(foreign), "NO_CONSENT");
 
     scene.cluster.links()?.cut("wuhan", "shanghai");
     // Each refused read retries until its timeout, so the reads run concurrently.

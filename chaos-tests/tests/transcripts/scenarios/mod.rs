@@ -1,5 +1,6 @@
 //! Runs each script of `tests/scenarios` as a test. The README there describes the language.
 
+mod confidentiality;
 mod expectation;
 mod inbox_checks;
 mod index;

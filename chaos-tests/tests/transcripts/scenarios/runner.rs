@@ -79,6 +79,21 @@ pub(super) async fn run(name: &str, path: &Path, mode: Mode) -> anyhow::Result<(
     Ok(())
 }
 
+/// Starts a cluster with these options and runs directives on it, for a test that continues in Rust.
+pub(super) async fn prepare(
+    name: &str,
+    options: &str,
+    directives: &[String],
+) -> anyhow::Result<Session> {
+    let mut runner = Runner::new(Box::pin(Setup::parse(options)?.start(name)).await?);
+    for directive in directives {
+        let done = Box::pin(runner.direct(directive, "")).await;
+        ensure!(runner.failures.is_empty(), "{}", runner.failures.join("\n"));
+        done?;
+    }
+    Ok(runner.session)
+}
+
 struct Runner {
     session: Session,
     /// The latest inbox of each user.

@@ -120,13 +120,11 @@ impl HeldFirm<'_> {
                 let held = held("you must deposit more money at your settlement bank");
                 self.deposit(trade.buyer_bank, held).unwrap_or_else(topped_up)
             }
-            "CASH_SHORT" => waiting("the buyer is short of money"),
             "GOODS_SHORT" | "PLEDGED" if trade.seller_account == own => {
                 let held = held("you must move more allowances to your trading position");
                 self.transfer(instrument, &held).unwrap_or_else(topped_up)
             }
-            "GOODS_SHORT" | "PLEDGED" => waiting("the seller is short of allowances"),
-            _ => waiting("a party's account is frozen or restricted"),
+            _ => waiting("the other party cannot settle it yet, or a court has frozen your assets"),
         };
         Some(item.about(format!("{date}/{number}")).due(self.deadline_ms))
     }

@@ -126,10 +126,10 @@ pub enum PledgeCommand {
     Search(search::Search),
     /// Get a code with which another bank can verify a pledge (firm, bank).
     ///
-    /// The pledge's previous code stops working. Other banks need a code or a search consent only
-    /// while the parameter `private-pledges` is on.
+    /// The pledge's previous code stops working. Another bank needs a code or the firm's search
+    /// consent to verify the pledge.
     Code(search::Code),
-    /// Save a proof certificate of a pledge (registry, exchange, bank, firm).
+    /// Save a proof certificate of a pledge (registry, bank, firm).
     ///
     /// It shows the pledge's current state, without the details of the loan. Nodes of both cities
     /// sign it, and anybody can check it offline with `verify`.

@@ -31,8 +31,17 @@ pub(crate) fn reversal(step: &TradeStep) -> Record {
 fn sentence(record: &TradeRecord, before: Option<TradeStatus>) -> String {
     let trade = record.trade.clone().unwrap_or_default();
     let again = before == Some(TradeStatus::Held);
+    let sequence = record.sequence;
     match (record.status(), before) {
-        (TradeStatus::Accepted, None) => taken(&trade, record.sequence),
+        (TradeStatus::Accepted, None) if let Some(own) = own_side(&trade) => {
+            say!("accepted as number {sequence} of the day: {own}")
+        }
+        (TradeStatus::Accepted, _) if let Some(own) = own_side(&trade) => say!("corrected: {own}"),
+        (TradeStatus::Delivered, _) if let Some(own) = own_side(&trade) => say!("delivered: {own}"),
+        (TradeStatus::ReserveCovered, _) if let Some(own) = own_side(&trade) => {
+            say!("delivered with money that you owe to the reserve: {own}")
+        }
+        (TradeStatus::Accepted, None) => taken(&trade, sequence),
         (TradeStatus::Accepted, Some(_)) => replaced(&trade),
         (TradeStatus::Delivered, None) => settled(&trade),
         (TradeStatus::Delivered, Some(_)) => delivered(&trade, again),
@@ -48,6 +57,17 @@ fn sentence(record: &TradeRecord, before: Option<TradeStatus>) -> String {
         (TradeStatus::Unspecified, _) => {
             "changed in a way that this release of registryctl does not recognise".to_owned()
         }
+    }
+}
+
+/// Describes a firm's side of a trade whose other party is not disclosed.
+fn own_side(trade: &Trade) -> Option<String> {
+    let (tonnes, instrument, price) =
+        (grouped(trade.quantity_tco2e), &trade.instrument, &trade.price_yuan);
+    match (trade.buyer_account, trade.seller_account) {
+        (_, 0) => Some(say!("purchase of {tonnes} t {instrument} at {price} yuan")),
+        (0, _) => Some(say!("sale of {tonnes} t {instrument} at {price} yuan")),
+        _ => None,
     }
 }
 
@@ -147,6 +167,10 @@ fn held(trade: &Trade, reason: &str, again: bool) -> String {
             "tried again and still held: a court froze account {seller} or {buyer}, or its \
              allowances"
         ),
+        ("UNDISCLOSED", _) => {
+            "held, nothing moved: the other party could not settle, or a court froze your assets"
+                .to_owned()
+        }
         (reason, false) => say!("held, nothing moved: {reason}"),
         (reason, true) => say!("tried again and still held: {reason}"),
     }

@@ -54,7 +54,7 @@ const STATES: [&str; 2] = ["raft_state", "standing"];
 
 /// The reason codes that say why a trade is held (not yet delivered). Chinese tables show the code
 /// beside its description, so that the user can pass it to `registryctl explain`.
-pub const HELD_FOR: [&str; 3] = ["CASH_SHORT", "GOODS_SHORT", "ACCOUNT_FROZEN"];
+pub const HELD_FOR: [&str; 4] = ["CASH_SHORT", "GOODS_SHORT", "ACCOUNT_FROZEN", "UNDISCLOSED"];
 
 /// The codes that the `.proto` files do not define: a withdrawal's status and a dispute's reason.
 const CODES: [&str; 4] =

@@ -159,8 +159,7 @@ impl Ledger {
 
     /// Returns whether `private-pledges` hides a pledge's lender from a bank that has no
     /// verification code. A search consent does not disclose the lender.
-    #[must_use]
-    pub fn hides_pledgee(&self, bank: BankId, id: PledgeId, today: Date) -> bool {
+    fn hides_pledgee(&self, bank: BankId, id: PledgeId, today: Date) -> bool {
         self.has_private_pledges(today)
             && self.pledge_parties(id).is_some_and(|it| it.pledgee != bank)
     }
@@ -181,16 +180,17 @@ impl Ledger {
     /// Checks that a bank may read a pledge without a verification code.
     ///
     /// # Errors
-    /// Under `private-pledges`, rejects with `NO_CONSENT` if the pledge is to another bank and the
-    /// pledgor's search consent is not in force. An unknown pledge is left to the caller.
+    /// Rejects with `NO_CONSENT` if the pledge is to another bank and the pledgor's search consent
+    /// is not in force. An unknown pledge is left to the caller.
     pub fn check_pledge_reader(
         &self,
         bank: BankId,
         id: PledgeId,
         today: Date,
     ) -> Result<(), Rejection> {
-        let is_hidden = self.hides_pledgee(bank, id, today)
-            && self.pledge_parties(id).is_some_and(|it| !self.may_search(bank, it.pledgor, today));
+        let is_hidden = self
+            .pledge_parties(id)
+            .is_some_and(|it| it.pledgee != bank && !self.may_search(bank, it.pledgor, today));
         if is_hidden {
             return Err(Rejection::new(Reason::NoConsent, FIELD, messages::pledge_private(id.0)));
         }

@@ -4,20 +4,20 @@ mod events;
 pub(super) mod flows;
 mod repetition;
 
-use registry_ledger::{BankView, Ledger, SAFE_BY_DEFAULT};
+use registry_ledger::{BankId, BankView, Ledger, SAFE_BY_DEFAULT};
 use registry_proto::registry as proto;
 use registry_proto::registry::cash_service_server::CashService;
-use registry_proto::registry::{Bank, Consistency, ListBanksReply, ListBanksRequest};
+use registry_proto::registry::{Consistency, ListBanksReply, ListBanksRequest};
 use registry_proto::storage::log_command::Command;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status};
 
 use self::repetition::IncomingPayment;
 use crate::security::{Caller, Role, Scope};
-use crate::services::encode;
 use crate::services::parameters::today;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::writes::writes;
+use crate::services::{encode, view};
 
 pub(super) struct Cash(pub(super) Gateway);
 
@@ -105,15 +105,16 @@ impl CashService for Cash {
         request: Request<ListBanksRequest>,
     ) -> Result<Response<ListBanksReply>, Status> {
         let caller = Caller::of(request.extensions())?;
-        let (stamp, mut banks) = self
-            .0
-            .read(request.get_ref().consistency, |ledger| {
-                let encoded =
-                    |it: &BankView| encode::bank(it, ledger.bank_requires_second_person(it.id));
-                Ok(ledger.banks().iter().map(encoded).collect::<Vec<_>>())
-            })
-            .await?;
-        banks.iter_mut().for_each(|bank| show_to(&caller, bank));
+        let sees_amounts =
+            |bank: BankId| caller.scope == Scope::All || caller.is(Role::Bank, bank.0.into());
+        let list = |ledger: &Ledger| {
+            let shown = |bank: &BankView| match sees_amounts(bank.id) {
+                true => encode::bank(bank, ledger.bank_requires_second_person(bank.id)),
+                false => view::account::bank_name(bank),
+            };
+            Ok(ledger.banks().iter().map(shown).collect())
+        };
+        let (stamp, banks) = self.0.read(request.get_ref().consistency, list).await?;
         Ok(Response::new(ListBanksReply { stamp: Some(stamp), banks }))
     }
 
@@ -141,63 +142,5 @@ impl CashService for Cash {
     ) -> Result<Response<Self::GetPaymentInstructionsStream>, Status> {
         let _caller = Caller::of_bank(request.extensions(), request.get_ref().bank_id)?;
         flows::payment_instructions(&self.0, &request.into_inner()).await
-    }
-}
-
-/// Removes a bank's amounts if the caller may see only ids and names. A bank still sees its own
-/// amounts.
-fn show_to(caller: &Caller, bank: &mut Bank) {
-    let own = caller.principal.role == Role::Bank
-        && caller.principal.id() == Some(u64::from(bank.bank_id));
-    if caller.scope == Scope::All || own {
-        return;
-    }
-    bank.balance_yuan.clear();
-    bank.deposited_yuan.clear();
-    bank.interbank_yuan.clear();
-    bank.withdrawn_yuan.clear();
-    bank.proceeds_yuan.clear();
-    bank.second_person.clear();
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::security::Principal;
-
-    #[test]
-    fn a_bank_sees_no_other_banks_figures() {
-        let bank = |bank_id| Bank {
-            bank_id,
-            name: "a bank".into(),
-            balance_yuan: "3.00".into(),
-            deposited_yuan: "2.00".into(),
-            interbank_yuan: "1.00".into(),
-            withdrawn_yuan: "0.50".into(),
-            proceeds_yuan: "0.25".into(),
-            second_person: "on".into(),
-        };
-        let caller = |role, name: &str, scope| Caller {
-            principal: Principal { role, name: name.into() },
-            rpc: "registry.v1.CashService/ListBanks",
-            signature: None,
-            scope,
-        };
-        let shown = |caller: &Caller, bank_id| {
-            let mut shown = bank(bank_id);
-            show_to(caller, &mut shown);
-            shown
-        };
-        let own = caller(Role::Bank, "102", Scope::Names);
-        assert_eq!(shown(&own, 102), bank(102));
-        assert_eq!(shown(&own, 103).balance_yuan, "");
-        assert_eq!(shown(&own, 103).withdrawn_yuan, "");
-        assert_eq!(shown(&own, 103).proceeds_yuan, "");
-        assert_eq!(shown(&own, 103).second_person, "");
-        assert_eq!(shown(&own, 103).name, "a bank");
-        assert_eq!(shown(&caller(Role::Registry, "officer-1", Scope::All), 103), bank(103));
-        // A firm must not be treated as the bank, even if its account number equals the bank's id.
-        let firm = shown(&caller(Role::Firm, "102", Scope::Names), 102);
-        assert_eq!((firm.deposited_yuan.as_str(), firm.interbank_yuan.as_str()), ("", ""));
     }
 }

@@ -66,7 +66,7 @@ macro_rules! events {
 
 pub(in crate::services) use events;
 
-fn what(what: &EventKind) -> What {
+pub(in crate::services) fn what(what: &EventKind) -> What {
     match what {
         EventKind::Holder(event) => event.on_wire(),
         EventKind::Cash(event) => event.on_wire(),

@@ -12,8 +12,8 @@ use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
     AccountKind, AccountView, BankClearing, BankId, BankView, CashBalance, Clearing,
     ControlAccounts, DailyPrice, DayState, DaySummary, Fen, HeldReason, Holding, InstrumentCode,
-    InstrumentView, LedgerTime, OpenWithdrawal, Price, Proposal, Statement, Trade, TradeKind,
-    TradeRecord, TradeResult, TradeStatus,
+    InstrumentView, LedgerTime, OpenWithdrawal, Price, Proposal, Trade, TradeKind, TradeRecord,
+    TradeResult, TradeStatus,
 };
 use registry_proto::registry as proto;
 use tonic::Status;
@@ -171,12 +171,7 @@ pub(super) fn clearing(stamp: proto::Stamp, clearing: &Clearing) -> proto::Clear
 pub(super) fn trade(trade: &Trade) -> proto::Trade {
     proto::Trade {
         trade_number: trade.number.0,
-        kind: match trade.kind {
-            TradeKind::Listed => proto::TradeKind::Listed,
-            TradeKind::Block => proto::TradeKind::Block,
-            TradeKind::Auction => proto::TradeKind::Auction,
-        }
-        .into(),
+        kind: trade_kind(trade.kind).into(),
         instrument: trade.instrument.to_string(),
         buyer_account: u64::from(trade.buyer.0),
         seller_account: u64::from(trade.seller.0),
@@ -185,6 +180,14 @@ pub(super) fn trade(trade: &Trade) -> proto::Trade {
         quantity_tco2e: trade.quantity.0,
         price_yuan: format_price(trade.price),
         traded_at_ms: trade.traded_at.0,
+    }
+}
+
+pub(super) fn trade_kind(kind: TradeKind) -> proto::TradeKind {
+    match kind {
+        TradeKind::Listed => proto::TradeKind::Listed,
+        TradeKind::Block => proto::TradeKind::Block,
+        TradeKind::Auction => proto::TradeKind::Auction,
     }
 }
 
@@ -220,30 +223,6 @@ pub(super) fn trade_record(record: &TradeRecord) -> proto::TradeRecord {
         trade: Some(trade(&record.trade)),
         status,
         reason,
-    }
-}
-
-pub(super) fn statement(stamp: proto::Stamp, statement: &Statement) -> proto::GetStatementReply {
-    proto::GetStatementReply {
-        stamp: Some(stamp),
-        date: statement.date.to_string(),
-        account_id: u64::from(statement.account.0),
-        lines: statement
-            .lines
-            .iter()
-            .map(|record| {
-                let (status, reason) = trade_status(record.status);
-                proto::StatementLine {
-                    trade: Some(trade(&record.trade)),
-                    status,
-                    reason,
-                    reversal_event: 0,
-                }
-            })
-            .collect(),
-        bought_yuan: format_yuan(statement.bought),
-        sold_yuan: format_yuan(statement.sold),
-        next_after_sequence: 0,
     }
 }
 

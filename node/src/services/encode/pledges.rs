@@ -135,7 +135,7 @@ pub(in crate::services) fn freeze_step(
     }
 }
 
-fn status(state: PledgeState) -> proto::PledgeStatus {
+pub(in crate::services) fn status(state: PledgeState) -> proto::PledgeStatus {
     match state {
         PledgeState::Proposed => proto::PledgeStatus::Proposed,
         PledgeState::Accepted => proto::PledgeStatus::Accepted,
@@ -150,7 +150,7 @@ fn status(state: PledgeState) -> proto::PledgeStatus {
     }
 }
 
-fn position(position: FreePosition) -> proto::Position {
+pub(in crate::services) fn position(position: FreePosition) -> proto::Position {
     match position {
         FreePosition::Registered => proto::Position::Registered,
         FreePosition::Trading => proto::Position::Trading,

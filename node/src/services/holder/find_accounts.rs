@@ -5,7 +5,7 @@ use registry_ledger::{
     AccountId, BankId, CashBalance, FoundAccounts, Ledger, PledgeFilter, PledgeId, ProvinceCode,
     SearchText,
 };
-use registry_proto::registry::{Account, Closure, FindAccountsReply, FindAccountsRequest, Stamp};
+use registry_proto::registry::{Account, FindAccountsReply, FindAccountsRequest, Stamp};
 use tonic::Status;
 
 use crate::decode::fields;
@@ -14,7 +14,7 @@ use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::scheduler::QueryKind;
 use crate::services::rpc::status;
-use crate::services::{encode, holder};
+use crate::services::{holder, view};
 
 /// Names scanned per acquisition of the ledger's lock, which takes about a millisecond.
 const NAMES_PER_SCAN: u32 = 1 << 12;
@@ -77,24 +77,12 @@ impl SearchScope {
 
     /// Returns the parts of the account that the caller may see.
     fn shown(self, ledger: &Ledger, account: AccountId) -> Option<Account> {
-        let view = ledger.account(account)?;
-        let mut account = encode::account(&view);
-        match self {
-            Self::Everybody | Self::Itself(_) => return Some(holder::account(ledger, &view)),
-            Self::CustomersOf(bank) => {
-                account.holdings.clear();
-                account.cash.retain(|cash| cash.bank_id == u32::from(bank.0));
-            }
-            Self::FirmsOf(_) => {
-                account.holdings.clear();
-                account.cash.clear();
-            }
-        }
-        // The closure's document and successor are not disclosed to banks and provinces.
-        let closure = holder::account(ledger, &view).closure;
-        account.closure =
-            closure.map(|it| Closure { closed_at_ms: it.closed_at_ms, ..Closure::default() });
-        Some(account)
+        let account = ledger.account(account)?;
+        Some(match self {
+            Self::Everybody | Self::Itself(_) => holder::account(ledger, &account),
+            Self::CustomersOf(bank) => view::account::for_bank(ledger, &account, bank),
+            Self::FirmsOf(_) => view::account::for_province(ledger, &account),
+        })
     }
 }
 

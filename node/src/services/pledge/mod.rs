@@ -7,8 +7,8 @@ use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
 use registry_ledger::{
-    BankId, FreezeId, Ledger, PledgeFilter, PledgeId, PledgePage, PledgeRef, PledgeState,
-    PledgeView, Reason, Rejection, SearchText, VerificationCode,
+    FreezeId, Ledger, PledgeFilter, PledgeId, PledgePage, PledgeRef, PledgeView, Reason, Rejection,
+    SearchText, VerificationCode,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
@@ -21,11 +21,11 @@ use crate::decode::fields;
 use crate::security::{Caller, Role};
 use crate::services::encode::events::events;
 use crate::services::encode::{self, pledges};
-use crate::services::parameters::today;
 use crate::services::query::event;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::status;
 use crate::services::rpc::writes::writes;
+use crate::services::view::pledge::Reader;
 
 /// Maximum verifications in flight per stream.
 const VERIFICATIONS_IN_FLIGHT: usize = 2_048;
@@ -138,11 +138,15 @@ impl PledgeService for Pledges {
             let typed = fields::line(&message.filing_reference, FIELD)?;
             let Some(reference) = SearchText::of(&typed) else { return fields::missing(FIELD) };
             let filed = ledger.pledges_filed_as(&reference, PledgeId(message.after_pledge_id));
-            let shown =
-                filed.filter(|(_, pledgor)| caller.require_account(pledgor.0.into()).is_ok());
-            let ids: Vec<_> = shown.map(|(id, _)| id).take(limit + 1).collect();
-            // Leaving out a private pledge would tell the bank that the filing covers nothing.
-            ids.iter().try_for_each(|id| check_reader(ledger, &caller, *id))?;
+            let mut ids = Vec::new();
+            for pledge in filed.filter_map(|(id, _)| ledger.pledge_parties(id)) {
+                // A bank is rejected, because leaving out a private pledge would tell it that the
+                // filing covers nothing.
+                ids.extend(Reader::of(ledger, &caller, pledge)?.map(|_| pledge.id));
+                if ids.len() > limit {
+                    break;
+                }
+            }
             Ok(ledger.pledge_page(&ids))
         };
         let (stamp, page) = self.0.read(message.consistency, found).await?;
@@ -207,8 +211,7 @@ impl PledgeService for Pledges {
     }
 }
 
-/// Verifies one pledge, hiding the loan terms from third parties. A firm may verify only its own
-/// pledges.
+/// Verifies one pledge, and returns the view that the caller or its code has a right to.
 async fn verify(
     gateway: &Gateway,
     caller: &Caller,
@@ -221,64 +224,32 @@ async fn verify(
         Rejection::new(Reason::UnknownPledge, "pledge_id", message)
     };
     let found = |ledger: &Ledger| {
-        match code {
-            Some(code) => ledger.check_verification_code(id, code)?,
-            None => check_reader(ledger, caller, id)?,
-        }
+        code.map_or(Ok(()), |code| ledger.check_verification_code(id, code))?;
         let parties = ledger.pledge_parties(id).ok_or_else(unknown)?;
-        let is_hidden = code.is_none()
-            && calling_bank(caller)
-                .is_some_and(|bank| ledger.hides_pledgee(bank, id, today(ledger)));
-        let name = ledger.bank_name(parties.pledgee).unwrap_or_default();
-        let pledgee = (!is_hidden).then(|| name.to_owned());
-        Ok((parties, ledger.pledge_page(&[id]), ledger.account(parties.pledgor), pledgee))
+        let reader = match code {
+            Some(_) if !caller.is(Role::Bank, parties.pledgee.0.into()) => Some(Reader::WithCode),
+            _ => Reader::of(ledger, caller, parties)?,
+        };
+        let lender = ledger.bank_name(parties.pledgee).unwrap_or_default().to_owned();
+        Ok((reader, ledger.pledge_page(&[id]), ledger.account(parties.pledgor), lender))
     };
-    let (stamp, (parties, page, pledgor, pledgee_name)) =
-        gateway.read(message.consistency, found).await?;
-    caller.require_account(parties.pledgor.0.into())?;
+    let (stamp, (reader, page, pledgor, lender)) = gateway.read(message.consistency, found).await?;
+    let reader = reader.ok_or_else(|| caller.denied("see another party's data"))?;
     let view = gateway.read_pledges(page).await?.pop();
     let view = view.ok_or_else(|| status::rejected(&unknown()))?;
     let (pledgor_uscc, pledgor_name) =
         pledgor.map(|account| (account.uscc, account.name)).unwrap_or_default();
-    let PledgeView { pledge, .. } = &view;
-    let (mut shown, mut value) = (pledges::pledge(pledge), pledges::value(&view));
-    if pledgee_name.is_none() {
-        shown.pledgee_bank = 0;
-    }
-    if !caller.may_see_contract_of(pledge.pledgee.0.into()) {
-        // Only the pledgor and the pledgee may see the loan terms, besides registry officers and
-        // auditors.
-        (shown.terms, shown.substitution) = (None, None);
-        // During enforcement the exchange needs the outstanding claim, so that it sells no more
-        // than necessary.
-        let sells = caller.principal.role == Role::Exchange;
-        if !(sells && pledge.state == PledgeState::Enforcing) {
-            (shown.claim_yuan, shown.proceeds_yuan) = (String::new(), String::new());
-        }
-        // Together with the value, the loan-to-value ratio would reveal the principal.
-        value.loan_to_value_bp = 0;
-        value.max_secured_yuan.clear();
-    }
+    let (pledge, value) = reader.view(&view);
     Ok(VerifyPledgeReply {
         stamp: Some(stamp),
-        recognised: pledges::is_recognised(pledge.state),
-        pledge: Some(shown),
+        recognised: pledges::is_recognised(view.pledge.state),
+        pledge: Some(pledge),
         value: Some(value),
         pledgor_uscc,
         pledgor_name,
-        pledgee_name: pledgee_name.unwrap_or_default(),
+        pledgee_name: if reader.sees_lender() { lender } else { String::new() },
         notice: pledges::NOTICE,
     })
-}
-
-/// Rejects a bank that may not read the pledge without a verification code.
-fn check_reader(ledger: &Ledger, caller: &Caller, id: PledgeId) -> Result<(), Rejection> {
-    calling_bank(caller).map_or(Ok(()), |bank| ledger.check_pledge_reader(bank, id, today(ledger)))
-}
-
-fn calling_bank(caller: &Caller) -> Option<BankId> {
-    let bank = caller.principal.id().and_then(|id| u16::try_from(id).ok());
-    (caller.principal.role == Role::Bank).then_some(BankId(bank.unwrap_or_default()))
 }
 
 fn list(

@@ -2,10 +2,9 @@
 
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::history::{About, AccountBalances, AccountEntry, TradeStep};
-use registry_ledger::journal::{Event, EventKind, Posting, RepoEvent};
+use registry_ledger::journal::{Event, Posting};
 use registry_ledger::{
-    AccountOverview, BankId, Candle, Fen, HoldingValue, InstrumentTotals, Ledger, LedgerTime,
-    TradeRecord,
+    AccountOverview, BankId, Candle, Date, Fen, HoldingValue, InstrumentTotals, Ledger, TradeRecord,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::posting::Line;
@@ -13,6 +12,8 @@ use registry_proto::registry::statement_entry::About as Shown;
 
 use crate::services::cash::flows::claim;
 use crate::services::encode::{self, events};
+use crate::services::holder;
+use crate::services::view::{self, Audience};
 
 /// Encodes balances. If `bank` is set, only the cash at that bank is included.
 pub(super) fn balances(found: &AccountBalances, bank: Option<BankId>) -> proto::Balances {
@@ -24,142 +25,110 @@ pub(super) fn balances(found: &AccountBalances, bank: Option<BankId>) -> proto::
     }
 }
 
-/// Encodes a statement entry. If `bank` is set, includes only cash postings at that bank, and
-/// returns `None` if there are none.
-pub(super) fn entry(entry: &AccountEntry, bank: Option<BankId>) -> Option<proto::StatementEntry> {
-    let there = |posting: &&Posting| match (bank, posting) {
-        (None, _) => true,
-        (Some(bank), Posting::Cash { bank: of, .. }) => *of == bank,
-        (
-            Some(_),
-            Posting::Goods { .. } | Posting::GoodsControl { .. } | Posting::CashControl { .. },
-        ) => false,
-    };
-    let postings: Vec<_> = entry.postings.iter().filter(there).map(events::posting).collect();
-    if bank.is_some() && postings.is_empty() {
+/// Encodes an entry of an account's statement. A bank gets only the entries that move money at that
+/// bank.
+pub(super) fn entry(entry: &AccountEntry, audience: Audience) -> Option<proto::StatementEntry> {
+    let postings = view::event::postings(audience, &entry.postings);
+    let about = about(entry, audience);
+    if postings.is_empty() && (audience.bank().is_some() || about.is_none()) {
         return None;
     }
-    let about = about(entry, bank);
-    // If the entry's details are hidden from a bank, hide the actor too, because the actor could be
-    // the counterparty of the bank's customer.
-    let actor = if about.is_some() { entry.actor.clone() } else { String::new() };
     Some(proto::StatementEntry {
         event: entry.place.event,
         sequence: entry.place.sequence,
         log_index: entry.log_index,
         ledger_time_ms: entry.ledger_time.0,
-        actor,
+        // The actor of an entry whose details are private could be the other party.
+        actor: if about.is_some() { entry.actor.clone() } else { String::new() },
         postings,
         about,
     })
 }
 
-fn about(entry: &AccountEntry, bank: Option<BankId>) -> Option<Shown> {
+fn about(entry: &AccountEntry, audience: Audience) -> Option<Shown> {
     Some(match &entry.about {
-        // A bank must not learn its customer's counterparty.
-        About::Event(
-            EventKind::Repo(RepoEvent::RepoOpened { .. })
-            | EventKind::Repo(RepoEvent::RepoReturned { .. }),
-        ) if bank.is_some() => {
-            return None;
-        }
         About::Event(what) => {
-            let bare = Event {
-                ordinal: 0,
-                log_index: 0,
-                ledger_time: LedgerTime(0),
-                actor: String::new(),
-                what: what.clone(),
-                postings: Vec::new(),
-                salt: None,
-            };
-            Shown::Details(events::event(&bare, Vec::new()))
+            let what = Some(view::event::content(audience, what)?);
+            Shown::Details(proto::Event { what, ..Default::default() })
         }
-        About::Trade(..) | About::Amended { .. } | About::Released(_) if bank.is_some() => {
-            return None;
-        }
-        About::Trade(date, record) => Shown::Trade(proto::AccountTrade {
-            date: date.to_string(),
-            record: Some(encode::trade_record(record)),
-        }),
+        About::Trade(date, record) => Shown::Trade(dated_trade(*date, record, audience)?),
+        About::Amended { .. } | About::Released(_) if audience.bank().is_some() => return None,
         About::Amended { date, before, after, reason } => Shown::Amended(proto::AmendedTrade {
             date: date.to_string(),
-            before: before.as_ref().map(encode::trade),
-            after: after.as_ref().map(encode::trade),
+            before: before.and_then(|trade| view::trade::terms(audience, &trade)),
+            after: after.and_then(|trade| view::trade::terms(audience, &trade)),
             reason: reason.clone(),
         }),
         About::Released(date) => Shown::OpenedDay(proto::OpenedDay { date: date.to_string() }),
     })
 }
 
-pub(super) fn step(step: &TradeStep) -> proto::TradeStep {
+fn dated_trade(
+    date: Date,
+    record: &TradeRecord,
+    audience: Audience,
+) -> Option<proto::AccountTrade> {
+    let record = Some(view::trade::record(audience, record)?);
+    Some(proto::AccountTrade { date: date.to_string(), record })
+}
+
+pub(super) fn step(step: &TradeStep, audience: Audience) -> proto::TradeStep {
     proto::TradeStep {
         event: step.event,
         log_index: step.log_index,
         ledger_time_ms: step.ledger_time.0,
         actor: step.actor.clone(),
-        record: Some(encode::trade_record(&step.trade)),
+        record: view::trade::record(audience, &step.trade),
     }
 }
 
-pub(super) fn reversal(event: Event, trade: &TradeRecord) -> proto::TradeStep {
+pub(super) fn reversal(event: Event, trade: &TradeRecord, audience: Audience) -> proto::TradeStep {
+    let reversed = |record| proto::TradeRecord { reversal_event: event.ordinal, ..record };
     proto::TradeStep {
         event: event.ordinal,
         log_index: event.log_index,
         ledger_time_ms: event.ledger_time.0,
+        record: view::trade::record(audience, trade).map(reversed),
         actor: event.actor,
-        record: Some(proto::TradeRecord {
-            reversal_event: event.ordinal,
-            ..encode::trade_record(trade)
-        }),
     }
 }
 
-/// Encodes an overview without proposals. If `bank` is set, only the money at that bank is
-/// included.
+/// Encodes an overview without proposals. A bank gets only the money at that bank.
 pub(super) fn overview(
     ledger: &Ledger,
     found: &AccountOverview,
-    bank: Option<BankId>,
+    audience: Audience,
 ) -> proto::GetOverviewReply {
-    let there = |of: BankId| bank.is_none_or(|bank| of == bank);
-    let mut account = encode::account(&found.account);
+    let there = |of: BankId| audience.bank().is_none_or(|bank| of == bank);
     let withdrawals = found.withdrawals.iter().filter(|open| there(open.bank));
     let claims = found.claims.iter().filter(|(of, _)| there(*of));
     let numbers = withdrawals.clone().map(|open| open.number);
-    let mut reply = proto::GetOverviewReply {
+    let money = proto::GetOverviewReply {
         reopened_withdrawal_ids: numbers.filter(|it| ledger.is_withdrawal_reopened(*it)).collect(),
         withdrawals: withdrawals.map(encode::withdrawal).collect(),
         claims: claims.map(|(of, owed)| claim(ledger, (found.account.id, *of, *owed))).collect(),
         ..Default::default()
     };
-    if bank.is_some() {
-        account.holdings.clear();
-        account.cash.retain(|cash| there_id(cash.bank_id, bank));
-        reply.account = Some(account);
-        return reply;
+    if let Some(bank) = audience.bank() {
+        let account = Some(view::account::for_bank(ledger, &found.account, bank));
+        return proto::GetOverviewReply { account, ..money };
     }
-    reply.account = Some(account);
-    reply.values = found.values.iter().map(value).collect();
     let total = found.values.iter().fold(0_i128, |sum, one| sum.saturating_add(one.value_fen));
-    reply.total_value_yuan = yuan(total);
-    let held = found.held_trades.iter().map(|(date, record)| proto::AccountTrade {
-        date: date.to_string(),
-        record: Some(encode::trade_record(record)),
-    });
-    reply.held_trades = held.collect();
-    reply.held_trade_count = found.held_count;
-    reply.topup_deadline_ms = found.topup_deadline.map_or(0, |time| time.0);
+    let held = found.held_trades.iter();
     let objections = found
         .objections
         .iter()
         .map(|(date, text)| proto::OpenObjection { date: date.to_string(), text: text.clone() });
-    reply.objections = objections.collect();
-    reply
-}
-
-fn there_id(of: u32, bank: Option<BankId>) -> bool {
-    bank.is_none_or(|bank| u32::from(bank.0) == of)
+    proto::GetOverviewReply {
+        account: Some(holder::account(ledger, &found.account)),
+        values: found.values.iter().map(value).collect(),
+        total_value_yuan: yuan(total),
+        held_trades: held.filter_map(|(date, it)| dated_trade(*date, it, audience)).collect(),
+        held_trade_count: found.held_count,
+        topup_deadline_ms: found.topup_deadline.map_or(0, |time| time.0),
+        objections: objections.collect(),
+        ..money
+    }
 }
 
 fn value(value: &HoldingValue) -> proto::HoldingValue {
@@ -177,7 +146,7 @@ fn yuan(fen: i128) -> String {
         .map_or_else(|_| format!("{}.{:02}", fen / 100, fen % 100), |fen| format_yuan(Fen(fen)))
 }
 
-pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
+fn pots(totals: &InstrumentTotals) -> Vec<proto::GoodsPotTotal> {
     let instrument = totals.code;
     let pots = totals.control_accounts.iter().filter_map(|(control, quantity)| {
         let line = Posting::GoodsControl { instrument, control: *control, quantity: *quantity };
@@ -188,11 +157,16 @@ pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
             _ => None,
         }
     });
+    pots.collect()
+}
+
+pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
+    let instrument = totals.code;
     proto::InstrumentTotals {
         instrument: instrument.to_string(),
         issued_tco2e: totals.issued.0,
         positions: Some(encode::holding(instrument, &totals.positions)),
-        pots: pots.collect(),
+        pots: pots(totals),
         last_close_yuan: format_price(totals.last_close),
         last_close_date: totals.last_close_date.map(|date| date.to_string()).unwrap_or_default(),
         as_of_cut_off: false,
@@ -203,9 +177,17 @@ pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
 /// position.
 pub(super) fn published_totals(published: &InstrumentTotals) -> proto::InstrumentTotals {
     let instrument = published.code.to_string();
-    let positions =
-        proto::Holding { instrument, total_tco2e: published.held.0, ..Default::default() };
-    proto::InstrumentTotals { positions: Some(positions), as_of_cut_off: true, ..totals(published) }
+    let total_tco2e = published.held.0;
+    let held = proto::Holding { instrument: instrument.clone(), total_tco2e, ..Default::default() };
+    proto::InstrumentTotals {
+        instrument,
+        issued_tco2e: published.issued.0,
+        positions: Some(held),
+        pots: pots(published),
+        last_close_yuan: format_price(published.last_close),
+        last_close_date: published.last_close_date.map(|date| date.to_string()).unwrap_or_default(),
+        as_of_cut_off: true,
+    }
 }
 
 pub(super) fn candle(candle: &Candle) -> proto::Candle {

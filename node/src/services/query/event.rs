@@ -4,10 +4,9 @@ use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
 use registry_ledger::history::{self, Edge, End, Moment, Source as _};
-use registry_ledger::journal::{Event, EventKind, FreezeEvent, Posting, RepoEvent, Subject};
+use registry_ledger::journal::{Event, Subject};
 use registry_ledger::{
-    AccountId, BankId, CorruptRecord, Ledger, PlatformId, PledgeId, PledgeRef, Reason, Rejection,
-    RepoId, TradeNumber,
+    BankId, CorruptRecord, Ledger, PlatformId, PledgeId, Reason, Rejection, RepoId, TradeNumber,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::event_filter::About;
@@ -30,6 +29,7 @@ use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::scheduler::QueryKind;
 use crate::services::rpc::status;
+use crate::services::view::{self, Audience};
 use crate::storage::StoredEvent;
 
 /// Limit on the stored bytes in one page of `ListEvents`.
@@ -57,16 +57,15 @@ pub(in crate::services) struct Events(pub(in crate::services) Gateway);
 #[derive(Clone, Copy)]
 pub(in crate::services) struct EventSelection {
     about: Option<Subject>,
-    /// If set, only the postings of this account or bank are shown.
-    only_own: Option<Own>,
-    /// If set to a bank, events are shown without postings, and pledges to other banks are hidden.
-    only_pledged_to: Option<BankId>,
+    audience: Audience,
 }
 
 impl EventSelection {
+    const EVERYTHING: Self = Self { about: None, audience: Audience::Registry };
+
     /// Selects all events about the pledges to a bank.
     pub(in crate::services) fn of_pledgee(bank: BankId) -> Self {
-        Self { about: Some(Subject::Pledgee(bank)), only_own: None, only_pledged_to: Some(bank) }
+        Self { about: Some(Subject::Pledgee(bank)), audience: Audience::Bank(bank) }
     }
 
     /// Returns the selection for a firm or bank that queries one pledge, or `None` for any other
@@ -74,50 +73,34 @@ impl EventSelection {
     fn by_party<T>(request: &Request<T>, about: Option<Subject>) -> Result<Option<Self>, Status> {
         let Some(Subject::Pledge(_)) = about else { return Ok(None) };
         let caller = Caller::of_party(request.extensions())?;
-        let own = caller.principal.id().filter(|_| caller.scope == Scope::Own).unwrap_or_default();
-        let refused = |refused| status::rejected(&refused);
-        Ok(match caller.principal.role {
-            Role::Firm if own > 0 => {
-                let account = fields::account(own, "account_id").map_err(refused)?;
-                let only_own = Some(Own::Account(account));
-                Some(Self { about, only_own, only_pledged_to: None })
+        let own = caller.principal.id().unwrap_or_default();
+        let audience = match caller.principal.role {
+            Role::Firm => fields::account(own, "account_id").map(Audience::Firm),
+            Role::Bank => {
+                fields::bank(u32::try_from(own).unwrap_or(u32::MAX), "bank_id").map(Audience::Bank)
             }
-            Role::Bank if own > 0 => {
-                let bank = u32::try_from(own).unwrap_or(u32::MAX);
-                let bank = fields::bank(bank, "bank_id").map_err(refused)?;
-                Some(Self { about, only_own: None, only_pledged_to: Some(bank) })
-            }
-            _ => None,
-        })
+            _ => return Ok(None),
+        };
+        let audience = audience.map_err(|refused| status::rejected(&refused))?;
+        Ok(Some(Self { about, audience }))
     }
 
     /// Checks that the caller is a party to the pledge. The rejection is the same as for a pledge
     /// that does not exist, so it reveals nothing.
     fn check_party(&self, ledger: &Ledger) -> Result<(), Rejection> {
         let Some(Subject::Pledge(id)) = self.about else { return Ok(()) };
-        let is_party = |pledge: PledgeRef| match (self.only_own, self.only_pledged_to) {
-            (Some(Own::Account(account)), _) => pledge.pledgor == account,
-            (_, Some(bank)) => pledge.pledgee == bank,
-            _ => true,
+        let parties = ledger.pledge_parties(id);
+        let is_party = match self.audience {
+            Audience::Registry => true,
+            Audience::Firm(account) => parties.is_some_and(|it| it.pledgor == account),
+            Audience::Bank(bank) => parties.is_some_and(|it| it.pledgee == bank),
         };
-        let is_asked_by_party = self.only_own.is_some() || self.only_pledged_to.is_some();
-        match ledger.pledge_parties(id).is_some_and(is_party) || !is_asked_by_party {
-            true => Ok(()),
-            false => {
-                let text = messages::pledge_not_visible(id.0);
-                Err(Rejection::new(Reason::UnknownPledge, "filter.pledge_id", text))
-            }
+        if is_party {
+            return Ok(());
         }
+        let text = messages::pledge_not_visible(id.0);
+        Err(Rejection::new(Reason::UnknownPledge, "filter.pledge_id", text))
     }
-}
-
-/// The postings that a firm or bank may see in an event.
-#[derive(Clone, Copy)]
-enum Own {
-    /// A firm sees the postings of its own account.
-    Account(AccountId),
-    /// A bank sees cash postings at that bank, and no allowance postings.
-    Bank(BankId),
 }
 
 #[tonic::async_trait]
@@ -240,12 +223,12 @@ fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<EventSelect
         Some(Subject::Bank(id)) => Caller::of_bank(request.extensions(), id.0.into())?,
         _ => Caller::of(request.extensions())?,
     };
-    let only_own = match about {
-        Some(Subject::Account(id)) if caller.scope == Scope::Own => Some(Own::Account(id)),
-        Some(Subject::Bank(id)) if caller.scope == Scope::Own => Some(Own::Bank(id)),
-        _ => None,
+    let audience = match about {
+        Some(Subject::Account(id)) => Audience::of_account(&caller, id),
+        Some(Subject::Bank(id)) if caller.scope == Scope::Own => Audience::Bank(id),
+        _ => Audience::Registry,
     };
-    Ok(EventSelection { about, only_own, only_pledged_to: None })
+    Ok(EventSelection { about, audience })
 }
 
 fn about(filter: Option<&EventFilter>) -> Result<Option<Subject>, Status> {
@@ -315,7 +298,7 @@ pub(in crate::services) async fn local_events(
     last: u64,
     events: usize,
 ) -> Result<Vec<proto::Event>, Status> {
-    let all = EventSelection { about: None, only_own: None, only_pledged_to: None };
+    let all = EventSelection::EVERYTHING;
     let limit = PageLimit { events, bytes: LIST_PAGE_BYTES, kind: QueryKind::Scan };
     Ok(page(LiveHistory::of(gateway, Basis::OwnState), all, after, last, limit).await?.events)
 }
@@ -377,63 +360,14 @@ fn found(
 }
 
 fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, CorruptRecord> {
-    let mut event = Event::from_bytes(&stored.bytes)?;
-    if let Some(bank) = wanted.only_pledged_to {
-        event.postings.clear();
-        hide_other_pledges(&mut event, bank);
-        return Ok(events::event(&event, Vec::new()));
-    }
-    let Some(own) = wanted.only_own else {
-        return Ok(events::event(&event, stored.bytes));
-    };
-    if let Own::Bank(bank) = own {
-        hide_other_parties(&mut event, bank);
-        hide_other_pledges(&mut event, bank);
-    }
-    // Omit the event's canonical bytes too, because they would reveal the other parties' postings.
-    event.postings.retain(|posting| match (own, posting) {
-        (Own::Account(own), Posting::Goods { account, .. } | Posting::Cash { account, .. }) => {
-            *account == own
+    let event = Event::from_bytes(&stored.bytes)?;
+    Ok(match (wanted.audience, wanted.about) {
+        (Audience::Registry, _) => events::event(&event, stored.bytes),
+        (Audience::Bank(bank), Some(Subject::Pledge(_) | Subject::Pledgee(_))) => {
+            view::event::for_lender(bank, &event)
         }
-        (Own::Bank(own), Posting::Cash { bank, .. } | Posting::CashControl { bank, .. }) => {
-            *bank == own
-        }
-        (Own::Account(_), Posting::GoodsControl { .. } | Posting::CashControl { .. })
-        | (Own::Bank(_), Posting::Goods { .. } | Posting::GoodsControl { .. }) => false,
-    });
-    Ok(events::event(&event, Vec::new()))
-}
-
-/// Removes the pledges to other banks from the list of pledges that a court freeze affects.
-fn hide_other_pledges(event: &mut Event, own: BankId) {
-    if let EventKind::Freeze(FreezeEvent::Frozen { stayed, .. })
-    | EventKind::Freeze(FreezeEvent::FreezeLifted { stayed, .. })
-    | EventKind::Freeze(FreezeEvent::FreezeExpired { stayed, .. }) = &mut event.what
-    {
-        stayed.retain(|pledge| pledge.pledgee == own);
-    }
-}
-
-/// Hides each party of a repo that has no cash posting at this bank, because a bank must not learn
-/// its customer's counterparty.
-fn hide_other_parties(event: &mut Event, own: BankId) {
-    let paid_there = |party: AccountId| {
-        event.postings.iter().any(|posting| {
-            matches!(posting, Posting::Cash { account, bank, .. }
-                if *account == party && *bank == own)
-        })
-    };
-    if let EventKind::Repo(RepoEvent::RepoOpened { seller, buyer, .. })
-    | EventKind::Repo(RepoEvent::RepoReturned { seller, buyer, .. }) = &mut event.what
-    {
-        for party in [seller, buyer] {
-            if !paid_there(*party) {
-                *party = AccountId(0);
-            }
-        }
-        // Hide the actor too, because the actor could be the seller or the buyer.
-        event.actor.clear();
-    }
+        (audience, _) => view::event::event(audience, &event),
+    })
 }
 
 /// The state of one event stream, including its position in the journal.
@@ -527,7 +461,7 @@ mod tests {
     async fn a_feed_that_is_cut_off_says_how_old_it_is_and_ends() {
         let copy = Served::new().await;
         let last = *copy.gateway.replica.journal().last().borrow();
-        let everything = EventSelection { about: None, only_own: None, only_pledged_to: None };
+        let everything = EventSelection::EVERYTHING;
         tokio::time::pause();
         for after in [0, last] {
             let mut feed = watch(copy.gateway.clone(), everything, after);
@@ -551,7 +485,7 @@ mod tests {
     async fn a_node_without_a_quorum_never_says_that_a_position_is_beyond_the_end() {
         let copy = Served::new().await;
         let ahead = *copy.gateway.replica.journal().last().borrow() + 1;
-        let everything = EventSelection { about: None, only_own: None, only_pledged_to: None };
+        let everything = EventSelection::EVERYTHING;
         let request = ListEventsRequest { after_event: ahead, ..Default::default() };
         let events = Events(copy.gateway.clone());
         let listed = events.events(Basis::OwnState, everything, &request, 10).await;

@@ -16,7 +16,7 @@ mod unlocked;
 mod waiting;
 
 use registry_ledger::history::{self, Edge, End};
-use registry_ledger::{AccountId, BankId, Date, Ledger, Reason, Rejection, TradeNumber};
+use registry_ledger::{AccountId, Date, Ledger, Reason, Rejection, TradeNumber};
 use registry_proto::registry as proto;
 use registry_proto::registry::moment::At;
 use registry_proto::registry::query_service_server::QueryService;
@@ -38,7 +38,8 @@ use crate::services::query::publication::cut_off_day;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::status;
-use crate::services::{encode, holder, messages};
+use crate::services::view::Audience;
+use crate::services::{encode, messages};
 pub(super) use source::{HistoryError, LiveHistory};
 
 /// Maximum accounts scanned for one page of holders.
@@ -50,8 +51,8 @@ pub(super) struct Queries(pub(super) Gateway);
 #[derive(Clone, Copy)]
 struct AccountQuery {
     account: AccountId,
-    /// If set, limits the query to the account's money at this bank.
-    bank: Option<BankId>,
+    /// Any caller that names a bank gets the view of that bank.
+    audience: Audience,
 }
 
 /// The trade that a query is about.
@@ -59,8 +60,8 @@ struct AccountQuery {
 struct TradeQuery {
     date: Date,
     number: TradeNumber,
-    /// The caller's account if it is a firm, which may see only its own trades.
-    only_of: Option<u64>,
+    /// A firm may see only its own trades.
+    audience: Audience,
 }
 
 #[tonic::async_trait]
@@ -72,9 +73,7 @@ impl QueryService for Queries {
         let message = *request.get_ref();
         let (account, bank) = (message.account_id, message.bank_id);
         let caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
-        // A firm must not learn of a proposed freeze from its own overview.
-        let sees_proposals = caller.scope == Scope::All;
-        let answer = |basis| self.overview(basis, account, bank, sees_proposals);
+        let answer = |basis| self.overview(basis, &caller, account, bank);
         self.0.answer(message.consistency, answer).await.map(Response::new)
     }
 
@@ -83,10 +82,10 @@ impl QueryService for Queries {
         request: Request<GetBalancesAtRequest>,
     ) -> Result<Response<GetBalancesAtReply>, Status> {
         let (account, bank) = (request.get_ref().account_id, request.get_ref().bank_id);
-        let _caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
+        let caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
         let message = request.into_inner();
         let moment = moment(message.at.as_ref(), "at").map_err(|no| status::rejected(&no))?;
-        let answer = |basis| self.balances_at(basis, account, bank, moment);
+        let answer = |basis| self.balances_at(basis, &caller, account, bank, moment);
         self.0.answer(message.consistency, answer).await.map(Response::new)
     }
 
@@ -95,10 +94,10 @@ impl QueryService for Queries {
         request: Request<GetPeriodStatementRequest>,
     ) -> Result<Response<GetPeriodStatementReply>, Status> {
         let (account, bank) = (request.get_ref().account_id, request.get_ref().bank_id);
-        let _caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
+        let caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        let answer = |basis| self.period_statement(basis, &message, limit);
+        let answer = |basis| self.period_statement(basis, &caller, &message, limit);
         self.0.answer(message.consistency, answer).await.map(Response::new)
     }
 
@@ -109,11 +108,10 @@ impl QueryService for Queries {
         let caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
         let message = request.into_inner();
         let date = fields::date(&message.date, "date").map_err(|no| status::rejected(&no))?;
-        let asked = TradeQuery {
-            date,
-            number: TradeNumber(message.trade_number),
-            only_of: (caller.scope == Scope::Own).then_some(message.account_id),
-        };
+        // A firm has been authorised for this account number, and other callers pass 0.
+        let account = AccountId(u32::try_from(message.account_id).unwrap_or_default());
+        let audience = Audience::of_account(&caller, account);
+        let asked = TradeQuery { date, number: TradeNumber(message.trade_number), audience };
         let answer = |basis| self.trade_history(basis, asked);
         self.0.answer(message.consistency, answer).await.map(Response::new)
     }
@@ -211,10 +209,12 @@ impl Queries {
     async fn overview(
         &self,
         basis: Basis,
+        caller: &Caller,
         account_id: u64,
         bank: u32,
-        sees_proposals: bool,
     ) -> Result<GetOverviewReply, Status> {
+        // A firm must not learn of a proposed freeze from its own overview.
+        let sees_proposals = caller.scope == Scope::All;
         let look = |ledger: &Ledger| {
             // Released programs read the overview of every line in a bank's payment instructions,
             // so the line for account 0 has an empty one.
@@ -222,13 +222,12 @@ impl Queries {
                 let account = Some(proto::Account::default());
                 return Ok((GetOverviewReply { account, ..Default::default() }, None));
             }
-            let asked = asked(ledger, account_id, bank)?;
+            let asked = asked(ledger, caller, account_id, bank)?;
             let found = ledger.overview(asked.account);
             let found = found.ok_or_else(|| unknown_account(asked.account))?;
-            let mut reply = encode_history::overview(ledger, &found, asked.bank);
-            encumbered::add(ledger, asked.account, asked.bank, &mut reply);
-            if asked.bank.is_none() {
-                reply.account = Some(holder::account(ledger, &found.account));
+            let mut reply = encode_history::overview(ledger, &found, asked.audience);
+            encumbered::add(ledger, asked.account, asked.audience.bank(), &mut reply);
+            if asked.audience.bank().is_none() {
                 waiting::add(ledger, asked.account, &mut reply);
             }
             Ok((reply, sees_proposals.then(|| Candidates::scan(ledger, asked.account))))
@@ -247,11 +246,12 @@ impl Queries {
     async fn balances_at(
         &self,
         basis: Basis,
+        caller: &Caller,
         account_id: u64,
         bank: u32,
         moment: history::Moment,
     ) -> Result<GetBalancesAtReply, Status> {
-        let (stamp, end, asked) = self.present(basis, account_id, bank).await?;
+        let (stamp, end, asked) = self.present(basis, caller, account_id, bank).await?;
         let read = move |source: &LiveHistory| {
             let event = history::through(source, end, moment, Edge::Closing, "at")?;
             let found = history::balances_at(source, asked.account, event)?;
@@ -265,7 +265,7 @@ impl Queries {
                 event,
                 log_index: last.as_ref().map_or(0, |event| event.log_index),
                 ledger_time_ms: last.as_ref().map_or(0, |event| event.ledger_time.0),
-                balances: Some(encode_history::balances(&found, asked.bank)),
+                balances: Some(encode_history::balances(&found, asked.audience.bank())),
             })
         };
         LiveHistory::of(&self.0, basis).read(read).await
@@ -274,10 +274,12 @@ impl Queries {
     async fn period_statement(
         &self,
         basis: Basis,
+        caller: &Caller,
         request: &GetPeriodStatementRequest,
         limit: usize,
     ) -> Result<GetPeriodStatementReply, Status> {
-        let (stamp, end, asked) = self.present(basis, request.account_id, request.bank_id).await?;
+        let (stamp, end, asked) =
+            self.present(basis, caller, request.account_id, request.bank_id).await?;
         let request = request.clone();
         let page = LiveHistory::of(&self.0, basis)
             .read(move |source| statement::page(source, &request, asked, end, limit))
@@ -290,18 +292,15 @@ impl Queries {
         basis: Basis,
         asked: TradeQuery,
     ) -> Result<GetTradeHistoryReply, Status> {
-        let TradeQuery { date, number, only_of } = asked;
+        let TradeQuery { date, number, audience } = asked;
         let last =
             |ledger: &Ledger| Ok((ledger.journal().leaves(), ledger.trade_reversal(date, number)));
         let (stamp, (last, reversed_by)) = self.0.look(basis, last).await?;
         let look = move |source: &LiveHistory| {
-            let Some(own) = only_of else { return history::trade_steps(source, date, number) };
-            match history::own_trade_steps(
-                source,
-                fields::account(own, "account_id")?,
-                date,
-                number,
-            ) {
+            let Audience::Firm(own) = audience else {
+                return history::trade_steps(source, date, number);
+            };
+            match history::own_trade_steps(source, own, date, number) {
                 Err(HistoryError::Refused(no)) if no.reason == Reason::UnknownTrade => {
                     Ok(Vec::new())
                 }
@@ -312,13 +311,13 @@ impl Queries {
         let steps: Vec<_> = steps.iter().filter(|step| step.event <= last).collect();
         // A firm gets the same rejection for another firm's trade as for a trade that does not
         // exist.
-        if let Some(account_id) = only_of {
+        if let Audience::Firm(account) = audience {
             let own = |step: &&history::TradeStep| {
                 let trade = &step.trade.trade;
-                [trade.buyer, trade.seller].map(|of| u64::from(of.0)).contains(&account_id)
+                [trade.buyer, trade.seller].contains(&account)
             };
             if steps.is_empty() || !steps.iter().all(own) {
-                let text = messages::unknown_trade(account_id, number.0);
+                let text = messages::unknown_trade(account.0, number.0);
                 let foreign = Rejection::new(Reason::UnknownTrade, "trade_number", text);
                 return Err(self.0.refused(basis, &foreign).await);
             }
@@ -327,13 +326,13 @@ impl Queries {
         if let Some((event, settled)) = reversed_by.zip(steps.last()) {
             let read = move |source: &LiveHistory| history::Source::event(source, event);
             let event = LiveHistory::of(&self.0, basis).look_up(read).await?;
-            reversal = Some(encode_history::reversal(event, &settled.trade));
+            reversal = Some(encode_history::reversal(event, &settled.trade, audience));
         }
         Ok(GetTradeHistoryReply {
             reversal,
             stamp: Some(stamp),
             date: date.to_string(),
-            steps: steps.into_iter().map(encode_history::step).collect(),
+            steps: steps.into_iter().map(|step| encode_history::step(step, audience)).collect(),
         })
     }
 
@@ -342,13 +341,14 @@ impl Queries {
     async fn present(
         &self,
         basis: Basis,
+        caller: &Caller,
         account: u64,
         bank: u32,
     ) -> Result<(Stamp, End, AccountQuery), Status> {
         let (stamp, (event, now, asked)) = self
             .0
             .look(basis, |ledger| {
-                let asked = asked(ledger, account, bank)?;
+                let asked = asked(ledger, caller, account, bank)?;
                 Ok((ledger.journal().leaves(), ledger.ledger_time(), asked))
             })
             .await?;
@@ -358,15 +358,20 @@ impl Queries {
 
 /// Validates the account. If a bank is given, the account must have money at that bank or a pledge
 /// to it.
-fn asked(ledger: &Ledger, account: u64, bank: u32) -> Result<AccountQuery, Rejection> {
+fn asked(
+    ledger: &Ledger,
+    caller: &Caller,
+    account: u64,
+    bank: u32,
+) -> Result<AccountQuery, Rejection> {
     let account = fields::account(account, "account_id")?;
     ledger.account(account).ok_or_else(|| unknown_account(account))?;
     if bank == 0 {
-        return Ok(AccountQuery { account, bank: None });
+        return Ok(AccountQuery { account, audience: Audience::of_account(caller, account) });
     }
     let bank = ledger.known_bank_id(fields::bank(bank, "bank_id")?)?;
     if is_customer(ledger, account, bank) {
-        return Ok(AccountQuery { account, bank: Some(bank) });
+        return Ok(AccountQuery { account, audience: Audience::Bank(bank) });
     }
     let text = messages::not_a_customer(account.0, bank.0);
     Err(Rejection::new(Reason::UnknownAccount, "account_id", text))

@@ -26,13 +26,13 @@ pub(super) fn page(
     let (account, through) = (asked.account, at.through_event);
     let balances = |event| -> Result<_, HistoryError> {
         let found = history::balances_at(source, account, event)?;
-        Ok(Some(encode_history::balances(&found, asked.bank)))
+        Ok(Some(encode_history::balances(&found, asked.audience.bank())))
     };
     let opening = if first { balances(at.after_event)? } else { None };
     let found = history::entries_after(source, account, at.place, through, limit)?;
     let last = found.entries.last().filter(|_| found.more).map(|entry| entry.place);
     let next_cursor = last.map(|place| Cursor { place, ..at }.to_text()).unwrap_or_default();
-    let entries = found.entries.iter().filter_map(|one| encode_history::entry(one, asked.bank));
+    let entries = found.entries.iter().filter_map(|one| encode_history::entry(one, asked.audience));
     let former =
         last.is_none().then(|| history::former_code_and_name(source, end, account, through));
     let (former_uscc, former_name) = former.transpose()?.flatten().unwrap_or_default();
@@ -84,7 +84,7 @@ fn begin(
     }
     Ok(Cursor {
         account: asked.account,
-        bank: asked.bank,
+        bank: asked.audience.bank(),
         period: cursor::period(request),
         after_event,
         through_event,
@@ -97,7 +97,7 @@ fn resume_from_cursor(
     asked: AccountQuery,
     end: End,
 ) -> Result<Cursor, HistoryError> {
-    let cursor = Cursor::of(request, asked.account, asked.bank)?;
+    let cursor = Cursor::of(request, asked.account, asked.audience.bank())?;
     if cursor.through_event > end.event {
         let text = messages::period_not_caught_up();
         return Err(Rejection::new(Reason::PositionAhead, "cursor", text).into());

@@ -189,6 +189,15 @@ pub(crate) fn is_not_known_here(status: &Status) -> bool {
 pub(in crate::services) fn visible_message(rejection: &Rejection) -> Message {
     match (rejection.reason, &*rejection.field) {
         (Reason::NotCounterparty, "pledge_id") => messages::pledge_step_of_other_party(),
+        // Only a sale requires this state, and the exchange may not learn the pledge's actual state.
+        _ if rejection.message.id() == Some("pledge.wrong_state")
+            && rejection
+                .message
+                .arguments()
+                .any(|(name, it)| name == "needed" && it.to_string() == "ENFORCING") =>
+        {
+            messages::pledge_not_for_sale()
+        }
         (Reason::NotMaker, _) => messages::proposal_of_other_user(),
         (Reason::GoodsShort, "repo_id") => messages::repo_allowances_short(),
         (Reason::CashShort, "repo_id") => messages::repo_money_short(),

@@ -23,6 +23,7 @@ use crate::decode::fields;
 use crate::security::{Caller, Scope};
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::writes::writes;
+use crate::services::view::trade::day_for_participant;
 use crate::services::{encode, messages};
 
 pub(super) struct Settlement(pub(super) Gateway, pub(super) Arc<submit_trades::Turns>);
@@ -101,8 +102,8 @@ impl SettlementService for Settlement {
         &self,
         request: Request<proto::GetStatementRequest>,
     ) -> Result<Response<proto::GetStatementReply>, Status> {
-        let _caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
-        statement::get(&self.0, request.get_ref()).await.map(Response::new)
+        let caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
+        statement::get(&self.0, &caller, request.get_ref()).await.map(Response::new)
     }
 
     async fn raise_objection(
@@ -116,7 +117,7 @@ impl SettlementService for Settlement {
         }
         Ok(reply.map(|proto::DayReply { stamp, day }| proto::DayReply {
             stamp,
-            day: day.map(day_of_a_party),
+            day: day.map(day_for_participant),
         }))
     }
 
@@ -163,7 +164,7 @@ impl SettlementService for Settlement {
             })
             .await?;
         if !sees_all {
-            days = days.into_iter().map(day_of_a_party).collect();
+            days = days.into_iter().map(day_for_participant).collect();
         }
         let last = days.last().filter(|_| more).map(|day| day.date.clone());
         Ok(Response::new(proto::ListDaysReply {
@@ -206,16 +207,6 @@ impl SettlementService for Settlement {
             trades,
             next_after_sequence: if more { last } else { 0 },
         }))
-    }
-}
-
-/// Removes the market-wide figures from a day, because firms and banks may not see them.
-fn day_of_a_party(day: proto::Day) -> proto::Day {
-    proto::Day {
-        date: day.date,
-        state: day.state,
-        statements_issued: day.statements_issued,
-        ..Default::default()
     }
 }
 

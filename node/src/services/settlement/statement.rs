@@ -1,17 +1,19 @@
 //! One account's statement for one settlement day.
 
+use registry_ledger::amount::format_yuan;
 use registry_ledger::history;
-use registry_ledger::{Ledger, Statement};
-use registry_proto::registry::{GetStatementReply, GetStatementRequest};
+use registry_ledger::{Ledger, Statement, TradeRecord};
+use registry_proto::registry::{GetStatementReply, GetStatementRequest, StatementLine};
 use tonic::Status;
 
 use super::unknown_day;
 use crate::decode::fields;
-use crate::services::encode;
+use crate::security::Caller;
 use crate::services::holder::account::unknown_account;
 use crate::services::query::LiveHistory;
 use crate::services::rpc::gateway::{Gateway, page_size_of};
 use crate::services::rpc::reading::Basis;
+use crate::services::view::{self, Audience};
 
 /// The most lines in one page. They take about 1 MiB.
 const LINES_LIMIT: u32 = 10_000;
@@ -19,17 +21,19 @@ const LINES_LIMIT: u32 = 10_000;
 /// Returns the requested page, or the whole statement if the request has no page size.
 pub(super) async fn get(
     gateway: &Gateway,
+    caller: &Caller,
     request: &GetStatementRequest,
 ) -> Result<GetStatementReply, Status> {
     let limit = match request.page_size {
         0 => usize::MAX,
         size => page_size_of(size, LINES_LIMIT, LINES_LIMIT)?,
     };
-    gateway.answer(request.consistency, |basis| page(gateway, basis, request, limit)).await
+    gateway.answer(request.consistency, |basis| page(gateway, caller, basis, request, limit)).await
 }
 
 async fn page(
     gateway: &Gateway,
+    caller: &Caller,
     basis: Basis,
     request: &GetStatementRequest,
     limit: usize,
@@ -42,7 +46,7 @@ async fn page(
         Ok((date, account))
     };
     let (_, (date, account)) = gateway.look(basis, validate).await?;
-    let after = request.after_sequence;
+    let (audience, after) = (Audience::of_account(caller, account), request.after_sequence);
     let read = move |source: &LiveHistory| {
         history::index_day(source, date);
         let (stamp, (trades, reversals)) = source
@@ -53,11 +57,21 @@ async fn page(
         statement.lines.truncate(limit);
         let last = statement.lines.last().filter(|_| has_more);
         let next_after_sequence = last.map_or(0, |line| line.sequence);
-        let mut reply = encode::statement(stamp, &statement);
-        for (line, record) in reply.lines.iter_mut().zip(&statement.lines) {
-            line.reversal_event = reversals.get(&record.trade.number).copied().unwrap_or_default();
-        }
-        Ok(GetStatementReply { next_after_sequence, ..reply })
+        let line = |record: &TradeRecord| {
+            let shown = view::trade::record(audience, record)?;
+            let reversal_event = reversals.get(&record.trade.number).copied().unwrap_or_default();
+            let (trade, status, reason) = (shown.trade, shown.status, shown.reason);
+            Some(StatementLine { trade, status, reason, reversal_event })
+        };
+        Ok(GetStatementReply {
+            stamp: Some(stamp),
+            date: date.to_string(),
+            account_id: account.0.into(),
+            lines: statement.lines.iter().filter_map(line).collect(),
+            bought_yuan: format_yuan(statement.bought),
+            sold_yuan: format_yuan(statement.sold),
+            next_after_sequence,
+        })
     };
     LiveHistory::of(gateway, basis).read(read).await
 }

@@ -53,7 +53,7 @@ fn a_search_consent_opens_a_private_pledge_but_not_its_certificate() {
     let certify = || Command::Proof(ProofCommand::Certify(CertificateSubject::Pledge(PLEDGE)));
     let hidden = Some(Reason::NoConsent);
     for (mut world, read, expected) in [
-        (public, None, None),
+        (public, hidden, None),
         (private, hidden, hidden),
         (allowed, None, hidden),
         (expired, hidden, hidden),
