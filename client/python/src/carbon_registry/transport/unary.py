@@ -1,6 +1,5 @@
 """Calls with one result."""
 
-import logging
 from asyncio import CancelledError
 from collections.abc import Awaitable, Callable
 
@@ -18,18 +17,11 @@ from carbon_registry.transport.session import Session
 from carbon_registry.v1.common_pb2 import CONSISTENCY_STALE_OK
 from carbon_registry.v1.proof_pb2 import ListPoliciesReply, ListPoliciesRequest
 
-_log = logging.getLogger("carbon_registry")
 _LIST_POLICIES = Method("ProofService", "ListPolicies", Kind.READ, ListPoliciesReply)
 
 
 async def call(session: Session, method: Method[Reply], request: Message) -> Reply:
     """Performs a unary call. All attempts of a write have the same request id."""
-    if method.name == "ReleasePledge" and not getattr(request, "quantity_tco2e", 0):
-        # `warnings.warn` would break programs that treat warnings as errors.
-        _log.warning(
-            "release_pledge with a quantity of 0 releases all the collateral; "
-            "use release_whole_pledge or release_part_of_pledge"
-        )
     request_ids = []
     if method.kind == Kind.WRITE:
         request_ids = [request_id_of(request) or _random_id(method, request)]

@@ -18,7 +18,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import registry.client.Nodes.Route;
 import registry.v1.Common.Consistency;
-import registry.v1.PledgeOuterClass.ReleasePledgeRequest;
 import registry.v1.Proof.ListPoliciesRequest;
 import registry.v1.ProofServiceGrpc;
 
@@ -94,7 +93,6 @@ final class Calls {
 
   private <Q extends Message, A> A signAndWrite(
       MethodDescriptor<Q, A> method, Q request, boolean wasUsed) {
-    warnOfImplicitRelease(method, request);
     Metadata headers = new Metadata();
     Integer operation = RequestSigner.OPERATIONS.get(method.getFullMethodName());
     RequestSigner signer = identity.get().signer();
@@ -104,17 +102,6 @@ final class Calls {
       headers.put(SIGNATURE, sign(signer, method, operation, bytes, id, wasUsed));
     }
     return send(method, request, id, wasUsed, headers);
-  }
-
-  /** Warns at run time, because a deprecation would break builds that treat warnings as errors. */
-  private static void warnOfImplicitRelease(MethodDescriptor<?, ?> method, Message request) {
-    if ("ReleasePledge".equals(method.getBareMethodName())
-        && ((ReleasePledgeRequest) request).getQuantityTco2E() == 0) {
-      String warning =
-          "releasePledge with a quantity of 0 releases all the collateral;"
-              + " use releaseWholePledge or releasePartOfPledge";
-      Log.warning(warning);
-    }
   }
 
   /** Returns the public key and the signature. Asks a node for the cluster id if it is unknown. */
