@@ -10,7 +10,8 @@ use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     AccountKind, AccountLimits, BookLoading, DailyLimits, DepositRequest, Issuance,
     MoveHoldingRequest, OpenAccountRequest, OpenBankRequest, OpenDayRequest, OpeningBooks,
-    OpeningHolding, Position, RegisterInstrumentRequest, Trade, TradeKind,
+    OpeningHolding, ParameterChange, ParameterName, Position, RegisterInstrumentRequest, Trade,
+    TradeKind,
 };
 use registry_client::{RegistryClient, TwoOfficers};
 use registry_ledger::{Date, calendar, uscc};
@@ -222,6 +223,29 @@ pub async fn let_act_alone(officers: &TwoOfficers, account_id: u64) -> anyhow::R
     let document = "the firm's request".to_owned();
     let order = AccountLimits { account_id, limits: Some(limits), document };
     officers.carry_out("", Command::AccountLimits(order)).await.context("setting daily limits")?;
+    Ok(())
+}
+
+/// Declares that this year and the next have no closed days. In December and January, a registry
+/// without a calendar raises an alarm.
+///
+/// # Errors
+/// When the cluster refuses or does not answer.
+pub async fn enter_calendar(officers: &TwoOfficers) -> anyhow::Result<()> {
+    let this_year = crate::beijing::date_after(crate::beijing::now(), 0).yyyymmdd() / 10_000;
+    for year in [this_year, this_year + 1] {
+        let change = ParameterChange {
+            name: ParameterName::ClosedDays.into(),
+            year,
+            value: "none".to_owned(),
+            document: "the exchange's calendar".to_owned(),
+            ..Default::default()
+        };
+        officers
+            .carry_out("", Command::ParameterChange(change))
+            .await
+            .context("entering the calendar")?;
+    }
     Ok(())
 }
 
