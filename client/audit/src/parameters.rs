@@ -49,7 +49,7 @@ pub(crate) struct Parameters {
     fixed_from: Option<i64>,
 }
 
-kept!(Parameters: entered, numbers, stretches; added fixed_from);
+kept!(Parameters: entered, numbers, stretches, fixed_from);
 
 impl Parameters {
     /// Checks and records a parameter change. `last_opened` is the last settlement day that was
