@@ -119,7 +119,7 @@ pub(crate) struct Checker {
     /// Identity of the second officer, who approves the proposals: DIR/USER, as for --identity. It
     /// must belong to another person.
     #[arg(long, env = "REGISTRY_CHECKER_IDENTITY", required_unless_present = "dry_run")]
-    checker_identity: Option<PathBuf>,
+    pub(crate) checker_identity: Option<PathBuf>,
     /// Only show how the file is parsed; nothing is sent.
     #[arg(long)]
     pub(crate) dry_run: bool,

@@ -12,6 +12,7 @@ use registry_command_context::instrument_arg::instrument;
 use registry_command_context::{files, progress};
 use registry_presentation::output::{Page, Record};
 
+use super::sample_banks;
 use crate::controls::control::Checker;
 use crate::dry_run;
 
@@ -69,13 +70,19 @@ impl LoadPopulation {
         options.in_flight = self.in_flight;
         options.keep_numbers = self.keep_numbers;
 
+        let mut officers = self.checker.officers(global)?;
+        if let Some(checker) = &self.checker.checker_identity {
+            let funded = population.firms().iter().filter(|firm| firm.cash_fen > 0);
+            let bank_ids = funded.map(|firm| firm.bank_id);
+            officers = officers.with_banks(sample_banks::beside(checker, bank_ids, global)?);
+        }
+
         let bar = progress::bar("firms");
-        let report =
-            load_population(&self.checker.officers(global)?, &population, &options, |at| {
-                bar.set_length(at.total);
-                bar.set_position(at.done);
-            })
-            .await?;
+        let report = load_population(&officers, &population, &options, |at| {
+            bar.set_length(at.total);
+            bar.set_position(at.done);
+        })
+        .await?;
         bar.finish();
         if let Some(path) = &self.trades_out {
             files::write_trade_file(path, &renumber_day(&trades, &report.accounts)?)?;

@@ -6,4 +6,5 @@ pub(crate) mod day;
 pub(crate) mod generate;
 pub(crate) mod load;
 pub(crate) mod market_view;
+mod sample_banks;
 pub(crate) mod settle_day;

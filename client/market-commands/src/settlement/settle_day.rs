@@ -6,8 +6,8 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::amount::format_fen;
 use registry_client::proto::DayState;
-use registry_client::workflow::{DayPlan, SettleReport, TopUps, settle_day};
-use registry_client::{ExchangeClient, RegistryClient};
+use registry_client::workflow::{DayPlan, SettleReport, TopUps, settle_day_with_banks};
+use registry_client::{ExchangeClient, RegistryClient, TwoOfficers};
 use registry_command_context::duration::{self, Period};
 use registry_command_context::files;
 use registry_command_context::global::Global;
@@ -16,7 +16,7 @@ use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_support::date::Day;
 
-use super::day;
+use super::{day, sample_banks};
 use crate::dry_run;
 use crate::row::Cut;
 
@@ -74,13 +74,21 @@ impl SettleDay {
         plan.chunk_trades = self.chunk_trades as usize;
         plan.in_flight = self.in_flight;
         plan.topup_window_ms = duration::TOPUP_WINDOW.ms(self.topup_window, self.topup_window_ms);
+        let registry = RegistryClient::new(global.connector_of(&self.registry_identity)?);
+        // No step of the job needs a checker.
+        let mut officers = TwoOfficers::new(registry.clone(), registry);
         if self.cover_shortfall {
             plan.topups = TopUps::CoverShortfall;
+            let bank_ids = plan.trades.iter().map(|trade| trade.buyer_bank);
+            officers = officers.with_banks(sample_banks::beside(
+                &self.registry_identity,
+                bank_ids,
+                global,
+            )?);
         }
-        let registry = RegistryClient::new(global.connector_of(&self.registry_identity)?);
         let exchange = ExchangeClient::new(global.connector_of(&self.exchange_identity)?);
         let mut bars = StageBars::default();
-        let settled = settle_day(&registry, &exchange, &plan, |at| bars.show(at)).await;
+        let settled = settle_day_with_banks(&officers, &exchange, &plan, |at| bars.show(at)).await;
         bars.finish();
         Ok(page(&settled.map_err(|error| cut.explain(error.into()))?))
     }
