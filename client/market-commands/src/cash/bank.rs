@@ -79,8 +79,7 @@ pub struct Open {
 pub enum CashCommand {
     /// Book money that a bank has received for an account (registry, bank).
     ///
-    /// Under `basic` controls, a registry officer books deposits. Under `strict` controls, the bank
-    /// itself books them.
+    /// Only the bank that received the money can book it.
     ///
     /// The account can use the money immediately. Always give --bank-reference, which prevents the
     /// same payment from being booked twice.

@@ -68,7 +68,7 @@ enum Name {
     CarryOverShare,
     /// Whether new repos can be made: on or off.
     Repos,
-    /// Whether accounts without daily limits need a second person's approval: on or off. This
+    /// Accounts without daily limits always need a second person's approval. This
     /// applies to surrenders, pledges, withdrawals and similar operations.
     SecondPerson,
     /// Whether individuals may open accounts: on or off.
@@ -121,9 +121,9 @@ enum Name {
     IndexWeights,
     /// Minimum number of firms in a group whose totals are published.
     MinimumGroup,
-    /// Level of internal controls: basic or strict.
+    /// Level of internal controls, which is always strict.
     Controls,
-    /// Maximum amount that one account may owe the reserve under strict controls, in yuan.
+    /// Maximum amount that one account may owe the reserve, in yuan.
     CoverLimit,
     /// Days that an account has to repay the reserve. After that, two officers can take the assets
     /// that are locked as security for the debt.
@@ -137,13 +137,13 @@ enum Name {
     /// Pre-allocation limit for steel, cement and aluminium firms, in per cent of their last
     /// verified emissions; can be set per vintage.
     PreAllocationShareIndustry,
-    /// Whether withdrawals are refused at a bank whose latest report is below the books: on or off.
+    /// Withdrawals are always refused at a bank whose latest report is below the books.
     ShortBankHold,
     /// Whether the proceeds of a fully reserved sale can back a purchase on that day: on or off.
     SaleProceeds,
-    /// Whether strict controls include the extra controls: on or off.
+    /// The extra controls, which are always on.
     ExtraControls,
-    /// Whether a bank needs a consent or a code to read another bank's pledge: on or off.
+    /// A bank always needs a consent or a code to read another bank's pledge.
     PrivatePledges,
 }
 

@@ -106,8 +106,7 @@ pub enum PledgeCommand {
     CourtRelease(officer::WithDocument),
     /// Propose a maximum secured amount that a court has set (registry).
     ///
-    /// Use this for a pledge that was made without a maximum secured amount. Under strict controls,
-    /// such a pledge otherwise secures up to twice its principal.
+    /// Use this for a pledge that was made without a maximum secured amount. Such a pledge otherwise secures up to twice its principal.
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.

@@ -114,7 +114,7 @@ pub struct Propose {
     /// The value of --cure-period as a number of milliseconds.
     #[arg(long)]
     cure_period_ms: Option<i64>,
-    /// Maximum secured amount, in yuan; required under strict controls.
+    /// Maximum secured amount, in yuan; the registry requires it.
     #[arg(long, value_name = "YUAN", default_value = "", hide_default_value = true)]
     max_secured: String,
     #[command(flatten)]

@@ -187,4 +187,4 @@ pub(super) const EVIDENCE: Input = input("file", "Supporting document")
     .hint("The registry stores only the file's hash, so keep the file.")
     .required();
 pub(super) const SECOND_PERSON: Input = input("propose", "A second person must approve this")
-    .hint("Needed above the account's daily limits, and under strict controls for an account without limits. Nothing is booked before the approval.");
+    .hint("Needed above the account's daily limits, and for an account without limits. Nothing is booked before the approval.");

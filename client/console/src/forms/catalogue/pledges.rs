@@ -49,7 +49,7 @@ pub(super) const PLEDGES: &[Operation] = &[
             REFERENCE_DATE,
             input("contract", "Loan contract number"),
             AMOUNT.named("principal", "Loan principal"),
-            AMOUNT.named("max-secured", "Maximum secured amount").hint("Required if the registry uses strict controls."),
+            AMOUNT.named("max-secured", "Maximum secured amount").hint("The bank's claim cannot exceed this amount."),
             input("maturity", "Day on which the loan is due"),
             input("loan-to-value-bp", "Maximum loan-to-value ratio").unit(Unit::PerCent),
             WARNING_LINE,
@@ -85,7 +85,7 @@ pub(super) const PLEDGES: &[Operation] = &[
         .showing(&[VERIFY]),
     form("pledge decline", "DeclinePledge", "Decline a pledge").except(&[FIRM])
         .inputs(&[OFFERED, VERSION])
-        .effect("Pledge {pledge} is declined, and its allowances are free again. Under strict controls, an officer needs a second officer if the bank has already accepted the pledge.")
+        .effect("Pledge {pledge} is declined, and its allowances are free again. An officer needs a second officer if the bank has already accepted the pledge.")
         .showing(&[VERIFY]),
     form("pledge release", "ReleasePledge", "Release a pledge")
         .inputs(&[IN_FORCE, VERSION, QUANTITY.hint("For a partial release."), input("all", "Release all the collateral")])

@@ -31,7 +31,7 @@ pub(super) const TRADE: Input = input("trade", "Trade number");
 pub(super) const OPERATIONS: &[Operation] = &[
     form("day open", "OpenDay", "Open a settlement day")
         .inputs(&[input("date", "Trading day"), input("topup-window", "Time to top up held trades").hint("Two hours if you leave it empty, and at most 7 days.")])
-        .effect("The exchange can then send the trades of {date}. An earlier trading day that was not opened can no longer be settled, and firms can no longer object to the last day's statements. Under strict controls, skipping a trading day or a top-up time of more than a day needs a second officer."),
+        .effect("The exchange can then send the trades of {date}. An earlier trading day that was not opened can no longer be settled, and firms can no longer object to the last day's statements. Skipping a trading day or a top-up time of more than a day needs a second officer."),
     form("auction announce", "AnnounceAuction", "Announce an auction").or_performs("AuthorityAuction").except(&[OFFICER])
         .inputs(&[
             OWN_PROVINCE.only_for(&[PROVINCE]),

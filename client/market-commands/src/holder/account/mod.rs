@@ -36,7 +36,7 @@ pub enum AccountCommand {
     /// Use this command to migrate accounts from another system. With --checker-identity, it acts
     /// for both the maker and the checker.
     ///
-    /// Imported allowances count as issued, and imported money as deposited. The banks and
+    /// Imported allowances count as issued. The file must have no money, because each bank books it. The banks and
     /// instruments must already be registered. Accounts are opened in the order of the file.
     /// Quantities are whole tonnes, and an empty quantity is 0.
     Load(books::Load),
