@@ -23,6 +23,8 @@ pub(super) const PLEDGEABLE: i64 = TONNES;
 pub(crate) const CASH_FEN: i64 = 100_000_000_000;
 /// What each firm may surrender: some have done it before the end.
 const EMITTED: i64 = 15;
+/// The last rules under which one officer can book the workload's deposits and surrenders.
+const WORKLOAD_RULES: u32 = 16;
 
 pub(super) async fn run(
     mut desk: Desk,
@@ -40,7 +42,7 @@ pub(super) async fn run(
     let mut founding = desk.cluster("operator-1")?;
     (founding.attempt_timeout, founding.call_timeout) = (patience, patience);
     let founder = OperatorClient::new(founding.connector()?);
-    founder.bootstrap(may_recover).await.context("bootstrap")?;
+    founder.bootstrap_with_rules(may_recover, WORKLOAD_RULES).await.context("bootstrap")?;
     let officers = TwoOfficers::new(officer(1)?, officer(2)?);
     Market::set_up(&officers, TRADERS + PLEDGORS, TONNES, CASH_FEN).await?;
     emissions(&desk, officers.maker()).await?;

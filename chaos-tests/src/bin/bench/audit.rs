@@ -5,9 +5,9 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use registry_chaos_tests::market::Market;
+use registry_chaos_tests::market::{INSTRUMENT, Market};
 use registry_client::journal::audit_node;
-use registry_client::proto::{Consistency, DepositRequest};
+use registry_client::proto::{Consistency, MoveHoldingRequest, Position};
 use serde::Serialize;
 
 use crate::bed::{Bed, ONE_CITY};
@@ -19,7 +19,6 @@ use crate::target::{self, Target};
 const EVENTS: u64 = 400_000;
 const FIRMS: u64 = 4_000;
 const CALLERS: usize = 256;
-const BANK: u32 = 102;
 
 /// What it took.
 #[derive(Clone, Debug, Serialize)]
@@ -40,18 +39,19 @@ pub(crate) async fn run(out: &Path, smoke: bool) -> anyhow::Result<Audited> {
     let events = if smoke { EVENTS / 100 } else { EVENTS };
     let bed = Bed::start(out, "audit", ONE_CITY).await?;
     Market::take_over(&bed.officers()?, FIRMS, TONNES_EACH, CASH_FEN_EACH).await?;
-    let deposit = |number: u64| DepositRequest {
+    let to_registered = |number: u64| MoveHoldingRequest {
         account_id: 1 + number % FIRMS,
-        bank_id: BANK,
-        amount_yuan: "1".to_owned(),
+        instrument: INSTRUMENT.to_owned(),
+        from: Position::Trading.into(),
+        quantity_tco2e: 1,
         ..Default::default()
     };
-    stream::iter((0..events).map(|number| bed.registry.deposit(deposit(number))))
+    stream::iter((0..events).map(|number| bed.registry.move_holding(to_registered(number))))
         .buffer_unordered(CALLERS)
         .map_ok(drop)
         .try_collect::<()>()
         .await
-        .context("paying in")?;
+        .context("moving allowances")?;
     bed.rest().await;
 
     let began = bed.mark();

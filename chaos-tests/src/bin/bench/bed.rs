@@ -11,6 +11,7 @@ use registry_chaos_tests::cluster::{
     Cluster, ClusterPlan, Layout, Managed, ProcessUsage, machine_busy_us, repository_root,
     start_links,
 };
+use registry_chaos_tests::market::BANKS;
 use registry_chaos_tests::wait::eventually;
 use registry_client::{ExchangeClient, RegistryClient, TwoOfficers};
 
@@ -104,11 +105,14 @@ impl Bed {
         Ok(Self { cluster, place: DISTANCE, registry, exchange, links: Some(links) })
     }
 
-    /// The registry's two officers.
+    /// The registry's two officers, and the banks that book their deposits.
     pub(crate) fn officers(&self) -> anyhow::Result<TwoOfficers> {
         let officers = self.cluster.officers()?;
         let patient = |officer: &RegistryClient| officer.with_timeout(CALL_TIMEOUT);
-        Ok(TwoOfficers::new(patient(officers.maker()), patient(officers.checker())))
+        let bank = |id| anyhow::Ok((id, self.cluster.bank(id)?.with_timeout(CALL_TIMEOUT)));
+        let banks = BANKS.into_iter().map(bank).collect::<anyhow::Result<_>>()?;
+        Ok(TwoOfficers::new(patient(officers.maker()), patient(officers.checker()))
+            .with_banks(banks))
     }
 
     /// Stops every process.

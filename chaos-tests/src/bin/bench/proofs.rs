@@ -177,8 +177,14 @@ async fn flood_call(bank: &RegistryClient, number: u64) -> Result<(), ClientErro
     match number % 3 {
         0 => {
             let amount_yuan = "1".to_owned();
-            let paid =
-                DepositRequest { account_id: 1, bank_id: BANK, amount_yuan, ..Default::default() };
+            let bank_reference = registry_client::new_request_id()?;
+            let paid = DepositRequest {
+                account_id: 1,
+                bank_id: BANK,
+                amount_yuan,
+                bank_reference,
+                ..Default::default()
+            };
             bank.deposit(paid).await.map(drop)
         }
         1 => bank

@@ -89,6 +89,7 @@ pub(crate) fn close() -> anyhow::Result<Close> {
 pub(crate) async fn pledges(bed: &Bed, size: &Size) -> anyhow::Result<u64> {
     let officers = bed.officers()?;
     let market = Market::take_over(&officers, size.firms, TONNES_EACH, CASH_FEN_EACH).await?;
+    registry_chaos_tests::market::let_act_alone(&officers, PLEDGOR).await?;
     let close = close()?;
     let trade = market.trades(&close.date, 1, 1)?.remove(0);
     settle_close(&bed.registry, &bed.exchange, trade, &close).await?;

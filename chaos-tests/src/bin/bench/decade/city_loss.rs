@@ -12,7 +12,7 @@ use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, repository_roo
 use registry_chaos_tests::market::deposit;
 use registry_client::backup::read_manifest;
 
-use super::history::{AgedRegistry, CALL_TIMEOUT, evening_of};
+use super::history::{AgedRegistry, evening_of};
 use super::measurements::run_registryctl;
 use crate::bed::{DISTANCE, rest};
 
@@ -81,7 +81,7 @@ impl RestoredCluster {
         let recover = ["failover", "recover", "--lost", LOST_CITY, "--checker-identity", &checker];
         let began = Instant::now();
         cluster.with_logs(cluster.registryctl(OPERATOR, recover).await)?;
-        cluster.registry()?.with_timeout(CALL_TIMEOUT).deposit(deposit("", 1, "1.00")).await?;
+        cluster.officers()?.deposit(deposit("", 1, "1.00")).await?;
         let seconds = began.elapsed().as_secs_f64();
         cluster.stop_all().await?;
         Ok(seconds)

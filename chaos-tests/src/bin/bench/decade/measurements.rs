@@ -136,6 +136,7 @@ impl AgedRegistry {
 
     /// Lets one firm send requests that are refused.
     pub(super) async fn flood(&self, requests: u64) -> anyhow::Result<()> {
+        registry_chaos_tests::market::let_act_alone(&self.cluster.officers()?, 1).await?;
         let firm = FirmClient::new(self.cluster.connect_as("firm-1")?).with_timeout(CALL_TIMEOUT);
         let request = RequestWithdrawalRequest {
             account_id: 1,

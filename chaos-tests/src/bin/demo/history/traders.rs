@@ -75,7 +75,7 @@ pub(super) async fn supply(
     });
     let issues =
         each(traders, accounts, &needs).map(|(_, account_id, quantity_tco2e)| async move {
-            let document = format!("sample allocation {RUN}");
+            let document = format!("further sample allocation {RUN}");
             let units =
                 Issuance { account_id, instrument: instrument.clone(), quantity_tco2e, document };
             officers.issue("", units).await?;
