@@ -11,7 +11,7 @@ SHARE := .ci/share-build $(CARGO_TARGET_DIR)
 CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot optimized-node bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-proofs test-hardware-keys test-offsite test-console screenshots console-vendor examples test-conformance chaos outside-world soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-decade bench-readers bench-snapshot optimized-node bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -50,7 +50,7 @@ coverage: setup-quick ## Writes the lines of the ledger and the services that re
 	@$(QUICK) .ci/coverage target/coverage.txt .ci/test $(or $(ARGS),--test market --test proofs --test transcripts)
 
 RELEASE_TESTS := --test drill --test processes --test simulation --test model --test transcripts
-test-release: build ## Runs the drills, the nemesis, the long random searches and the replays of all releases on the release build (ARGS as for "make test")
+test-release: build ## Runs the drills, the nemesis, the long random searches and the tests of released data on the release build (ARGS as for "make test")
 	@. $(REGISTRY_CACHE)/build.env && AT="$(AT)" .ci/test --release $(or $(ARGS),$(RELEASE_TESTS))
 	@$(SHARE)
 
@@ -63,15 +63,9 @@ planted-model: ## Gives the naive model one wrong rule at a time, and checks tha
 test-rules: setup-quick ## Runs only the ledger's tests, for a quick result while a rule is being changed (ARGS=surrender)
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
 
-# Builds the node and registryctl of commit $(1), and runs the ignored transcript test $(2) with them.
-with_release = .ci/released "$(1)" registryctl >/dev/null && node=$$(.ci/released "$(1)") && \
-	RELEASED_PROGRAMS=$${node%/*} $(MAKE) --no-print-directory test ARGS="--test transcripts -- --ignored --exact releases::$(2)"
-
 transcript: setup ## Records the transcript of a release with that release's programs (BASE=<commit>)
-	@export TRANSCRIPT="$(BASE)" && $(call with_release,$(BASE),record)
-
-test-released-changes: setup ## Checks that c16668c9 had released exactly the changes that the replay of 2ef6cba allows
-	@$(call with_release,c16668c9,c16668c9_has_exactly_the_released_changes)
+	@.ci/released "$(BASE)" registryctl >/dev/null && node=$$(.ci/released "$(BASE)") && \
+		TRANSCRIPT="$(BASE)" RELEASED_PROGRAMS=$${node%/*} $(MAKE) --no-print-directory test ARGS="--test transcripts -- --ignored --exact releases::record"
 
 test-proofs: setup-quick ## Uses Go's transparency log packages to verify the example proof, and to follow and cosign the log of real nodes
 	@.ci/setup-go

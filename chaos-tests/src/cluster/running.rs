@@ -38,6 +38,8 @@ pub struct Cluster {
     plan: ClusterPlan,
     /// How far the clock of each node that is started is ahead of the machine's clock.
     clock_offset_ms: i64,
+    /// Further arguments for each node that is started.
+    node_arguments: &'static [&'static str],
     pub(super) watcher: Watcher,
 }
 
@@ -119,7 +121,8 @@ impl Cluster {
         });
         let (nodes, watcher) = (nodes.collect(), Watcher::default());
         let clock_offset_ms = clock_offset_ms(plan.start_time_ms);
-        let mut cluster = Self { nodes, links, binary, plan, clock_offset_ms, watcher };
+        let mut cluster =
+            Self { nodes, links, binary, plan, clock_offset_ms, node_arguments: &[], watcher };
         cluster.start_all(&cluster.node_ids()).await?;
         Ok(cluster)
     }
@@ -163,6 +166,11 @@ impl Cluster {
     pub fn run_by(&mut self, program: Option<&Path>) -> anyhow::Result<()> {
         self.binary = program.map_or_else(this_build, |program| Ok(program.to_owned()))?;
         Ok(())
+    }
+
+    /// Gives these further arguments to every node that starts from now on.
+    pub fn set_node_arguments(&mut self, arguments: &'static [&'static str]) {
+        self.node_arguments = arguments;
     }
 
     /// SIGKILL.
@@ -334,7 +342,7 @@ impl Cluster {
         let path = node.planned.config_path.to_string_lossy().into_owned();
         let log = self.log_path(config);
         let offset = format!("--clock-offset-ms={}", self.clock_offset_ms);
-        let mut arguments = [&["--config", &path], more].concat();
+        let mut arguments = [&["--config", &path], self.node_arguments, more].concat();
         arguments.extend((self.clock_offset_ms != 0).then_some(offset.as_str()));
         let work_dir = &self.plan.work_dir;
         let process = Managed::start(&config.node.name, &self.binary, &arguments, work_dir, &log)?;

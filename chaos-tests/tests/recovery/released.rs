@@ -21,6 +21,8 @@ use serde::Deserialize;
 
 /// The release of this commit had three nodes in one city: trades of two days, two pledges.
 const RELEASED: &str = "tests/released/2ef6cba.tar.gz";
+/// The digest that the release's nodes stored with their ledgers, at the archive's last entry.
+const STATE_DIGEST: &str = "9328206c3e8fe1a164d9b493cdd43935cb2e9509037dea8bcd36809f61057a60";
 const NODES: [&str; 3] = ["sh-1", "sh-2", "sh-3"];
 
 /// What its programs said of it, `expected.json`.
@@ -127,6 +129,7 @@ async fn the_backup_of_a_release_is_restored_with_its_archive() -> anyhow::Resul
     let restored: serde_json::Value = serde_json::from_slice(&done.stdout)?;
     let checkpoint: Checkpoint = expected.checkpoint.parse().map_err(anyhow::Error::msg)?;
     assert_eq!(restored["events"], checkpoint.event_count, "{restored}");
+    assert_eq!(restored["state_digest"], STATE_DIGEST, "{restored}");
     assert_eq!(restored["log_index"], expected.last_log_index, "{restored}");
     Ok(())
 }

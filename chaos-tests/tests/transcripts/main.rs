@@ -12,7 +12,6 @@ mod pattern;
 mod record_kinds;
 mod recorder;
 mod releases;
-mod renumbering;
 mod replay;
 mod scenarios;
 mod session;

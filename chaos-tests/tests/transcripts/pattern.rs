@@ -10,7 +10,8 @@ const ANY: &str = "<any>";
 const FIRST: &str = "<first>";
 
 /// Keys whose values depend on timing, on the leader or on chance.
-const VARYING_KEYS: [&str; 19] = [
+const VARYING_KEYS: [&str; 20] = [
+    "arg_deadline",
     "beijing_time",
     "canonical",
     "checkpoint",
@@ -59,6 +60,24 @@ const SENTENCE_KEYS: [&str; 19] = [
 /// Keys that vary even when the data is stored: they describe the command's own run.
 const RUN_KEYS: [&str; 3] = ["generated_at_ms", "restored_state_digest", "took_ms"];
 
+/// Keys that hold the number of a proposal, a parameter's row or an event, or a count of events.
+const SERIAL_KEYS: [&str; 14] = [
+    "after_event",
+    "arg_event",
+    "arg_proposal",
+    "event",
+    "event_count",
+    "events",
+    "events_audited_before",
+    "file_id",
+    "measure_id",
+    "parameter_id",
+    "proposal_id",
+    "restriction_id",
+    "through_event",
+    "undertaking_id",
+];
+
 /// How much of a command's output is recorded.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Detail {
@@ -95,6 +114,27 @@ fn masked(value: &Value, detail: Detail) -> Value {
         Value::Array(items) => items.iter().map(|item| masked(item, detail)).collect(),
         Value::String(text) if text.contains("127.0.0.1:") => json!(type_name(value)),
         other => other.clone(),
+    }
+}
+
+/// Makes a pattern match any serial numbers. A new registry activates every version of the rules
+/// with a proposal, so each new version shifts these numbers, and the hash of every proposal that
+/// names one.
+pub(crate) fn mask_serial_numbers(pattern: &mut Value) {
+    match pattern {
+        Value::Array(items) => items.iter_mut().for_each(mask_serial_numbers),
+        Value::Object(fields) => {
+            for (key, value) in fields {
+                let is_serial =
+                    SERIAL_KEYS.contains(&key.as_str()) && (value.is_number() || value.is_string());
+                let is_masked = value.as_str().is_some_and(|text| text.starts_with('<'));
+                if (is_serial || key == "content_sha256") && !is_masked {
+                    *value = json!(type_name(value));
+                }
+                mask_serial_numbers(value);
+            }
+        }
+        _ => {}
     }
 }
 
@@ -191,6 +231,15 @@ fn exit_codes_values_types_keys_and_lengths_are_changes() {
         "out/term: \"<number>\" -> \"1\"",
     ];
     assert_eq!(changes(&pattern_of(&recorded, Detail::Values), &today), expected);
+}
+
+#[test]
+fn serial_numbers_may_shift_but_other_numbers_may_not() {
+    let mut recorded = json!({"events": [{"event": 7, "pledge_id": 1}], "proposal_id": 3});
+    mask_serial_numbers(&mut recorded);
+    let today = json!({"events": [{"event": 10, "pledge_id": 2}], "proposal_id": 4});
+    let expected = ["out/events/0/pledge_id: 1 -> 2"];
+    assert_eq!(changes(&outcome(0, recorded), &outcome(0, today)), expected);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Checks that the stored data of bbe6f6ea has every kind of record that the release added.
+//! Checks which kinds of record the releases' stored data has, and opens the rare kinds.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -17,6 +17,10 @@ const BASIC_DATA: &str = "bbe6f6ea/basic/stored/data.tar.gz";
 const STRICT_DATA: &str = "bbe6f6ea/strict/stored/data.tar.gz";
 /// The kinds that versions 12 to 15 of the rules added, according to `docs/formats.md`.
 const ADDED_KINDS: RangeInclusive<u8> = 56..=93;
+/// The kinds of version 16 of the rules, according to `docs/formats.md`.
+const ALL_KINDS: RangeInclusive<u8> = 1..=126;
+/// Only earlier rules write the kinds 58, 85 and 86, and no kind has the number 116.
+const UNUSED_KINDS: [u8; 4] = [58, 85, 86, 116];
 /// The kind that exists only between the approval of a compliance file and its last part.
 const APPLYING_FILE: u8 = 83;
 
@@ -49,9 +53,39 @@ async fn data_and_backups_of_bbe6f6ea_have_every_lasting_kind_of_rules_12_to_15(
     Ok(())
 }
 
+#[tokio::test]
+async fn the_data_of_0dcf0ebf_has_every_kind_of_record() -> anyhow::Result<()> {
+    let mut kinds = BTreeSet::new();
+    for (registry, folders) in
+        [("market", &["data/sh-1", "applying-data"][..]), ("basic", &["data/sh-1"])]
+    {
+        let stored = extract(&format!("0dcf0ebf/{registry}/stored/data.tar.gz")).await?;
+        for folder in folders {
+            kinds.extend(stored_kinds(&stored.path().join(folder).join("ledger"))?);
+        }
+    }
+    let missing: Vec<u8> = ALL_KINDS.filter(|kind| !kinds.contains(kind)).collect();
+    assert_eq!(missing, UNUSED_KINDS);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_crashed_node_of_0dcf0ebf_has_bookings_only_in_its_log() -> anyhow::Result<()> {
+    let stored = extract("0dcf0ebf/cluster/stored/data.tar.gz").await?;
+    let stopped = stored_kinds(&stored.path().join("data/sh-1/ledger"))?;
+    let crashed = stored_kinds(&stored.path().join("data/wh-1/ledger"))?;
+    assert!(crashed.is_subset(&stopped) && crashed != stopped, "{crashed:?}");
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread")]
-async fn a_file_that_bbe6f6ea_was_still_applying_is_completed() -> anyhow::Result<()> {
-    let stored = extract(BASIC_DATA).await?;
+async fn a_file_that_a_release_was_still_applying_is_completed() -> anyhow::Result<()> {
+    complete_file(BASIC_DATA).await?;
+    complete_file("0dcf0ebf/market/stored/data.tar.gz").await
+}
+
+async fn complete_file(archive: &str) -> anyhow::Result<()> {
+    let stored = extract(archive).await?;
     let data = stored.path().join("applying-data");
     assert!(stored_kinds(&data.join("ledger"))?.contains(&APPLYING_FILE));
 

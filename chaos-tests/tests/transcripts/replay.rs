@@ -3,25 +3,18 @@
 use anyhow::{bail, ensure};
 
 use crate::allowed::AllowedDifferences;
+use crate::pattern::{self, Detail};
 use crate::session::Session;
 use crate::transcript::{Action, read_chapters, released_path};
-use crate::{pattern, renumbering};
 
-/// Fails unless the outcomes differ from the recorded ones by exactly the allowed differences.
-///
-/// `more_activations` is the number of versions of the rules that the session's bootstrap activates
-/// in addition to the versions in the recording.
-pub(crate) async fn replay(
-    release: &str,
-    session: &mut Session,
-    mut allowed: AllowedDifferences,
-    more_activations: u64,
-) -> anyhow::Result<()> {
-    let (chapters, mut problems) = (read_chapters(&released_path(release))?, Vec::new());
-    'replay: for chapter in &chapters {
+/// Fails unless the outcomes differ from the recorded ones by exactly the listed differences.
+pub(crate) async fn replay(transcript: &str, session: &mut Session) -> anyhow::Result<()> {
+    let directory = released_path(transcript);
+    let (mut allowed, mut problems) = (AllowedDifferences::read(&directory)?, Vec::new());
+    'replay: for chapter in &read_chapters(&directory)? {
         for step in &chapter.steps {
-            let place = format!("{}:{}", chapter.path.display(), step.line);
-            match replay_step(session, &step.action, &mut allowed, more_activations).await {
+            let place = chapter.place(step.line);
+            match replay_step(session, &step.action, &mut allowed).await {
                 Ok(None) => {}
                 Ok(Some(changed)) => problems.push(format!("{place}: {changed}")),
                 Err(error) => {
@@ -32,9 +25,9 @@ pub(crate) async fn replay(
         }
     }
     if !problems.is_empty() {
-        bail!("callers of {release} would notice these changes:\n{}", problems.join("\n"));
+        bail!("callers of {transcript} would notice these changes:\n{}", problems.join("\n"));
     }
-    let unused: Vec<&str> = allowed.unused().map(|entry| entry.command.as_str()).collect();
+    let unused = allowed.unused();
     ensure!(unused.is_empty(), "differences.toml lists changes that do not occur: {unused:#?}");
     Ok(())
 }
@@ -44,7 +37,6 @@ async fn replay_step(
     session: &mut Session,
     action: &Action,
     allowed: &mut AllowedDifferences,
-    more_activations: u64,
 ) -> anyhow::Result<Option<String>> {
     let (command, recorded) = match action {
         Action::Command { command, recorded } => (command, recorded),
@@ -52,17 +44,16 @@ async fn replay_step(
             return session.direct(directive, content).await.map(|()| None);
         }
     };
-    let recorded = renumbering::after_more_activations(command, recorded, more_activations);
-    let mut command = allowed.command_for(command);
-    loop {
-        let changes = pattern::changes(&recorded, &session.run(&command).await?.0);
-        if changes.is_empty() {
-            return Ok(None);
-        }
-        match allowed.allow(&command, &changes).map(|entry| &entry.way_back) {
-            None => return Ok(Some(format!("{command}\n    {}", changes.join("\n    ")))),
-            Some(None) => return Ok(None),
-            Some(Some(arguments)) => command = format!("{command} {arguments}"),
-        }
+    let (actual, detail) = session.run(command).await?;
+    let mut recorded = recorded.clone();
+    if detail != Detail::Stored {
+        recorded
+            .output
+            .iter_mut()
+            .chain(&mut recorded.error)
+            .for_each(pattern::mask_serial_numbers);
     }
+    let changes = pattern::changes(&recorded, &actual);
+    let is_expected = changes.is_empty() || allowed.allow(command, &changes);
+    Ok((!is_expected).then(|| format!("{command}\n    {}", changes.join("\n    "))))
 }

@@ -55,8 +55,6 @@ pub(crate) struct Response {
 pub(crate) struct Session {
     pub(crate) cluster: Cluster,
     programs: Programs,
-    /// The value of `cluster bootstrap --rules`, if the default is not wanted.
-    first_rules: Option<u32>,
     pub(crate) variables: Variables,
     pub(crate) offsets_registry: ReferenceRegistry,
     called_methods: BTreeSet<String>,
@@ -64,21 +62,13 @@ pub(crate) struct Session {
 
 impl Session {
     /// Starts six nodes, and plans two spare nodes.
-    pub(crate) async fn start(
-        name: &str,
-        programs: Programs,
-        first_rules: Option<u32>,
-    ) -> anyhow::Result<Self> {
+    pub(crate) async fn start(name: &str, programs: Programs) -> anyhow::Result<Self> {
         let plan = scratch::plan(name, Layout::DualCity, RaftSection::keep_leader)?;
-        Self::start_on(plan.with_spares(&SPARE_NODES)?, programs, first_rules).await
+        Self::start_on(plan.with_spares(&SPARE_NODES)?, programs).await
     }
 
     /// Starts the nodes of a plan, without a bootstrap.
-    pub(crate) async fn start_on(
-        plan: ClusterPlan,
-        programs: Programs,
-        first_rules: Option<u32>,
-    ) -> anyhow::Result<Self> {
+    pub(crate) async fn start_on(plan: ClusterPlan, programs: Programs) -> anyhow::Result<Self> {
         let plan = plan.with_metrics()?.run_by(&programs.node);
         let offsets_registry = ReferenceRegistry::start(1)?;
         let mut variables = Variables::default();
@@ -91,16 +81,12 @@ impl Session {
         }
         let cluster = Cluster::start(plan, Duration::ZERO).await?;
         let called_methods = BTreeSet::new();
-        Ok(Self { cluster, programs, first_rules, variables, offsets_registry, called_methods })
+        Ok(Self { cluster, programs, variables, offsets_registry, called_methods })
     }
 
     /// Runs a command, and returns its outcome and how much of the outcome is to be recorded.
     pub(crate) async fn run(&mut self, command: &str) -> anyhow::Result<(Outcome, Detail)> {
-        let mut call = Call::parse(&self.variables.expand(command)?)?;
-        let is_bootstrap = call.arguments.join(" ").starts_with("cluster bootstrap");
-        if let Some(rules) = self.first_rules.filter(|_| is_bootstrap) {
-            call.arguments.push(format!("--rules={rules}"));
-        }
+        let call = Call::parse(&self.variables.expand(command)?)?;
         let outcome = match &call.until {
             None => self.call(&call).await?.outcome,
             Some((pointer, wanted)) => {

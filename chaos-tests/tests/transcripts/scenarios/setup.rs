@@ -46,7 +46,7 @@ impl Setup {
 
     pub(super) async fn start(&self, name: &str) -> anyhow::Result<Session> {
         let plan = scratch::plan(name, self.layout, |_| {})?.starting_at(self.time_ms);
-        let mut session = Session::start_on(plan, Programs::of_this_build()?, None).await?;
+        let mut session = Session::start_on(plan, Programs::of_this_build()?).await?;
         session.cluster.bootstrap_with_rules(self.rules).await?;
         if self.has_market {
             let year = opening_market::open(&session.cluster).await?;

@@ -16,7 +16,7 @@ use tempfile::TempDir;
 use tokio::sync::Barrier;
 use tonic::body::Body;
 use tonic::codegen::http;
-use tonic::{Request, Streaming};
+use tonic::{Code, Request, Streaming};
 use tonic_prost::ProstCodec;
 use tower::{Service, service_fn};
 
