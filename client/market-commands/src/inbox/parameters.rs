@@ -75,8 +75,8 @@ fn outdated_index(parameters: &ListParametersReply, instruments: &[Instrument]) 
     Some(item.with_actions([Action::new(&["parameter", "set"]).flag("name", "index-weights")]))
 }
 
-/// Warns from October on if this year's vintage has no carry-over deadline. By default, applications
-/// end with the year, which is also the day on which the firms' limits become known.
+/// Warns from October on if this year's vintage has no carry-over deadline. The default is only an
+/// assumption, because the official deadline is known for one vintage.
 fn missing_deadline(
     parameters: &ListParametersReply,
     instruments: &[Instrument],
@@ -89,7 +89,7 @@ fn missing_deadline(
     (is_near && exists && !is_set && year != VINTAGE_WITH_DEADLINE).then(|| {
         let what = sentence!(
             "no deadline is set for carrying allowances over into the vintage {year}, so \
-             applications end on 31 December by default"
+             applications end on 10 June of the next year by default"
         );
         let set = Action::new(&["parameter", "set"]).flag("name", "carry-over-deadline");
         let item = Item::new(List::ForMe, "carry_over_deadline_missing", what).about(year);
