@@ -99,7 +99,7 @@ def test_a_failure_in_doubt_is_retried_with_the_same_bytes_and_remembered(
 ) -> None:
     node = nodes.start(failure, BOOKED, failure, DENIED)
     registry = connect(node)
-    assert deposit(registry, request_id="") == BOOKED
+    assert registry.cash.deposit(bank_reference="in-1") == BOOKED
     first, second = (call.request for call in node.calls)
     assert first == second and DepositRequest.FromString(first).request_id
     with pytest.raises(OutcomeUnknownError, match="request id pay-1 is unknown") as raised:
