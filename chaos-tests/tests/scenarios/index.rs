@@ -64,6 +64,7 @@ topic! { compliance:
     a_wrong_allocation_or_recall_changes_nothing
     a_wrong_cancellation_or_transfer_changes_nothing
     a_wrong_surrender_changes_nothing
+    emissions_of_a_future_year_are_refused
     every_tonne_that_leaves_an_account_is_counted
     firms_and_provinces_see_only_their_own_obligations
     requests_for_help_are_limited
@@ -77,7 +78,7 @@ topic! { compliance_files:
     a_merger_lets_no_advance_be_paid_again
     a_report_shows_an_earlier_day
     a_true_up_cannot_bypass_a_deduction
-    a_year_runs_under_strict_controls
+    a_year_runs_from_files
     an_imported_advance_is_not_paid_again
     our_own_workbooks_are_read_back
 }
@@ -147,6 +148,7 @@ topic! { inbox:
     a_repo_waits_for_the_other_party
     a_shortfall_is_a_deadline_until_it_is_applied_for
     a_withdrawal_waits_for_its_bank
+    an_unmet_margin_call_leads_to_a_default
     an_unreadable_inbox_is_not_shown_as_empty
     officers_are_warned_about_outdated_parameters
 }
@@ -194,6 +196,7 @@ topic! { pledge_search:
 
 topic! { pledges:
     a_bank_sees_its_portfolio_after_a_price_fall
+    a_clerk_needs_a_colleague
     a_pledge_is_found_by_its_filing_reference
     a_pledge_is_recognised_from_offer_to_release
     a_province_gives_no_collateral
@@ -216,10 +219,12 @@ topic! { pre_trade:
 topic! { proofs:
     a_firm_proves_its_year
     a_pledge_certificate_has_its_date_and_issuer
+    a_registered_key_must_be_used
 }
 
 topic! { publication:
     earlier_totals_count_since_2021_and_not_for_the_day
+    the_index_ends_with_a_weighted_vintage
 }
 
 topic! { queries:
