@@ -8,9 +8,11 @@ use std::io::{self, Read, Write};
 use registry_wording::{error_texts, text};
 use sha2::{Digest as _, Sha256};
 
+use self::stored_books::Mark;
 use super::auditor::Auditor;
 use super::journal::bytes::{DecodeError, Reader, Wire};
 use super::journal::checkpoint::Checkpoint;
+use crate::journal::tree::Tree;
 use registry_core::ids::hex;
 
 /// The first bytes of a state file.
@@ -18,7 +20,6 @@ const MAGIC: &[u8] = b"registry.v1.audit\0";
 /// The format version, which must be raised when the meaning of existing fields changes.
 const FORMAT: u8 = 2;
 const HASH_BYTES: usize = 32;
-const CHECKPOINT_BYTES: usize = size_of::<u64>() + HASH_BYTES;
 
 /// The books and all other state derived from a prefix of the journal. The default is the state
 /// before the first event.
@@ -89,8 +90,8 @@ impl AuditState {
 
     /// Reads a state written by [`Self::write`].
     ///
-    /// If another release wrote the state, only its checkpoints are kept. The next audit then reads
-    /// all events, and compares the journal with the latest of those checkpoints.
+    /// If another release wrote the state, only its number of events and its root are kept. The
+    /// next audit then reads all events, and compares the journal with that checkpoint.
     ///
     /// # Errors
     /// [`StateError::File`] if reading fails. [`StateError::Unfit`] if the file is truncated,
@@ -109,9 +110,9 @@ impl AuditState {
             return Err(unfit("the file was cut off or changed"));
         }
         Self::read_content(content).or_else(|_other_release| {
-            let passed = final_checkpoints(content)
-                .ok_or_else(|| unfit("the file is not an audit state"))?;
-            Ok(Self { passed, ..Self::default() })
+            let checkpoint =
+                checkpoint_in(content).ok_or_else(|| unfit("the file is not an audit state"))?;
+            Ok(Self { passed: vec![checkpoint], ..Self::default() })
         })
     }
 
@@ -206,13 +207,20 @@ impl AuditState {
     }
 }
 
-/// Reads the list of checkpoints with which every release ends a state, without reading the books
-/// before it. The list begins with its length, which the end of a root does not equal in practice.
-fn final_checkpoints(content: &[u8]) -> Option<Vec<Checkpoint>> {
-    let starts = (0..=content.len().checked_sub(size_of::<u64>())?).rev().step_by(CHECKPOINT_BYTES);
-    let is_length = |(length, start): &(u64, usize)| {
-        Reader::new(&content[*start..]).read::<u64>().is_ok_and(|stated| stated == *length)
-    };
-    let (_, start) = (0..).zip(starts).find(is_length)?;
-    Reader::new(&content[start..]).read().ok()
+/// Finds the Merkle tree in the books of any release, without reading those books.
+///
+/// The tree begins with its format tag. A state ends with its checkpoints, so the right tree is the
+/// one whose root follows it.
+fn checkpoint_in(content: &[u8]) -> Option<Checkpoint> {
+    let mut empty = Vec::new();
+    Tree::default().put(&mut empty);
+    let tag = &empty[..size_of::<Mark>()];
+    (0..content.len()).map(|start| &content[start..]).filter(|rest| rest.starts_with(tag)).find_map(
+        |rest| {
+            let tree: Tree = Reader::new(rest).read().ok()?;
+            let (event_count, root_sha256) = (tree.leaves(), tree.root());
+            let is_confirmed = rest.windows(HASH_BYTES).any(|bytes| bytes == root_sha256);
+            is_confirmed.then_some(Checkpoint { event_count, root_sha256 })
+        },
+    )
 }

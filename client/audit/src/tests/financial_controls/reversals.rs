@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::tests::account_lifecycle::stories::frozen;
-use crate::tests::compliance::applied;
 use crate::{Posting, Reader, Wire as _};
 
 /// The issuance of 1,500 t to `SELLER` before the story.
