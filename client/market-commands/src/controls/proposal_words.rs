@@ -341,8 +341,8 @@ mod tests {
         let rows = [
             (
                 for_all,
-                "set the price band of listed trades to 7.5%, beginning on the first day that is \
-                 not decided (N 1)",
+                "set the price band of listed trades to 7.5%, beginning on the first day for \
+                 which the value can still change (N 1)",
                 "自首个尚未确定的日期起，将挂牌协议交易涨跌幅设为 7.5%（N 1）",
             ),
             (
@@ -377,6 +377,6 @@ mod tests {
         let accounts = vec![OpeningBooks { holdings, ..Default::default() }; 2];
         let books = BookLoading { document: "D".to_owned(), accounts };
         let told = does(&Command::BookLoading(books));
-        assert_eq!(told, "open accounts with what they hold: 2, with 2,012 t (D)");
+        assert_eq!(told, "open 2 accounts with opening balances of 2,012 t in total (D)");
     }
 }

@@ -4,9 +4,7 @@ use super::compliance::{APPROVED_SURRENDER, YEAR_OWED};
 use super::input::{ACCOUNT, ANY_BANK, OWN_PROVINCE, YEAR, input, lookup, output};
 use super::pledges::PLEDGE;
 use super::settlement::DAY;
-use super::{
-    AUDITOR, BANK, CLEARING_HOUSE, EXCHANGE, Input, Operation, PRINTABLE, PROVINCE, Source, form,
-};
+use super::{AUDITOR, BANK, CLEARING_HOUSE, Input, Operation, PRINTABLE, PROVINCE, Source, form};
 
 const FIRST_DAY: Input = input("from-date", "First day");
 const LAST_DAY: Input = input("to-date", "Last day");
@@ -16,7 +14,7 @@ pub(super) const PRINTED: Input = output("html", PRINTABLE);
 const ISSUES: &str = "The nodes of both cities sign a proof certificate, which you can save and print. The journal records its issue, and no balance changes.";
 
 pub(super) const OPERATIONS: &[Operation] = &[
-    form("pledge certificate", "CertifyPledge", "Issue a pledge certificate").except(&[EXCHANGE])
+    form("pledge certificate", "CertifyPledge", "Issue a pledge certificate")
         .inputs(&[PLEDGE.chosen(lookup("pledge list --page-size=1000", "pledges", "pledge_id").details(&["status", "instrument", "quantity_tco2e"])), PROOF, PRINTED])
         .effect(ISSUES),
     form("certificate compliance", "CertifyCompliance", "Issue a certificate of compliance")
