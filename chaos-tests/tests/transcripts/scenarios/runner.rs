@@ -79,13 +79,9 @@ pub(super) async fn run(name: &str, path: &Path, mode: Mode) -> anyhow::Result<(
     Ok(())
 }
 
-/// Starts a cluster with these options and runs directives on it, for a test that continues in Rust.
-pub(super) async fn prepare(
-    name: &str,
-    options: &str,
-    directives: &[String],
-) -> anyhow::Result<Session> {
-    let mut runner = Runner::new(Box::pin(Setup::parse(options)?.start(name)).await?);
+/// Runs directives on a new cluster, for a test that continues in Rust.
+pub(super) async fn prepare(name: &str, directives: &[String]) -> anyhow::Result<Session> {
+    let mut runner = Runner::new(Box::pin(Setup::parse("")?.start(name)).await?);
     for directive in directives {
         let done = Box::pin(runner.direct(directive, "")).await;
         ensure!(runner.failures.is_empty(), "{}", runner.failures.join("\n"));

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use prost::Message as _;
-use prost_reflect::{DynamicMessage, MessageDescriptor, Value};
+use prost_reflect::{DynamicMessage, MessageDescriptor, ReflectMessage as _, Value};
 use registry_chaos_tests::cluster::Cluster;
 use registry_client::proto::PreviewRequest;
 use registry_client::proto::preview_service_client::PreviewServiceClient;
@@ -24,16 +24,8 @@ pub(super) type Answer = BTreeMap<String, Vec<String>>;
 
 const CONCURRENT_CALLS: usize = 4;
 /// Fields that tell a node's progress, or that depend on its keys and its random salts.
-const IGNORED: [&str; 8] = [
-    "stamp",
-    "through_event",
-    "cursor",
-    "root_sha256",
-    "checkpoint",
-    "policy",
-    "canonical",
-    "nodes",
-];
+const IGNORED: [&str; 7] =
+    ["stamp", "through_event", "cursor", "root_sha256", "checkpoint", "policy", "canonical"];
 
 pub(super) async fn collect(cluster: &Cluster, calls: &[Call]) -> anyhow::Result<Vec<Answer>> {
     let (leader, mut channels) = (cluster.leader().await?.node_id, BTreeMap::new());
@@ -61,12 +53,20 @@ async fn answer(channel: Channel, call: &Call, last_event: u64) -> anyhow::Resul
         // An overloaded node would otherwise look like a leak.
         ensure!(status.code() != Code::Unavailable, "{call}: {status}");
         let info = status.get_details_error_info().with_context(|| format!("{call}: {status}"))?;
-        let details = BTreeMap::from_iter(info.metadata);
+        let mut details = BTreeMap::from_iter(info.metadata);
+        details.retain(|key, _| !["log_index", "term"].contains(&key.as_str()));
         answer.insert("error.code".to_owned(), vec![format!("{:?}", status.code())]);
-        answer.insert("error.details".to_owned(), vec![format!("{details:?}")]);
-        answer.insert("error".to_owned(), vec![info.reason, status.message().to_owned()]);
+        answer.insert("error.details".to_owned(), vec![without_times(&format!("{details:?}"))]);
+        answer.insert("error".to_owned(), vec![info.reason, without_times(status.message())]);
     }
     Ok(answer)
+}
+
+/// Removes the Unix times in milliseconds from a text.
+fn without_times(text: &str) -> String {
+    let is_time = |digits: &&str| digits.len() == 13;
+    let times = text.split(|letter: char| !letter.is_ascii_digit()).filter(is_time);
+    times.fold(text.to_owned(), |text, time| text.replace(time, "TIME"))
 }
 
 /// Reads a response to its end, and a feed until it has passed the journal's last event.
@@ -104,6 +104,8 @@ fn add_fields(prefix: &str, message: &DynamicMessage, to: &mut Answer) {
         let path = format!("{prefix}{}", field.name());
         for item in value.as_list().unwrap_or(std::slice::from_ref(value)) {
             let shown = match item {
+                // The node signs a copy of the response's other fields with its own key.
+                Value::Message(inner) if inner.descriptor().name() == "SignedDocument" => continue,
                 Value::Message(inner) => {
                     add_fields(&format!("{path}."), inner, to);
                     "present".to_owned()

@@ -19,6 +19,10 @@ const REQUESTS_PER_WRITE: usize = 8;
 /// Requests that are drawn to find that many different requests.
 const DRAWS: usize = 100;
 
+/// `Preview` is called for each write. `GetStatus` describes a node, and no two nodes are alike. The
+/// rows of `UploadFilePart` must match a file that the caller has begun.
+const SKIPPED: [&str; 3] = ["Preview", "GetStatus", "UploadFilePart"];
+
 pub(super) struct Call {
     pub(super) user: &'static str,
     pub(super) method: MethodDescriptor,
@@ -53,7 +57,7 @@ pub(super) fn generate(users: &[&'static str], seed: u64) -> anyhow::Result<Vec<
         // The other streams of requests are forms of a write, and each write has its own preview.
         let is_stream_of_writes = method.is_client_streaming()
             && method.input().get_field_by_name("consistency").is_none();
-        if is_stream_of_writes || method.name() == "Preview" {
+        if is_stream_of_writes || SKIPPED.contains(&method.name()) {
             continue;
         }
         let limit = if is_write { REQUESTS_PER_WRITE } else { REQUESTS_PER_READ };
@@ -105,6 +109,12 @@ impl<'a> Generator<'a> {
         for oneof in of.oneofs() {
             fields.extend(self.rng.pick(&oneof.fields().collect::<Vec<_>>()).cloned());
         }
+        // A request that can name both allowances and money must name only one of them.
+        let assets = [["instrument", "quantity_tco2e"], ["bank_id", "amount_yuan"]];
+        if assets.as_flattened().iter().all(|name| of.get_field_by_name(name).is_some()) {
+            let omitted = assets[usize::from(self.rng.chance(50))];
+            fields.retain(|field| !omitted.contains(&field.name()));
+        }
         for field in fields {
             if let Some(value) = self.value(&field) {
                 let value = if field.is_list() { Value::List(vec![value]) } else { value };
@@ -118,6 +128,11 @@ impl<'a> Generator<'a> {
         let candidates = self.candidates(field);
         let text = self.rng.pick(&candidates).copied();
         Some(match field.kind() {
+            // A period without a start or an end covers the whole history.
+            Kind::Message(_) if ["from", "to"].contains(&field.name()) && self.rng.chance(60) => {
+                return None;
+            }
+            Kind::Bytes if field.name().starts_with("owner_id") => Value::Bytes(vec![7; 16].into()),
             Kind::Message(inner) => Value::Message(self.message(&inner)),
             Kind::Bytes if field.name() == "content" => {
                 let command =
@@ -141,7 +156,10 @@ impl<'a> Generator<'a> {
         let name = field.name();
         let ends = |end: &str| name.ends_with(end);
         match (name, field.kind()) {
-            ("consistency" | "page_size" | "cursor" | "time_to_live_ms", _) => vec![],
+            (
+                "consistency" | "page_size" | "cursor" | "time_to_live_ms" | "hours" | "order_id",
+                _,
+            ) => vec![],
             _ if name.starts_with("after_") || name.starts_with("before_") => vec![],
             ("house_account_id", _) => vec!["5"],
             ("account_id" | "pledgor_account", _) if self.role == "firm" => {
@@ -157,12 +175,16 @@ impl<'a> Generator<'a> {
             ("platform", _) => vec![own("platform", "city")],
             ("year", _) => vec!["2025"],
             ("version", _) => vec!["1", "3"],
+            ("identity", _) => vec!["firm/1-a", "firm/2-a"],
             ("text", _) => vec!["Firm"],
             ("filing_reference", _) => vec!["filing-1"],
             ("verification_code", _) => vec!["3F0A-91C2-77DE-0B45"],
             ("until_date" | "maturity_date" | "return_date", _) => vec!["2026-12-30"],
             ("from_date", _) => vec!["2026-10-12"],
-            ("date" | "settlement_day" | "to_date", _) => {
+            // The ledger's clock shows this day, so earlier calendar days have no events.
+            ("to_date" | "as_of_date", _) => vec!["2026-10-14"],
+            ("date", _) if field.parent_message().name() == "Moment" => vec!["2026-10-14"],
+            ("date" | "settlement_day", _) => {
                 vec!["2026-10-12", "2026-10-13", "2026-10-14"]
             }
             _ if ends("_date") => vec!["2026-10-12"],

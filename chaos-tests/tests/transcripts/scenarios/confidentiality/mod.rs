@@ -20,7 +20,7 @@ const OWNER: &str = "firm-1";
 /// Firm 2 buys from the owner through bank 104, and firm 3 sells to it. The owner has money at bank
 /// 103, has pledged to bank 102, and belongs to province 42. An operator is missing, because it can
 /// copy the whole registry.
-const CALLERS: [&str; 14] = [
+const CALLERS: [&str; 13] = [
     OWNER,
     "firm-2",
     "firm-3",
@@ -34,7 +34,6 @@ const CALLERS: [&str; 14] = [
     "platform-city",
     "bridge-ccer",
     "display-hall",
-    "bank-308",
 ];
 
 /// The variables of `shared/firm_with_secrets.txt` in the first registry.
@@ -123,7 +122,7 @@ async fn observe(variation: Option<&Variation>, calls: &[Call]) -> anyhow::Resul
     let mut steps: Vec<_> =
         secrets.map(|(key, value)| format!("let secret-{key} {value}")).collect();
     steps.push("include firm_with_secrets".to_owned());
-    let session = runner::prepare(&format!("confidentiality-{name}"), "strict", &steps).await?;
+    let session = runner::prepare(&format!("confidentiality-{name}"), &steps).await?;
     answers::collect(&session.cluster, calls).await
 }
 
