@@ -12,6 +12,7 @@ topic! { accounts:
     staff_act_for_their_bank_or_province
     staff_cannot_write_under_rules_15
     the_exchange_restricts_an_account
+    transferring_everything_needs_all
     two_representatives_act_beyond_the_limits
 }
 
@@ -31,7 +32,7 @@ topic! { bank_import:
     a_settlement_payment_is_matched_in_one_import
     a_statement_of_another_account_is_refused
     an_undated_booking_explains_only_one_credit
-    only_the_bank_imports_under_strict_controls
+    only_the_bank_books_a_statement
     payments_are_booked_exactly_once
     payments_have_no_date_under_rules_15
 }
@@ -42,14 +43,14 @@ topic! { carry_over:
 }
 
 topic! { cash:
+    a_bank_corrects_its_reported_balance
     a_conflict_is_told_from_a_repetition
     a_payment_counts_from_the_banks_date
     a_payment_is_booked_once
     a_repo_after_delivery_shows_no_difference
     a_retry_survives_a_jump_of_the_clock
-    a_short_bank_holds_withdrawals_on_request
+    a_short_bank_holds_withdrawals
     a_wrong_deposit_changes_nothing
-    an_officer_corrects_a_reported_balance
     control_accounts_record_money_outside_trades
     one_committed_account_does_not_stop_the_fees
     only_the_bank_answers_a_withdrawal
@@ -113,7 +114,7 @@ topic! { exceptions:
     abused_defaults_are_listed
     an_ordinary_day_is_routine
     compliance_mistakes_are_listed
-    money_that_one_officer_moves_is_listed
+    unusual_money_movements_are_listed
     unusual_repos_are_listed
 }
 
@@ -214,6 +215,7 @@ topic! { pre_trade:
     a_reservation_blocks_a_withdrawal
     a_reserved_sale_backs_a_purchase
     an_order_is_released_by_its_id
+    releasing_everything_needs_all
 }
 
 topic! { proofs:
@@ -245,6 +247,7 @@ topic! { repos:
     a_wrong_offer_changes_nothing
     a_wrong_response_changes_nothing
     both_legs_are_delivered_or_neither
+    repos_are_off_by_default
 }
 
 topic! { roster:
@@ -270,11 +273,14 @@ topic! { settlement:
 
 topic! { strict:
     a_fee_needs_another_person
+    a_firm_without_limits_needs_two_persons
     a_missing_calendar_raises_an_alarm_in_december
+    a_pending_recall_takes_allowances_out_of_trading
     a_public_screen_does_not_see_a_surrender
-    basic_controls_are_explained
+    a_registry_cannot_begin_with_basic_controls
+    a_short_topup_window_needs_a_second_officer
     cover_is_limited_and_secured
-    extra_controls_need_their_own_decision
+    no_control_can_be_switched_off
     one_document_issues_only_once
     only_the_bank_books_money
     proceeds_secure_lent_allowances
