@@ -54,6 +54,8 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::SecurityReleased { .. }
             | E::PledgeCeilingSet { .. }
             | E::MarginPricesSet { .. }
+            | E::MarginCalled { .. }
+            | E::MarginCured { .. }
             | E::FreezeExpirySet { .. }
             | E::FreezeQueued { .. }
             | E::FreezeAdvanced { .. }

@@ -45,6 +45,10 @@ pub(super) fn order(order: &OfficerOrder) -> String {
             let dates = of.dates.join(", ");
             sentence!("replace the list of holidays with [{dates}]")
         }
+        Some(Order::DayOpening(of)) if of.topup_window_ms == 0 => {
+            let date = &of.date;
+            sentence!("open settlement day {date} with the default top-up window")
+        }
         Some(Order::DayOpening(of)) => {
             let (date, minutes) = (&of.date, grouped(of.topup_window_ms / 60_000));
             sentence!("open settlement day {date} with a top-up window of {minutes} minutes")
