@@ -90,7 +90,8 @@ const TOPIC_FOLDERS: [(&str, &str); 4] = [
     // `green_finance` implements a public gRPC service whose calls belong to two topics.
     (
         "node/src/services",
-        "alarms backup diagnosis encode green_finance http2 messages metrics preview quota rpc",
+        "alarms backup diagnosis encode green_finance http2 messages metrics preview quota rpc \
+         view",
     ),
     (
         "client/audit/src",

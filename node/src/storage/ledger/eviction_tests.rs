@@ -85,11 +85,13 @@ async fn ended_entries_leave_memory_and_are_read_back() {
 fn written_books(folder: &Path) -> (LedgerDatabase, Books) {
     let database = LedgerDatabase::open(folder).expect("opens");
     let mut books = Books::new(database.load_verified().expect("empty").ledger);
-    books.activate_rules_up_to(registry_ledger::RULES_KNOWN);
+    // The officer of these books can book the payment only before the last activation.
+    books.activate_rules_up_to(registry_ledger::SAFE_BY_DEFAULT - 1);
     let reference = BankReference::parse("A1").expect("a reference");
     let booking = Box::new(Command::Deposit { account: AccountId(1), bank: BANK, amount: Fen(1) });
     books.apply(Command::Payment { reference, booking });
     (0..3).for_each(|number| books.settle(day(number)));
+    books.activate_rules_up_to(registry_ledger::RULES_KNOWN);
     let mut write = books.changed();
     let leader_id = <LeaderId as openraft::vote::RaftLeaderId>::new(1, 11);
     write.mark.last_applied = Some(wire::log_id_out(&LogId { leader_id, index: 9 }));
