@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use registry_chaos_tests::books::Books;
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command, repository_root};
+use registry_chaos_tests::market;
 use registry_chaos_tests::sample_day::{SampleDay, must_show, published_days};
 use registry_chaos_tests::scratch;
 use registry_client::amount::parse_signed_fen;
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     Consistency, DayState, ListAuctionsRequest, ListBanksRequest, TradeStatus,
 };
@@ -59,7 +61,9 @@ async fn every_published_day_settles_to_its_published_figures() -> anyhow::Resul
         // Bought on an earlier day, for sale from now on.
         expected.open_next_day();
 
-        let report = day.settle(&registry, &exchange, &loaded.accounts, &date, |_| {}).await?;
+        officers.order(Order::DayOpening(market::open_day(&date))).await?;
+        let report =
+            day.settle_with_banks(&officers, &exchange, &loaded.accounts, &date, |_| {}).await?;
         day.must_equal_published(registry.reads(), &report).await?;
         assert_eq!(report.day.state(), DayState::Final, "{date}");
         assert_eq!(report.day.delivered_count, day.trades().len() as u64, "{date}");

@@ -14,6 +14,14 @@ pub(crate) async fn open(officers: &TwoOfficers, date: &str) -> anyhow::Result<(
     opened.with_context(|| format!("opening {date}"))
 }
 
+/// Opens a settlement day, unless the history has already opened it to announce its auctions.
+pub(crate) async fn open_unless_open(officers: &TwoOfficers, date: &str) -> anyhow::Result<()> {
+    match officers.order(Order::DayOpening(open_day(date))).await {
+        Err(refused) if refused.is_rejected_with("DAY_ORDER") => Ok(()),
+        opened => opened.with_context(|| format!("opening {date}")),
+    }
+}
+
 /// Sets daily limits that let a firm's only representative pledge alone.
 pub(crate) async fn grant_limits(cluster: &Cluster, account_id: u64) -> anyhow::Result<()> {
     let limits = Some(DailyLimits { daily_tco2e: 100_000_000, daily_yuan: "0.00".to_owned() });

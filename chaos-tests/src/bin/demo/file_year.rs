@@ -11,7 +11,7 @@ use registry_chaos_tests::IS_RELEASE_BUILD;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, repository_root};
 use registry_chaos_tests::file_year::firms::{self, Firm};
 use registry_chaos_tests::file_year::{Desk, OFFICER, VINTAGE, YEAR, tonnes};
-use registry_chaos_tests::market::credit_code;
+use registry_chaos_tests::market::{credit_code, let_act_alone};
 use registry_chaos_tests::year::YearEnd;
 use registry_client::RegistryClient;
 use registry_client::pki::{self, Role};
@@ -203,9 +203,11 @@ async fn steps(console: &Console, cluster: &Cluster, provinces: &[Province]) -> 
 async fn apply_to_surrender(cluster: &Cluster) -> anyhow::Result<usize> {
     let request = GetComplianceReportRequest { year: YEAR, ..Default::default() };
     let rows = cluster.registry()?.reads().whole_compliance_report(request).await?;
+    let officers = cluster.officers()?;
     let applications = stream::iter(&rows).map(async |row| -> anyhow::Result<()> {
         let account_id = row.firm.as_ref().context("a row without its firm")?.account_id;
         pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, &account_id.to_string())?;
+        let_act_alone(&officers, account_id).await?;
         let firm = RegistryClient::new(cluster.connect_as(&format!("firm-{account_id}"))?);
         let request = ApplySurrenderRequest {
             account_id,

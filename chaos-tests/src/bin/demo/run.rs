@@ -162,7 +162,7 @@ async fn settle(
 
     console
         .heading("The exchange sends the day's trades, and the registry clears and delivers them");
-    controls::open(&officers, &date).await?;
+    controls::open_unless_open(&officers, &date).await?;
     let settled = day.settle_with_banks(&officers, &exchange, &loaded.accounts, RUN, |now| {
         console.progress(show::stage_name(now.stage), now.done, now.total);
     });
