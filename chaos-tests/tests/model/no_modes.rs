@@ -29,5 +29,5 @@ fn a_few_markets_without_modes_agree_with_the_naive_model_and_the_auditor() {
 
 #[test]
 fn many_markets_without_modes_agree_with_the_naive_model_and_the_auditor() {
-    compare_and_audit(3..=8);
+    compare_and_audit(3..=20);
 }

@@ -249,6 +249,10 @@ impl Workload {
         {
             return asked;
         }
+        if model.has_no_modes() && model.days.is_empty() && self.requests < 200 {
+            // Banks and instruments need a second officer, whose approval is in the queue.
+            return self.queued.pop().unwrap_or_else(|| self.market_call(model));
+        }
         if model.days.is_empty() && self.requests < 120 {
             return self.market_call(model);
         }

@@ -61,6 +61,9 @@ impl Workload {
                 break;
             }
         }
+        if model.last_account().0 < 2 {
+            return None;
+        }
         while trade.buyer == trade.seller {
             trade.buyer = self.some_account(model)?;
         }
