@@ -1,6 +1,8 @@
 //! A small market of uniform firms, for loads whose size a test chooses: every
 //! firm holds the same and can pay for everything it is made to buy.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use anyhow::{Context as _, ensure};
 use futures::StreamExt as _;
 use futures::TryStreamExt as _;
@@ -213,6 +215,47 @@ pub fn deposit(request_id: &str, account_id: u64, amount_yuan: &str) -> DepositR
     }
 }
 
+/// Returns the same deposit as a bank must send it, with a reference. The reference is the request
+/// id, or a new reference if that id is empty.
+#[must_use]
+pub fn payment(request_id: &str, account_id: u64, amount_yuan: &str) -> DepositRequest {
+    static UNNAMED_PAYMENTS: AtomicU64 = AtomicU64::new(0);
+    let bank_reference = match request_id {
+        "" => format!("payment-{}", UNNAMED_PAYMENTS.fetch_add(1, Ordering::Relaxed)),
+        named => named.to_owned(),
+    };
+    DepositRequest { bank_reference, ..deposit(request_id, account_id, amount_yuan) }
+}
+
+/// Returns a request that opens an emitter's account. One officer can send it alone.
+#[must_use]
+pub fn new_firm(number: u64) -> OpenAccountRequest {
+    OpenAccountRequest {
+        uscc: credit_code(number),
+        name: format!("Firm {number}"),
+        kind: AccountKind::Emitter.into(),
+        ..Default::default()
+    }
+}
+
+/// Has two officers set a parameter from today on.
+///
+/// # Errors
+/// When the cluster refuses or does not answer.
+pub async fn set_parameter(
+    officers: &TwoOfficers,
+    name: ParameterName,
+    value: &str,
+) -> anyhow::Result<()> {
+    let (value, document) = (value.to_owned(), "decision 1".to_owned());
+    let change = ParameterChange { name: name.into(), value, document, ..Default::default() };
+    officers
+        .carry_out("", Command::ParameterChange(change))
+        .await
+        .context("setting a parameter")?;
+    Ok(())
+}
+
 /// Sets daily limits that are so high that one representative can do everything for a firm.
 ///
 /// # Errors
@@ -298,13 +341,7 @@ fn opening_books(number: u64, tonnes: i64) -> OpeningBooks {
 }
 
 async fn open(registry: &RegistryClient, number: u64) -> anyhow::Result<u64> {
-    let request = OpenAccountRequest {
-        uscc: credit_code(number),
-        name: format!("Firm {number}"),
-        kind: AccountKind::Emitter.into(),
-        ..Default::default()
-    };
-    Ok(registry.open_account(request).await.context("opening an account")?.account_id)
+    Ok(registry.open_account(new_firm(number)).await.context("opening an account")?.account_id)
 }
 
 async fn endow(

@@ -56,16 +56,16 @@ impl Cluster {
         Ok(RegistryClient::new(self.connect_as("registry-officer-1")?))
     }
 
-    /// The first registry officer as maker, the second as checker. The banks book their deposits.
+    /// The first registry officer as maker, the second as checker. The banks that have a
+    /// certificate book their deposits.
     ///
     /// # Errors
     /// When a certificate cannot be read.
     pub fn officers(&self) -> anyhow::Result<TwoOfficers> {
         let checker = RegistryClient::new(self.connect_as("registry-officer-2")?);
-        let banks =
-            SETTLEMENT_BANKS.iter().map(|bank| Ok((bank.bank_id, self.bank(bank.bank_id)?)));
-        Ok(TwoOfficers::new(self.registry()?, checker)
-            .with_banks(banks.collect::<anyhow::Result<_>>()?))
+        let ids = SETTLEMENT_BANKS.iter().map(|bank| bank.bank_id);
+        let banks = ids.filter_map(|id| Some((id, self.bank(id).ok()?)));
+        Ok(TwoOfficers::new(self.registry()?, checker).with_banks(banks.collect()))
     }
 
     /// Returns the client of a settlement bank's own system.
@@ -74,6 +74,14 @@ impl Cluster {
     /// When the certificate cannot be read.
     pub fn bank(&self, bank_id: u32) -> anyhow::Result<BankClient> {
         Ok(BankClient::new(self.connect_as(&format!("bank-{bank_id}"))?))
+    }
+
+    /// Returns the client of the bank at which an account of the test market keeps its money.
+    ///
+    /// # Errors
+    /// When the certificate cannot be read.
+    pub fn bank_of(&self, account_id: u64) -> anyhow::Result<BankClient> {
+        self.bank(crate::market::bank_of(account_id))
     }
 
     /// Has two officers activate these versions of the rules, in order.

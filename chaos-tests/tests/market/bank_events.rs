@@ -5,7 +5,8 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use registry_chaos_tests::market::credit_code;
+use registry_chaos_tests::beijing::date_in;
+use registry_chaos_tests::market::{credit_code, payment};
 use registry_client::ReadClient;
 use registry_client::proto::event::What;
 use registry_client::proto::event_filter::About;
@@ -25,7 +26,7 @@ async fn a_banks_events_include_its_pledges_and_nothing_of_other_banks() -> Resu
     scene.certify_firm(1)?;
     for bank_id in [BANK, OTHER_BANK] {
         scene.pledge(1, bank_id, 450, &close).await?;
-        scene.run(OFFICER, "cash deposit --account 1 --bank 103 --amount 5").await?;
+        scene.cluster.bank(BANK)?.deposit(payment("", 1, "5")).await?;
     }
     // The firm has too few free allowances, so the freeze affects both pledges.
     let freeze = "freeze impose --account 1 --instrument CEA --quantity 900 --court c --document d";
@@ -96,8 +97,16 @@ async fn watched(bank: &ReadClient, only_pledges: bool, last: u64) -> Result<Vec
 async fn a_bank_and_a_province_do_not_see_the_details_of_a_closure() -> Result<()> {
     let scene = Scene::start("closed-customer").await?;
     scene.year.assign(7, HUBEI).await?;
-    scene.run(OFFICER, "cash deposit --account 7 --bank 103 --amount 5").await?;
-    scene.run(OFFICER, "cash fee --account 7 --bank 103 --amount 5 --document d").await?;
+    let this_year = date_in(0).yyyymmdd() / 10_000;
+    for year in [this_year - 1, this_year] {
+        scene.year.of_year(year).verify_emissions(HUBEI, 7, 0).await?;
+    }
+    scene
+        .run("bank-103", "cash deposit --account 7 --bank 103 --amount 5 --bank-reference p")
+        .await?;
+    scene
+        .by_two([OFFICER, CHECKER], "cash fee --account 7 --bank 103 --amount 5 --document d")
+        .await?;
     scene
         .by_two([OFFICER, CHECKER], "account close --account 7 --successor 1 --document d")
         .await?;

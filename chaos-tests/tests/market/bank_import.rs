@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use anyhow::Result;
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command};
+use registry_client::pki::{self, Role};
 use registry_ledger::RULES_KNOWN;
 use serde_json::Value;
 use tokio::process::Child;
 
-use super::scene::{CHECKER, OFFICER, Scene, column};
+use super::scene::{OFFICER, Scene, column};
 
 /// The bank of account 1, which holds that account's 10,000 yuan and nothing else.
 const BANK: u32 = 103;
@@ -56,7 +57,7 @@ async fn an_import_that_loses_the_quorum_is_completed_by_two_concurrent_imports(
     let rows = (1..=PAYMENTS).map(|number| format!("2021-12-16,P{number},1,,,登记账户1\n"));
     let statement = scene.cluster.plan().work_dir().join("many.csv");
     std::fs::write(&statement, format!("{HEADER}{}", rows.collect::<String>()))?;
-    let mut running = start(&scene.cluster, OFFICER, &statement, 5)?;
+    let mut running = start(&scene.cluster, "bank-103", &statement, 5)?;
     while available(&scene, 1).await? == "10000.00" {
         assert!(running.try_wait()?.is_none(), "the import ended without booking anything");
         tokio::time::sleep(Duration::from_millis(5)).await;
@@ -75,8 +76,9 @@ async fn an_import_that_loses_the_quorum_is_completed_by_two_concurrent_imports(
 
     scene.cluster.links()?.heal();
     scene.cluster.leader().await?;
-    let again = |officer| start(&scene.cluster, officer, &statement, 60);
-    for child in [again(OFFICER)?, again(CHECKER)?] {
+    pki::issue_user(&scene.cluster.plan().pki_dir(), Role::Bank, "103-a")?;
+    let again = |user| start(&scene.cluster, user, &statement, 60);
+    for child in [again("bank-103")?, again("bank-103-a")?] {
         let ended = Ended::wait(child).await?;
         assert_eq!(ended.code, 0, "{}", ended.error);
         let count = |key: &str| ended.page[key].as_u64().unwrap_or_default();

@@ -14,9 +14,8 @@ use super::reason;
 use super::scene::{CHECKER, OFFICER, Scene, approval, column};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_officer_cannot_charge_a_fee_under_strict_controls() -> Result<()> {
+async fn one_officer_cannot_charge_a_fee() -> Result<()> {
     let scene = Scene::start("crafted-fee").await?;
-    scene.by_two([OFFICER, CHECKER], "parameter set controls strict --document d").await?;
     let fee = ChargeFeeRequest {
         account_id: 1,
         bank_id: 103,
@@ -32,7 +31,7 @@ async fn one_officer_cannot_charge_a_fee_under_strict_controls() -> Result<()> {
 async fn a_deposit_cannot_be_reversed_in_part() -> Result<()> {
     let scene = Scene::start("crafted-reversal").await?;
     scene
-        .run(OFFICER, "cash deposit --account 7 --bank 310 --amount 12 --bank-reference p")
+        .run("bank-310", "cash deposit --account 7 --bank 310 --amount 12 --bank-reference p")
         .await?;
     let filter = Some(EventFilter { about: Some(About::AccountId(7)) });
     let request = ListEventsRequest { filter, page_size: 100, ..Default::default() };
@@ -90,6 +89,7 @@ async fn carry_over_limits_with_a_false_holding_are_not_approved() -> Result<()>
 #[tokio::test(flavor = "multi_thread")]
 async fn an_acceptance_that_races_with_the_expiry_of_a_repo_is_rejected() -> Result<()> {
     let scene = Scene::start("crafted-expiry").await?;
+    scene.by_two([OFFICER, CHECKER], "parameter set repos on --document d").await?;
     scene.certify_firm(1)?;
     scene.certify_firm(2)?;
     let buyer = RepoClient::new(scene.cluster.connect_as("firm-2")?);

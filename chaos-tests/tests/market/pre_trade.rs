@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::{INSTRUMENT, Market, deposit, open_day};
+use registry_chaos_tests::market::{INSTRUMENT, Market, open_day, payment};
 use registry_chaos_tests::scratch;
 use registry_client::pki::{self, Role};
 use registry_client::proto::{GetJournalRequest, ReserveRequest};
@@ -105,7 +105,8 @@ async fn the_feed_continues_after_a_leader_change_without_a_gap_or_a_duplicate()
         if account_id == DEPOSITS / 2 {
             cluster.kill(leader)?;
         }
-        registry.deposit(deposit("", account_id, "1.00")).await?;
+        let bank = cluster.bank_of(account_id)?.with_timeout(DEADLINE);
+        bank.deposit(payment("", account_id, "1.00")).await?;
     }
     catch_up().await?;
     watching.abort();

@@ -139,7 +139,7 @@ async fn pages_that_are_read_while_trades_settle_miss_and_repeat_nothing() -> Re
     let scene = Scene::start_empty(plan, RTT).await?;
     let market = scene.open_firms(16, 1_000_000).await?;
     let (registry, exchange) = (scene.year.registry(), scene.cluster.exchange()?);
-    let (reads, date) = (registry.reads(), DAYS[0]);
+    let (reads, bank, date) = (registry.reads(), scene.cluster.bank_of(1)?, DAYS[0]);
     registry.open_day(open_day(date)).await?;
     let trades = market.trades(date, 1, 4_000)?;
     let statements = Cell::new(0);
@@ -156,8 +156,7 @@ async fn pages_that_are_read_while_trades_settle_miss_and_repeat_nothing() -> Re
                 ..Default::default()
             };
             exchange.settle_trade(request).await?;
-            let deposit = market::deposit("", 1, "0.01");
-            registry.deposit(deposit).await?;
+            bank.deposit(market::payment("", 1, "0.01")).await?;
         }
         has_settled.set(true);
         anyhow::Ok(())

@@ -38,7 +38,9 @@ impl Scene {
         let plan = scratch::plan(name, layout, |_| {})?;
         let cluster = Cluster::start(plan, RTT).await?;
         cluster.bootstrap_with_rules(rules).await?;
-        Ok(Self { year: opening_market::open(&cluster).await?, cluster })
+        let year = opening_market::open(&cluster).await?;
+        opening_market::set_limits(&year).await?;
+        Ok(Self { cluster, year })
     }
 
     /// Starts a cluster without accounts.

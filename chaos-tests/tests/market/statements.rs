@@ -190,7 +190,9 @@ async fn earlier_balances_come_from_the_end_of_their_period() -> anyhow::Result<
         anyhow::Ok((shown["holdings"].clone(), shown["cash"].clone()))
     };
     let weekdays = (1..=30).filter(|day| ![6, 0].contains(&(day % 7)));
-    let dates = weekdays.map(|day| format!("2021-11-{day:02}")).chain(DAYS.map(str::to_owned));
+    let dates = weekdays
+        .map(|day| format!("2021-11-{day:02}"))
+        .chain(["2021-12-01", "2021-12-02"].map(str::to_owned));
     let mut expected = Vec::new();
     for date in dates {
         let day = ExchangeDay::new(&date, market.trades(&date, 1, 20)?)?;
@@ -203,7 +205,7 @@ async fn earlier_balances_come_from_the_end_of_their_period() -> anyhow::Result<
     let file = cluster.data_dir(node)?.join("statements").join("balances-before-2021-11-29");
     let intact = eventually("the period's file", DEADLINE, || async {
         cluster
-            .registryctl_json("registry-officer-1", &["day", "open", "--date", "2021-12-16"])
+            .registryctl_json("registry-officer-1", &["day", "open", "--date", "2021-12-01"])
             .await
             .ok();
         Ok(fs::read(&file).ok())

@@ -4,22 +4,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::{Market, credit_code};
+use registry_chaos_tests::market::{Market, enter_calendar, new_firm};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::{AccountKind, Consistency, ListBanksRequest, OpenAccountRequest};
+use registry_client::proto::{Consistency, ListBanksRequest};
 use registry_client::{ClientError, OperatorClient};
 
 use super::DEADLINE;
-
-fn account(number: u64) -> OpenAccountRequest {
-    OpenAccountRequest {
-        uscc: credit_code(number),
-        name: format!("Firm {number}"),
-        kind: AccountKind::Emitter.into(),
-        ..Default::default()
-    }
-}
 
 fn sets(voter_sets: &[registry_client::proto::VoterSet]) -> Vec<Vec<u64>> {
     voter_sets.iter().map(|set| set.node_ids.clone()).collect()
@@ -37,7 +28,7 @@ async fn a_cluster_takes_no_writes_before_its_bootstrap_and_bootstraps_once() ->
     let registry = cluster.registry()?.with_timeout(Duration::from_secs(2));
     // On a busy machine, the timeout can end an attempt before its response arrives.
     let refused = eventually("a write to get a response", DEADLINE, || async {
-        let refused = registry.open_account(account(1)).await.expect_err("no cluster yet");
+        let refused = registry.open_account(new_firm(1)).await.expect_err("no cluster yet");
         Ok(Some(refused).filter(|refused| !matches!(refused, ClientError::Unknown { .. })))
     })
     .await?;
@@ -62,7 +53,7 @@ async fn a_cluster_takes_no_writes_before_its_bootstrap_and_bootstraps_once() ->
     .await?;
 
     let registry = cluster.registry()?;
-    assert_eq!(registry.open_account(account(1)).await?.account_id, 1);
+    assert_eq!(registry.open_account(new_firm(1)).await?.account_id, 1);
     let before = cluster.agreed_state(DEADLINE).await?;
     let again = cluster.operator()?.bootstrap("").await.expect_err("a second bootstrap");
     assert!(again.is_rejected_with("ALREADY_BOOTSTRAPPED"), "{again}");
@@ -89,6 +80,7 @@ async fn a_registry_begins_with_the_newest_rules_that_every_member_knows() -> an
         format!("every node supports version {known} of the rules, but version 3 is in force");
     cluster.leader_when(&alarm, |it| it.alarms.iter().any(|text| text.contains(&alarm))).await?;
     cluster.activate_rules(4..=known).await?;
+    enter_calendar(&cluster.officers()?).await?;
     super::all_are_well(&cluster).await?;
     cluster.agreed_state(DEADLINE).await?;
     cluster.registryctl("auditor-1", ["audit"]).await?;

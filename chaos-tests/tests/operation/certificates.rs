@@ -4,9 +4,10 @@
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout, signal};
+use registry_chaos_tests::market::new_firm;
 use registry_chaos_tests::wait::eventually;
 use registry_client::pki::{self, Renewal, Role};
-use registry_client::proto::{OpenBankRequest, ServedCertificate};
+use registry_client::proto::ServedCertificate;
 use registry_client::{ClientError, Identity};
 
 use super::{DEADLINE, all_are_well, nobody_noticed, probes, start, stop};
@@ -88,8 +89,7 @@ async fn nodes_people_and_authorities_get_new_certificates_under_load() -> anyho
 
     // A program that ran all the time goes on with its new certificate.
     registry.connector().renew(&Identity::from_pki(&dir, "registry-officer-1")?)?;
-    let bank = |bank_id| OpenBankRequest { bank_id, name: "A bank".into(), ..Default::default() };
-    registry.open_bank(bank(901)).await?;
+    registry.open_account(new_firm(3)).await?;
     assert_eq!(cluster.processes(), processes, "nobody was restarted");
     all_are_well(&cluster).await?;
     // Everything that a start looks at holds as well.
@@ -99,7 +99,7 @@ async fn nodes_people_and_authorities_get_new_certificates_under_load() -> anyho
 
     // Who missed it is told at once, and that nothing happened.
     let refused = async |told: &str| {
-        let refused = tokio::time::timeout(AT_ONCE, registry.open_bank(bank(902))).await?;
+        let refused = tokio::time::timeout(AT_ONCE, registry.open_account(new_firm(4))).await?;
         let Err(ClientError::Setup(why)) = refused else { panic!("{refused:?}") };
         assert!(why.contains(told) && why.contains("this attempt was not applied"), "{why}");
         anyhow::Ok(())

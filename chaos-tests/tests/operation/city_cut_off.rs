@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::machine::Machine;
-use registry_chaos_tests::market::deposit;
+use registry_chaos_tests::market::payment;
 use registry_chaos_tests::wait::eventually;
 use registry_client::ClientError;
 use registry_client::proto::{Consistency, GetAccountRequest};
@@ -33,8 +33,8 @@ async fn all_are_current(cluster: &Cluster) -> anyhow::Result<Instant> {
 async fn without_the_other_city_everybody_says_so_and_stale_reads_say_how_stale()
 -> anyhow::Result<()> {
     let cluster = start("cut-cities", Layout::DualCity, &[]).await?;
-    let registry = cluster.registry()?;
-    registry.deposit(deposit("before", 1, "1.00")).await?;
+    let (registry, bank) = (cluster.registry()?, cluster.bank_of(1)?);
+    bank.deposit(payment("before", 1, "1.00")).await?;
     let (current_at, machine) = (all_are_current(&cluster).await?, Machine::watch(&cluster)?);
     cluster.links()?.cut("shanghai", "wuhan");
     // Longer than a leader that hears nobody goes on taking entries.
@@ -45,7 +45,7 @@ async fn without_the_other_city_everybody_says_so_and_stale_reads_say_how_stale(
     };
     let answered = eventually("a write to be refused at once", DEADLINE, || async {
         let began = Instant::now();
-        let refused = registry.with_timeout(patience).deposit(deposit("during", 1, "1.00")).await;
+        let refused = bank.with_timeout(patience).deposit(payment("during", 1, "1.00")).await;
         let Err(refused) = refused else { anyhow::bail!("a write was acknowledged") };
         assert!(!hung(began), "it hung {refused}");
         Ok(matches!(refused, ClientError::Unavailable { .. }).then_some(()))
@@ -66,12 +66,12 @@ async fn without_the_other_city_everybody_says_so_and_stale_reads_say_how_stale(
     }
     cluster.links()?.heal();
     eventually("writes after the link is whole", DEADLINE, || async {
-        Ok(Some(registry.with_timeout(patience).deposit(deposit("after", 1, "1.00")).await?))
+        Ok(Some(bank.with_timeout(patience).deposit(payment("after", 1, "1.00")).await?))
     })
     .await?;
     let after = registry.reads().get_account(account(Consistency::Linearizable)).await?;
     let held = after.account.unwrap_or_default().cash[0].available_yuan.clone();
-    registry.deposit(deposit("during", 1, "1.00")).await?;
+    bank.deposit(payment("during", 1, "1.00")).await?;
     assert!(["2.00", "3.00"].contains(&held.as_str()), "{held}");
     cluster.agreed_state(DEADLINE).await?;
     Ok(())
@@ -80,19 +80,19 @@ async fn without_the_other_city_everybody_says_so_and_stale_reads_say_how_stale(
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_is_heard_and_hears_nobody_is_replaced() -> anyhow::Result<()> {
     let cluster = start("deaf-leader", Layout::DualCity, &[]).await?;
-    let registry = cluster.registry()?;
+    let bank = cluster.bank_of(1)?;
     let leader = cluster.leader().await?;
     let other = if leader.city == "shanghai" { "wuhan" } else { "shanghai" };
     // What the leader sends arrives in the other city, no answer comes back.
     cluster.links()?.black_hole(other, &leader.city);
     let moved =
         eventually("a leader in the other city, or none that hears nobody", DEADLINE, || {
-            let (registry, cluster) = (&registry, &cluster);
+            let (bank, cluster) = (&bank, &cluster);
             async move {
                 // A city alone has no quorum either way: nobody may acknowledge a write.
-                let written = registry
+                let written = bank
                     .with_timeout(Duration::from_secs(2))
-                    .deposit(deposit("x", 1, "1.00"))
+                    .deposit(payment("x", 1, "1.00"))
                     .await;
                 anyhow::ensure!(written.is_err(), "a write was acknowledged by one city");
                 let statuses = cluster.statuses(0).await?;
@@ -104,8 +104,8 @@ async fn a_leader_that_is_heard_and_hears_nobody_is_replaced() -> anyhow::Result
     moved.await?;
     cluster.links()?.heal();
     eventually("writes after the link is whole", DEADLINE, || async {
-        let patient = registry.with_timeout(Duration::from_secs(3));
-        Ok(Some(patient.deposit(deposit("after", 1, "1.00")).await?))
+        let patient = bank.with_timeout(Duration::from_secs(3));
+        Ok(Some(patient.deposit(payment("after", 1, "1.00")).await?))
     })
     .await?;
     cluster.agreed_state(DEADLINE).await?;

@@ -3,9 +3,10 @@
 use anyhow::{Context as _, Result, ensure};
 use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, Layout, TimeSource};
+use registry_chaos_tests::market::{credit_code, new_firm};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::OpenBankRequest;
+
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
@@ -28,9 +29,8 @@ async fn alarm_becomes(cluster: &Cluster, code: &str, is_raised: bool) -> Result
 }
 
 /// Makes a write, and returns how far its ledger time is ahead of the true time, in whole hours.
-async fn hours_ahead(cluster: &Cluster, bank_id: u32) -> Result<i64> {
-    let request = OpenBankRequest { bank_id, name: "Bank".into(), ..Default::default() };
-    let stamp = cluster.registry()?.open_bank(request).await?.stamp.unwrap_or_default();
+async fn hours_ahead(cluster: &Cluster, firm: u64) -> Result<i64> {
+    let stamp = cluster.registry()?.open_account(new_firm(firm)).await?.stamp.unwrap_or_default();
     Ok((stamp.ledger_time_ms - beijing::now().0 + HOUR_MS / 2).div_euclid(HOUR_MS))
 }
 
@@ -115,7 +115,8 @@ async fn two_officers_set_ledger_time_back_and_no_write_is_lost() -> Result<()> 
     let plan = scratch::plan("time-setback", Layout::SingleCity, |_| {})?.run_by(&source.node);
     let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     time_is_stored(&cluster).await?;
-    let write = ["--request-id", "once", "bank", "open", "--bank", "101", "--name", "Bank"];
+    let uscc = credit_code(101);
+    let write = ["--request-id", "once", "account", "open", "--uscc", &uscc, "--name", "Firm"];
     for error_ms in [ERROR_MS, 0] {
         source.step_to(error_ms)?;
         accept(&cluster, "operator-1", error_ms).await?;

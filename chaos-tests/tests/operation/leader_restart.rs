@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::{Market, deposit};
+use registry_chaos_tests::market::{Market, payment};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::RegistryClient;
+use registry_client::BankClient;
 use registry_client::proto::DepositRequest;
 use tokio::task::JoinSet;
 
@@ -23,10 +23,10 @@ const ANSWERS: usize = 200;
 /// What was asked and the log index of its answer.
 type Answered = Arc<Mutex<Vec<(DepositRequest, u64)>>>;
 
-async fn write_for_ever(registry: RegistryClient, answered: Answered, round: u64, writer: u64) {
+async fn write_for_ever(bank: BankClient, answered: Answered, round: u64, writer: u64) {
     for number in 0.. {
-        let request = deposit(&format!("r{round}-w{writer}-{number}"), writer + 1, "1.00");
-        if let Ok(reply) = registry.deposit(request.clone()).await {
+        let request = payment(&format!("r{round}-w{writer}-{number}"), 1, "1.00");
+        if let Ok(reply) = bank.deposit(request.clone()).await {
             let log_index = reply.stamp.expect("a stamp").log_index;
             answered.lock().expect("no writer panics").push((request, log_index));
         }
@@ -37,15 +37,15 @@ async fn write_for_ever(registry: RegistryClient, answered: Answered, round: u64
 async fn a_leader_that_is_back_at_once_loses_nothing_and_splits_nothing() -> anyhow::Result<()> {
     let plan = scratch::plan("leader-restart", Layout::DualCity, |_| {})?;
     let mut cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
-    let registry = cluster.registry()?;
-    Market::take_over(&cluster.officers()?, WRITERS, 10, 100).await?;
+    let bank = cluster.bank_of(1)?;
+    Market::take_over(&cluster.officers()?, 1, 10, 100).await?;
     let answered = Answered::default();
     for round in 0..ROUNDS {
         let leader = cluster.leader().await?.node_id;
         let before = answered.lock().expect("no writer panics").len();
         let mut writers = JoinSet::new();
         for writer in 0..WRITERS {
-            writers.spawn(write_for_ever(registry.clone(), answered.clone(), round, writer));
+            writers.spawn(write_for_ever(bank.clone(), answered.clone(), round, writer));
         }
         eventually("answers under load", DEADLINE, || async {
             let now = answered.lock().expect("no writer panics").len();
@@ -58,15 +58,13 @@ async fn a_leader_that_is_back_at_once_loses_nothing_and_splits_nothing() -> any
         cluster.restart(leader).await?;
         while writers.join_next().await.is_some() {}
         for number in 0..12 {
-            registry
-                .deposit(deposit(&format!("after-{round}-{number}"), number + 1, "1.00"))
-                .await?;
+            bank.deposit(payment(&format!("after-{round}-{number}"), 1, "1.00")).await?;
         }
         cluster.agreed_state(DEADLINE).await?;
     }
     let answered = std::mem::take(&mut *answered.lock().expect("no writer panics"));
     for group in answered.chunks(ANSWERS) {
-        let retries = group.iter().map(|(request, _)| registry.deposit(request.clone()));
+        let retries = group.iter().map(|(request, _)| bank.deposit(request.clone()));
         for ((request, log_index), again) in group.iter().zip(try_join_all(retries).await?) {
             let found = again.stamp.expect("a stamp").log_index;
             assert_eq!(found, *log_index, "{} was answered and then lost", request.request_id);

@@ -39,7 +39,7 @@ mod witnessed;
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
-use registry_chaos_tests::market::Market;
+use registry_chaos_tests::market::{Market, enter_calendar};
 use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
@@ -78,6 +78,10 @@ async fn start_with(
     cluster.bootstrap_with_rules(rules).await?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
+    // The first rules have no calendar.
+    if rules == 0 {
+        enter_calendar(&cluster.officers()?).await?;
+    }
     Ok(cluster)
 }
 

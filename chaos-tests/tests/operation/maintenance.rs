@@ -2,6 +2,7 @@
 //! nodes do not.
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
+use registry_chaos_tests::market::enter_calendar;
 use registry_client::proto::event::What;
 use registry_client::proto::{Consistency, GetAccountRequest};
 
@@ -120,6 +121,7 @@ async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_
     // Later rules wait to be activated until then, which is an alarm.
     let known = cluster.leader().await?.rules_known;
     cluster.activate_rules(4..=known).await?;
+    enter_calendar(&cluster.officers()?).await?;
     all_are_well(&cluster).await?;
     cluster.registryctl("auditor-1", ["audit"]).await?;
     let [left, returning, confirmed] = ["CITY_LEFT", "CITY_RETURNING", "VOTERS_CONFIRMED"];

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, repository_root};
 use registry_chaos_tests::link::{Command, Isolation};
+use registry_chaos_tests::market::enter_calendar;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 
@@ -34,6 +35,7 @@ async fn metrics_tell_who_leads_and_alarm_while_a_city_is_out() -> anyhow::Resul
     let plan = scratch::plan("operation-metrics", Layout::DualCity, RaftSection::keep_leader)?;
     let plan = plan.with_metrics()?;
     let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
+    enter_calendar(&cluster.officers()?).await?;
     becomes(&cluster, "is_leader", 1.0).await?;
     becomes(&cluster, "membership_as_layout", 6.0).await?;
     becomes(&cluster, "one_city", 0.0).await?;

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::link::{Command, Isolation};
 use registry_chaos_tests::machine::Machine;
-use registry_chaos_tests::market::Market;
+use registry_chaos_tests::market::{Market, let_act_alone};
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
@@ -37,6 +37,7 @@ async fn start() -> anyhow::Result<(Cluster, Close)> {
     let cluster = Cluster::start_bootstrapped(plan.linked_within_cities()?, RTT).await?;
     let officers = cluster.officers()?;
     let market = Market::set_up(&officers, 2, 10_000, 100_000_000_000).await?;
+    let_act_alone(&officers, 1).await?;
     pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, "1")?;
     let close = Close { date: recent_trading_days(1)?.remove(0), price_fen: 4_306 };
     let trade = market.trades(&close.date, 1, 1)?.remove(0);

@@ -7,7 +7,7 @@ use anyhow::{Context as _, ensure};
 use registry_chaos_tests::cluster::{
     Cluster, Layout, RaftSection, registryctl_command, repository_root, signal,
 };
-use registry_chaos_tests::market::{Market, bank_of};
+use registry_chaos_tests::market::{Market, enter_calendar};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::Identity;
@@ -55,6 +55,7 @@ impl Site {
         cluster.bootstrap().await?;
         cluster.leader().await?;
         Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
+        enter_calendar(&cluster.officers()?).await?;
         Ok((site, cluster))
     }
 
@@ -177,7 +178,7 @@ async fn both_issuing_cas_are_rotated_without_a_failed_request() -> anyhow::Resu
     let (site, cluster) = Site::start("organisation-rotation").await?;
     let processes = cluster.processes();
     let registry = cluster.registry()?;
-    let account = ProbeAccount { account_id: 1, bank_id: bank_of(1) };
+    let account = ProbeAccount::without_money(1);
     let writers = vec![Probe::start(registry.clone(), "writer", account)];
     // A long-running client reloads its identity whenever it has accepted a reply.
     let reload = || {

@@ -17,8 +17,7 @@ use tokio::time::timeout;
 use super::{DEADLINE, start_steady};
 
 async fn deposit(cluster: &Cluster) -> anyhow::Result<()> {
-    let request = market::deposit("", 1, "1.00");
-    cluster.registry()?.deposit(request).await?;
+    cluster.bank_of(1)?.deposit(market::payment("", 1, "1.00")).await?;
     Ok(())
 }
 
@@ -78,9 +77,9 @@ async fn feeds_refuse_a_position_beyond_the_end_but_not_one_beyond_a_lagging_fol
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backlog_of_events_comes_in_small_messages() -> anyhow::Result<()> {
     let cluster = start_steady("resume-backlog", Layout::SingleNode).await?;
-    let registry = cluster.registry()?;
-    let request = market::deposit("", 1, "1.00");
-    futures::future::try_join_all((0..400).map(|_| registry.deposit(request.clone()))).await?;
+    let (registry, bank) = (cluster.registry()?, cluster.bank_of(1)?);
+    let deposits = (0..400).map(|_| bank.deposit(market::payment("", 1, "1.00")));
+    futures::future::try_join_all(deposits).await?;
     let last = last_event(&cluster).await?;
     cluster.agreed_state(DEADLINE).await?;
     let watch = registry.reads().watch_events(0, None, |reply| {
@@ -95,7 +94,7 @@ async fn a_backlog_of_events_comes_in_small_messages() -> anyhow::Result<()> {
 async fn a_load_of_persons_continues(cluster: &Cluster) -> anyhow::Result<()> {
     let owners = persons::owners(1, 2 * INCLUSIVE_LINES_PER_REQUEST as u64 + 5);
     let grams = i64::try_from(owners.len())?;
-    persons::grant(&cluster.officers()?, 10 * grams).await?;
+    persons::grant(&cluster.officers()?, 1_000 * grams).await?;
     let user = format!("platform-{PLATFORM}");
     let platform = PlatformClient::new(cluster.connect_as(&user)?);
     platform.open_all(PLATFORM, "a", &owners, |_| {}).await?;

@@ -27,7 +27,7 @@ async fn a_pledge_is_certified_and_believed_without_any_node() -> anyhow::Result
     scene.set_policy("policy.txt").await?;
     scene.ok(BANK, &format!("{ask} a.txt --html a.html")).await?;
     scene.fails("firm-2", &format!("{ask} b.txt"), (3, "UNKNOWN_PLEDGE")).await?;
-    scene.ok(BANK, "pledge release --pledge 1 --version 3").await?;
+    scene.ok(BANK, "pledge release --pledge 1 --version 3 --all").await?;
     scene.cluster.kill(scene.cluster.leader().await?.node_id)?;
     scene.ok("firm-1", &format!("{ask} b.txt")).await?;
 

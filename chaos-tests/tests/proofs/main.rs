@@ -15,13 +15,13 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _};
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command};
-use registry_chaos_tests::market::Market;
+use registry_chaos_tests::market::{Market, let_act_alone, payment};
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_chaos_tests::proving::accept_policy;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::pki::{self, Role};
-use registry_client::proto::DepositRequest;
+
 use registry_client::{BankClient, FirmClient};
 use serde_json::Value;
 
@@ -63,6 +63,7 @@ impl Scene {
         let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
         let officers = cluster.officers()?;
         let market = Market::set_up(&officers, 4, 100_000, 100_000_000_000).await?;
+        let_act_alone(&officers, 1).await?;
         for firm in ["1", "2"] {
             pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, firm)?;
         }
@@ -146,11 +147,8 @@ impl Scene {
 
     /// So many more events.
     async fn deposits(&self, count: u64) -> anyhow::Result<()> {
-        let registry = self.cluster.registry()?;
-        let amount_yuan = "1".to_owned();
-        let paid =
-            DepositRequest { account_id: 2, bank_id: 102, amount_yuan, ..Default::default() };
-        let all = futures::stream::iter(0..count).map(|_| registry.deposit(paid.clone()));
+        let bank = self.cluster.bank_of(2)?;
+        let all = futures::stream::iter(0..count).map(|_| bank.deposit(payment("", 2, "1")));
         Ok(all.buffer_unordered(256).map_ok(drop).try_collect().await?)
     }
 }

@@ -55,21 +55,21 @@ async fn release_explicitly(scene: &Scene) -> anyhow::Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_banks_stolen_certificate_releases_nothing_once_banks_must_sign() -> anyhow::Result<()> {
+async fn a_banks_stolen_certificate_releases_nothing_once_the_bank_has_a_key() -> anyhow::Result<()>
+{
     let mut scene = Scene::start("proofs-signatures").await?;
     let made = scene.ok(ANYBODY, "signing new-key --out new.key").await?;
     let key = format!("--public-key {}", made["public_key"].as_str().context("a key")?);
-    scene.by_two(&format!("signing register --holder bank/102 {key} --document d")).await?;
-    // A program from before goes on without.
     scene.pledge(500).await?;
-    demand(&scene, "bank").await?;
-    let release = "pledge release --pledge 1 --version 3 --request-id release-1";
+    scene.by_two(&format!("signing register --holder bank/102 {key} --document d")).await?;
+    let release = "pledge release --pledge 1 --version 3 --all --request-id release-1";
     scene.fails(BANK, release, (3, "SIGNATURE_NEEDED")).await?;
 
     let mut forged = Request::new(ReleasePledgeRequest {
         request_id: "release-1".to_owned(),
         pledge_id: 1,
         version: 3,
+        quantity_tco2e: 1_000,
         ..Default::default()
     });
     let of_another = RequestSignature::new(
@@ -100,7 +100,7 @@ async fn a_banks_stolen_certificate_releases_nothing_once_banks_must_sign() -> a
     let again =
         scene.by_two(&format!("signing register --holder bank/103 {key} --document d")).await;
     assert!(again.is_err_and(|why| why.to_string().contains("KEY_USED")));
-    scene.fails(BANK, "pledge release --pledge 2 --version 3", (3, "UNKNOWN_KEY")).await?;
+    scene.fails(BANK, "pledge release --pledge 2 --version 3 --all", (3, "UNKNOWN_KEY")).await?;
     scene.cluster.kill(scene.cluster.leader().await?.node_id)?;
     assert_eq!(scene.ok(BANK, release).await?["pledge"], released["pledge"]);
     scene.ok(OFFICER, "audit").await.map(drop)

@@ -9,12 +9,12 @@ use std::time::Duration;
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout, ServedCopy};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{Market, open_day};
+use registry_chaos_tests::market::{Market, let_act_alone, new_firm, open_day};
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_chaos_tests::scratch;
 use registry_client::journal::audit_node;
 use registry_client::pki::{self, Role};
-use registry_client::proto::{Consistency, GetJournalRequest, OpenBankRequest};
+use registry_client::proto::{Consistency, GetJournalRequest};
 use registry_client::{BankClient, ClientError, FirmClient, OperatorClient, RegistryClient};
 
 use super::DEADLINE;
@@ -39,6 +39,7 @@ async fn start() -> anyhow::Result<Cluster> {
     let (officers, exchange) = (cluster.officers()?, cluster.exchange()?);
     let registry = officers.maker();
     let market = Market::set_up(&officers, FIRMS, TONNES, 1_000_000_000_000).await?;
+    let_act_alone(&officers, 1).await?;
     pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, "1")?;
     let days = recent_trading_days(2)?;
     let close = Close { date: days[0].clone(), price_fen: 4_306 };
@@ -76,8 +77,7 @@ async fn takes_no_writes(cluster: &Cluster, copy: u64) -> anyhow::Result<()> {
     let registry = RegistryClient::new(cluster.connect_to("registry-officer-1", &[copy])?);
     let consistency = Consistency::Linearizable.into();
     refused(registry.reads().get_journal(GetJournalRequest { consistency }).await.map(drop));
-    let bank = OpenBankRequest { bank_id: 998, name: "Bank".to_owned(), ..Default::default() };
-    refused(registry.open_bank(bank).await.map(drop));
+    refused(registry.open_account(new_firm(998)).await.map(drop));
     let operator = OperatorClient::new(cluster.connect_to("operator-1", &[copy])?);
     refused(operator.bootstrap("").await.map(drop));
     Ok(())
@@ -135,8 +135,7 @@ async fn a_copy_of_a_node_is_audited_alone_and_agrees_with_its_cluster() -> anyh
     assert!(of_snapshot.counts.events <= report.counts.events);
 
     // A node that was killed has written less than it had applied, and says so.
-    let bank = OpenBankRequest { bank_id: 999, name: "Bank".to_owned(), ..Default::default() };
-    cluster.registry()?.open_bank(bank).await?;
+    cluster.registry()?.open_account(new_firm(999)).await?;
     cluster.kill(killed)?;
     let served = ServedCopy::start(&cluster, killed, &cluster.data_dir(killed)?).await?;
     let status = served.status().await?;

@@ -3,18 +3,19 @@
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::Cluster;
-use registry_chaos_tests::market::deposit;
+use registry_chaos_tests::market::{bank_of, payment};
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::{Consistency, GetAccountRequest};
-use registry_client::{ClientError, RegistryClient};
+use registry_client::{BankClient, ClientError, RegistryClient};
 use serde_json::Value;
 
 use super::{
     DEADLINE, await_superseded, even_a_stale_read_is_refused, recover, recovery_report, start,
 };
 
-fn officer_in(cluster: &Cluster, city: &str) -> anyhow::Result<RegistryClient> {
-    Ok(RegistryClient::new(cluster.connect_to("registry-officer-1", &cluster.nodes_in(city))?))
+fn bank_in(cluster: &Cluster, city: &str) -> anyhow::Result<BankClient> {
+    let user = format!("bank-{}", bank_of(1));
+    Ok(BankClient::new(cluster.connect_to(&user, &cluster.nodes_in(city))?))
 }
 
 /// Waits until `cluster status` succeeds and lists exactly these precautions, and returns its output.
@@ -49,10 +50,10 @@ async fn one_city_continues_during_a_long_cut_and_the_other_never_serves_again()
 -> anyhow::Result<()> {
     let mut cluster = start("fibre-cut", &[]).await?;
     let sealed = take_precautions(&cluster).await?;
-    cluster.registry()?.deposit(deposit("before", 1, "1.00")).await?;
+    cluster.bank_of(1)?.deposit(payment("before", 1, "1.00")).await?;
     cluster.links()?.cut("shanghai", "wuhan");
-    let impatient = officer_in(&cluster, "wuhan")?.with_timeout(Duration::from_secs(2));
-    let during = impatient.deposit(deposit("during", 1, "1.00")).await;
+    let impatient = bank_in(&cluster, "wuhan")?.with_timeout(Duration::from_secs(2));
+    let during = impatient.deposit(payment("during", 1, "1.00")).await;
     let has_failed =
         matches!(during, Err(ClientError::Unavailable { .. } | ClientError::Unknown { .. }));
     assert!(has_failed, "{during:?}");
@@ -67,15 +68,18 @@ async fn one_city_continues_during_a_long_cut_and_the_other_never_serves_again()
     assert_eq!(report["rpo_entries"], 0, "{report}");
 
     // Each repeated request is booked once, whether or not it had been acknowledged.
-    let officer = officer_in(&cluster, "shanghai")?;
+    let bank = bank_in(&cluster, "shanghai")?;
+    let officer = RegistryClient::new(
+        cluster.connect_to("registry-officer-1", &cluster.nodes_in("shanghai"))?,
+    );
     let balance = async || {
         let consistency = Consistency::Linearizable.into();
         let reply = officer.reads().get_account(GetAccountRequest { account_id: 1, consistency });
         anyhow::Ok(reply.await?.account.unwrap_or_default().cash[0].available_yuan.clone())
     };
-    officer.deposit(deposit("during", 1, "1.00")).await?;
+    bank.deposit(payment("during", 1, "1.00")).await?;
     assert_eq!(balance().await?, "2.00");
-    officer.deposit(deposit("before", 1, "1.00")).await?;
+    bank.deposit(payment("before", 1, "1.00")).await?;
     assert_eq!(balance().await?, "2.00");
 
     // The failover has used up the override, and Wuhan is now the city that needs one.

@@ -25,7 +25,7 @@ mod uncertain;
 use std::time::{Duration, Instant};
 
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
-use registry_chaos_tests::market::Market;
+use registry_chaos_tests::market::{Market, enter_calendar};
 use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
@@ -54,6 +54,7 @@ async fn start_with(
     cluster.registryctl("operator-1", formed).await?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
+    enter_calendar(&cluster.officers()?).await?;
     Ok(cluster)
 }
 

@@ -4,24 +4,18 @@
 use std::fs;
 
 use registry_chaos_tests::cluster::Cluster;
+use registry_chaos_tests::market::payment;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::{DepositRequest, GetStatusReply};
+use registry_client::proto::GetStatusReply;
 
 use super::uncertain::led_by;
 use super::{DEADLINE, lose, recover, recovery_report, start};
 
 async fn deposits(cluster: &Cluster, count: usize) -> anyhow::Result<()> {
-    let registry = cluster.registry()?;
+    let bank = cluster.bank_of(1)?;
     for _ in 0..count {
-        let request = DepositRequest {
-            request_id: registry_client::new_request_id()?,
-            account_id: 1,
-            bank_id: 102,
-            amount_yuan: "1.00".to_owned(),
-            ..Default::default()
-        };
-        cluster.with_logs(registry.deposit(request).await.map_err(Into::into))?;
+        cluster.with_logs(bank.deposit(payment("", 1, "1.00")).await.map_err(Into::into))?;
     }
     Ok(())
 }

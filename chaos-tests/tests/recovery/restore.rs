@@ -11,7 +11,7 @@ use prost::Message as _;
 use registry_chaos_tests::books::Books;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, HeldState, Layout};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{Market, deposit, open_day};
+use registry_chaos_tests::market::{Market, new_firm, open_day, payment};
 use registry_chaos_tests::proving::set_policy;
 use registry_chaos_tests::scratch;
 use registry_client::backup::{BackupClient, FollowOptions, follow};
@@ -76,10 +76,10 @@ impl Source {
         archived(&cluster, &kept).await?;
         exchange.deliver_day(DATE, 0, |_| {}).await?;
         archived(&cluster, &kept).await?;
-        let answer = cluster.registry()?.deposit(deposit("before", 1, "12.34")).await?;
+        let answer = cluster.bank_of(1)?.deposit(payment("before", 1, "12.34")).await?;
         let state = cluster.agreed_state(DEADLINE).await?;
         let books = books(&cluster).await?;
-        cluster.registry()?.deposit(deposit("behind", 1, "12.34")).await?;
+        cluster.bank_of(1)?.deposit(payment("behind", 1, "12.34")).await?;
         let last_archived = archived(&cluster, &kept).await?;
         Ok(Self { cluster, state, books, answer, last_archived })
     }
@@ -267,7 +267,7 @@ async fn a_registry_is_restored_to_a_position_as_another_cluster() -> anyhow::Re
     eprintln!("two folders restored in {restored_after:?}, six nodes formed in {founded_after:?}");
 
     assert!(books(&cluster).await? == source.books, "the books at the position");
-    let again = cluster.registry()?.deposit(deposit("before", 1, "12.34")).await?;
+    let again = cluster.bank_of(1)?.deposit(payment("before", 1, "12.34")).await?;
     let stamp = |reply: &DepositReply| {
         reply.stamp.as_ref().map(|stamp| (stamp.term, stamp.log_index, stamp.ledger_time_ms))
     };
@@ -283,9 +283,9 @@ async fn a_registry_is_restored_to_a_position_as_another_cluster() -> anyhow::Re
     policy.check(&proofs.get_checkpoint(GetCheckpointRequest {}).await?.checkpoint.parse()?)?;
 
     // It is a registry: it goes on, also without the node that it was restored to.
-    cluster.registry()?.deposit(deposit("behind", 1, "12.34")).await?;
+    cluster.bank_of(1)?.deposit(payment("behind", 1, "12.34")).await?;
     cluster.kill(FIRST)?;
-    cluster.registry()?.deposit(deposit("after", 1, "12.34")).await?;
+    cluster.bank_of(1)?.deposit(payment("after", 1, "12.34")).await?;
     cluster.restart(FIRST).await?;
     cluster.agreed_state(DEADLINE).await?;
     Ok(())
@@ -325,7 +325,7 @@ async fn nobody_takes_one_for_the_other(
     let mut meant = registry_client::Cluster::new(cluster.plan().endpoints(), identity);
     meant.cluster_id = Some("carbon-registry-demo".to_owned());
     let client = RegistryClient::new(meant.connector()?);
-    match client.deposit(deposit("meant for the other", 1, "12.34")).await {
+    match client.open_account(new_firm(99)).await {
         Err(ClientError::Rejected(refused)) => assert_eq!(refused.reason, "OTHER_CLUSTER"),
         other => panic!("{other:?}"),
     }

@@ -3,6 +3,7 @@
 
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::link::Command;
+use registry_chaos_tests::market::credit_code;
 use serde_json::Value;
 
 use super::{lose, recover, start};
@@ -19,9 +20,15 @@ async fn in_city(
     cluster.registryctl_alone(user, [arguments, &["--endpoints", &endpoints]].concat()).await
 }
 
-async fn open_bank(cluster: &Cluster, city: &str, bank: &str) -> anyhow::Result<String> {
-    let open = ["bank", "open", "--bank", bank, "--name", city];
-    in_city(cluster, city, "registry-officer-1", &open).await
+/// Opens an account in a city's ledger, and names it after that city.
+async fn open_account(
+    cluster: &Cluster,
+    city: &str,
+    firm: u64,
+    more: &[&str],
+) -> anyhow::Result<String> {
+    let open = ["account", "open", "--uscc", &credit_code(firm), "--name", city];
+    in_city(cluster, city, "registry-officer-1", &[&open, more].concat()).await
 }
 
 async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Result<()> {
@@ -31,7 +38,7 @@ async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Resul
     Ok(())
 }
 
-/// Fails over in each city while the other city is down, and opens a different bank in each ledger.
+/// Fails over in each city while the other city is down, and opens another account in each ledger.
 /// Leaves the link between the cities cut, and returns Wuhan's nodes, which are down.
 async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<Vec<u64>> {
     let sealed = cluster.path_argument("sealed.json");
@@ -39,24 +46,24 @@ async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<Vec<u64>> {
     cluster.registryctl("operator-1", ["failover", "seal", &sealed]).await?;
     let shanghai = lose(cluster, "shanghai")?;
     recover(cluster, "shanghai", &[]).await?;
-    open_bank(cluster, "wuhan", "201").await?;
+    open_account(cluster, "wuhan", 201, &[]).await?;
     let wuhan = lose(cluster, "wuhan")?;
     cluster.links()?.apply(&Command::cut("shanghai", "wuhan"));
     cluster.start_all(&shanghai).await?;
     recover(cluster, "wuhan", &["--override", &sealed, "--accept-loss"]).await?;
-    open_bank(cluster, "shanghai", "202").await?;
+    open_account(cluster, "shanghai", 202, &[]).await?;
     Ok(wuhan)
 }
 
-/// Returns the name of each bank that only one ledger has opened, with that ledger's node.
-async fn differing_banks(cluster: &Cluster) -> anyhow::Result<Vec<(String, String)>> {
+/// Returns the name of each account that only one ledger has opened, with that ledger's node.
+async fn differing_accounts(cluster: &Cluster) -> anyhow::Result<Vec<(String, String)>> {
     let listed = cluster.registryctl_json("auditor-1", &["failover", "compare"]).await?;
     let events = listed["events"].as_array().into_iter().flatten();
-    let bank = |event: &Value| {
+    let account = |event: &Value| {
         let city = event["node_name"].as_str()?.split('-').next()?;
         Some((city.to_owned(), event["content"]["name"].as_str()?.to_owned()))
     };
-    Ok(events.filter_map(bank).collect())
+    Ok(events.filter_map(account).collect())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -68,15 +75,14 @@ async fn the_city_with_the_override_stops_on_contact_and_stays_stopped() -> anyh
     await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
     await_alarm(&cluster, "wuhan", "RIVAL_LEDGER").await?;
     let expected = [("wh", "wuhan"), ("sh", "shanghai")];
-    let expected = expected.map(|(node, bank)| (node.to_owned(), bank.to_owned()));
-    assert_eq!(differing_banks(&cluster).await?, expected);
-    open_bank(&cluster, "wuhan", "203").await?;
+    let expected = expected.map(|(node, name)| (node.to_owned(), name.to_owned()));
+    assert_eq!(differing_accounts(&cluster).await?, expected);
+    open_account(&cluster, "wuhan", 203, &[]).await?;
 
     cluster.links()?.apply(&Command::cut("shanghai", "wuhan"));
     let shanghai = lose(&mut cluster, "shanghai")?;
     cluster.start_all(&shanghai).await?;
-    let open = ["--timeout", "1", "bank", "open", "--bank", "204", "--name", "late"];
-    let refused = in_city(&cluster, "shanghai", "registry-officer-1", &open).await;
+    let refused = open_account(&cluster, "shanghai", 204, &["--timeout", "1"]).await;
     let refused = refused.expect_err("shanghai has stopped").to_string();
     assert!(refused.contains("continued in recovery epoch 1 without this node"), "{refused}");
 
@@ -98,10 +104,9 @@ async fn the_recovery_city_continues_if_it_meets_its_rival_while_it_starts() -> 
     for id in wuhan {
         cluster.restart(id).await?;
         // Shanghai calls the retired nodes every second. Without a quorum, this takes longer.
-        let open = ["--timeout", "2", "bank", "open", "--bank", "203", "--name", "early"];
-        drop(in_city(&cluster, "wuhan", "registry-officer-1", &open).await);
+        drop(open_account(&cluster, "wuhan", 203, &["--timeout", "2"]).await);
     }
     await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
     await_alarm(&cluster, "wuhan", "RIVAL_LEDGER").await?;
-    open_bank(&cluster, "wuhan", "204").await.map(drop)
+    open_account(&cluster, "wuhan", 204, &[]).await.map(drop)
 }

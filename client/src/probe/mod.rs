@@ -37,8 +37,8 @@ const PROBE_REJECTIONS: [&str; 2] = ["UNKNOWN_BANK", "BANK_MUST_CONFIRM"];
 pub struct ProbeAccount {
     /// The account that the probe reads and names in its writes.
     pub account_id: u64,
-    /// The settlement bank at which each write deposits one fen. For a registry that holds
-    /// real money, use [`ProbeAccount::without_money`].
+    /// The settlement bank at which each write deposits one fen. Only that bank can be the writer.
+    /// For a registry that holds real money, use [`ProbeAccount::without_money`].
     pub bank_id: u32,
 }
 
@@ -141,14 +141,26 @@ impl Probe {
     /// each request id.
     #[must_use]
     pub fn start(registry: RegistryClient, name: &str, account: ProbeAccount) -> Self {
+        Self::start_with_writer(registry.clone(), registry, name, account)
+    }
+
+    /// Starts a probe whose writes use another identity than its reads. Only a bank can book a
+    /// deposit, but a bank cannot read an account.
+    #[must_use]
+    pub fn start_with_writer(
+        reader: RegistryClient,
+        writer: RegistryClient,
+        name: &str,
+        account: ProbeAccount,
+    ) -> Self {
         let (stop, stopped) = watch::channel(false);
         let (count, acknowledged) = watch::channel(0);
         let name = name.to_owned();
         let task = tokio::spawn(async move {
             let began = Instant::now();
             let (writes, reads) = tokio::join!(
-                write(&registry, &name, account, stopped.clone(), count),
-                read(&registry, account, stopped),
+                write(&writer, &name, account, stopped.clone(), count),
+                read(&reader, account, stopped),
             );
             ProbeLog { name, account, began, ended: Instant::now(), writes, reads }
         });
@@ -185,7 +197,9 @@ async fn deposit(
     account: ProbeAccount,
     amount_yuan: &str,
 ) -> Result<u64, ClientError> {
+    let moves_money = account.bank_id != NONEXISTENT_BANK;
     let request = DepositRequest {
+        bank_reference: if moves_money { request_id.clone() } else { String::new() },
         request_id,
         account_id: account.account_id,
         bank_id: account.bank_id,

@@ -7,10 +7,13 @@ use anyhow::{Context as _, ensure};
 use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{self, Market, bank_of, opening_ms};
+use registry_chaos_tests::market::{self, Market, bank_of, let_act_alone, opening_ms};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
+use registry_client::RegistryClient;
+use registry_client::pki::{self, Role};
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     DayRequest, DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest,
     OpenDayRequest, RaiseObjectionRequest, RepayReserveRequest, ReportBalanceRequest,
@@ -92,15 +95,22 @@ impl Bench {
         let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
         let officers = cluster.officers()?;
         Market::set_up(&officers, 4, TONNES_EACH, CASH_FEN_EACH).await?;
+        let_act_alone(&officers, POOR).await?;
+        pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, &POOR.to_string())?;
         let refusals = Refusals::begin(&cluster).await?;
         Ok(Self { cluster, registry, officers, exchange, refusals })
+    }
+
+    /// Connects as the firm whose trade is held.
+    fn poor_firm(&self) -> anyhow::Result<RegistryClient> {
+        Ok(RegistryClient::new(self.cluster.connect_as(&format!("firm-{POOR}"))?))
     }
 
     /// Trade 1 delivers, trade 2 is held for money.
     async fn evening(&mut self, date: &str, topup_window_ms: i64) -> anyhow::Result<()> {
         let request =
             OpenDayRequest { date: date.to_owned(), topup_window_ms, ..Default::default() };
-        self.registry.open_day(request).await?;
+        self.officers.order(Order::DayOpening(request)).await?;
         let traded_at_ms = opening_ms(date)?;
         let cheap = Trade { quantity_tco2e: 1, traded_at_ms, ..trade(1) };
         let dear =
@@ -119,7 +129,7 @@ pub(super) async fn tables(rules: u32, layout: Layout) -> anyhow::Result<()> {
     let mut bench = Bench::with_little_money(rules, layout).await?;
     bench.evening(DATE, 0).await?;
     if covers {
-        let outcome = bench.registry.request_withdrawal(withdrawal()).await;
+        let outcome = bench.poor_firm()?.request_withdrawal(withdrawal()).await;
         let owed = precondition("OWED_FOR_TRADES", "amount_yuan");
         bench.refusals.row("money that a held trade needs", outcome, owed).await;
     }
@@ -159,7 +169,7 @@ async fn while_topups_are_possible(bench: &mut Bench) -> anyhow::Result<()> {
     let empty = precondition("RESERVE_EXHAUSTED", "trade_number");
     bench.controlled_row("an empty reserve", reserve_use(DATE, 2), empty).await;
 
-    registry.deposit(deposit("100.00")).await?;
+    bench.officers.deposit(deposit("100.00")).await?;
     bench.refusals.accept_changes().await?;
     let enough = precondition("RESERVE_NOT_NEEDED", "trade_number");
     bench.controlled_row("a reserve for the rich", reserve_use(DATE, 2), enough).await;
@@ -217,9 +227,15 @@ async fn reserve(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
         document: "decision 2".to_owned(),
         ..Default::default()
     };
-    registry.fund_reserve(fund).await?;
+    // Under the earlier rules, an officer books incoming money.
+    if covers {
+        let fund = FundReserveRequest { bank_reference: "reserve".to_owned(), ..fund };
+        bench.cluster.bank(bank_id)?.fund_reserve(fund).await?;
+    } else {
+        registry.fund_reserve(fund).await?;
+    }
     bench.officers.carry_out("", reserve_use(NEXT, 2)).await?;
-    registry.deposit(deposit("1000.00")).await?;
+    bench.officers.deposit(deposit("1000.00")).await?;
     bench.refusals.accept_changes().await?;
     // It lacked 360 yuan.
     let repay = |yuan: &str| RepayReserveRequest {
@@ -232,7 +248,7 @@ async fn reserve(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
     let exceeded = precondition("CLAIM_EXCEEDED", "amount_yuan");
     bench.refusals.row("more than is owed", outcome, exceeded).await;
     if covers {
-        let outcome = registry.request_withdrawal(withdrawal()).await;
+        let outcome = bench.poor_firm()?.request_withdrawal(withdrawal()).await;
         let owed = precondition("RESERVE_OWED", "account_id");
         bench.refusals.row("a debtor's withdrawal", outcome, owed).await;
         registry.repay_reserve(repay("360.00")).await?;
@@ -241,34 +257,34 @@ async fn reserve(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
 }
 
 async fn money(bench: &mut Bench) -> anyhow::Result<()> {
-    let (registry, bank_id) = (bench.registry.clone(), bank_of(POOR));
+    let (firm, bank, bank_id) = (bench.poor_firm()?, bench.cluster.bank_of(POOR)?, bank_of(POOR));
     let back = ReturnSuspenseRequest {
         bank_id,
         amount_yuan: "0.01".to_owned(),
         document: "letter 3".to_owned(),
         ..Default::default()
     };
-    let outcome = registry.return_suspense(back).await;
+    let outcome = bench.officers.order(Order::SuspenseReturn(back)).await;
     let short = precondition("SUSPENSE_SHORT", "amount_yuan");
     bench.refusals.row("more than is in suspense", outcome, short).await;
 
     let report = |as_of_date: &str| ReportBalanceRequest {
         bank_id,
         as_of_date: as_of_date.to_owned(),
-        balance_yuan: "1.00".to_owned(),
+        balance_yuan: "1000000.00".to_owned(),
         ..Default::default()
     };
-    registry.report_balance(report(NEXT)).await?;
+    bank.report_balance(report(NEXT)).await?;
     bench.refusals.accept_changes().await?;
-    let outcome = registry.report_balance(report(DATE)).await;
+    let outcome = bank.report_balance(report(DATE)).await;
     let older = precondition("REPORT_OLDER", "as_of_date");
     bench.refusals.row("a balance of the day before", outcome, older).await;
 
     for _ in 0..OPEN_WITHDRAWALS {
-        registry.request_withdrawal(withdrawal()).await?;
+        firm.request_withdrawal(withdrawal()).await?;
     }
     bench.refusals.accept_changes().await?;
-    let outcome = registry.request_withdrawal(withdrawal()).await;
+    let outcome = firm.request_withdrawal(withdrawal()).await;
     let open = precondition("WITHDRAWALS_OPEN", "account_id");
     bench.refusals.row("one withdrawal more", outcome, open).await;
     Ok(())

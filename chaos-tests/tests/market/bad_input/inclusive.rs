@@ -15,7 +15,7 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
     let outcome = platform.open_inclusive_accounts(open(vec![owner(1).to_vec()])).await;
     bench.refusals.row("accounts before any quota", outcome, unknown).await;
 
-    registry_chaos_tests::persons::grant(&bench.officers, 1_000).await?;
+    registry_chaos_tests::persons::grant(&bench.officers, 10_000).await?;
     platform.open_inclusive_accounts(open(vec![owner(1).to_vec(), owner(2).to_vec()])).await?;
     platform.credit_inclusive(credit_request(PLATFORM, 1, &[(owner(1), 100)])?).await?;
     bench.refusals.accept_changes().await?;
@@ -95,7 +95,7 @@ async fn credits(bench: &mut Bench, platform: &PlatformClient) -> anyhow::Result
         ),
         (
             "over the quota",
-            batch(2, &[(1, 901)])?,
+            batch(2, &[(1, 9_901)])?,
             (FailedPrecondition, "QUOTA_EXCEEDED", "total_grams"),
         ),
     ];

@@ -6,7 +6,7 @@ use registry_client::proto::{
     AccountKind, BookLoading, GetAccountRequest, OpeningBooks, OpeningCash, OpeningHolding,
 };
 use registry_client::{RegistryClient, TwoOfficers};
-use tonic::Code::{AlreadyExists, InvalidArgument, NotFound, OutOfRange};
+use tonic::Code::{AlreadyExists, FailedPrecondition, InvalidArgument, NotFound, OutOfRange};
 
 use super::{Bench, Refused};
 
@@ -24,7 +24,7 @@ fn books(firm: u64) -> OpeningBooks {
         name: format!("Firm {firm}"),
         kind: AccountKind::Emitter.into(),
         holdings: vec![holding(10, 20)],
-        cash: vec![money("5.00")],
+        cash: Vec::new(),
     }
 }
 
@@ -47,7 +47,7 @@ async fn row(bench: &mut Bench, what: &str, request: BookLoading, expected: Refu
 
 async fn requests(bench: &mut Bench) {
     let document = |document: String| BookLoading { document, ..load(vec![books(11)]) };
-    let short = |firm| OpeningBooks { holdings: vec![], cash: vec![], ..books(firm) };
+    let short = |firm| OpeningBooks { holdings: vec![], ..books(firm) };
     let long_name = |firm| OpeningBooks { name: "n".repeat(200), ..books(firm) };
     let rows: [(&str, BookLoading, Refused); 5] = [
         ("no document", document(String::new()), (InvalidArgument, "FIELD_MISSING", "document")),
@@ -171,6 +171,11 @@ async fn holdings_and_cash(bench: &mut Bench) {
     let at = |bank_id, amount: &str| OpeningCash { bank_id, ..money(amount) };
     let rows: [(&str, Vec<OpeningCash>, Refused); 10] = [
         (
+            "money that no bank has booked",
+            vec![money("5.00")],
+            (FailedPrecondition, "BANK_MUST_CONFIRM", "accounts[1].cash"),
+        ),
+        (
             "no bank",
             vec![at(0, "1.00")],
             (InvalidArgument, "FIELD_MISSING", "accounts[1].cash[0].bank_id"),
@@ -215,11 +220,6 @@ async fn holdings_and_cash(bench: &mut Bench) {
             vec![money("1.001")],
             (InvalidArgument, "TOO_MANY_DECIMALS", "accounts[1].cash[0].amount_yuan"),
         ),
-        (
-            "money that does not fit with the other account's",
-            vec![money("92233720368547758.07")],
-            (InvalidArgument, "OUT_OF_RANGE", "accounts[1].cash[0].amount_yuan"),
-        ),
     ];
     for (what, cash, expected) in rows {
         let bad = OpeningBooks { cash, ..books(12) };
@@ -252,7 +252,7 @@ async fn taken_once(bench: &mut Bench) -> anyhow::Result<()> {
     let held = &account.holdings[0];
     let found = (held.total_tco2e, held.registered_tco2e, held.trading_tco2e);
     assert_eq!((account.uscc, found), (credit_code(12), (30, 10, 20)));
-    assert_eq!(account.cash[0].available_yuan, "5.00");
+    assert_eq!(account.cash, []);
 
     let again = officers.load_books("books-once", load(vec![books(11), books(12)])).await?;
     let answer = if again == first { "the first answer" } else { "another answer" };

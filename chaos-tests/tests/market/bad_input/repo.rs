@@ -1,9 +1,9 @@
 //! Repos: the malformed requests that `registryctl` never builds, and the limit of open offers.
 
 use registry_chaos_tests::beijing::date_in;
-use registry_chaos_tests::market::{INSTRUMENT, bank_of};
+use registry_chaos_tests::market::{INSTRUMENT, bank_of, let_act_alone, set_parameter};
 use registry_client::RepoClient;
-use registry_client::proto::{ListReposRequest, ProposeRepoRequest, RepoTerms};
+use registry_client::proto::{ListReposRequest, ParameterName, ProposeRepoRequest, RepoTerms};
 use tonic::Code::{FailedPrecondition, InvalidArgument};
 
 use super::Bench;
@@ -41,6 +41,8 @@ pub(super) async fn tables(bench: &mut Bench) -> anyhow::Result<()> {
     let expected = (InvalidArgument, "MALFORMED", "state");
     bench.refusals.row("repos of no state", seller.reads().list_repos(list).await, expected).await;
 
+    set_parameter(&bench.officers, ParameterName::Repos, "on").await?;
+    let_act_alone(&bench.officers, 1).await?;
     for _ in 0..100 {
         seller.propose_repo(propose(terms())).await?;
     }

@@ -6,13 +6,14 @@ use std::fs;
 
 use anyhow::{Context as _, Result, ensure};
 use registry_chaos_tests::cluster::{Cluster, Layout, TimeSource};
-use registry_chaos_tests::market::{Market, opening_ms};
+use registry_chaos_tests::market::{Market, opening_ms, set_parameter};
 use registry_chaos_tests::scratch;
 use registry_client::amount::format_fen;
 use registry_client::pki::{self, Role};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    AccountLimits, DailyLimits, GetJournalRequest, ListEventsRequest, Reversal, ReversalKind,
+    AccountLimits, DailyLimits, GetJournalRequest, ListEventsRequest, ParameterName, Reversal,
+    ReversalKind,
 };
 use registry_client::{
     BankClient, ClientError, Connector, ExchangeClient, FirmClient, ReadClient, RegistryClient,
@@ -55,6 +56,9 @@ impl Registry {
         let cluster = Cluster::start(plan, RTT).await?;
         cluster.bootstrap_with_rules(rules).await?;
         let officers = cluster.officers()?;
+        // Earlier rules begin under basic controls.
+        set_parameter(&officers, ParameterName::Controls, "strict").await?;
+        set_parameter(&officers, ParameterName::Repos, "on").await?;
         Market::set_up(&officers, FIRMS, OPENING_TONNES, 0).await?;
         let (mut banks, mut firms) = (BTreeMap::new(), BTreeMap::new());
         for bank in BANKS {

@@ -5,9 +5,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use registry_chaos_tests::pledging::{offer, pledge};
 use registry_client::proto::verify_pledges_reply::Outcome;
-use registry_client::proto::{
-    Consistency, ReleasePledgeRequest, VerifyPledgeReply, VerifyPledgeRequest,
-};
+use registry_client::proto::{Consistency, PledgeRequest, VerifyPledgeReply, VerifyPledgeRequest};
 use registry_client::{ClientError, ReadClient};
 
 use super::{bank_in, firm_in, start, verification};
@@ -70,8 +68,8 @@ async fn a_city_cut_off_says_unavailable_and_never_that_there_is_none() -> anyho
     let is_recognised = |it: &Outcome| matches!(it, Outcome::Verified(found) if found.recognised);
     assert_eq!(many.iter().map(is_recognised).collect::<Vec<_>>(), [true, false, true]);
 
-    let all = ReleasePledgeRequest { pledge_id: 1, version: active.version, ..Default::default() };
-    bank.release_pledge(all).await?;
+    let all = PledgeRequest { pledge_id: 1, version: active.version, ..Default::default() };
+    bank.release_whole_pledge(all).await?;
     assert!(!verify_everywhere(&scene, "bank-105").await?.recognised);
     Ok(())
 }

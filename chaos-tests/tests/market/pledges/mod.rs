@@ -6,6 +6,7 @@ mod cut_off;
 mod races;
 
 use registry_chaos_tests::cluster::{Layout, RaftSection};
+use registry_chaos_tests::market::let_act_alone;
 use registry_chaos_tests::pledging::Close;
 use registry_chaos_tests::scratch;
 use registry_client::proto::VerifyPledgeRequest;
@@ -18,7 +19,10 @@ async fn start(name: &str, firms: u64, tonnes: i64) -> anyhow::Result<(Scene, Cl
     let plan = scratch::plan(name, Layout::DualCity, RaftSection::keep_leader)?;
     let scene = Scene::start_empty(plan, RTT).await?;
     scene.open_firms(firms, tonnes).await?;
-    (1..=firms).try_for_each(|firm| scene.certify_firm(firm))?;
+    for firm in 1..=firms {
+        scene.certify_firm(firm)?;
+        let_act_alone(scene.year.officers(), firm).await?;
+    }
     let close = scene.settle_close().await?;
     Ok((scene, close))
 }

@@ -9,7 +9,7 @@ use registry_chaos_tests::cluster::{
     Cluster, DrillTarget, Layout, NodeConfig, RaftSection, registryctl_command,
 };
 use registry_chaos_tests::link::{Command, Nodes};
-use registry_chaos_tests::market::{Market, bank_of};
+use registry_chaos_tests::market::{Market, bank_of, enter_calendar};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::pki::{self, AuthorityOf};
@@ -123,6 +123,7 @@ async fn a_cluster_is_healthy_once_it_has_an_override_a_backup_and_a_drill() -> 
     let plan = scratch::plan("doctor-healthy", Layout::DualCity, tolerate_delays)?;
     let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     Market::set_up(&cluster.officers()?, 3, 100, 0).await?;
+    enter_calendar(&cluster.officers()?).await?;
     let report = doctor_until(&cluster, &["--reports", "drills"], |report| {
         let codes = report.codes_except(&WITHOUT_RESTORE_TEST);
         ensure!(codes == ["NO_OVERRIDE", "BACKUP_OLD", "NO_ARCHIVE", "DRILL_OLD"], "{codes:?}");

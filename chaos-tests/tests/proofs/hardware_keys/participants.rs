@@ -36,7 +36,7 @@ async fn a_bank_sends_nothing_while_its_module_fails() -> anyhow::Result<()> {
     let linked = scene.ok(ANYBODY, &format!("signing link-key --out a.key --pkcs11 {uri}")).await?;
     assert_eq!(linked["public_key"], key);
 
-    let release = "pledge release --pledge 1 --version 3";
+    let release = "pledge release --pledge 1 --version 3 --all";
     for (fault, cause) in
         [("removed", "DeviceRemoved"), ("corrupt", "does not match"), ("hang", "did not respond")]
     {

@@ -35,8 +35,8 @@ async fn start_as(name: &str, layout: Layout) -> Result<Cluster> {
 
 /// Makes a deposit, and returns its log index once every node has applied it.
 async fn deposit(cluster: &Cluster) -> Result<u64> {
-    let request = market::deposit("", 1, "12.34");
-    let reply = cluster.registry()?.deposit(request).await?;
+    let request = market::payment("", 1, "12.34");
+    let reply = cluster.bank_of(1)?.deposit(request).await?;
     cluster.agreed_state(DEADLINE).await?;
     Ok(reply.stamp.context("a stamp")?.log_index)
 }
