@@ -41,7 +41,11 @@ async fn a_banks_events_include_its_pledges_and_nothing_of_other_banks() -> Resu
     assert_eq!(watched(&bank, false, last).await?, events);
     // The bank sees its pledges exactly as `pledge watch` shows them.
     let of_pledges = watched(&bank, true, last).await?;
-    assert_eq!(of_pledges.len(), 4, "offered, accepted, activated and frozen: {of_pledges:?}");
+    assert_eq!(
+        of_pledges.len(),
+        5,
+        "offered, capped, accepted, activated and frozen: {of_pledges:?}"
+    );
     assert!(of_pledges.iter().all(|event| events.contains(event)), "{events:?}");
     let deposits = events.iter().filter(|event| matches!(event.what, Some(What::Deposited(_))));
     assert_eq!(deposits.count(), 2);

@@ -15,7 +15,7 @@ use registry_client::pki::{self, Role};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
-    DayRequest, DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest,
+    DayRequest, DepositRequest, FundReserveRequest, GetDayRequest, HeldTradesRequest, OfficerOrder,
     OpenDayRequest, RaiseObjectionRequest, RepayReserveRequest, ReportBalanceRequest,
     RequestWithdrawalRequest, ReserveUse, ResolveObjectionRequest, ReturnSuspenseRequest, Trade,
 };
@@ -146,7 +146,7 @@ pub(super) async fn tables(rules: u32, layout: Layout) -> anyhow::Result<()> {
     }
     after_the_deadline(&mut bench, covers).await?;
     reserve(&mut bench, covers).await?;
-    money(&mut bench).await?;
+    money(&mut bench, covers).await?;
     bench.refusals.end(&bench.cluster).await
 }
 
@@ -256,7 +256,7 @@ async fn reserve(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
     bench.refusals.accept_changes().await
 }
 
-async fn money(bench: &mut Bench) -> anyhow::Result<()> {
+async fn money(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
     let (firm, bank, bank_id) = (bench.poor_firm()?, bench.cluster.bank_of(POOR)?, bank_of(POOR));
     let back = ReturnSuspenseRequest {
         bank_id,
@@ -264,9 +264,14 @@ async fn money(bench: &mut Bench) -> anyhow::Result<()> {
         document: "letter 3".to_owned(),
         ..Default::default()
     };
-    let outcome = bench.officers.order(Order::SuspenseReturn(back)).await;
-    let short = precondition("SUSPENSE_SHORT", "amount_yuan");
-    bench.refusals.row("more than is in suspense", outcome, short).await;
+    let (what, short) = ("more than is in suspense", precondition("SUSPENSE_SHORT", "amount_yuan"));
+    if covers {
+        let order = OfficerOrder { order: Some(Order::SuspenseReturn(back)) };
+        bench.controlled_row(what, Command::OfficerOrder(order), short).await;
+    } else {
+        let outcome = bench.registry.return_suspense(back).await;
+        bench.refusals.row(what, outcome, short).await;
+    }
 
     let report = |as_of_date: &str| ReportBalanceRequest {
         bank_id,
