@@ -48,7 +48,7 @@ async fn a_banks_events_include_its_pledges_and_nothing_of_other_banks() -> Resu
     );
     assert!(of_pledges.iter().all(|event| events.contains(event)), "{events:?}");
     let deposits = events.iter().filter(|event| matches!(event.what, Some(What::Deposited(_))));
-    assert_eq!(deposits.count(), 2);
+    assert_eq!(deposits.count(), 3, "the opening balance and two payments");
 
     // A page can also begin after a log index.
     let after_log_index = events[2].log_index;

@@ -125,7 +125,14 @@ async fn the_public_reads_the_report_and_the_index_as_they_were_published() -> a
     let day = days.find(|day| day.figures.date.to_string() == DATE).context("a shipped day")?;
     let day = SampleDay::make(day, 40, 1)?;
     let loaded = day.load(&cluster.officers()?, DATE, |_| {}).await?;
-    day.settle(&cluster.registry()?, &cluster.exchange()?, &loaded.accounts, DATE, |_| {}).await?;
+    day.settle_with_banks(
+        &cluster.officers()?,
+        &cluster.exchange()?,
+        &loaded.accounts,
+        DATE,
+        |_| {},
+    )
+    .await?;
     pki::issue_user(&cluster.plan().pki_dir(), pki::Role::Display, "web")?;
     let wall = Wall::start(&cluster).await?;
 
