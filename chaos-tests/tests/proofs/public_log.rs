@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Context as _;
+use registry_chaos_tests::beijing;
 use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::scratch;
@@ -37,6 +38,11 @@ fn files_below(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
+/// Returns the time for a cosignature. A monitor refuses a checkpoint that was signed long ago.
+fn now_s() -> u64 {
+    beijing::now().0.unsigned_abs() / 1_000
+}
+
 /// What both cities' operators could sign together: they have all keys.
 fn signed_by_all(scene: &Scene, mut signed: SignedCheckpoint) -> anyhow::Result<String> {
     let policy: Policy = scene.read("policy.txt")?.parse()?;
@@ -45,7 +51,7 @@ fn signed_by_all(scene: &Scene, mut signed: SignedCheckpoint) -> anyhow::Result<
     let nodes = nodes.map(|it| (&it.key, dir.join("nodes").join(&it.name).join("cosigner.key")));
     signed.signatures.clear();
     for (key, file) in [(&policy.log_keys()[0], dir.join("log.key"))].into_iter().chain(nodes) {
-        signed.signatures.push(key.sign(&SecretKey::from_pem(&fs::read(file)?)?, &text, 1));
+        signed.signatures.push(key.sign(&SecretKey::from_pem(&fs::read(file)?)?, &text, now_s()));
     }
     Ok(signed.to_string())
 }
@@ -169,7 +175,7 @@ async fn serve_witness(
         let signed: SignedCheckpoint =
             body.split_once("\n\n").context("a checkpoint")?.1.parse()?;
         let (status, text) = match refusals.load(Ordering::SeqCst) {
-            0 => (200, format!("{}\n", key.sign(&secret, &signed.checkpoint.to_string(), 1))),
+            0 => (200, format!("{}\n", key.sign(&secret, &signed.checkpoint.to_string(), now_s()))),
             left => {
                 refusals.store(left - 1, Ordering::SeqCst);
                 (if left % 2 == 1 { 429 } else { 503 }, String::new())
