@@ -61,9 +61,11 @@ const SENTENCE_KEYS: [&str; 19] = [
 const RUN_KEYS: [&str; 3] = ["generated_at_ms", "restored_state_digest", "took_ms"];
 
 /// Keys that hold the number of a proposal, a parameter's row or an event, or a count of events.
-const SERIAL_KEYS: [&str; 14] = [
+/// `arg_outcome` is a sentence that contains a log index.
+const SERIAL_KEYS: [&str; 15] = [
     "after_event",
     "arg_event",
+    "arg_outcome",
     "arg_proposal",
     "event",
     "event_count",
