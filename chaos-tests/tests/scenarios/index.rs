@@ -283,6 +283,7 @@ topic! { strict:
     no_control_can_be_switched_off
     one_document_issues_only_once
     only_the_bank_books_money
+    open_work_under_basic_controls_finishes
     proceeds_secure_lent_allowances
     two_officers_decline_an_accepted_pledge
 }
