@@ -406,8 +406,8 @@ pub(crate) fn for_reason(
              or omit --from"
         }
         "SWITCHED_OFF" => {
-            "`parameter list` shows when this feature was switched off, and by which official \
-             notice"
+            "`parameter list` shows the parameter of this feature, which only two registry officers \
+             can switch on"
         }
         "CARRY_OVER_LIMIT" => {
             "check the remaining limit and earlier carry-overs: `carry-over limit`, `compliance carry-overs`"
