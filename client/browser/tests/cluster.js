@@ -79,12 +79,19 @@ export async function kill(nodes) {
   await until('the nodes to end', () => pids.every(hasEnded));
 }
 
-export function revive(nodes) {
+export function revive(nodes, ...flags) {
   for (const node of nodes) {
     const log = openSync(join(WORK, 'logs', `${node}.log`), 'a');
     const path = process.env.REGISTRY_NODE_BIN ?? program('registry-node');
-    const child = spawn(path, ['--config', `${node}.toml`], { cwd: WORK, env, detached: true, stdio: ['ignore', log, log] });
+    const child = spawn(path, ['--config', `${node}.toml`, ...flags], { cwd: WORK, env, detached: true, stdio: ['ignore', log, log] });
     writeFileSync(pidFile(node), `${child.pid}\n`);
     child.unref();
   }
+}
+
+/** Restarts a single node with its clock so far ahead, and waits until the ledger has that time. */
+export async function setClockAhead(ms) {
+  await kill(['sh-1']);
+  revive(['sh-1'], `--clock-offset-ms=${ms}`);
+  await until('the node to serve', () => ctl('operator-1', 'cluster status').catch(() => false));
 }

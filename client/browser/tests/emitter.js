@@ -9,7 +9,7 @@ export const YEAR = 2025;
 /** Opens the firm with one coal unit, and gives `firm-ACCOUNT-a` a signing key. Returns its account number. */
 export async function openEmitter(name, unit) {
   const account = await holder(name, 0);
-  await officer(`compliance assign-province --account ${account} --province 42 --document 通知`);
+  await byTwo(`compliance assign-province --account ${account} --province 42 --document 通知`);
   await issue('firm', `${account}-a`);
   const { uscc } = await officer(`account get --account ${account}`);
   const { public_key: key } = await officer(`signing new-key --out pki/users/firm-${account}-a.signing.key`);

@@ -3,19 +3,19 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { fits, look, sees, serve, turn } from './browser.js';
-import { ctl, market, officer } from './cluster.js';
-import { MARKUP } from './market.js';
+import { byTwo, ctl, market } from './cluster.js';
+import { MARKUP, deposit } from './market.js';
 
 export function exceptions() {
-  it('lists a fee that one officer charged, in both languages and as a file', async (t) => {
+  it('lists a fee that officers charged by hand, in both languages and as a file', async (t) => {
     const money = `--account ${market.BUYER} --bank ${market.BUYER_BANK} --amount 7654.32`;
-    await officer(`cash deposit ${money}`);
-    const { stamp } = await officer(`cash fee ${money} --document`, MARKUP);
+    await deposit(market.BUYER, '7654.32', market.BUYER_BANK);
+    const { stamp } = await byTwo(`cash fee ${money} --document`, MARKUP);
     const date = new Date(stamp.ledger_time_ms).toLocaleDateString('sv', { timeZone: 'Asia/Shanghai' });
     const site = await serve(t, 'auditor-1');
     const languages = [
-      ['en', 'light', /fee entered by hand.*an officer entered this fee/s, /Controls in force\s*basic/, 'Save CSV'],
-      ['zh', 'dark', /手工收费.*并非按费率计算/s, /内控级别\s*基本/, '保存 CSV'],
+      ['en', 'light', /fee entered by hand.*an officer entered this fee/s, /Controls in force\s*strict/, 'Save CSV'],
+      ['zh', 'dark', /手工收费.*并非按费率计算/s, /内控级别\s*严格/, '保存 CSV'],
     ];
     for (const [locale, colorScheme, sentence, controls, save] of languages) {
       const page = await look(t, site, `exceptions?date=${date}`, { locale, colorScheme });

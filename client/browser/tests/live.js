@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { READ_ONLY, axe, fits, look, measured, picture, sees, seesRow, serve, timeUntilVisible, turn, withText } from './browser.js';
 import { byTwo, ctl, exchange, market, officer, serving } from './cluster.js';
-import { BUSY_BANK, INSTRUMENT, offerMany, prepareDay } from './market.js';
+import { BUSY_BANK, INSTRUMENT, allot, deposit, offerMany, prepareDay } from './market.js';
 
 const TRADES = 20_000;
 const PLEDGES = 10_000;
@@ -61,7 +61,7 @@ async function showsTonnesOwed(t) {
     tabs.push([page, owed]);
   }
   const what = `--account ${market.DEFAULTER} --instrument ${INSTRUMENT} --quantity`;
-  await byTwo(`instrument issue ${what} 1234 --document test`);
+  await allot(market.DEFAULTER, 1_234);
   await officer(`cash return-tonnes ${what} 1000`);
   for (const [page, owed] of tabs) await seesRow(page, owed, [INSTRUMENT, '234']);
   await officer(`cash return-tonnes ${what} 234`);
@@ -80,7 +80,7 @@ export function live() {
     const isAt = (state) => shows('.steps [aria-current]', state);
     await prepareDay(TRADES);
 
-    await officer(`day open --date ${DAY} --topup-window-ms 1`);
+    await byTwo(`day open --date ${DAY} --topup-window-ms 1`);
     await isAt('open');
     await exchange(`day submit ${file}`);
     await shows('.day dd', '20,000');
@@ -106,7 +106,7 @@ export function live() {
 
     await officer(`day fail-held --date ${DAY} --trades 2`);
     await page.locator('.held code', { hasText: /retry-held.* 20000$/ }).waitFor();
-    await officer(`cash deposit --account ${BUYER} --bank ${SELLER_BANK} --amount 500.00 --bank-reference test-2`);
+    await deposit(BUYER, '500.00', SELLER_BANK);
     await officer((await page.locator('.held code', { hasText: 'retry-held' }).innerText()).replace('registryctl ', ''));
     await shows('.held', 'No trade is held');
     await officer(`day statements --date ${DAY}`);
@@ -150,13 +150,12 @@ export function live() {
   it('shows events as they commit, unless it is paused', async (t) => {
     const page = await look(t, await serve(t, 'auditor-1'), 'settlement');
     await turn(page, 'events');
-    const deposit = (yuan) => officer(`cash deposit --account ${market.BUYER} --bank 102 --amount ${yuan} --bank-reference test-${yuan.replace('.', '')}`);
-    await deposit('71.01');
+    await deposit(market.BUYER, '71.01');
     await sees(page, 'tbody tr', `Account ${market.BUYER}: Bank 102 available 71.01 CNY`);
     const pause = page.getByRole('button', { name: 'Pause' });
     await pause.click();
     const read = page.waitForResponse(async (of) => of.url().includes('/api/events') && (await of.text()).includes('71.02'));
-    await deposit('71.02');
+    await deposit(market.BUYER, '71.02');
     await read;
     await page.waitForResponse(/api\/now/);
     assert.equal(await page.locator('tbody tr', { hasText: '71.02' }).count(), 0);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
-import { ROOT, WORK, byTwo, ctl, exchange, market, officer } from './cluster.js';
+import { ROOT, WORK, approve, byTwo, ctl, exchange, market, officer } from './cluster.js';
 
 export const MARKUP = '<img src=x onerror=alert(1)>&amp; "Power" <b>';
 export const INSTRUMENT = 'CEA-2020';
@@ -13,6 +13,25 @@ export const INSTRUMENT = 'CEA-2020';
 export const BUSY_BANK = 308;
 
 const seller = () => `firm-${market.SELLER}`;
+
+let serial = 0;
+
+/** Has a bank book a payment under a new reference. */
+export const deposit = (account, yuan, bank = 102) => ctl(`bank-${bank}`, `cash deposit --account ${account} --bank ${bank} --amount ${yuan} --bank-reference test-${(serial += 1)}`);
+
+/** Issues registered allowances. A document can be used only once for an account, so each issuance has its own. */
+export const allot = (account, tonnes) => byTwo(`instrument issue --account ${account} --instrument ${INSTRUMENT} --quantity ${tonnes} --document test-${(serial += 1)}`);
+
+/** Sets daily limits within which one representative of a firm acts alone. */
+export const letActAlone = (account) => byTwo(`account limits --account ${account} --tonnes 1000000 --yuan 1000000 --document test`);
+
+/** Has two officers apply a compliance file of Hubei, or of another province. */
+export async function applyFile(step, year, text, province = 42) {
+  writeFileSync(join(WORK, 'compliance.csv'), text);
+  const proposed = await officer(`year submit ${step} compliance.csv --year ${year} --province ${province} --document 通知`);
+  await approve('registry-officer-2', proposed);
+  await officer(`year show --province ${province} --file ${proposed.file_id} --wait 60s`);
+}
 
 export async function lastClose() {
   const { instruments } = await officer('query instruments');
@@ -24,7 +43,7 @@ export async function lastClose() {
 export async function offer() {
   const { price, date } = await lastClose();
   const { pledge_id: id } = await ctl(seller(), `pledge propose --account ${market.SELLER} --bank 102 --instrument ${INSTRUMENT} --quantity 1000 `
-    + `--from trading --principal 9000.00 --maturity ${market.MATURITY} --loan-to-value-bp 5000 --reference-price ${price} `
+    + `--from trading --principal 9000.00 --max-secured 12000.00 --maturity ${market.MATURITY} --loan-to-value-bp 5000 --reference-price ${price} `
     + `--reference-date ${date} --warning-price 20.00 --disposal-price 15.00 --cure-period-ms 259200000 --contract`, MARKUP);
   return id;
 }
@@ -32,11 +51,11 @@ export async function offer() {
 /** Something on every page, and a name that looks like markup. */
 export async function furnish() {
   const { SELLER, BUYER, BUYER_BANK } = market;
-  await byTwo(`instrument issue --account ${SELLER} --instrument ${INSTRUMENT} --quantity 100000 --document test`);
+  await allot(SELLER, 100_000);
   await officer(`account move --account ${SELLER} --instrument ${INSTRUMENT} --from registered --quantity 90000`);
   await byTwo(`account change --account ${SELLER} --document licence --name`, MARKUP);
-  await officer(`cash deposit --account ${BUYER} --bank ${BUYER_BANK} --amount 5000000.00 --bank-reference test-1`);
-  await officer(`cash withdraw --account ${BUYER} --bank ${BUYER_BANK} --amount 1200.50`);
+  await deposit(BUYER, '5000000.00', BUYER_BANK);
+  await byTwo(`cash withdraw --account ${BUYER} --bank ${BUYER_BANK} --amount 1200.50 --propose`);
   await byTwo(`account limits --account ${SELLER} --tonnes 7000000 --yuan 50000 --document test`);
   await byTwo(`account restrict --account ${SELLER} --scope cash --reason inquiry --document test`);
   const { account_id: ended } = await officer('account open --uscc 91420100MA4EXAMP9F --name Ended');
@@ -47,8 +66,8 @@ export async function furnish() {
   await byTwo(`pledge activate --pledge ${market.PLEDGE} --version 2 --filing-reference filing-9`);
   market.PROPOSAL = await officer(`instrument issue --account ${BUYER} --instrument ${INSTRUMENT} --quantity 5000 --document`, MARKUP);
   const { obligations: [short] } = await officer('compliance shortfall --year 2020 --page-size 1');
-  await byTwo(`instrument issue --account ${short.account_id} --instrument ${INSTRUMENT} --quantity 1 --document test`);
-  market.SURRENDER = await officer(`compliance apply --account ${short.account_id} --year 2020 --instrument ${INSTRUMENT} --quantity 1`);
+  await allot(short.account_id, 1);
+  await byTwo(`compliance apply --account ${short.account_id} --year 2020 --instrument ${INSTRUMENT} --quantity 1 --propose`);
   market.PROVINCE = short.province;
 }
 
@@ -66,7 +85,7 @@ export const newCode = () => creditCode((opened += 1));
 /** Opens an account with so many registered tonnes; answers its number. */
 export async function holder(name, tonnes, kind = 'emitter') {
   const { account_id: account } = await officer(`account open --uscc ${newCode()} --kind ${kind} --name`, name);
-  if (tonnes > 0) await byTwo(`instrument issue --account ${account} --instrument ${INSTRUMENT} --quantity ${tonnes} --document test`);
+  if (tonnes > 0) await allot(account, tonnes);
   return account;
 }
 
@@ -115,7 +134,7 @@ export async function offerMany(count) {
     const propose = (number, warning) => call('ProposePledge', {
       pledgor_account: market.SELLER, pledgee_bank: BUSY_BANK, instrument: INSTRUMENT, quantity_tco2e: 1, from: 'POSITION_TRADING',
       terms: {
-        contract: `loan ${number}`, principal_yuan: '5.00', maturity_date: market.MATURITY, reference_price_yuan: price, reference_date: date,
+        contract: `loan ${number}`, principal_yuan: '5.00', max_secured_yuan: '6.00', maturity_date: market.MATURITY, reference_price_yuan: price, reference_date: date,
         loan_to_value_bp: 5000, warning_price_yuan: warning, disposal_price_yuan: '8.00', cure_period_ms: 86_400_000,
       },
     });

@@ -4,13 +4,15 @@ import { once } from 'node:events';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { WUHAN, ctl, issue, kill, market, revive, serving, until } from './cluster.js';
-import { openFirm } from './forms/operations/firms.js';
+import { deposit, holder } from './market.js';
 import { postOffice } from './notices.js';
 
 export function notifier() {
   it('delivers a notice after an outage and a crash, once and under the same id', async (t) => {
-    const account = await openFirm('鄂州电力有限公司', { yuan: 1_000 });
-    await issue('firm', `${account}-b`);
+    // The firm gets no daily limits, because that would be another notice.
+    const account = await holder('鄂州电力有限公司', 0);
+    await deposit(account, 1_000);
+    for (const person of ['a', 'b']) await issue('firm', `${account}-${person}`);
     const office = await postOffice(t);
     appendFileSync(office.contacts, `firm/${account}-a,maker@firm.example,13800000000,en\nfirm/99999-x,nobody@firm.example,,zh\n`);
     office.isDown = true;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { before, it } from 'node:test';
 import { DESK, PHONE, axe, fits, isRead, look, overflows, picture, sees, serve, turn } from './browser.js';
 import { WORK, byTwo, issue, market, officer } from './cluster.js';
-import { INSTRUMENT, MARKUP, forMany, holder, newCode, withService } from './market.js';
+import { INSTRUMENT, MARKUP, allot, applyFile, forMany, holder, letActAlone, newCode, withService } from './market.js';
 import { behindProxy, wall } from './walls.js';
 
 const FORMULA = '=1+2';
@@ -36,9 +36,8 @@ async function bothPages(page, list, next, column) {
 export function publicWall() {
   before(async () => {
     await issue('display', 'web');
-    const what = `--account ${market.SELLER} --instrument ${INSTRUMENT} --quantity 7`;
-    await byTwo(`instrument issue ${what} --document test`);
-    await byTwo(`compliance cancel ${what} --propose --reason test --beneficiary ${FORMULA}`);
+    await allot(market.SELLER, 7);
+    await byTwo(`compliance cancel --account ${market.SELLER} --instrument ${INSTRUMENT} --quantity 7 --propose --reason test --beneficiary ${FORMULA}`);
   });
 
   it('serves the public under the role display alone, and takes no key', async (t) => {
@@ -83,6 +82,7 @@ export function publicWall() {
   it('leads to the next page of the cancellations and to its file, also under a path behind a proxy', async (t) => {
     const account = await holder('Generous Power', PAGE_ROWS + 40);
     await issue('firm', account);
+    await letActAlone(account);
     const cancel = { account_id: account, instrument: INSTRUMENT, quantity_tco2e: 1, beneficiary: 'the games', reason: 'neutral' };
     const { cancellation: { cancellation_id: last } } = await withService(`firm-${account}`, 'compliance', 'ComplianceService', async (call) => {
       await forMany(PAGE_ROWS + 39, () => call('CancelUnits', cancel));
@@ -105,15 +105,11 @@ export function publicWall() {
 
   it('keeps year and province on the next page of the firms', async (t) => {
     const names = Array.from({ length: PAGE_ROWS + 2 }, (_, place) => `Listed Power ${place + 1}`);
-    await withService('registry-officer-1', 'account', 'AccountService', (accounts) => withService('registry-officer-1', 'compliance', 'ComplianceService', async (call) => {
-      const enter = async (name, province) => {
-        const { account_id: account } = await accounts('OpenAccount', { uscc: newCode(), name, kind: 'ACCOUNT_KIND_EMITTER' });
-        await call('AssignProvince', { account_id: account, province, document: 'test' });
-        await call('RecordEmissions', { account_id: account, year: 2022, verified_tco2e: 30_000, report_sha256: Buffer.alloc(32, 1) });
-      };
-      await forMany(names.length, (number) => enter(names[number - 1], 42));
-      await enter('Elsewhere Power', 44);
-    }));
+    for (const [province, firms] of [[42, names], [44, ['Elsewhere Power']]]) {
+      const codes = firms.map(newCode);
+      await applyFile('emitters', 2022, ['uscc,name', ...firms.map((name, place) => `${codes[place]},${name}`)].join('\n'), province);
+      await applyFile('verified-emissions', 2022, ['统一社会信用代码,核定排放量,核查报告哈希值', ...codes.map((code) => `${code},30000,${'ab'.repeat(32)}`)].join('\n'), province);
+    }
     const page = await look(t, await serve(t, 'display-web', wall('public')), 'status?year=2022&province=42', { locale: 'zh', colorScheme: 'dark' });
     assert.deepEqual((await bothPages(page, 'status', '下一页', 1)).flat().sort(), names.sort());
     await fits(page, 'public-status-next-zh', false);

@@ -3,10 +3,10 @@
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { DESK, close, isRead, launch, look, sees, serve } from './browser.js';
-import { ROOT, WUHAN, byTwo, ctl, exchange, kill, market, officer, startSixNodes, stop } from './cluster.js';
+import { ROOT, WUHAN, ctl, exchange, kill, market, officer, startSixNodes, stop } from './cluster.js';
 import { FIRM_NAME, prepare } from './forms/market.js';
 import { menu, openForm, person } from './forms/person.js';
-import { INSTRUMENT, prepareDay } from './market.js';
+import { INSTRUMENT, allot, deposit, prepareDay } from './market.js';
 
 const FOLDER = join(ROOT, 'docs/guides/console');
 const HISTORY_DAYS = 250;
@@ -55,7 +55,7 @@ describe('screenshots', () => {
     const { instruments } = await officer('query instruments');
     const { last_close_date: date } = instruments.find((of) => of.instrument === INSTRUMENT);
     await ctl(`firm-${FIRM}-a`, `pledge propose --account ${FIRM} --bank 102 --instrument ${INSTRUMENT} --quantity 1000 --from registered `
-      + `--principal 9000.00 --maturity ${MATURITY} --loan-to-value-bp 5000 --reference-price ${PRICE} --reference-date ${date} `
+      + `--principal 9000.00 --max-secured 12000.00 --maturity ${MATURITY} --loan-to-value-bp 5000 --reference-price ${PRICE} --reference-date ${date} `
       + '--warning-price 20.00 --disposal-price 15.00 --cure-period-ms 259200000 --contract loan-1');
     const page = await person(t, 'bank-102');
     await menu(page, '待办');
@@ -65,14 +65,13 @@ describe('screenshots', () => {
 
   it('shows a settlement day with a held trade', async (t) => {
     const { DAY, SELLER, BUYER, BUYER_BANK } = market;
-    await byTwo(`instrument issue --account ${SELLER} --instrument ${INSTRUMENT} --quantity 10000 --document test`);
+    await allot(SELLER, 10_000);
     await officer(`account move --account ${SELLER} --instrument ${INSTRUMENT} --from registered --quantity 10000`);
-    await officer(`cash deposit --account ${BUYER} --bank ${BUYER_BANK} --amount 5000000.00 --bank-reference screenshots`);
+    await deposit(BUYER, '5000000.00', BUYER_BANK);
     await prepareDay(TRADES);
     // This supplies the seller of trade 2, so that only the last trade is held.
-    const allowances = `--account ${market.DEFAULTER} --instrument ${INSTRUMENT} --quantity 1500`;
-    await byTwo(`instrument issue ${allowances} --document test`);
-    await officer(`account move ${allowances} --from registered`);
+    await allot(market.DEFAULTER, 1_500);
+    await officer(`account move --account ${market.DEFAULTER} --instrument ${INSTRUMENT} --quantity 1500 --from registered`);
 
     const file = `--date ${DAY} --trades day.csv`;
     await officer(`day open --date ${DAY}`);

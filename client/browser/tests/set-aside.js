@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { READ_ONLY, MOMENT, fits, look, sees, seesRow, serve, turn } from './browser.js';
 import { WORK, approve, byTwo, ctl, issue, market, officer } from './cluster.js';
-import { INSTRUMENT, MARKUP, holder, newCode, withService } from './market.js';
+import { INSTRUMENT, MARKUP, allot, holder, letActAlone, newCode, withService } from './market.js';
 
 export function setAside() {
   it('shows a firm its locks, on its account and among its events', async (t) => {
     const { account_id: house } = await officer('account open --uscc 91330100799655058B --name House --kind institution');
     const what = `--account ${market.BUYER} --instrument ${INSTRUMENT} --quantity 1234`;
-    await byTwo(`instrument issue ${what} --document test`);
+    await allot(market.BUYER, 1_234);
+    await letActAlone(market.BUYER);
     await issue('firm', `${market.BUYER}-locks`);
     await ctl(`firm-${market.BUYER}-locks`, `lock offer ${what} --house ${house} --reference margin-7`);
     const page = await look(t, await serve(t, `firm-${market.BUYER}-locks`), 'account');
@@ -30,7 +31,7 @@ export function setAside() {
     await issue('firm', account);
     const apply = async (tonnes) => (await ctl(`firm-${account}`, `carry-over apply --account ${account} --from ${INSTRUMENT} --to CEA25 --quantity ${tonnes}`)).application_id;
     const [first, second] = [await apply(1_500), await apply(4_321)];
-    await officer(`carry-over decline --account ${account} --application ${first} --reason`, MARKUP);
+    await byTwo(`carry-over decline --account ${account} --application ${first} --reason`, MARKUP);
 
     const site = await serve(t, `firm-${account}`);
     const way = `${INSTRUMENT} → CEA-2025`;
@@ -53,11 +54,12 @@ export function setAside() {
   it('shows an offset as confirming, not as waiting for the province, until the registry of CCER has cancelled it', async (t) => {
     const [account, province] = [await holder('Offsetting Power', 700), `province-${market.PROVINCE}`];
     const own = `--province ${market.PROVINCE}`;
-    await officer(`compliance assign-province --account ${account} ${own} --document test`);
+    await byTwo(`compliance assign-province --account ${account} ${own} --document test`);
     await ctl(province, `compliance record-emissions ${own} --account ${account} --year 2020 --tonnes 100000 --file first-hour.env`);
     await byTwo('parameter set ccer-bridge on --document test');
     await issue('bridge', 'ccer');
     await issue('firm', account);
+    await letActAlone(account);
     const bridge = (method, request) => withService('bridge-ccer', 'offset', 'OffsetService', (call) => call(method, request));
     const { uscc } = await officer(`account get --account ${account}`);
     const { offset: { offset_id: offset } } = await bridge('ReceiveOffset', { item: {

@@ -6,6 +6,7 @@ import { before, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { PHONE, WALL, axe, isRead, look, overflows, picture, sees, serve } from './browser.js';
 import { WORK, ctl, issue, market, officer } from './cluster.js';
+import { deposit } from './market.js';
 import { startProxy } from './proxy.js';
 
 const KEY = 'a1'.repeat(16);
@@ -154,7 +155,7 @@ export function walls() {
     await Promise.all(pages.map(isRead));
     await grownBy(t, pages, async () => {
       for (const end = Date.now() + minutes * 60_000; Date.now() < end; await pause(2_000)) {
-        await officer(`cash deposit --account ${market.BUYER} --bank 102 --amount 0.01`);
+        await deposit(market.BUYER, '0.01');
       }
     });
     for (const page of pages) await page.locator('.band').waitFor({ state: 'detached' });

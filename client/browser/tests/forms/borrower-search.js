@@ -17,7 +17,7 @@ const NAME = '浦东示例热电有限公司';
 async function pledge(account, tonnes) {
   const { price, date } = await lastClose();
   const { pledge_id: id } = await ctl(firm(account), `pledge propose --bank 102 --instrument ${INSTRUMENT} --quantity ${tonnes} --from registered `
-    + `--principal 9000.00 --maturity ${market.MATURITY} --loan-to-value-bp 5000 --reference-price ${price} --reference-date ${date} `
+    + `--principal 9000.00 --max-secured 12000.00 --maturity ${market.MATURITY} --loan-to-value-bp 5000 --reference-price ${price} --reference-date ${date} `
     + '--warning-price 20.00 --disposal-price 15.00 --cure-period 3d --contract 保密合同');
   await ctl('bank-102', `pledge accept --pledge ${id} --version 1`);
   await byTwo(`pledge activate --pledge ${id} --version 2 --filing-reference 登记${id}号`);
@@ -69,15 +69,13 @@ export function borrowerSearch() {
     await sees(bank, '.entry', '2,234');
   });
 
-  it('shows a bank without a consent no report, and a private pledge only with its code', async (t) => {
+  it('shows a bank without a consent no report, and another bank\'s pledge only with its code', async (t) => {
     const account = await openFirm('宝山示例钢铁有限公司', { registered: 1_000 });
     const id = await pledge(account, 1_000);
     const bank = await person(t, 'bank-105', { flags: inWuhan() });
     await search(bank, '宝山示例钢铁有限公司');
     await sees(bank, '.borrower .fault', /未执行查询.*仍可能存在质押/);
 
-    await byTwo('parameter set private-pledges on --document 通知');
-    t.after(() => byTwo('parameter set private-pledges off --document 通知'));
     const { verification_code: code } = await ctl(firm(account), `pledge code --pledge ${id}`);
     await turn(bank, `pledges?pledge=${id}`);
     await bank.getByLabel('核验码').fill(code);

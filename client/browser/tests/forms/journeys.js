@@ -44,7 +44,7 @@ export function journeyAcrossCities() {
     await sees(maker, '.field:has([name="principal"])', '请填写此项');
     await checked(maker, 'pledge-missing');
     await fill(maker, {
-      贷款银行: /102/, 转出持仓: /登记/, 数量: '１，０００', 贷款合同编号: MARKUP, 贷款本金: '15,000', 贷款到期日: market.MATURITY,
+      贷款银行: /102/, 转出持仓: /登记/, 数量: '１，０００', 贷款合同编号: MARKUP, 贷款本金: '15,000', 最高担保: '18,000', 贷款到期日: market.MATURITY,
       最高质押率: '50', 警戒线: '30', 处置线: '25', 补足期限: '3',
     });
     await review(maker);

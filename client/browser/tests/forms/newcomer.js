@@ -107,11 +107,13 @@ export function newcomer() {
     const identity = await admit(firm);
     const account = /\d+/.exec(identity)[0];
 
-    await begin(first, 'cash deposit', { account, bank: 102, amount: '100,500.08', 'bank-reference': 'D1' });
-    await review(first);
-    await sees(first, '.particulars', '壹拾万零伍佰元零捌分');
-    await shot(first, 'confirmation');
-    await confirm(first);
+    await begin(bank, 'cash deposit', { account, amount: '100,500.08', 'bank-reference': 'D1' });
+    await review(bank);
+    await sees(bank, '.particulars', '壹拾万零伍佰元零捌分');
+    await shot(bank, 'confirmation');
+    await confirm(bank);
+    // The firm has only one representative, who can act alone only within daily limits.
+    await byTwo('account limits', { account, tonnes: 8_000, yuan: 1_000, ...DOCUMENT }, '8,000');
     await byTwo('instrument issue', { account, instrument, quantity: 5_000, ...DOCUMENT }, '5,000');
 
     const price = Math.floor(market.PRICE) - 2;
@@ -121,8 +123,8 @@ export function newcomer() {
     await firm.locator('.usual').waitFor({ state: 'detached' });
     await firm.getByRole('link', { name: '申请质押', exact: true }).click();
     await enter(firm, {
-      bank: 102, from: 'registered', quantity: 1_000, contract: '借字第一号', principal: 9_000, maturity: market.MATURITY, 'loan-to-value-bp': 50,
-      'warning-price': 15, 'disposal-price': price + 1, 'cure-period': 3,
+      bank: 102, from: 'registered', quantity: 1_000, contract: '借字第一号', principal: 9_000, 'max-secured': 12_000, maturity: market.MATURITY,
+      'loan-to-value-bp': 50, 'warning-price': 15, 'disposal-price': price + 1, 'cure-period': 3,
     });
     await firm.locator('form button.main').click();
     await sees(firm, '.field:has([name$="-price"][aria-invalid="true"]) strong', /\p{Script=Han}/u);
@@ -139,7 +141,8 @@ export function newcomer() {
     await confirm(first);
     await approve(second, '2026-0043');
 
-    // A low close causes a margin call.
+    // A low price causes a margin call, because the delivered trades reach the parameter `margin-volume`.
+    await byTwo('parameter set', { name: 'margin-volume', value: 10, ...DOCUMENT }, DOCUMENT.document);
     const { DAY, BUYER, SELLER, BUYER_BANK, SELLER_BANK } = market;
     const header = 'trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,seller_bank,quantity_tco2e,price_yuan,traded_at';
     writeFileSync(join(WORK, 'low.csv'), `${header}\n${[1, 'listed', instrument, BUYER, SELLER, BUYER_BANK, SELLER_BANK, 10, price, `${DAY} 10:00`]}\n`);

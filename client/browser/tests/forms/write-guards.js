@@ -71,7 +71,6 @@ export function writeGuards() {
     const [first, second, bank] = await Promise.all([`firm-${market.FIRM}-a`, `firm-${market.FIRM}-b`, 'bank-102'].map((who) => serve(t, who)));
     const refusal = (command, entered) => post(bank, 'review', { command, entered });
     assert.match((await refusal('cash confirm-withdrawal', { withdrawal: '9999' })).fields.withdrawal, /no longer available/);
-    assert.match((await refusal('cash deposit', { account: `${market.FIRM}`, amount: '1', 'bank-reference': 'x' })).error.message, /basic controls/);
 
     const proposal = withdrawal('15.00', { propose: 'on' });
     const { id } = await post(first, 'review', proposal);

@@ -1,7 +1,7 @@
 // The forms for accounts, proposals, money and court orders.
 import assert from 'node:assert/strict';
 import { serve } from '../../browser.js';
-import { byTwo, issue, market } from '../../cluster.js';
+import { issue, market } from '../../cluster.js';
 import { INSTRUMENT as instrument, newCode } from '../../market.js';
 import { BANK, CHECKER, DOCUMENT, EVIDENCE, EXCHANGE, OFFICER, REASON, booked, firm, json, shows, steps, today, upload } from './driver.js';
 import { hasMoney, holds, openFirm } from './firms.js';
@@ -9,7 +9,7 @@ import { hasMoney, holds, openFirm } from './firms.js';
 const books = (values) => shows('cash reconciliation --bank 102', values, ({ banks }) => banks[0]);
 const statement = (reference, account) => upload('对账单.csv', `交易日期,交易流水号,贷方发生额,借方发生额,附言\n${today()},${reference},400.00,,入金 登记账户：${account}\n`);
 
-/** Only officers book incoming money under basic controls, and only banks under strict controls. */
+/** Only a bank books the money that it receives. */
 const isStoppedEarly = (t, who, entered) => t.test(`cash deposit (${who}) is refused before its confirmation`, async () => {
   const { id } = await json(await serve(t, who), 'review', { command: 'cash deposit', entered: { ...entered, amount: '1', 'bank-reference': 'N1' } });
   assert.ok(!id, 'the review accepts a deposit that this role may not book');
@@ -33,11 +33,16 @@ export async function accounts(t) {
 
   const uscc = newCode();
   const { account_id: empty } = await alone(OFFICER, 'account open', { uscc, name: '汉口水泥有限公司', kind: 'emitter' }, booked('account_opened', { uscc }));
-  await alone(OFFICER, 'compliance assign-province', { account: empty, province: 42, ...DOCUMENT }, booked('province_assigned', { account_id: empty, province: 42 }));
+  await approved(OFFICER, 'compliance assign-province', { account: empty, province: 42, ...DOCUMENT }, booked('province_assigned', { account_id: empty, province: 42 }));
+  // A firm of a province can be closed only after its recent emissions are recorded.
+  const thisYear = Number(today().slice(0, 4));
+  for (const year of [thisYear - 1, thisYear]) {
+    await approved(OFFICER, 'compliance record-emissions', { account: empty, year, tonnes: 0, file: EVIDENCE }, booked('emissions_recorded', { account_id: empty }));
+  }
   await approved(OFFICER, 'account close', { account: empty, successor: account, ...DOCUMENT }, shows(`account get --account ${empty}`, { successor_account_id: account }));
 
-  await alone(OFFICER, 'instrument register', { instrument: 'CEA-2024', 'reference-price': '60' }, booked('instrument_registered', { instrument: 'CEA-2024' }));
-  await alone(OFFICER, 'instrument usable-until', { instrument: 'CEA-2024', date: market.MATURITY }, booked('usable_until_set', { usable_until_date: market.MATURITY }));
+  await approved(OFFICER, 'instrument register', { instrument: 'CEA-2024', 'reference-price': '60' }, booked('instrument_registered', { instrument: 'CEA-2024' }));
+  await approved(OFFICER, 'instrument usable-until', { instrument: 'CEA-2024', date: market.MATURITY }, booked('usable_until_set', { usable_until_date: market.MATURITY }));
   await approved(OFFICER, 'control person', { person: '工号一', identities: 'registry/officer-8,registry/officer-9', ...DOCUMENT }, booked('person_registered', { person: '工号一' }));
   const issuance = { account, instrument, quantity: 70, ...DOCUMENT };
   const { event } = await approved(OFFICER, 'instrument issue', issuance, booked('issued', { account_id: account, quantity_tco2e: 70 }));
@@ -56,43 +61,26 @@ export async function money(t) {
   const { alone, approved } = steps(t);
   const account = await openFirm('汉阳热电有限公司');
   await issue('firm', `${account}-b`);
-  await alone(OFFICER, 'cash deposit', { account, bank: 102, amount: '10,000', 'bank-reference': 'D1' }, hasMoney(account, '10000.00'));
+  await alone(BANK, 'cash deposit', { account, amount: '10,000', 'bank-reference': 'D1' }, hasMoney(account, '10000.00'));
   const withdrawn = booked('withdrawal_requested', { account_id: account, amount_yuan: '1000.00' });
   const paid = await approved(firm(account), 'cash withdraw', { bank: 102, amount: 1000, propose: 'on' }, withdrawn, `firm-${account}-b`);
   await alone(BANK, 'cash confirm-withdrawal', { withdrawal: paid.withdrawal_id }, booked('withdrawal_confirmed', { withdrawal_id: paid.withdrawal_id }));
-  const unpaid = await alone(OFFICER, 'cash withdraw', { account, bank: 102, amount: 1000 }, withdrawn);
+  const unpaid = await approved(OFFICER, 'cash withdraw', { account, bank: 102, amount: 1000, propose: 'on' }, withdrawn);
   await alone(BANK, 'cash reject-withdrawal', { withdrawal: unpaid.withdrawal_id, ...REASON }, hasMoney(account, '9000.00'));
-  const { event } = await alone(OFFICER, 'cash fee', { account, bank: 102, amount: 50, ...DOCUMENT }, booked('fee_charged', { account_id: account, amount_yuan: '-50.00' }));
+  const { event } = await approved(OFFICER, 'cash fee', { account, bank: 102, amount: 50, ...DOCUMENT }, booked('fee_charged', { account_id: account, amount_yuan: '-50.00' }));
   await approved(OFFICER, 'cash reverse', { event, ...DOCUMENT }, hasMoney(account, '9000.00'));
 
   const payment = { 'bank-reference': 'S1' };
-  await alone(OFFICER, 'cash suspense deposit', { bank: 102, amount: 300, reference: '付款人不明', ...payment }, books({ suspense_yuan: '300.00' }));
-  await alone(OFFICER, 'cash suspense allocate', { account, bank: 102, amount: 100, ...payment, ...DOCUMENT }, hasMoney(account, '9100.00'));
-  await alone(OFFICER, 'cash suspense return', { bank: 102, amount: 200, ...payment, ...DOCUMENT }, books({ suspense_yuan: '0.00' }));
-  await alone(OFFICER, 'bank import', { bank: 102, files: statement('I1', account) }, hasMoney(account, '9500.00'));
-  await alone(BANK, 'cash report', { date: today(), balance: '123456.78' }, books({ reported_yuan: '123456.78' }));
-  await alone(OFFICER, 'bank open', { bank: 901, name: '汉口银行' }, booked('bank_opened', { bank_id: 901 }));
+  await alone(BANK, 'cash suspense deposit', { amount: 300, reference: '付款人不明', ...payment }, books({ suspense_yuan: '300.00' }));
+  await approved(OFFICER, 'cash suspense allocate', { account, bank: 102, amount: 100, ...payment, ...DOCUMENT }, hasMoney(account, '9100.00'));
+  await approved(OFFICER, 'cash suspense return', { bank: 102, amount: 200, ...payment, ...DOCUMENT }, books({ suspense_yuan: '0.00' }));
+  await alone(BANK, 'bank import', { files: statement('I1', account) }, hasMoney(account, '9500.00'));
+  // A report below the books would stop the later tests' withdrawals at this bank.
+  await alone(BANK, 'cash report', { date: today(), balance: '98765432109.78' }, books({ reported_yuan: '98765432109.78' }));
+  await approved(OFFICER, 'bank open', { bank: 901, name: '汉口银行' }, booked('bank_opened', { bank_id: 901 }));
   await issue('bank', '901-a');
   await issue('bank', '901-b');
   await approved('bank-901-a', 'bank second-person', { set: 'on', ...DOCUMENT }, booked('bank_second_person_set', { bank_id: 901, is_required: true }), 'bank-901-b');
-  await isStoppedEarly(t, BANK, { account: `${account}` });
-}
-
-/** This must run last, because a return to basic controls takes a day. */
-export async function strictControls(t) {
-  const { alone, approved } = steps(t);
-  const account = await openFirm('天门纺织有限公司');
-  await byTwo('parameter set controls strict --document 通知');
-  await alone(BANK, 'cash deposit', { account, amount: 600, 'bank-reference': 'D2' }, hasMoney(account, '600.00'));
-  await alone(BANK, 'bank import', { files: statement('I2', account) }, hasMoney(account, '1000.00'));
-  await alone(BANK, 'cash suspense deposit', { amount: 300, reference: '付款人不明', 'bank-reference': 'S2' }, books({ suspense_yuan: '300.00' }));
-  await alone(BANK, 'cash reserve fund', { amount: 70, 'bank-reference': 'R2', ...DOCUMENT }, booked('reserve_funded', { amount_yuan: '70.00' }));
-  await approved(OFFICER, 'cash fee', { account, bank: 102, amount: 50, ...DOCUMENT }, hasMoney(account, '950.00'));
-  await approved(OFFICER, 'cash suspense allocate', { account, bank: 102, amount: 300, 'bank-reference': 'S2', ...DOCUMENT }, hasMoney(account, '1250.00'));
-  await approved(OFFICER, 'instrument register', { instrument: 'CEA-2023', 'reference-price': 60 }, booked('instrument_registered', { instrument: 'CEA-2023' }));
-  await approved(OFFICER, 'compliance record-emissions', { account, year: 2021, tonnes: 10, file: EVIDENCE }, booked('emissions_recorded', { account_id: account }));
-  await approved(OFFICER, 'instrument usable-until', { instrument: 'CEA-2023', date: market.MATURITY }, booked('usable_until_set', { instrument: 'CEA-2023' }));
-  await approved(OFFICER, 'bank open', { bank: 902, name: '湖北银行' }, booked('bank_opened', { bank_id: 902 }));
   await isStoppedEarly(t, OFFICER, { account: `${account}`, bank: '102' });
 }
 

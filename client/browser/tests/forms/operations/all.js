@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { serve } from '../../browser.js';
 import { issue, market } from '../../cluster.js';
-import { accounts, courtOrders, money, strictControls } from './accounts.js';
+import { accounts, courtOrders, money } from './accounts.js';
 import { carryOver, documents, surrenders } from './compliance.js';
 import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices, skipped } from './driver.js';
 import { emissions } from './emissions.js';
@@ -30,8 +30,8 @@ export function operations() {
   it('issues and verifies documents', documents);
   it('certifies an intensity and a measure', intensity);
   it('makes and ends undertakings to pledge', undertakings);
+  // This test is the last that writes, because it moves the node's clock past a cure period.
   it('settles a difficult day, and enforces a pledge', settlement);
-  it('books money under strict controls', strictControls);
 
   it('has completed every form that any role has, and every role can read its choices', async (t) => {
     await issue('clearing', market.BUYER);

@@ -27,7 +27,7 @@ export async function surrenders(t) {
   const owes = (values) => shows(`compliance obligation --account ${account} --year ${year}`, values);
   const entry = await alone(PROVINCE, 'compliance record-emissions', { account, year, tonnes: 2000, file: EVIDENCE }, owes({ shortfall_tco2e: '2000' }));
   await approved(PROVINCE, 'compliance allocate', { account, kind: 'true-up', instrument, quantity: 300, ...DOCUMENT }, holds(account, { registered_tco2e: '5300' }));
-  const { proposal_id: proposal } = await alone(PROVINCE, 'compliance allocate', { account, kind: 'true-up', instrument, quantity: 1, ...DOCUMENT }, (outcome) => {
+  const { proposal_id: proposal } = await alone(PROVINCE, 'compliance allocate', { account, kind: 'true-up', instrument, quantity: 1, document: '登记字第二号' }, (outcome) => {
     assert.match(outcome.request.review.effect, /鄂州发电有限公司/);
     return booked('proposed')(outcome);
   });
@@ -72,7 +72,7 @@ export async function carryOver(t) {
   const { alone, approved } = steps(t);
   const account = await openFirm('孝感热电有限公司', { registered: 5000 });
   const to = 'CEA-2025';
-  await officer(`instrument register --instrument ${to} --reference-price 60.00`);
+  await byTwo(`instrument register --instrument ${to} --reference-price 60.00`);
   await byTwo(`parameter set carry-over-deadline ${market.MATURITY} --year 2025 --document 通知`);
   // The ledger accepts an imported holding only if the sales period began before its first settlement day.
   await byTwo('parameter set carry-over-sales-from 2021-01-01 --year 2025 --document 通知');

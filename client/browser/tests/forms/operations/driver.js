@@ -18,7 +18,7 @@ export const REASON = { reason: '双方另有约定' };
 
 /** The commands whose forms have reached the state `done`. */
 export const completed = new Set();
-/** The commands whose forms cannot run today, because they need a second trading day. */
+/** The commands whose forms cannot run, because they need a second trading day or a record from earlier rules. */
 export const skipped = new Set();
 
 /** A form omits the choices if their lookup fails, so the test must know which fields have choices. */

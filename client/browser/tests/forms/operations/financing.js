@@ -1,18 +1,18 @@
 // The forms for pledges, repos and locks. A pledge's default needs a new closing price, so `settlement.js` has those forms.
 import assert from 'node:assert/strict';
 import { serve } from '../../browser.js';
-import { issue, market, until } from '../../cluster.js';
-import { INSTRUMENT as instrument, holder } from '../../market.js';
-import { BANK, DOCUMENT, EXCHANGE, OFFICER, REASON, booked, firm, listEvents, json, shows, steps, today } from './driver.js';
-import { deposit, holds, openFirm } from './firms.js';
+import { byTwo, issue, market, until } from '../../cluster.js';
+import { INSTRUMENT as instrument, deposit, holder } from '../../market.js';
+import { BANK, DOCUMENT, EXCHANGE, OFFICER, REASON, booked, firm, listEvents, json, shows, skipped, steps, today } from './driver.js';
+import { holds, openFirm } from './firms.js';
 
 export const pledgeHas = (pledge, values) => shows(`pledge verify --pledge ${pledge}`, values);
 
 /** Offers 1,000 t to bank 102. Returns the pledge's number. */
 async function offer({ alone }, account, terms) {
   const values = {
-    bank: 102, instrument, from: 'registered', quantity: 1000, contract: '借字第一号', principal: 9000, maturity: market.MATURITY,
-    'loan-to-value-bp': 50, 'warning-price': 20, 'disposal-price': 15, 'cure-period': '3d', ...terms,
+    bank: 102, instrument, from: 'registered', quantity: 1000, contract: '借字第一号', principal: 9000, 'max-secured': 12_000,
+    maturity: market.MATURITY, 'loan-to-value-bp': 50, 'warning-price': 20, 'disposal-price': 15, 'cure-period': '3d', ...terms,
   };
   return (await alone(firm(account), 'pledge propose', values, booked('pledge_proposed', { pledgor_account: account, loan_to_value_bp: 5000 }))).pledge_id;
 }
@@ -40,7 +40,8 @@ export async function pledges(t) {
     await alone(firm(account), 'pledge substitute', substitute, pledged(2700));
     await alone(who, command, { pledge }, pledged(tonnes));
   }
-  await approved(OFFICER, 'pledge max-secured', { pledge, amount: 12_000, ...DOCUMENT }, booked('pledge_ceiling_set', { max_secured_yuan: '12000.00' }));
+  // Every new pledge states its maximum secured amount, which nobody can change.
+  skipped.add('pledge max-secured');
   // Neither an empty quantity nor a quantity of 0 releases everything.
   const site = await serve(t, BANK);
   const review = (entered) => json(site, 'review', { command: 'pledge release', entered: { pledge: `${pledge}`, ...entered } });
@@ -54,6 +55,7 @@ export async function pledges(t) {
 export async function repos(t) {
   const { alone } = steps(t);
   const [seller, buyer] = await Promise.all([openFirm('宜昌化工有限公司', { trading: 1000 }), openFirm('襄阳投资有限公司', { yuan: 50_000 })]);
+  await byTwo('parameter set repos on --document 通知');
   const terms = { buyer, 'seller-bank': 102, 'buyer-bank': 102, instrument, quantity: 100, 'opening-price': 40, 'return-price': 41, 'return-date': today(), grace: '7d' };
   const propose = async () => (await alone(firm(seller), 'repo propose', terms, booked('repo_proposed'))).repo_id;
   const declined = await propose();

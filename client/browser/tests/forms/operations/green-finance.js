@@ -1,26 +1,16 @@
 // The forms for intensity, reduction measures, undertakings and insurers. A default needs a new closing price, so
 // `settlement.js` calls `insure` before its day and `claim` after it.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { WORK, approve, issue, market, officer } from '../../cluster.js';
-import { holder } from '../../market.js';
-import { BANK, CHECKER, EVIDENCE, PROVINCE, booked, firm, shows, steps } from './driver.js';
+import { issue, market, officer } from '../../cluster.js';
+import { applyFile, deposit, holder, letActAlone } from '../../market.js';
+import { BANK, EVIDENCE, PROVINCE, booked, firm, shows, steps } from './driver.js';
 import { activePledge, pledgeHas } from './financing.js';
-import { deposit, hasMoney, holds, openFirm } from './firms.js';
+import { hasMoney, holds, openFirm } from './firms.js';
 
 const LINE = '一号熟料线';
 
 /** Expects a text in the result of a form. */
 const lists = (pattern) => ({ request }) => assert.match(JSON.stringify(request.result), pattern);
-
-/** Has two officers apply a compliance file. */
-async function applyFile(step, year, text) {
-  writeFileSync(join(WORK, 'cement.csv'), text);
-  const proposed = await officer(`year submit ${step} cement.csv --year ${year} --province 42 --document 通知`);
-  await approve(CHECKER, proposed);
-  await officer(`year show --province 42 --file ${proposed.file_id} --wait 30s`);
-}
 
 /** Opens a firm with a clinker line whose verified intensity falls from 0.85 in 2024 to 0.80 in 2025. */
 async function openCementFirm(name) {
@@ -66,8 +56,8 @@ export async function undertakings(t) {
 /** Makes an insured pledge that gets a margin call at the next close below `warning`. */
 export async function insure(forms, warning) {
   const [pledgor, insurer] = await Promise.all([openFirm('神农架热电有限公司', { registered: 1000 }), holder('示例财产保险', 0, 'institution')]);
-  await Promise.all([issue('firm', `${insurer}-a`), issue('firm', `${insurer}-b`), deposit(insurer, 10_000)]);
-  const pledge = await activePledge(forms, pledgor, { 'warning-price': warning, 'cure-period': '1s' });
+  await Promise.all([issue('firm', `${insurer}-a`), issue('firm', `${insurer}-b`), deposit(insurer, 10_000), letActAlone(insurer)]);
+  const pledge = await activePledge(forms, pledgor, { 'warning-price': warning, 'cure-period': '1d' });
   const name = () => forms.alone(firm(pledgor), 'insurer name', { pledge, insurer, 'insurance-policy': '保单一号' }, booked('insurer_named', { insurer_account_id: insurer }));
   await name();
   await forms.alone(BANK, 'insurer remove', { pledge }, shows(`insurer pledges --account ${insurer}`, { pledges: [] }));

@@ -1,14 +1,15 @@
 // The forms of a settlement day that has a dispute, held trades and an objection. Its low close lets a pledge default.
 import assert from 'node:assert/strict';
-import { byTwo, market, officer, until } from '../../cluster.js';
-import { INSTRUMENT as instrument, holder } from '../../market.js';
+import { approve, byTwo, market, officer, setClockAhead, until } from '../../cluster.js';
+import { INSTRUMENT as instrument, allot, deposit, holder } from '../../market.js';
 import { isWorkbook } from './compliance.js';
-import { BANK, DOCUMENT, EVIDENCE, EXCHANGE, OFFICER, PROVINCE, REASON, booked, firm, shows, skipped, steps, today, upload } from './driver.js';
+import { BANK, CHECKER, DOCUMENT, EVIDENCE, EXCHANGE, OFFICER, PROVINCE, REASON, booked, firm, shows, skipped, steps, today, upload } from './driver.js';
 import { activePledge, pledgeHas } from './financing.js';
 import { claim, insure } from './green-finance.js';
-import { deposit, hasMoney, holds, openFirm } from './firms.js';
+import { hasMoney, holds, openFirm } from './firms.js';
 
 const HEADER = '成交编号,交易方式,交易品种,买方账户,卖方账户,买方结算银行,卖方结算银行,成交量（吨）,成交价（元/吨）,成交时间';
+const CURE_PERIOD_MS = 86_400_000;
 const hasPassed = (ms) => until('a deadline to pass', () => Date.now() > ms);
 
 const rowsOf = (date, price) => (number, from, to, tonnes) => [number, '挂牌协议', instrument, to, from, 102, 102, tonnes, price, `${date} 10:00`].join();
@@ -23,7 +24,9 @@ const reviewed = (pattern, check) => (outcome) => {
 /** Runs the forms that need a day after the pledge's default. Returns the proceeds of the sold collateral. */
 async function nextDay(t, { alone, approved }, { seller, buyer, short, pledgor, pledge, price }) {
   const date = today();
-  const isOpen = await officer(`day open --date ${date}`).then(() => true, (error) => {
+  // The day needs a second officer only if it skips a trading day.
+  const opening = officer(`day open --date ${date}`).then((result) => result.proposal_id && approve(CHECKER, result));
+  const isOpen = await opening.then(() => true, (error) => {
     assert.match(`${error.message}${error.stdout}`, /NOT_TRADING_DAY|DAY_ORDER/);
     return false;
   });
@@ -36,7 +39,7 @@ async function nextDay(t, { alone, approved }, { seller, buyer, short, pledgor, 
   }
   const row = rowsOf(date, price);
   const dayHas = (values) => shows(`day show --date ${date}`, values);
-  await officer('instrument register --instrument CEA-2022 --reference-price 60.00');
+  await byTwo('instrument register --instrument CEA-2022 --reference-price 60.00');
   await approved(EXCHANGE, 'price set-previous-close', { date, instrument: 'CEA-2022', price: 45, ...DOCUMENT }, booked('previous_close_set', { price_yuan: '45.00' }));
   const [sale, single, held] = [row(11, pledgor, buyer, 100), row(12, seller, buyer, 17), row(13, short, buyer, 10)];
   await alone(EXCHANGE, 'pledge sell', { pledge, date, trade: file(sale) }, reviewed(/"100"/, holds(pledgor, { pledged_tco2e: '900' })));
@@ -60,8 +63,9 @@ export async function settlement(t) {
   ]);
   await byTwo(`parameter set reserve-account ${reserve} --document 通知`);
   await byTwo(`parameter set trading-fee 1 --from ${date} --document 通知`);
+  await byTwo('parameter set margin-volume 10 --document 通知');
   const price = Math.floor(market.PRICE) - 2;
-  const pledge = await activePledge(forms, pledgor, { 'warning-price': price + 1, 'cure-period': '1s' });
+  const pledge = await activePledge(forms, pledgor, { 'warning-price': price + 1, 'cure-period': '1d' });
   const insured = await insure(forms, price + 1);
 
   const row = rowsOf(date, price);
@@ -73,7 +77,7 @@ export async function settlement(t) {
   await alone(EXCHANGE, 'auction announce', { ...auction, account: seller }, booked('auction_announced', { quantity_tco2e: 100 }));
   const { account_id: pool } = await officer('compliance province --province 42');
   await approved(PROVINCE, 'auction announce', { ...auction, quantity: 50, hours: '14:00-15:00', reference: '竞价公告二号' }, booked('auction_announced', { account_id: pool, quantity_tco2e: 50 }));
-  await alone(OFFICER, 'day open', { date, 'topup-window': '1s' }, dayHas({ state: 'OPEN' }));
+  await approved(OFFICER, 'day open', { date, 'topup-window': '1s' }, dayHas({ state: 'OPEN' }));
   await approved(OFFICER, 'day suspend', { date }, dayHas({ state: 'SUSPENDED' }));
   await approved(OFFICER, 'day resume', { date }, dayHas({ state: 'OPEN' }));
   await alone(EXCHANGE, 'day submit', { date, trades: wrong }, dayHas({ trade_count: 4 }));
@@ -89,13 +93,13 @@ export async function settlement(t) {
 
   await deposit(late, 10 * price);
   await alone(OFFICER, 'day retry-held', { date, trades: 2 }, dayHas({ held_count: 2 }));
-  await alone(OFFICER, 'cash reserve fund', { bank: 102, amount: 5000, 'bank-reference': 'R1', ...DOCUMENT }, booked('reserve_funded', { amount_yuan: '5000.00' }));
+  await alone(BANK, 'cash reserve fund', { amount: 5000, 'bank-reference': 'R1', ...DOCUMENT }, booked('reserve_funded', { amount_yuan: '5000.00' }));
   await hasPassed(delivered.topup_deadline_ms ?? 0);
   await approved(OFFICER, 'cash reserve use', { date, trade: 3, ...DOCUMENT }, dayHas({ held_count: 1 }));
   await alone(OFFICER, 'day fail-held', { date, trades: 4 }, booked('tonnes_covered'));
   await deposit(poor, 10 * price);
   await alone(firm(poor), 'cash reserve repay', { bank: 102, amount: 10 * price }, shows(`query overview --account ${poor}`, { claims: [] }));
-  await byTwo(`instrument issue --account ${short} --instrument ${instrument} --quantity 10 --document 通知`);
+  await allot(short, 10);
   await alone(firm(short), 'cash return-tonnes', { instrument, quantity: 10 }, holds(reserve, { registered_tco2e: '1000' }));
 
   await alone(OFFICER, 'day statements', { date }, dayHas({ statements_issued: true }));
@@ -110,7 +114,7 @@ export async function settlement(t) {
   await alone(OFFICER, 'cash charge-trading-fees', { account: buyer, bank: 102, through: date }, booked('trading_fees_charged', fees));
   await approved(OFFICER, 'cash payout', { from: 'fees', bank: 102, amount: 1, ...DOCUMENT }, booked('paid_out', { amount_yuan: '1.00' }));
 
-  await hasPassed((await officer(`pledge verify --pledge ${pledge}`)).cure_deadline_ms);
+  await setClockAhead(CURE_PERIOD_MS);
   await alone(BANK, 'pledge default', { pledge, claim: 9, evidence: EVIDENCE }, pledgeHas(pledge, { status: 'DEFAULTED', claim_yuan: '9.00' }));
   await alone(BANK, 'pledge correct-claim', { pledge, claim: 9000, evidence: EVIDENCE }, pledgeHas(pledge, { status: 'DEFAULTED', claim_yuan: '9000.00' }));
   await approved(OFFICER, 'pledge enforce', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'ENFORCING' }));
