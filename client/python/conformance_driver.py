@@ -61,8 +61,10 @@ class Driver:
             self.registry.close()
 
     def deposit(self, request: Json) -> Json:
+        request_id = self.ids.get(request["payment"])
         reply = self.registry.cash.deposit(
-            request_id=self.ids.get(request["payment"]),
+            request_id=request_id,
+            bank_reference=request_id,
             account_id=request["account_id"],
             bank_id=request["bank_id"],
             amount_yuan=parse_yuan(request["amount_yuan"]),
@@ -70,7 +72,9 @@ class Driver:
         return {"available_yuan": str(parse_yuan(reply.balance.available_yuan))}
 
     def balance(self, request: Json) -> Json:
-        account = self.registry.account.get_account(account_id=request["account_id"]).account
+        account = self.registry.query.get_overview(
+            account_id=request["account_id"], bank_id=request["bank_id"]
+        ).account
         at_bank = (cash for cash in account.cash if cash.bank_id == request["bank_id"])
         return {
             "available_yuan": str(sum((parse_yuan(it.available_yuan) for it in at_bank), Decimal()))

@@ -13,7 +13,6 @@ from typing import Any
 
 import grpc
 from carbon_registry.v1 import (
-    account_pb2,
     cash_pb2,
     event_pb2,
     pledge_pb2,
@@ -150,6 +149,7 @@ class Client:
         def attempt() -> Any:
             if FLAW in ("new-id-per-attempt", "new-id-at-new-leader"):
                 request.request_id = uuid.uuid4().hex
+            request.bank_reference = request.request_id
             return self.attempt("CashService/Deposit", request, cash_pb2.DepositReply)
 
         try:
@@ -163,9 +163,11 @@ class Client:
         return {"available_yuan": balance.available_yuan}
 
     def balance(self, order: Json) -> Json:
-        request = account_pb2.GetAccountRequest(account_id=order["account_id"])
+        request = query_pb2.GetOverviewRequest(
+            account_id=order["account_id"], bank_id=order["bank_id"]
+        )
         reply = self.read(
-            "AccountService/GetAccount", request, account_pb2.GetAccountReply
+            "QueryService/GetOverview", request, query_pb2.GetOverviewReply
         )
         [cash] = [it for it in reply.account.cash if it.bank_id == order["bank_id"]]
         return {"available_yuan": cash.available_yuan}

@@ -114,7 +114,10 @@ class Cluster:
             name: value
             for name, value in os.environ.items()
             if not name.startswith("REGISTRY")
-        } | {"REGISTRYCTL_CONFIG": str(folder / "registryctl.toml")}
+        } | {
+            "REGISTRYCTL_CONFIG": str(folder / "registryctl.toml"),
+            "XDG_STATE_HOME": str(folder / "state"),
+        }
         folder.mkdir(parents=True, exist_ok=True)
         options = [f"--node={node.id}:{node.name}" for node in self.nodes]
         self.offline("pki", "init", "--out", self.pki, *options)
@@ -139,6 +142,10 @@ class Cluster:
         self.start(self.nodes)
         recovery_city = ["--recovery-city", "wuhan"] if self.city("wuhan") else []
         self.ctl(OPERATOR, "cluster", "bootstrap", *recovery_city)
+
+    def issue(self, role: str, name: object) -> None:
+        """Creates the key and the TLS certificate of a user."""
+        self.offline("pki", "issue", "--dir", self.pki, "--role", role, "--name", name)
 
     def start(self, nodes: Iterable[Node]) -> None:
         """Starts nodes, and waits until they listen."""

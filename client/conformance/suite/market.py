@@ -16,8 +16,8 @@ PLEDGED_TONNES = 1000
 
 BOOKS = f"""\
 uscc,name,kind,instrument,registered_tco2e,trading_tco2e,bank_id,amount_yuan
-91330100799655058B,Example Power,emitter,{INSTRUMENT},0,100000,{BANK},5000000.00
-9144030071526726XG,Example Steel,emitter,{INSTRUMENT},0,100000,{OTHER_BANK},5000000.00
+91330100799655058B,Example Power,emitter,{INSTRUMENT},0,100000,,
+9144030071526726XG,Example Steel,emitter,{INSTRUMENT},0,100000,,
 """
 TRADE_COLUMNS = (
     "trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,seller_bank,"
@@ -40,9 +40,9 @@ class Market:
         """Opens the firms, and settles one day, because a pledge needs a closing price."""
         folder, pki = self.cluster.folder, self.cluster.pki
         for bank in (BANK, OTHER_BANK):
-            self.ctl(OFFICER, "bank", "open", "--bank", bank, "--name", f"Bank {bank}")
-        self.ctl(
-            *(OFFICER, "instrument", "register", "--instrument", INSTRUMENT),
+            self.open_bank(bank)
+        self.by_two_officers(
+            *("instrument", "register", "--instrument", INSTRUMENT),
             *("--reference-price", "43.00"),
         )
         (folder / "books.csv").write_text(BOOKS)
@@ -51,8 +51,13 @@ class Market:
             *("--checker-identity", pki / CHECKER),
         )
         self.firm = int(loaded["opened"][0]["first_account_id"])
-        self.cluster.offline(
-            "pki", "issue", "--dir", pki, "--role", "firm", "--name", self.firm
+        self.deposit(self.firm, "5000000.00")
+        self.deposit(self.firm + 1, "5000000.00", OTHER_BANK)
+        self.cluster.issue("firm", self.firm)
+        # Within its daily limits, the firm's only representative can offer pledges.
+        self.by_two_officers(
+            *("account", "limits", "--account", self.firm, "--document", "1"),
+            *("--tonnes", 100_000, "--yuan", "0.00"),
         )
         date = self.next_day()
         self.cluster.ctl_text(
@@ -67,9 +72,13 @@ class Market:
         holder = ["--uscc", credit_code(serial), "--name", f"Example Firm {serial}"]
         return int(self.ctl(OFFICER, "account", "open", *holder)["account_id"])
 
-    def deposit(self, account: int, yuan: str) -> None:
-        payment = ["--account", account, "--bank", BANK, "--amount", yuan]
-        self.ctl(OFFICER, "cash", "deposit", *payment)
+    def open_bank(self, bank: int) -> None:
+        self.by_two_officers("bank", "open", "--bank", bank, "--name", f"Bank {bank}")
+
+    def deposit(self, account: int, yuan: str, bank: int = BANK) -> None:
+        payment = ["--account", account, "--bank", bank, "--amount", yuan]
+        reference = ["--bank-reference", f"suite-{next(self._serials)}"]
+        self.ctl(f"bank-{bank}", "cash", "deposit", *payment, *reference)
 
     def balance(self, account: int) -> Decimal:
         cash = self.ctl(AUDITOR, "account", "get", "--account", account)["cash"]
@@ -80,7 +89,8 @@ class Market:
         listed = self.cluster.ctl_text(AUDITOR, "events", "list", *subject)
         return [json.loads(line) for line in listed.splitlines()]
 
-    def approve(self, proposed: Any) -> None:
+    def by_two_officers(self, *command: object) -> None:
+        proposed = self.ctl(OFFICER, *command)
         self.ctl(
             *(CHECKER, "control", "approve", "--proposal", proposed["proposal_id"]),
             *("--sha256", proposed["content_sha256"]),
@@ -124,7 +134,7 @@ class Market:
             *("--warning-price", "38.00", "--disposal-price", "34.00"),
             *("--contract", f"loan {next(self._serials)}", "--principal", "10000.00"),
             *("--maturity", "2199-06-30", "--loan-to-value-bp", 5000),
-            *("--cure-period-ms", 86_400_000),
+            *("--max-secured", "12000.00", "--cure-period-ms", 86_400_000),
         )
         return int(offered["pledge_id"]), int(offered["version"])
 
@@ -137,7 +147,7 @@ class Market:
     def activate_pledge(self, pledge: int) -> None:
         seen = ["--pledge", pledge, "--version", self.pledge_version(pledge)]
         filing = ["--filing-reference", f"filing {pledge}"]
-        self.approve(self.ctl(OFFICER, "pledge", "activate", *seen, *filing))
+        self.by_two_officers("pledge", "activate", *seen, *filing)
 
     def require_bank_signatures(self) -> Path:
         """Makes signatures mandatory for banks. Returns the signing key of `BANK`."""
@@ -152,7 +162,7 @@ class Market:
         role = holder.partition("/")[0]
         demand = ["--role", role, "--from-date", f"{beijing_now():%Y-%m-%d}"]
         for command in (["register", *register], ["demand", *demand]):
-            self.approve(self.ctl(OFFICER, "signing", *command, "--document", "1"))
+            self.by_two_officers("signing", *command, "--document", "1")
 
 
 def beijing_now() -> datetime:

@@ -11,6 +11,7 @@ from .lossy import Fault, LossyNodes
 from .market import BANK
 from .world import World
 
+DEPOSITOR = f"bank-{BANK}"
 AMOUNT = Decimal("10.01")
 ATTEMPT_TIMEOUT_S = 2
 # For calls that must succeed. It ends before the suite stops waiting for the driver.
@@ -55,7 +56,7 @@ class Trial:
         timeout_s: int = LONG_CALL_TIMEOUT_S,
         *,
         driver: Driver | None = None,
-        user: str = OFFICER,
+        user: str = DEPOSITOR,
         cert: Path | None = None,
         signing_key: Path | None = None,
     ) -> Result:
@@ -72,8 +73,14 @@ class Trial:
             call_timeout_ms=timeout_s * 1000,
         )
 
-    def open(self, endpoints: list[str], timeout_s: int = LONG_CALL_TIMEOUT_S) -> None:
-        expect_ok(self.try_open(endpoints, timeout_s), "`open`")
+    def open(
+        self,
+        endpoints: list[str],
+        timeout_s: int = LONG_CALL_TIMEOUT_S,
+        *,
+        user: str = DEPOSITOR,
+    ) -> None:
+        expect_ok(self.try_open(endpoints, timeout_s, user=user), "`open`")
 
     def payment(self, name: str) -> str:
         """Makes a payment's name unique among all clients and checks."""
@@ -133,7 +140,7 @@ class Trial:
 
     def watch(self, endpoints: list[str], more: int) -> None:
         """Starts a feed of the account's existing events and of `more` new events."""
-        expect_ok(self.try_open(endpoints, driver=self.reader), "`open`")
+        expect_ok(self.try_open(endpoints, driver=self.reader, user=OFFICER), "`open`")
         count = len(self.events()) + more
         self.reader.send("watch", account_id=self.account, after_event=0, count=count)
         self.expect_feed_complete()

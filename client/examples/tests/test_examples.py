@@ -5,13 +5,14 @@ import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import closing
+from datetime import timedelta
 from decimal import Decimal
 from pathlib import Path
 
 import pytest
-from suite.cluster import OFFICER, Cluster
+from suite.cluster import Cluster
 from suite.lossy import Fault, LossyNodes, always
-from suite.market import BANK
+from suite.market import BANK, OTHER_BANK, beijing_now
 from trading import EXAMPLES, TradingMarket, example, moved, run
 
 PROGRAMS = Path(os.environ["REGISTRY_PROGRAMS"])
@@ -169,13 +170,20 @@ def test_an_old_answer_says_that_it_is_one_and_denies_nothing(
     market: TradingMarket, pledge: int
 ) -> None:
     unknown = 999
+    consent = [
+        "--bank",
+        OTHER_BANK,
+        "--until",
+        f"{beijing_now() + timedelta(days=7):%F}",
+    ]
+    market.ctl(f"firm-{market.firm}", "search-consent", "give", *consent)
     commands = [
         example(
             language,
             "bank",
             ",".join(market.nodes),
             market.pki,
-            105,
+            OTHER_BANK,
             "verify",
             pledge,
             unknown,
@@ -202,32 +210,25 @@ def test_an_old_answer_says_that_it_is_one_and_denies_nothing(
 
 
 def test_the_short_bank_books_a_payment_once_though_it_is_killed_and_run_twice(
-    tmp_path: Path,
+    market: TradingMarket, tmp_path: Path
 ) -> None:
-    # A bank may book payments only under strict controls, so this is another cluster.
-    with Cluster(PROGRAMS, tmp_path / "strict", {11: "sh-1"}) as cluster:
-        cluster.bootstrap()
-        market = TradingMarket(cluster)
-        market.populate()
-        strict = ["controls", "strict", "--document", "1"]
-        market.approve(market.ctl(OFFICER, "parameter", "set", *strict))
-        for language in LANGUAGES:
-            account, reference = market.open_account(), f"payment-{language}"
-            faults = {"Deposit": always(Fault.SILENCE)}
-            with LossyNodes(market.nodes, market.pki, faults) as nodes:
-                command = example(
-                    *(language, "short_bank", nodes.addresses[0], market.pki, BANK),
-                    *(tmp_path / "ids", account, "1200.29", reference),
-                )
-                with subprocess.Popen(command) as first:
-                    was_booked = nodes.silent.wait(PATIENCE_S)
-                    first.kill()
-                assert was_booked
-                faults.clear()
-                for _ in range(2):
-                    printed = run(*command)
-                    assert printed == f"{reference}: booked, 1200.29 yuan available\n"
-            assert market.balance(account) == Decimal("1200.29")
+    for language in LANGUAGES:
+        account, reference = market.open_account(), f"payment-{language}"
+        faults = {"Deposit": always(Fault.SILENCE)}
+        with LossyNodes(market.nodes, market.pki, faults) as nodes:
+            command = example(
+                *(language, "short_bank", ",".join(nodes.addresses), market.pki, BANK),
+                *(tmp_path / "ids", account, "1200.29", reference),
+            )
+            with subprocess.Popen(command) as first:
+                was_booked = nodes.silent.wait(PATIENCE_S)
+                first.kill()
+            assert was_booked
+            faults.clear()
+            for _ in range(2):
+                printed = run(*command)
+                assert printed == f"{reference}: booked, 1200.29 yuan available\n"
+        assert market.balance(account) == Decimal("1200.29")
 
 
 @pytest.mark.parametrize("source", ["python/short_bank.py", "java/ShortBank.java"])

@@ -4,7 +4,7 @@ import os
 from decimal import Decimal
 from pathlib import Path
 
-from suite.cluster import OFFICER, Cluster
+from suite.cluster import Cluster
 from suite.market import BANK
 from trading import EXAMPLES, TradingMarket, example, moved, run
 
@@ -49,8 +49,6 @@ def test_a_program_runs_with_only_the_libraries_of_the_pom(tmp_path: Path) -> No
         cluster.bootstrap()
         market = TradingMarket(cluster)
         market.populate()
-        strict = ["controls", "strict", "--document", "1"]
-        market.approve(market.ctl(OFFICER, "parameter", "set", *strict))
         account = market.open_account()
         java8 = run(client / "java/java8-command", classpath, tmp_path / "java8")
         for java in (["java", "-cp", classpath], [java8.strip()]):

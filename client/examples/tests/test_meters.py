@@ -6,7 +6,7 @@ import subprocess
 from hashlib import sha256
 from pathlib import Path
 
-from suite.cluster import AUDITOR, OFFICER, Cluster, wait_until
+from suite.cluster import AUDITOR, Cluster, wait_until
 from suite.lossy import Fault, LossyNodes
 from suite.market import Market, credit_code
 from trading import EXAMPLES, example, run
@@ -18,12 +18,10 @@ def register_plant(market: Market) -> int:
     """Opens a firm with one coal unit and a signing key. Returns its account."""
     cluster, account = market.cluster, market.open_account()
     province = ["--province", 42, "--document", "1"]
-    market.ctl(
-        OFFICER, "compliance", "assign-province", "--account", account, *province
+    market.by_two_officers(
+        "compliance", "assign-province", "--account", account, *province
     )
-    cluster.offline(
-        "pki", "issue", "--dir", cluster.pki, "--role", "firm", "--name", account
-    )
+    cluster.issue("firm", account)
     key_file = cluster.pki / "users" / f"firm-{account}.signing.key"
     key = json.loads(cluster.offline("signing", "new-key", "--out", key_file))
     emitters = cluster.folder / "emitters.csv"
@@ -32,7 +30,7 @@ def register_plant(market: Market) -> int:
         f"{credit_code(1)},Example Firm 1,Unit 1,coal-large,660,{key['public_key']}\n"
     )
     submit = ["year", "submit", "emitters", emitters, "--year", 2025]
-    market.approve(market.ctl(OFFICER, *submit, *province))
+    market.by_two_officers(*submit, *province)
     wait_until(
         lambda: market.ctl(AUDITOR, "emissions", "installations")["installations"],
         "the list of emitters to be applied",

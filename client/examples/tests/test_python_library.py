@@ -129,7 +129,7 @@ def test_a_bank_verifies_a_pledge_online_and_its_certificate_offline(
     market.cluster.ctl_text(OFFICER, "journal", "policy", "draft", *draft)
     accepted = market.ctl(OFFICER, "journal", "policy", "hash", policy)["policy_sha256"]
     (market.pki / "accepted-policies.txt").write_text(accepted)
-    market.approve(market.ctl(OFFICER, "journal", "policy", "set", policy))
+    market.by_two_officers("journal", "policy", "set", policy)
     with connect(market, f"bank-{BANK}") as bank:
         requests = [VerifyPledgeRequest(pledge_id=it) for it in (999, pledge)]
         unknown, known = bank.pledge.verify_pledges(requests)

@@ -31,7 +31,6 @@ import registry.client.RequestIds;
 import registry.client.RequestSigner;
 import registry.client.TradingDay;
 import registry.client.Yuan;
-import registry.v1.AccountOuterClass.GetAccountRequest;
 import registry.v1.Cash.DepositRequest;
 import registry.v1.EventOuterClass.Event;
 import registry.v1.EventOuterClass.EventFilter;
@@ -39,6 +38,7 @@ import registry.v1.EventOuterClass.ListEventsReply;
 import registry.v1.EventOuterClass.ListEventsRequest;
 import registry.v1.PledgeOuterClass.PledgeRequest;
 import registry.v1.PledgeOuterClass.ReleasePledgeRequest;
+import registry.v1.Query.GetOverviewRequest;
 import registry.v1.Query.GetRequestOutcomeRequest;
 import registry.v1.Settlement.DeliverDayReply;
 import registry.v1.Settlement.SettleTradeRequest;
@@ -147,16 +147,20 @@ final class ConformanceDriver {
             .setAccountId(number("account_id"))
             .setBankId((int) number("bank_id"))
             .setAmountYuan(Yuan.format(Yuan.parse(text("amount_yuan"))))
+            .setBankReference(ids.idOf(text("payment")))
             .build();
     return available(
         client.cash().deposit(deposit, ids, text("payment")).getBalance().getAvailableYuan());
   }
 
   private Map<String, Object> balance() {
-    GetAccountRequest query =
-        GetAccountRequest.newBuilder().setAccountId(number("account_id")).build();
+    GetOverviewRequest query =
+        GetOverviewRequest.newBuilder()
+            .setAccountId(number("account_id"))
+            .setBankId((int) number("bank_id"))
+            .build();
     return available(
-        client.account().getAccount(query).getAccount().getCashList().stream()
+        client.query().getOverview(query).getAccount().getCashList().stream()
             .filter(cash -> cash.getBankId() == number("bank_id"))
             .map(cash -> cash.getAvailableYuan())
             .findFirst()

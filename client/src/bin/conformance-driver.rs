@@ -12,7 +12,7 @@ use prost::Message as _;
 use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::event_filter::About;
 use registry_client::proto::{
-    Consistency, DepositRequest, EventFilter, GetAccountRequest, GetRequestOutcomeRequest,
+    Consistency, DepositRequest, EventFilter, GetOverviewRequest, GetRequestOutcomeRequest,
     PledgeRequest, ReleasePledgeRequest, SettleTradeRequest, Trade,
 };
 use registry_client::{
@@ -170,11 +170,11 @@ async fn perform(client: Option<Connector>, request: Request) -> Result<Value, C
                 Err(why) => return Ok(json!({"outcome": "rejected", "message": why.to_string()})),
             };
             let request = DepositRequest {
-                request_id: payment,
+                request_id: payment.clone(),
                 account_id,
                 bank_id,
                 amount_yuan,
-                bank_reference: String::new(),
+                bank_reference: payment,
                 bank_entry: None,
             };
             let balance = bank.deposit(request).await?.balance;
@@ -182,8 +182,8 @@ async fn perform(client: Option<Connector>, request: Request) -> Result<Value, C
         }
         Request::Balance { account_id, bank_id } => {
             let consistency = Consistency::Linearizable.into();
-            let reply = bank.reads().get_account(GetAccountRequest { account_id, consistency });
-            let cash = reply.await?.account.unwrap_or_default().cash;
+            let request = GetOverviewRequest { account_id, bank_id, consistency };
+            let cash = bank.reads().get_overview(request).await?.account.unwrap_or_default().cash;
             let cash = cash.into_iter().find(|cash| cash.bank_id == bank_id);
             Ok(json!({"outcome": "ok", "available_yuan": cash.map(|cash| cash.available_yuan)}))
         }

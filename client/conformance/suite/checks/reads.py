@@ -1,5 +1,6 @@
 """Checks that lists and feeds return every event exactly once."""
 
+from ..cluster import OFFICER
 from ..driver import require
 from ..lossy import Fault, always
 from ..trial import Trial, expect_ok
@@ -17,7 +18,7 @@ def paging(trial: Trial) -> None:
     lossy = trial.proxies()
     lossy.request_suffix["ListEvents"] = PAGE_SIZE_FIELD
     lossy.faults["ListEvents"] = [Fault.PASS, Fault.BREAK]
-    trial.open(lossy.addresses)
+    trial.open(lossy.addresses, user=OFFICER)
     result = trial.driver.call(
         "events", account_id=trial.account, after_event=first, page_size=PAGE_SIZE
     )

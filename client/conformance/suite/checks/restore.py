@@ -1,5 +1,6 @@
 """Checks that a client notices when a restored copy has replaced the registry."""
 
+from ..cluster import OFFICER
 from ..driver import require
 from ..lossy import CLUSTER_ID, Fault, always
 from ..market import Market
@@ -55,7 +56,7 @@ def restored_copy_feed(trial: Trial) -> Steps:
     )
 
     # A new client does not know the cluster id. It has only its saved position.
-    trial.open(copy.addresses)
+    trial.open(copy.addresses, user=OFFICER)
     position = {"account_id": trial.account, "after_event": trial.events()[-1]}
     trial.driver.send("watch", **position, count=1)
     expect_refusal(

@@ -1,16 +1,17 @@
 """Checks that invalid TLS certificates stop a write, on both sides of a connection."""
 
 from ..certificates import Defect, reissue
-from ..cluster import OFFICER
 from ..driver import require
 from ..lossy import node_certificate
-from ..trial import SHORT_CALL_TIMEOUT_S, Trial, expect_ok
+from ..trial import DEPOSITOR, SHORT_CALL_TIMEOUT_S, Trial, expect_ok
 
 
 def expired_client_certificate(trial: Trial) -> None:
     """With an expired TLS certificate a write fails. After renewal it is booked once."""
     pki, expired = trial.cluster.pki, trial.folder / "expired.pem"
-    expired.write_bytes(reissue(pki, pki / "users" / f"{OFFICER}.pem", Defect.EXPIRED))
+    expired.write_bytes(
+        reissue(pki, pki / "users" / f"{DEPOSITOR}.pem", Defect.EXPIRED)
+    )
     result = trial.try_open(trial.cluster.addresses, SHORT_CALL_TIMEOUT_S, cert=expired)
     if result["outcome"] == "ok":
         result = trial.deposit("expired")

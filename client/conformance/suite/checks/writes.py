@@ -2,7 +2,6 @@
 
 from decimal import Decimal
 
-from ..cluster import OFFICER
 from ..driver import Result, require
 from ..lossy import Fault, always
 from ..market import BANK, PLEDGED_TONNES
@@ -133,9 +132,10 @@ def moved_request_ids(trial: Trial) -> None:
 def replayed_rejection(trial: Trial) -> None:
     """A rejected write that is repeated after a restart gets the same rejection."""
     bank = 200 + trial.account
+    trial.cluster.issue("bank", bank)
 
     def deposit() -> Result:
-        trial.open(trial.cluster.addresses)
+        trial.open(trial.cluster.addresses, user=f"bank-{bank}")
         return trial.driver.call(
             "deposit",
             payment=trial.payment("replayed"),
@@ -145,7 +145,7 @@ def replayed_rejection(trial: Trial) -> None:
         )
 
     expect_refusal(deposit(), "UNKNOWN_BANK", "a deposit at an unknown bank")
-    trial.cluster.ctl(OFFICER, "bank", "open", "--bank", bank, "--name", f"Bank {bank}")
+    trial.market.open_bank(bank)
     trial.driver.kill()
     replayed = deposit()
     trial.expect_bookings(0)
@@ -171,7 +171,7 @@ def signatures(trial: Trial) -> Steps:
     """A required signature is valid, and is sent with every attempt."""
     yield World.require_bank_signatures
     pledge, version = trial.market.offer_pledge()
-    lossy, bank = trial.proxies(), f"bank-{BANK}"
+    lossy = trial.proxies()
 
     def accept() -> Result:
         payment = trial.payment("accept")
@@ -179,14 +179,14 @@ def signatures(trial: Trial) -> Steps:
             "accept_pledge", payment=payment, pledge_id=pledge, version=version
         )
 
-    expect_ok(trial.try_open(trial.cluster.addresses, user=bank), "`open`")
+    trial.open(trial.cluster.addresses)
     unsigned = accept()
     # This rejection is not stored, so it does not decide an attempt that timed out.
     if unsigned["outcome"] != "unknown":
         expect_refusal(unsigned, "SIGNATURE_NEEDED", "an unsigned acceptance")
     lossy.faults["AcceptPledge"] = [Fault.BREAK]
     key = trial.world.signing_key
-    expect_ok(trial.try_open(lossy.addresses, user=bank, signing_key=key), "`open`")
+    expect_ok(trial.try_open(lossy.addresses, signing_key=key), "`open`")
     expect_ok(accept(), "a signed acceptance")
     attempts = [call for call in lossy.calls if call.method == "AcceptPledge"]
     require(
@@ -204,8 +204,7 @@ def partial_release(trial: Trial) -> Steps:
     yield World.require_bank_signatures
     pledge, version = trial.market.offer_pledge()
     lossy, key = trial.proxies(), trial.world.signing_key
-    opened = trial.try_open(lossy.addresses, user=f"bank-{BANK}", signing_key=key)
-    expect_ok(opened, "`open`")
+    expect_ok(trial.try_open(lossy.addresses, signing_key=key), "`open`")
 
     def step(op: str, version: int, **more: int) -> None:
         seen = {"payment": trial.payment(op.split("_")[0]), "pledge_id": pledge}
