@@ -14,7 +14,7 @@ from harness import (
     WORK,
     LossyRelay,
     endpoints,
-    has_bank,
+    has_account,
     leader,
     query,
     run,
@@ -77,8 +77,8 @@ class ClientTests(unittest.TestCase):
     def test_a_saved_context_is_used_for_a_write(self) -> None:
         self.add_context()
         self.assertIn("登记", (self.settings / "contexts.toml").read_text(encoding="utf-8"))
-        self.ctl("bank open --bank 901 --name 桌面银行")
-        self.assertTrue(has_bank("桌面银行"))
+        self.ctl("account open --uscc 91420100MA4EXAMP9F --name 桌面电力")
+        self.assertTrue(has_account("桌面电力"))
         self.ctl("context remove 登记")
         self.assertEqual(self.json("context list")["contexts"], [])
 
@@ -88,9 +88,10 @@ class ClientTests(unittest.TestCase):
         self.terminal([*self.program, "whoami", "--lang", "zh"]).expect("角 ?色")
 
     def test_an_interrupted_write_reports_its_unknown_outcome(self) -> None:
-        relay = LossyRelay(leader(), lambda: has_bank("Lost"))
+        relay = LossyRelay(leader(), lambda: has_account("Lost"))
         self.addCleanup(relay.listener.close)
-        line = f"bank open --bank 902 --name Lost --request-id lost-1 --timeout 600 --identity {OFFICER}"
+        line = "account open --uscc 91330100799655058B --name Lost"
+        line += f" --request-id lost-1 --timeout 600 --identity {OFFICER}"
         terminal = self.terminal([*self.program, *line.split(), "--endpoints", relay.address])
         wait_for("the write to be applied", relay.has_dropped.is_set)
         terminal.press(CTRL_C)
@@ -142,17 +143,18 @@ class ClientTests(unittest.TestCase):
         self.add_context()
         line = "console --no-browser --port 0 --requests requests"
         link = self.terminal([*self.program, *line.split()]).expect(LINK)
-        form = {"command": "bank open", "entered": {"bank": "903", "name": "表单银行"}}
+        entered = {"uscc": "9144030071526726XG", "name": "表单电力", "kind": "emitter"}
+        form = {"command": "account open", "entered": entered}
         request_id = json.loads(request(link, "/api/review", form))["id"]
 
         def stored() -> Any:
             return json.loads(request(link, f"/api/request?id={request_id}"))
 
-        self.assertFalse(has_bank("表单银行"))
+        self.assertFalse(has_account("表单电力"))
         confirmation = {"id": request_id, "content_sha256": stored()["content_sha256"]}
         request(link, "/api/confirm", confirmation)
         wait_for("the outcome", lambda: stored()["summary"]["state"] == "done" or None)
-        self.assertTrue(has_bank("表单银行"))
+        self.assertTrue(has_account("表单电力"))
         self.assertTrue(list((WORK / "requests").glob(f"*/{request_id}/request.json")))
 
     def test_the_first_page_imports_a_certificate_and_the_console_takes_over(self) -> None:

@@ -84,8 +84,9 @@ def leader() -> str:
     return str(next(node["endpoint"] for node in nodes if node["raft_state"] == "leader"))
 
 
-def has_bank(name: str) -> bool:
-    return any(bank["name"] == name for bank in query("bank list")["banks"])
+def has_account(name: str) -> bool:
+    accounts = query("account list --page-size 1000")["accounts"]
+    return any(account["name"] == name for account in accounts)
 
 
 class LossyRelay:

@@ -133,9 +133,9 @@ class Arm64Node(unittest.TestCase):
         run([*REGISTRYCTL, "pki", "init", "--out", "arm64-pki", "--node", "11:sh-1"], ENVIRONMENT)
         node = self.start_node(configuration)
         ctl("operator-1", "cluster bootstrap")
-        ctl("registry-officer-1", "bank open --bank 102 --name 工商银行")
+        ctl("registry-officer-1", "account open --uscc 91420100MA4EXAMP9F --name 示例电力")
         node.terminate()
         self.assertEqual(node.wait(TIMEOUT_S), 0)
         self.start_node(configuration)
-        banks = json.loads(ctl("registry-officer-1", "bank list --output json"))["banks"]
-        self.assertEqual([bank["name"] for bank in banks], ["工商银行"])
+        accounts = json.loads(ctl("registry-officer-1", "account list --output json"))["accounts"]
+        self.assertEqual([account["name"] for account in accounts], ["示例电力"])

@@ -1,30 +1,27 @@
 """Business on the registry, and the check that none of it is ever lost."""
 
 import csv
-from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 
 from checks import require, require_equal
 from cluster import Cluster
-from pages import REPOSITORY, Command, Section, runbook
+from pages import REPOSITORY, Command, Section
 from terminal import Json
 
 DAY = "2021-12-16"
 FIGURES = "deploy/sample-days/figures.csv"
 FIRMS = 60
 OFFICER = "registry-officer-1"
-CHECKER = "registry-officer-2"
-EXIT_REJECTED = 3
-BEIJING = timezone(timedelta(hours=8))
+BANK = "bank-102"
 
 
 class Books:
     """Settles a published trading day, and then remembers every acknowledged deposit."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, depositor: str = BANK) -> None:
         self.cluster = cluster
         self.deposits = 0
-        self._depositor = OFFICER
+        self.depositor = depositor
         self._settle_day()
         opened = self._officer("account open --uscc 91420100MA4EXAMP9F --name Depositor")
         self._account = opened["account_id"]
@@ -40,35 +37,11 @@ class Books:
         ):
             office.run(command.filled({"3768": FIRMS}).typed_by(OFFICER))
 
-    def switch_to_strict_controls(self) -> None:
-        """Follows the installation page. From then on, only the bank can book a deposit."""
-        (switch,) = Section("operation/install", "Strict controls").commands("parameter set")
-        show = Command("registryctl control show --proposal N").typed_by(CHECKER)
-        approve = Command("registryctl control approve --proposal N --sha256 HASH").typed_by(
-            CHECKER
-        )
-        self.cluster.approve(self.cluster.office.query(switch.typed_by(OFFICER)), show, approve)
-        self.cluster.office.run(self._next_deposit(), EXIT_REJECTED)
-        self._depositor = "bank-102"
-        self._enter_calendar()
-
-    def _enter_calendar(self) -> None:
-        """Enters the coming calendar, without which strict controls raise an alarm in December."""
-        today = datetime.now(BEIJING)
-        year = today.year + (today.month > 1)
-        enter, show, approve = runbook("calendar-missing", "Steps").commands(
-            "parameter set", "control show", "control approve"
-        )
-        # The holidays must not have passed yet, even if the test runs in January.
-        enter = enter.filled({"2027": year, "01-01..01-03": "10-01..10-07"}).typed_by(OFFICER)
-        proposal = self.cluster.office.query(enter)
-        self.cluster.approve(proposal, show.typed_by(CHECKER), approve.typed_by(CHECKER))
-
     def _next_deposit(self) -> Command:
         return Command(
             f"registryctl cash deposit --account {self._account} --bank 102 --amount 1.00"
             f" --bank-reference payment-{self.deposits}"
-        ).typed_by(self._depositor)
+        ).typed_by(self.depositor)
 
     def deposit(self) -> None:
         self.cluster.office.query(self._next_deposit())

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable
+from datetime import datetime, timedelta, timezone
 from urllib.request import ProxyHandler, build_opener
 
 from checks import Failure, eventually, require, require_equal
@@ -9,6 +10,7 @@ from cluster import Cluster, Node, download, in_parallel
 from pages import Command, Section, runbook, substitute
 
 TLS_FOLDER = "/etc/registry/tls"
+BEIJING = timezone(timedelta(hours=8))
 
 
 def _node_commands() -> list[Command]:
@@ -115,16 +117,26 @@ def set_up_operator(cluster: Cluster) -> None:
         cluster.office.run(export.filled({"carbon-registry": cluster.cluster_id}))
 
 
-def for_sample_day(form: Command) -> Command:
-    """Changes the page's strict bootstrap to basic controls, which a sample day needs."""
-    return form.filled({"strict": "basic"})
+def enter_calendar(cluster: Cluster) -> None:
+    """Enters the coming calendar, without which the nodes raise an alarm in December and January."""
+    Section("operation/install", "The first start").require_mention("calendar-missing.md")
+    today = datetime.now(BEIJING)
+    year = today.year + (today.month > 1)
+    enter, show, approve = runbook("calendar-missing", "Steps").commands(
+        "parameter set", "control show", "control approve"
+    )
+    # The holidays must not have passed yet, even if the test runs in January.
+    enter = enter.filled({"2027": year, "01-01..01-03": "10-01..10-07"})
+    proposal = cluster.office.query(enter.typed_by("registry-officer-1"))
+    checker = "registry-officer-2"
+    cluster.approve(proposal, show.typed_by(checker), approve.typed_by(checker))
 
 
 def bootstrap(cluster: Cluster, rules: int | None = None) -> None:
     form, status = _first_start_commands()[3:]
-    form = for_sample_day(form)
     if rules is not None:
         form = form.filled({"bootstrap": f"bootstrap --rules {rules}"})
     require_equal(cluster.office.query(form)["cluster_id"], cluster.cluster_id, "cluster_id")
+    enter_calendar(cluster)
     cluster.await_healthy(status, alarms=[] if rules is None else ["RULES_BEHIND"])
     in_parallel(lambda node: eventually(lambda: metrics_page(node, "/serving")), cluster.nodes())

@@ -6,7 +6,7 @@ from collections.abc import Collection
 from checks import eventually, require, require_equal
 from cluster import Cluster, Node, download, in_parallel
 from hosts import DOMAIN
-from install import for_sample_day, metrics_page
+from install import metrics_page
 from packages import PROGRAMS, Release
 from pages import Command, Section
 
@@ -19,8 +19,9 @@ PEOPLE = (
     ("registry", "officer-1"),
     ("registry", "officer-2"),
     ("exchange", "sh"),
-    ("bank", "102"),
     ("auditor", "1"),
+    # The sample day's firms have their money at these banks.
+    *(("bank", code) for code in ("102", "103", "104", "105", "301", "302", "308", "310")),
 )
 
 
@@ -129,8 +130,8 @@ def missing_precautions(cluster: Cluster) -> set[str]:
 
 def install(cluster: Cluster) -> None:
     run_until_started(cluster)
-    cluster.office.run(for_sample_day(five_commands()[4]))
-    cluster.await_healthy(select_context(cluster))
+    cluster.office.run(five_commands()[4])
+    cluster.await_level(select_context(cluster))
     in_parallel(lambda node: eventually(lambda: metrics_page(node, "/serving")), cluster.nodes())
 
 

@@ -16,7 +16,7 @@ import replacement
 import restore
 import service
 import upgrade
-from books import Books
+from books import BANK, OFFICER, Books
 from checks import Failure, eventually, require, require_equal, step
 from cluster import Cluster, Lab, Node, in_parallel
 from packages import Release
@@ -33,26 +33,22 @@ def _install(lab: Lab, release: Release) -> Cluster:
     return cluster
 
 
-def _settle(cluster: Cluster) -> Books:
+def _settle(cluster: Cluster, depositor: str = BANK) -> Books:
     with step("a published trading day settles to the fen"):
-        books = Books(cluster)
+        books = Books(cluster, depositor)
         books.check()
     return books
 
 
 def _first_start(lab: Lab) -> tuple[Cluster, Books]:
     cluster = _install(lab, lab.release)
-    with step("the cluster is formed, with a sealed override and a policy"):
+    with step("the cluster is formed, with a calendar, a sealed override and a policy"):
         install.bootstrap(cluster)
         city.issue_override(cluster, "shanghai")
         policy.set_policy(cluster)
     with step("systemd confines every node"):
         in_parallel(service.check_confinement, cluster.nodes())
-    books = _settle(cluster)
-    with step("two officers switch on strict controls"):
-        books.switch_to_strict_controls()
-        books.check()
-    return cluster, books
+    return cluster, _settle(cluster)
 
 
 def _lose(cluster: Cluster, books: Books, lost: str) -> None:
@@ -165,6 +161,11 @@ def _previous_release(lab: Lab) -> Release:
     return lab.previous
 
 
+def _settle_under_previous_rules(cluster: Cluster) -> Books:
+    """In a registry of the previous release, an officer books the deposits by default."""
+    return _settle(cluster, depositor=OFFICER)
+
+
 def _recover_with_old_override(cluster: Cluster, books: Books) -> None:
     with step("the override from before the upgrade recovers from the loss of wuhan"):
         city.lose_city(cluster, "wuhan")
@@ -179,7 +180,7 @@ def rolling_upgrade(lab: Lab) -> None:
         # With older rules in force, the runbook's last step has a version to activate.
         install.bootstrap(cluster, rules=upgrade.rules_known(cluster) - 1)
         city.issue_override(cluster, "shanghai")
-    books = _settle(cluster)
+    books = _settle_under_previous_rules(cluster)
     leader = cluster.await_level()["leader_name"]
     nodes = sorted(cluster.nodes(), key=lambda node: node.name == leader)
     with step("one node is upgraded and downgraded"), upgrade.deposits_meanwhile(books):
@@ -191,6 +192,7 @@ def rolling_upgrade(lab: Lab) -> None:
     with step("the newest rules are activated"):
         upgrade.upgrade_office(cluster, lab.release)
         upgrade.activate_rules(cluster)
+        books.depositor = BANK
         books.check()
         in_parallel(service.check_confinement, cluster.nodes())
     _recover_with_old_override(cluster, books)
@@ -209,7 +211,10 @@ def _install_from_topology(lab: Lab) -> tuple[Cluster, Books]:
         playbooks.check_keys_stay_on_hosts(cluster)
         drills.check_firewall(cluster)
         in_parallel(service.check_confinement, cluster.nodes())
+    with step("two officers enter the calendar, and no alarm is active"):
         playbooks.enrol_people(cluster)
+        install.enter_calendar(cluster)
+        cluster.await_healthy()
     with step("the installation ends with a sealed override"):
         playbooks.page("After the five commands").require_mention("sealed-override.md")
         require("NO_OVERRIDE" in playbooks.missing_precautions(cluster), "no alarm is raised")
@@ -280,8 +285,9 @@ def playbook_upgrade(lab: Lab) -> None:
         playbooks.set_up_empty_hosts(cluster, cluster.nodes(), with_python=True)
         playbooks.install(cluster)
         playbooks.enrol_people(cluster)
+        install.enter_calendar(cluster)
         city.issue_override(cluster, "shanghai")
-    books = _settle(cluster)
+    books = _settle_under_previous_rules(cluster)
     with step("the playbook upgrades all nodes from the same topology file, and no request fails"):
         upgrade.upgrade_office(cluster, lab.release)
         playbooks.provide_packages(cluster, lab.release)
@@ -289,6 +295,7 @@ def playbook_upgrade(lab: Lab) -> None:
             playbooks.check_upgrade(cluster, alarms=["RULES_BEHIND"])
     with step("the newest rules are activated"):
         upgrade.activate_rules(cluster)
+        books.depositor = BANK
         books.check()
         books.audit()
     with step("the nodes and their firewalls start after a power failure"):

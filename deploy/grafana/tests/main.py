@@ -159,7 +159,7 @@ class Checks:
         step(EXCHANGE, "deliver")
         self.await_values("day", {"Delivered trades": 2, "Held trades": 1})
         deposit = "cash deposit --account 2 --bank 103 --amount 500.00 --bank-reference top-up"
-        self.cluster.run(OFFICER, deposit)
+        self.cluster.run("bank-103", deposit)
         step(OFFICER, "retry-held --trades 3")
         step(OFFICER, "statements")
         step(OFFICER, "finalize")
