@@ -14,8 +14,8 @@ export function exceptions() {
     const date = new Date(stamp.ledger_time_ms).toLocaleDateString('sv', { timeZone: 'Asia/Shanghai' });
     const site = await serve(t, 'auditor-1');
     const languages = [
-      ['en', 'light', /fee entered by hand.*an officer entered this fee/s, /Controls in force\s*strict/, 'Save CSV'],
-      ['zh', 'dark', /手工收费.*并非按费率计算/s, /内控级别\s*严格/, '保存 CSV'],
+      ['en', 'light', /fee entered by hand.*an officer entered this fee/s, /Controls in force.*strict/s, 'Save CSV'],
+      ['zh', 'dark', /手工收费.*并非按费率计算/s, /内控级别.*严格/s, '保存 CSV'],
     ];
     for (const [locale, colorScheme, sentence, controls, save] of languages) {
       const page = await look(t, site, `exceptions?date=${date}`, { locale, colorScheme });

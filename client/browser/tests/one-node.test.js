@@ -1,5 +1,6 @@
 // The tests that need no cluster. Each suite has its own node, because each suite of forms settles the only free day.
 import { after, before, describe } from 'node:test';
+import { arrears } from './arrears.js';
 import * as browser from './browser.js';
 import * as cluster from './cluster.js';
 import { bookedOnce } from './forms/booked-once.js';
@@ -33,6 +34,7 @@ describe('the console on one node', () => {
     before(() => cluster.startOneNode());
     newcomer();
     notifier();
+    describe('arrears', arrears);
   });
   describe('offline verifier', () => {
     before(() => cluster.startOneNode('--skip', 'policy'));

@@ -20,7 +20,7 @@ const shown = () => ({
     [`settlement?date=${RECORD_DAY}&trade=7`, /817.22 million CNY.*accepted as number 7/s, /8.17 亿元.*账户 \d+/s],
     [`pledges?pledge=${market.PLEDGE}`, /In force in both cities.*priority over other creditors is not assured/s, /质押登记已生效（上海、武汉互认）.*不保证优先于其他债权人/s],
     [`account?account=${market.SELLER}`, /Daily limit for one person.*7,000,000.*Pending in.*Restrictions.*inquiry/s, /单人每日限额.*7,000,000.*待入账.*账户限制.*inquiry/s],
-    ['compliance', /Firms with a shortfall.*2021-12-31, in arrears.*the surrender deadline/s, /有缺口的单位.*2021-12-31，欠缴.*清缴截止日/s],
+    ['compliance', /Firms with a shortfall.*\d{4}-\d\d-\d\d.*the surrender deadline/s, /有缺口的单位.*\d{4}-\d\d-\d\d.*清缴截止日/s],
     ['approvals', new RegExp(`${market.PROPOSAL.content_sha256}.*Approve a proposal`, 's'), '内容哈希'],
     ['events', 'The latest event is number', '最新事件'],
     ['cluster', /Serving.*Missing precautions.*NO_ARCHIVE/s, /正常服务.*尚缺的防范措施.*NO_ARCHIVE/s],

@@ -15,7 +15,7 @@ const PAGE_ROWS = 1_000;
 const SHOWN = [
   ['report?date=2026-10-14', /Average price.*90\.27.*Composite index.*98\.14.*two figures.*CEA25.*auction.*258,301,176\.60/s, /成交均价.*90\.27.*综合价格.*98\.14.*两者口径不同.*CEA25.*258,301,176\.60/s],
   ['index?year=2026', /2026-10-14\s*98\.14\s*2025=100/, /权重.*2026-10-14\s*98\.14/s],
-  ['status?year=2020', /at least 10 firms.*2021-12-31.*in arrears/s, /不少于 10 家.*2021-12-31.*欠缴/s],
+  ['status?year=2020', /at least 10 firms.*2021-12-31.*\bopen\b/s, /不少于 10 家.*2021-12-31.*履约中/s],
   ['cancellations', MARKUP, MARKUP],
   ['reorganisations', 'Mergers and divisions', '合并与分立'],
 ];

@@ -7,6 +7,8 @@ import { READ_ONLY, MOMENT, fits, look, sees, seesRow, serve, turn } from './bro
 import { WORK, approve, byTwo, ctl, issue, market, officer } from './cluster.js';
 import { INSTRUMENT, MARKUP, allot, holder, letActAlone, newCode, withService } from './market.js';
 
+const DATE = /^\d{4}-\d\d-\d\d$/;
+
 export function setAside() {
   it('shows a firm its locks, on its account and among its events', async (t) => {
     const { account_id: house } = await officer('account open --uscc 91330100799655058B --name House --kind institution');
@@ -75,8 +77,8 @@ export function setAside() {
     const zh = { confirming: '待注销确认', approved: '已批准', giver: `CCER 注册登记系统：抵销项 ${offset}`, note: '省级主管部门已批准' };
     const row = (state, { giver }) => [surrender, state, account, 2020, 'CCER', '3,000', giver, MOMENT, /.*/];
     const firm = await serve(t, `firm-${account}`);
-    const ofFirm = (...tonnes) => [2020, '100,000', 0, ...tonnes, /^2021-12-31/, /./, '5,000'];
-    const ofProvince = (...tonnes) => [account, market.PROVINCE, '100,000', 0, ...tonnes, /^2021-12-31/];
+    const ofFirm = (...tonnes) => [2020, '100,000', 0, ...tonnes, DATE, /./, '5,000'];
+    const ofProvince = (...tonnes) => [account, market.PROVINCE, '100,000', 0, ...tonnes, DATE];
     const tabs = [];
     for (const [name, site, options, words, obligation] of [
       ['firm-en', firm, {}, en, ofFirm],
