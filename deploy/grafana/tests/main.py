@@ -9,7 +9,7 @@ import sys
 import tempfile
 import time
 from collections import Counter
-from datetime import datetime
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 from panels import BOARDS, every_panel, require_data, shown, variable_values
@@ -86,6 +86,15 @@ class Checks:
 
         eventually(check_deadline)
 
+    def enter_calendar(self) -> None:
+        """Enters the coming calendar, whose absence is a business alarm in December and January."""
+        today = datetime.now(timezone(timedelta(hours=8)))
+        year = today.year + (today.month > 1)
+        enter = f"parameter set closed-days 10-01..10-07 --year {year} --document notice"
+        proposal = self.cluster.run(OFFICER, enter)
+        approval = f"--proposal {proposal['proposal_id']} --sha256 {proposal['content_sha256']}"
+        self.cluster.run("registry-officer-2", f"control approve {approval}")
+
     def compare_with_status(self, killed: set[str]) -> None:
         """Compares the service dashboard with `cluster status`."""
         status = self.cluster.status()
@@ -144,6 +153,7 @@ class Checks:
 
     def the_day_dashboard_follows_each_step(self) -> None:
         (self.cluster.folder / "day.csv").write_text(TRADES)
+        self.enter_calendar()
 
         def step(identity: str, arguments: str) -> None:
             self.cluster.run(identity, f"day {arguments} --date {DAY}")

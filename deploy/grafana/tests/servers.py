@@ -53,7 +53,10 @@ class Cluster:
         endpoints = ",".join(node["endpoint"] for node in self.nodes)
         command = [str(self.programs / "registryctl"), "--output", "json", "--timeout", "60"]
         command += ["--endpoints", endpoints, "--identity", f"pki/{identity}", *arguments.split()]
-        environment = {"REGISTRYCTL_CONFIG": str(self.folder / "contexts.toml")}
+        environment = {
+            "REGISTRYCTL_CONFIG": str(self.folder / "contexts.toml"),
+            "XDG_STATE_HOME": str(self.folder / "state"),
+        }
         done = subprocess.run(
             command, cwd=self.folder, env=environment, capture_output=True, text=True, check=False
         )
