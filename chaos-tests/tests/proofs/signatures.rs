@@ -70,7 +70,6 @@ async fn a_banks_stolen_certificate_releases_nothing_once_the_bank_has_a_key() -
         pledge_id: 1,
         version: 3,
         quantity_tco2e: 1_000,
-        ..Default::default()
     });
     let of_another = RequestSignature::new(
         &SecretKey::from_pem(scene.read("new.key")?.as_bytes())?,

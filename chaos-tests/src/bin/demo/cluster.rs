@@ -102,6 +102,7 @@ pub(crate) async fn start(
     cluster.with_logs(operator.bootstrap_as(request).await.context("bootstrap"))?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, ACCOUNTS, 1_000, 1_000_000).await?;
+    registry_chaos_tests::market::enter_calendar(&cluster.officers()?).await?;
     let restored_links = prepare_restored(of, work_dir).await?;
 
     let restored = Path::new(RESTORED).join(TARGET);
