@@ -15,7 +15,7 @@ const PAGE_ROWS = 1_000;
 const SHOWN = [
   ['report?date=2026-10-14', /Average price.*90\.27.*Composite index.*98\.14.*two figures.*CEA25.*auction.*258,301,176\.60/s, /成交均价.*90\.27.*综合价格.*98\.14.*两者口径不同.*CEA25.*258,301,176\.60/s],
   ['index?year=2026', /2026-10-14\s*98\.14\s*2025=100/, /权重.*2026-10-14\s*98\.14/s],
-  ['status?year=2020', /at least 10 firms.*2021-12-31.*\bopen\b/s, /不少于 10 家.*2021-12-31.*履约中/s],
+  ['status?year=2020', /at least 10 firms.*2021-12-31.*open/s, /不少于 10 家.*2021-12-31.*履约中/s],
   ['cancellations', MARKUP, MARKUP],
   ['reorganisations', 'Mergers and divisions', '合并与分立'],
 ];
@@ -107,7 +107,7 @@ export function publicWall() {
     const names = Array.from({ length: PAGE_ROWS + 2 }, (_, place) => `Listed Power ${place + 1}`);
     for (const [province, firms] of [[42, names], [44, ['Elsewhere Power']]]) {
       const codes = firms.map(newCode);
-      await applyFile('emitters', 2022, ['uscc,name', ...firms.map((name, place) => `${codes[place]},${name}`)].join('\n'), province);
+      await applyFile('emitters', 2022, ['uscc,name,installation,class,capacity', ...firms.map((name, place) => `${codes[place]},${name},,,`)].join('\n'), province);
       await applyFile('verified-emissions', 2022, ['统一社会信用代码,核定排放量,核查报告哈希值', ...codes.map((code) => `${code},30000,${'ab'.repeat(32)}`)].join('\n'), province);
     }
     const page = await look(t, await serve(t, 'display-web', wall('public')), 'status?year=2022&province=42', { locale: 'zh', colorScheme: 'dark' });
