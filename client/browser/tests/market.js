@@ -132,9 +132,9 @@ export async function offerMany(count) {
   const { price, date } = await lastClose();
   return withService(seller(), 'pledge', 'PledgeService', async (call) => {
     const propose = (number, warning) => call('ProposePledge', {
-      pledgor_account: market.SELLER, pledgee_bank: BUSY_BANK, instrument: INSTRUMENT, quantity_tco2e: 1, from: 'POSITION_TRADING',
+      pledgor_account: market.SELLER, pledgee_bank: BUSY_BANK, instrument: INSTRUMENT, quantity_tco2e: 1, from: 'POSITION_TRADING', max_secured_yuan: '6.00',
       terms: {
-        contract: `loan ${number}`, principal_yuan: '5.00', max_secured_yuan: '6.00', maturity_date: market.MATURITY, reference_price_yuan: price, reference_date: date,
+        contract: `loan ${number}`, principal_yuan: '5.00', maturity_date: market.MATURITY, reference_price_yuan: price, reference_date: date,
         loan_to_value_bp: 5000, warning_price_yuan: warning, disposal_price_yuan: '8.00', cure_period_ms: 86_400_000,
       },
     });
