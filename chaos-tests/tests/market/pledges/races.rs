@@ -78,8 +78,8 @@ async fn the_same_tonnes_are_pledged_once_whichever_city_is_asked() -> anyhow::R
     for bank_id in BANKS {
         events += count_events(bank_in(&scene, bank_id, "wuhan")?.reads(), bank_id, last).await?;
     }
-    // Each race has two events: the offer and its withdrawal.
-    assert_eq!(events, 2 * RACERS as usize * RACES);
+    // Each race has three events: the offer, its maximum secured amount and its withdrawal.
+    assert_eq!(events, 3 * RACERS as usize * RACES);
     scene.audit().await
 }
 
