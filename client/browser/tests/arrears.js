@@ -13,7 +13,7 @@ export function arrears() {
 
   for (const [locale, word] of [['en', 'in arrears'], ['zh', '欠缴']]) {
     it(`shows officers and the public in ${locale} that a firm is in arrears`, async (t) => {
-      await sees(await look(t, await serve(t, 'registry-officer-1'), 'compliance', { locale }), '.obligations tbody', word);
+      await sees(await look(t, await serve(t, 'registry-officer-1'), 'compliance?year=2020', { locale }), '.obligations tbody', word);
       await sees(await look(t, await serve(t, 'display-arrears', wall('public')), 'status?year=2020', { locale }), 'section.status tbody', word);
     });
   }
