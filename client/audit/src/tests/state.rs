@@ -138,10 +138,8 @@ async fn the_state_of_another_release_is_rebuilt_and_its_root_is_compared() {
     let error = resumed(held_after(&steps), &state(&other[..middle])).await.expect_err("rewritten");
     assert!(matches!(error, AuditError::OtherRoot { .. }), "{error}");
 
-    let longer = Checkpoint { event_count: 46, root_sha256: [7; 32] };
-    let longer = AuditState::after(vec![longer], audit(&steps).expect("a good life"));
-    let error = resumed(held_after(&steps), &longer).await.expect_err("shortened");
-    assert!(error.to_string().ends_with("the journal has only 45 events"), "{error}");
+    let error = resumed(held_after(&steps[..middle]), &state(&steps)).await.expect_err("shortened");
+    assert!(error.to_string().ends_with(&format!("has only {middle} events")), "{error}");
 }
 
 #[test]
