@@ -13,6 +13,16 @@ use serde_json::Value;
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 const WRITE: &str = "account open --uscc 91330100799655058B --name Hang --timeout 120";
 
+/// Waits until a write has reached the node, and returns its request id.
+fn first_request_id(bed: &Bed) -> String {
+    let deadline = Instant::now() + SEND_TIMEOUT;
+    while bed.request_ids().is_empty() {
+        assert!(Instant::now() < deadline, "the write did not reach the node");
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    bed.request_ids().remove(0)
+}
+
 /// Starts a write and waits until the node has it. `signals` is an option of `env` that sets how
 /// the program inherits signals. Returns the process and the write's request id.
 fn start_write(bed: &Bed, signals: &str, flags: &[&str]) -> (Child, String) {
@@ -25,12 +35,8 @@ fn start_write(bed: &Bed, signals: &str, flags: &[&str]) -> (Child, String) {
         .stdin(Stdio::null())
         .stderr(Stdio::piped())
         .spawn();
-    let deadline = Instant::now() + SEND_TIMEOUT;
-    while bed.request_ids().is_empty() {
-        assert!(Instant::now() < deadline, "the write did not reach the node");
-        std::thread::sleep(Duration::from_millis(10));
-    }
-    (child.expect("the program starts"), bed.request_ids().remove(0))
+    let request_id = first_request_id(bed);
+    (child.expect("the program starts"), request_id)
 }
 
 /// Sends signals in order. Returns the signal that ended the process, and its standard error.
@@ -103,16 +109,12 @@ fn hanging_move(bed: &Bed) -> (Child, String) {
     let hang = bed.dir.path().join("hang");
     std::fs::write(&hang, "").expect("a file");
     let child = move_command(bed, "--quantity 5 --timeout 120").spawn().expect("the program");
-    let deadline = Instant::now() + SEND_TIMEOUT;
-    while bed.request_ids().is_empty() {
-        assert!(Instant::now() < deadline, "the write did not reach the node");
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    let request_id = first_request_id(bed);
     // A stopped process keeps its lock, and does not retry.
     let stop = format!("kill -s STOP {}", child.id());
     assert!(Command::new("/bin/sh").args(["-c", &stop]).status().expect("a shell").success());
     std::fs::remove_file(hang).expect("a file");
-    (child, bed.request_ids().remove(0))
+    (child, request_id)
 }
 
 /// Kills a move of 5 t whose request has reached the node, and returns its request id.
