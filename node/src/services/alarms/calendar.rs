@@ -4,33 +4,25 @@ use registry_ledger::{Date, Ledger};
 
 use super::{Alarm, Code, messages};
 
-/// Returns an alarm from 1 December to 31 January if the new year has no trading calendar.
-///
-/// Under `basic` controls, there is no alarm if the previous year has no calendar either, as on a
-/// test system.
+/// Returns an alarm from 1 December to 31 January if the new year has no trading calendar. A
+/// registry without instruments cannot trade, and needs no calendar.
 pub(super) fn of(ledger: &Ledger, today: Date) -> Option<Alarm> {
-    let year = missing_year(today, ledger.is_strict_on(today), |year| ledger.has_calendar(year))?;
-    Some(Alarm::new(Code::CalendarMissing, messages::calendar_missing(year)))
+    let year = new_year(today).filter(|year| !ledger.has_calendar(*year))?;
+    let can_trade = !ledger.instruments().is_empty();
+    can_trade.then(|| Alarm::new(Code::CalendarMissing, messages::calendar_missing(year)))
 }
 
-fn missing_year(today: Date, is_strict: bool, has_calendar: impl Fn(u32) -> bool) -> Option<u32> {
-    let year = match (today.yyyymmdd() / 10_000, today.yyyymmdd() / 100 % 100) {
-        (year, 12) => year + 1,
-        (year, 1) => year,
-        _ => return None,
-    };
-    (!has_calendar(year) && (is_strict || has_calendar(year - 1))).then_some(year)
+fn new_year(today: Date) -> Option<u32> {
+    match (today.yyyymmdd() / 10_000, today.yyyymmdd() / 100 % 100) {
+        (year, 12) => Some(year + 1),
+        (year, 1) => Some(year),
+        _ => None,
+    }
 }
 
 #[test]
-fn the_alarm_starts_on_1_december_and_ends_when_the_calendar_is_entered() {
-    let missing = |today, is_strict, years: &[u32]| {
-        missing_year(Date::parse(today).expect("a date"), is_strict, |year| years.contains(&year))
-    };
-    assert_eq!(missing("2026-11-30", false, &[2026]), None);
-    assert_eq!(missing("2026-12-01", false, &[2026]), Some(2027));
-    assert_eq!(missing("2027-01-01", false, &[2026]), Some(2027));
-    assert_eq!(missing("2026-12-01", false, &[2026, 2027]), None);
-    assert_eq!(missing("2026-12-01", false, &[]), None);
-    assert_eq!(missing("2026-12-01", true, &[]), Some(2027));
+fn the_calendar_is_checked_in_december_and_january() {
+    let days = ["2026-11-30", "2026-12-01", "2027-01-31", "2027-02-01"];
+    let years = days.map(|today| new_year(Date::parse(today).expect("a date")));
+    assert_eq!(years, [None, Some(2027), Some(2027), None]);
 }
