@@ -74,7 +74,6 @@ pub mod sample;
 pub mod sealed_override;
 mod settlement;
 mod transport;
-pub mod upgrade;
 pub mod workflow;
 
 pub use registry_core::{amount, folder, formats, key_file, pem, signed};

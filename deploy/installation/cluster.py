@@ -1,7 +1,7 @@
 """The installed registry: its nodes, the operators' machine, and the states to wait for."""
 
 import re
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -104,17 +104,15 @@ class Cluster:
 
         return eventually(check)
 
-    def await_healthy(
-        self, status: Command | str = "registryctl cluster status", alarms: Collection[str] = ()
-    ) -> Json:
-        """Waits until exactly the members respond, and only the given alarms are active."""
+    def await_healthy(self, status: Command | str = "registryctl cluster status") -> Json:
+        """Waits until exactly the members respond, and no alarm is active."""
         self.await_level(status)
 
         def check() -> Json:
             response = self.office.query(status)
             require_equal(response["answering_nodes"], len(self.members), "answering_nodes")
             active = response.get("node_alarms", [])
-            require({alarm["code"] for alarm in active} == set(alarms), f"alarms: {active}")
+            require(not active, f"alarms: {active}")
             return response
 
         return eventually(check)

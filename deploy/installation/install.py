@@ -132,11 +132,9 @@ def enter_calendar(cluster: Cluster) -> None:
     cluster.approve(proposal, show.typed_by(checker), approve.typed_by(checker))
 
 
-def bootstrap(cluster: Cluster, rules: int | None = None) -> None:
+def bootstrap(cluster: Cluster) -> None:
     form, status = _first_start_commands()[3:]
-    if rules is not None:
-        form = form.filled({"bootstrap": f"bootstrap --rules {rules}"})
     require_equal(cluster.office.query(form)["cluster_id"], cluster.cluster_id, "cluster_id")
     enter_calendar(cluster)
-    cluster.await_healthy(status, alarms=[] if rules is None else ["RULES_BEHIND"])
+    cluster.await_healthy(status)
     in_parallel(lambda node: eventually(lambda: metrics_page(node, "/serving")), cluster.nodes())

@@ -1,7 +1,6 @@
 """Follows "Installing from a topology file" in docs/operation/install.md, over real SSH."""
 
 import re
-from collections.abc import Collection
 
 from checks import eventually, require, require_equal
 from cluster import Cluster, Node, download, in_parallel
@@ -192,11 +191,8 @@ def check_upgrade_is_refused(cluster: Cluster, cause: str, options: str = "") ->
     require_equal(state(), before, "the nodes' processes and configurations")
 
 
-def check_upgrade(cluster: Cluster, alarms: Collection[str] = ()) -> None:
-    """Every node must run the newly installed program, and the leader must be restarted last.
-
-    Afterwards, only the given alarms may be active.
-    """
+def check_upgrade(cluster: Cluster) -> None:
+    """Every node must run the newly installed program, and the leader must be restarted last."""
 
     def program_file(node: Node) -> str:
         return node.terminal.run(f"stat -L -c %i /proc/{node.unit_property('MainPID')}/exe")
@@ -211,4 +207,4 @@ def check_upgrade(cluster: Cluster, alarms: Collection[str] = ()) -> None:
     order = re.findall(r"TASK \[Restart the node\].*\nchanged: \[(.*)\]", output)
     require_equal(sorted(order), sorted(cluster.members), "the restarted nodes")
     require_equal(order[-1], leader, "the node that was restarted last")
-    cluster.await_healthy(alarms=alarms)
+    cluster.await_healthy()

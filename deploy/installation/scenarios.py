@@ -20,6 +20,7 @@ from books import BANK, OFFICER, Books
 from checks import Failure, eventually, require, require_equal, step
 from cluster import Cluster, Lab, Node, in_parallel
 from packages import Release
+from pages import Command
 
 CLUSTER_ID = "carbon-registry"
 
@@ -163,7 +164,16 @@ def _previous_release(lab: Lab) -> Release:
 
 def _settle_under_previous_rules(cluster: Cluster) -> Books:
     """In a registry of the previous release, an officer books the deposits by default."""
-    return _settle(cluster, depositor=OFFICER)
+    books = _settle(cluster, depositor=OFFICER)
+    with step("the bank takes over the deposits before the upgrade"):
+        strict = Command("registryctl parameter set controls strict --document upgrade")
+        show = Command("registryctl control show --proposal N")
+        approve = Command("registryctl control approve --proposal N --sha256 HASH")
+        checker = "registry-officer-2"
+        proposal = cluster.office.query(strict.typed_by(OFFICER))
+        cluster.approve(proposal, show.typed_by(checker), approve.typed_by(checker))
+        books.depositor = BANK
+    return books
 
 
 def _recover_with_old_override(cluster: Cluster, books: Books) -> None:
@@ -177,8 +187,7 @@ def rolling_upgrade(lab: Lab) -> None:
     previous = _previous_release(lab)
     cluster = _install(lab, previous)
     with step("the previous release forms a cluster"):
-        # With older rules in force, the runbook's last step has a version to activate.
-        install.bootstrap(cluster, rules=upgrade.rules_known(cluster) - 1)
+        install.bootstrap(cluster)
         city.issue_override(cluster, "shanghai")
     books = _settle_under_previous_rules(cluster)
     leader = cluster.await_level()["leader_name"]
@@ -191,8 +200,7 @@ def rolling_upgrade(lab: Lab) -> None:
             upgrade.upgrade_node(cluster, node, lab.release)
     with step("the newest rules are activated"):
         upgrade.upgrade_office(cluster, lab.release)
-        upgrade.activate_rules(cluster)
-        books.depositor = BANK
+        upgrade.await_newest_rules(cluster)
         books.check()
         in_parallel(service.check_confinement, cluster.nodes())
     _recover_with_old_override(cluster, books)
@@ -292,10 +300,9 @@ def playbook_upgrade(lab: Lab) -> None:
         upgrade.upgrade_office(cluster, lab.release)
         playbooks.provide_packages(cluster, lab.release)
         with upgrade.deposits_meanwhile(books):
-            playbooks.check_upgrade(cluster, alarms=["RULES_BEHIND"])
+            playbooks.check_upgrade(cluster)
     with step("the newest rules are activated"):
-        upgrade.activate_rules(cluster)
-        books.depositor = BANK
+        upgrade.await_newest_rules(cluster)
         books.check()
         books.audit()
     with step("the nodes and their firewalls start after a power failure"):

@@ -16,8 +16,7 @@ DEPOSIT_INTERVAL = 0.5
 
 def _commands() -> list[Command]:
     return runbook("rolling-upgrade", "Steps").commands(
-        *("can-stop", "systemctl stop", "apt install", "systemctl start", "status"),
-        *("rules activate", "control show", "control approve"),
+        "can-stop", "systemctl stop", "apt install", "systemctl start", "status"
     )
 
 
@@ -44,7 +43,7 @@ def _running_program(node: Node) -> str:
 
 
 def _restart_with(cluster: Cluster, node: Node, release: Release, install: Command) -> None:
-    can_stop, stop, _, start, status = (c.filled({"wh-1": node.name}) for c in _commands()[:5])
+    can_stop, stop, _, start, status = (c.filled({"wh-1": node.name}) for c in _commands())
     before = _running_program(node)
     download(release, node.host)
     eventually(lambda: cluster.office.run(can_stop))
@@ -72,19 +71,12 @@ def upgrade_office(cluster: Cluster, release: Release) -> None:
     cluster.release = release
 
 
-def rules_known(cluster: Cluster) -> int:
-    """The newest rules that all nodes support. Before the bootstrap the status exits with 1."""
-    nodes = cluster.office.query("registryctl cluster status", 0, 1)["nodes"]
-    return min(int(node["rules_known"]) for node in nodes)
-
-
-def activate_rules(cluster: Cluster) -> None:
-    office = cluster.office
-    activate, show, approve = _commands()[5:]
+def await_newest_rules(cluster: Cluster) -> None:
     status, record = runbook("rolling-upgrade", "Verify the result").commands("status", "record")
-    newest = rules_known(cluster)
-    for version in range(office.query(record)["rules_version"] + 1, newest + 1):
-        cluster.approve(office.query(activate.filled({"3": version})), show, approve)
-    versions = {node["version"] for node in cluster.await_healthy(status)["nodes"]}
-    require_equal(len(versions), 1, f"the number of versions in {versions}")
-    require_equal(office.query(record)["rules_version"], newest, "rules_version")
+    nodes = cluster.await_healthy(status)["nodes"]
+    releases = {(node["version"], node["rules_known"]) for node in nodes}
+    require_equal(len(releases), 1, f"the number of releases in {releases}")
+    newest = nodes[0]["rules_known"]
+    eventually(
+        lambda: require_equal(cluster.office.query(record)["rules_version"], newest, "the rules")
+    )

@@ -595,7 +595,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Every node supports a newer rules version than the version in force"
+          summary: "The newest rules are not in force, because a member is down or not upgraded"
           runbook: docs/runbooks/rolling-upgrade.md
 
   - name: registry-service

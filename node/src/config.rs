@@ -48,7 +48,7 @@ pub struct Config {
     #[serde(default)]
     pub dial: Vec<DialConfig>,
     /// Newest rules version that this node applies. It cannot be set in the file. It is the newest
-    /// version that the binary supports, unless `--rules-up-to` lowers it to rehearse an upgrade.
+    /// version that the binary supports, unless a test lowers it to imitate an earlier release.
     #[serde(skip, default = "rules_known")]
     pub rules_known: u32,
     /// Offset added to this node's clock. It cannot be set in the file. It is 0, unless

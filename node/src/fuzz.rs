@@ -11,7 +11,7 @@ use registry_proto::storage::LogCommand;
 use tokio::sync::mpsc;
 
 use crate::consensus_types::EntryContent;
-use crate::consensus_types::{Vote, wire};
+use crate::consensus_types::wire;
 use crate::raft::commands::Commands;
 use crate::raft::recovery::plan::decode_plan;
 use crate::raft::snapshots::receive::{self, Arrival};
@@ -79,11 +79,7 @@ pub fn peer_message(kind: usize, bytes: &[u8]) -> Option<Vec<u8>> {
     match kind {
         0 => pass(bytes, wire::append_in, wire::append_out),
         1 => pass(bytes, wire::append_result_in, wire::append_result_out),
-        2 => pass(
-            bytes,
-            |it| wire::vote_request_in(it, Vote::new_committed(1, 11)),
-            wire::vote_request_out,
-        ),
+        2 => pass(bytes, wire::vote_request_in, wire::vote_request_out),
         3 => pass(bytes, wire::vote_reply_in, wire::vote_reply_out),
         4 => pass(bytes, wire::transfer_in, wire::transfer_out),
         5 => pass(bytes, wire::transfer_reply_in, wire::transfer_reply_out),

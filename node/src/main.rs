@@ -10,7 +10,6 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{ArgGroup, Parser};
-use registry_ledger::RULES_KNOWN;
 use registry_node::{
     Config, LogFormat, RecentLog, RestoreOrder, RunsTwice, needs_other_certificates,
     needs_other_folder, needs_other_version,
@@ -56,10 +55,6 @@ struct Args {
     /// Fail unless the restored entries reach this ledger time, in Unix milliseconds.
     #[arg(long, value_name = "MS", requires = "restore")]
     expect_until_ms: Option<i64>,
-    /// Rehearse an upgrade: support the rules only up to this version, like an older release. The
-    /// node stops when a newer version is activated.
-    #[arg(long, value_name = "VERSION", value_parser = clap::value_parser!(u32).range(1..=i64::from(RULES_KNOWN)))]
-    rules_up_to: Option<u32>,
     /// Rehearse clock skew: add this many milliseconds to the node's clock. May be negative.
     #[arg(
         long,
@@ -100,7 +95,7 @@ fn main() -> ExitCode {
     // Everything that a node or a restore writes can contain the ledger's data.
     rustix::process::umask(Mode::RWXG | Mode::RWXO);
     // `--config` is required unless a subcommand was given.
-    let config = match Config::load(&args.config.unwrap_or_default()) {
+    let mut config = match Config::load(&args.config.unwrap_or_default()) {
         Ok(config) => config,
         Err(error) => {
             eprintln!("registry-node: {error}");
@@ -115,15 +110,6 @@ fn main() -> ExitCode {
     start_logging(&config);
     #[cfg(feature = "planted")]
     plant_bug();
-    let mut config = config;
-    if let Some(rules) = args.rules_up_to {
-        tracing::warn!(
-            rules,
-            known = RULES_KNOWN,
-            "upgrade rehearsal: this node will not apply later versions of the rules"
-        );
-        config.rules_known = rules;
-    }
     if args.clock_offset_ms != 0 {
         tracing::warn!(
             offset_ms = args.clock_offset_ms,

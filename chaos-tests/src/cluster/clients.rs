@@ -1,11 +1,8 @@
 //! Clients of a running cluster, with the identities of its development CA.
 
 use std::fs;
-use std::ops::RangeInclusive;
 
 use registry_client::BankClient;
-use registry_client::proto::RulesActivation;
-use registry_client::proto::controlled_command::Command;
 use registry_client::sample::SETTLEMENT_BANKS;
 use registry_client::{
     Connector, ExchangeClient, Identity, OperatorClient, RegistryClient, SERVER_NAME, TwoOfficers,
@@ -82,19 +79,6 @@ impl Cluster {
     /// When the certificate cannot be read.
     pub fn bank_of(&self, account_id: u64) -> anyhow::Result<BankClient> {
         self.bank(crate::market::bank_of(account_id))
-    }
-
-    /// Has two officers activate these versions of the rules, in order.
-    ///
-    /// # Errors
-    /// When the cluster refuses or does not respond.
-    pub async fn activate_rules(&self, versions: RangeInclusive<u32>) -> anyhow::Result<()> {
-        let officers = self.officers()?;
-        for rules_version in versions {
-            let activation = RulesActivation { rules_version, document: "decision 1".to_owned() };
-            officers.carry_out("", Command::RulesActivation(activation)).await?;
-        }
-        Ok(())
     }
 
     /// The exchange's client.

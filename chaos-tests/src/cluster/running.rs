@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail};
 use registry_client::pki;
-use registry_client::proto::BootstrapRequest;
 use registry_client::proto::{BootstrapReply, GetStatusReply};
 
 use super::config::NodeConfig;
@@ -38,8 +37,6 @@ pub struct Cluster {
     plan: ClusterPlan,
     /// How far the clock of each node that is started is ahead of the machine's clock.
     clock_offset_ms: i64,
-    /// Further arguments for each node that is started.
-    node_arguments: &'static [&'static str],
     pub(super) watcher: Watcher,
 }
 
@@ -121,8 +118,7 @@ impl Cluster {
         });
         let (nodes, watcher) = (nodes.collect(), Watcher::default());
         let clock_offset_ms = clock_offset_ms(plan.start_time_ms);
-        let mut cluster =
-            Self { nodes, links, binary, plan, clock_offset_ms, node_arguments: &[], watcher };
+        let mut cluster = Self { nodes, links, binary, plan, clock_offset_ms, watcher };
         cluster.start_all(&cluster.node_ids()).await?;
         Ok(cluster)
     }
@@ -145,17 +141,7 @@ impl Cluster {
     /// # Errors
     /// When no node accepts.
     pub async fn bootstrap(&self) -> anyhow::Result<BootstrapReply> {
-        self.bootstrap_with_rules(0).await
-    }
-
-    /// The same of a registry that begins with this version of the rules.
-    ///
-    /// # Errors
-    /// As [`Cluster::bootstrap`].
-    pub async fn bootstrap_with_rules(&self, version: u32) -> anyhow::Result<BootstrapReply> {
-        let operator = self.operator()?.with_timeout(BOOTSTRAP_TIMEOUT);
-        let request = BootstrapRequest { rules_version: version, ..Default::default() };
-        let formed = operator.bootstrap_as(request).await;
+        let formed = self.operator()?.with_timeout(BOOTSTRAP_TIMEOUT).bootstrap("").await;
         self.with_logs(formed.context("bootstrap"))
     }
 
@@ -166,11 +152,6 @@ impl Cluster {
     pub fn run_by(&mut self, program: Option<&Path>) -> anyhow::Result<()> {
         self.binary = program.map_or_else(this_build, |program| Ok(program.to_owned()))?;
         Ok(())
-    }
-
-    /// Gives these further arguments to every node that starts from now on.
-    pub fn set_node_arguments(&mut self, arguments: &'static [&'static str]) {
-        self.node_arguments = arguments;
     }
 
     /// SIGKILL.
@@ -342,7 +323,7 @@ impl Cluster {
         let path = node.planned.config_path.to_string_lossy().into_owned();
         let log = self.log_path(config);
         let offset = format!("--clock-offset-ms={}", self.clock_offset_ms);
-        let mut arguments = [&["--config", &path], self.node_arguments, more].concat();
+        let mut arguments = [&["--config", &path], more].concat();
         arguments.extend((self.clock_offset_ms != 0).then_some(offset.as_str()));
         let work_dir = &self.plan.work_dir;
         let process = Managed::start(&config.node.name, &self.binary, &arguments, work_dir, &log)?;

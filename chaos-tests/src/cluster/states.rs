@@ -121,6 +121,17 @@ impl Cluster {
         self.with_logs(found.await)
     }
 
+    /// Waits until the leader has activated the newest rules that it supports.
+    ///
+    /// # Errors
+    /// As [`Cluster::status_when`].
+    pub async fn newest_rules_in_force(&self) -> anyhow::Result<()> {
+        let has_newest = |status: &GetStatusReply| {
+            status.topology.as_ref().is_some_and(|it| it.rules_version == status.rules_known)
+        };
+        self.leader_when("the newest rules", has_newest).await.map(drop)
+    }
+
     /// Waits until the statuses of all running nodes satisfy `is_wanted` at the same time, and
     /// returns them.
     ///

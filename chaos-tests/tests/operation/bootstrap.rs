@@ -61,32 +61,6 @@ async fn a_cluster_takes_no_writes_before_its_bootstrap_and_bootstraps_once() ->
     Ok(())
 }
 
-/// A member that is not upgraded yet keeps the others from newer rules, and is not stopped
-/// by them; once it is upgraded, an alarm tells what waits.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_registry_begins_with_the_newest_rules_that_every_member_knows() -> anyhow::Result<()> {
-    let plan = scratch::plan("bootstrap-rules", Layout::DualCity, |_| {})?;
-    let mut cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
-    let known = cluster.all_statuses().await?[0].rules_known;
-    let earlier = cluster.nodes_in("wuhan")[2];
-    cluster.relaunch_with(earlier, &["--rules-up-to", "3"]).await?;
-    let refused = cluster.operator()?.bootstrap_with_rules("", 4).await.expect_err("not known");
-    assert!(refused.to_string().contains("supports only versions up to 3"), "{refused}");
-    assert_eq!(cluster.bootstrap().await?.rules_version, 3);
-
-    cluster.stop(earlier).await?;
-    cluster.restart(earlier).await?;
-    let alarm =
-        format!("every node supports version {known} of the rules, but version 3 is in force");
-    cluster.leader_when(&alarm, |it| it.alarms.iter().any(|text| text.contains(&alarm))).await?;
-    cluster.activate_rules(4..=known).await?;
-    enter_calendar(&cluster.officers()?).await?;
-    super::all_are_well(&cluster).await?;
-    cluster.agreed_state(DEADLINE).await?;
-    cluster.registryctl("auditor-1", ["audit"]).await?;
-    Ok(())
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn one_city_alone_forms_no_dual_city_cluster() -> anyhow::Result<()> {
     let plan = scratch::plan("bootstrap-one-city", Layout::DualCity, |_| {})?;

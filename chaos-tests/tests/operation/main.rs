@@ -33,7 +33,6 @@ mod serving;
 mod slow_member;
 mod switchover;
 mod twins;
-mod upgrade;
 mod witnessed;
 
 use std::time::Duration;
@@ -57,31 +56,26 @@ async fn start(
     layout: Layout,
     spares: &[(u64, &str, &str)],
 ) -> anyhow::Result<Cluster> {
-    start_with(name, layout, spares, 0, |_| {}).await
+    start_with(name, layout, spares, |_| {}).await
 }
 
 /// The same on a machine that may be busy with other things: nobody loses the lead by it.
 async fn start_steady(name: &str, layout: Layout) -> anyhow::Result<Cluster> {
-    start_with(name, layout, &[], 0, RaftSection::keep_leader).await
+    start_with(name, layout, &[], RaftSection::keep_leader).await
 }
 
-/// With a registry that begins with this version of the rules; with the newest when it is 0.
 async fn start_with(
     name: &str,
     layout: Layout,
     spares: &[(u64, &str, &str)],
-    rules: u32,
     adjust: impl Fn(&mut RaftSection),
 ) -> anyhow::Result<Cluster> {
     let plan = scratch::plan(name, layout, adjust)?.with_spares(spares)?;
     let cluster = Cluster::start(plan, RTT).await?;
-    cluster.bootstrap_with_rules(rules).await?;
+    cluster.bootstrap().await?;
     cluster.leader().await?;
     Market::set_up(&cluster.officers()?, 2, 100, 0).await?;
-    // The first rules have no calendar.
-    if rules == 0 {
-        enter_calendar(&cluster.officers()?).await?;
-    }
+    enter_calendar(&cluster.officers()?).await?;
     Ok(cluster)
 }
 

@@ -72,7 +72,7 @@ async fn changes(cluster: &Cluster) -> anyhow::Result<Vec<String>> {
 async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_places()
 -> anyhow::Result<()> {
     let spares = [(14, "sh-4", "shanghai"), (15, "sh-5", "shanghai")];
-    let mut cluster = start_with("return-taken-back", Layout::DualCity, &spares, 1, |_| {}).await?;
+    let mut cluster = start_with("return-taken-back", Layout::DualCity, &spares, |_| {}).await?;
     let leave = ["failover", "leave", "--city", "shanghai", "--document", "change 7"];
     let back = ["failover", "return", "--city", "shanghai", "--document", "change 7 is done"];
     cluster.by_two_operators(&leave).await?;
@@ -81,14 +81,11 @@ async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_
 
     // One of three nodes is no majority of the city: the return waits for the others.
     cluster.by_two_operators(&back).await?;
-    let refused = cluster.by_two_operators(&leave).await.expect_err("by the first rules");
-    assert!(refused.to_string().contains("VOTERS_CHANGING"), "{refused}");
     let waits = record(&cluster, "the record", |_| true).await?;
     assert_eq!(voters(&waits), [[21, 22, 23]]);
     assert!(waits.one_city.expect("as before").returning);
 
-    // By the third rules it is taken back, and the city is out as before.
-    cluster.activate_rules(2..=3).await?;
+    // The return is cancelled, and the city is out as before.
     cluster.by_two_operators(&leave).await?;
     let out = record(&cluster, "shanghai to be out again", |topology| {
         topology.in_force == topology.commanded
@@ -118,15 +115,11 @@ async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_
     assert_eq!(voters(&whole), [[11, 14, 15], [21, 22, 23]]);
     assert_eq!(cluster.held_states(DEADLINE).await?.len(), 6);
     cluster.agreed_state(DEADLINE).await?;
-    // Later rules wait to be activated until then, which is an alarm.
-    let known = cluster.leader().await?.rules_known;
-    cluster.activate_rules(4..=known).await?;
-    enter_calendar(&cluster.officers()?).await?;
     all_are_well(&cluster).await?;
     cluster.registryctl("auditor-1", ["audit"]).await?;
     let [left, returning, confirmed] = ["CITY_LEFT", "CITY_RETURNING", "VOTERS_CONFIRMED"];
-    let [rules, admitted, seated] = ["RULES_ACTIVATED", "NODE_ADMITTED", "NODE_SEATED"];
-    let taken_back = [left, confirmed, returning, rules, rules, left, confirmed];
+    let [admitted, seated] = ["NODE_ADMITTED", "NODE_SEATED"];
+    let taken_back = [left, confirmed, returning, left, confirmed];
     let replaced = [admitted, seated, admitted, seated, returning, confirmed];
     let later = (4..=known).map(|_| rules);
     let expected: Vec<_> = taken_back.into_iter().chain(replaced).chain(later).collect();

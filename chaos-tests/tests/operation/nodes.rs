@@ -7,7 +7,7 @@ use super::{DEADLINE, all_are_well, nobody_noticed, probes, record, start_with, 
 
 /// Who joins and who goes is decided here, not by an election.
 async fn start(name: &str, spares: &[(u64, &str, &str)]) -> anyhow::Result<Cluster> {
-    start_with(name, Layout::DualCity, spares, 0, RaftSection::keep_leader).await
+    start_with(name, Layout::DualCity, spares, RaftSection::keep_leader).await
 }
 
 async fn seat(cluster: &Cluster, id: &str, replaces: &str) -> anyhow::Result<String> {

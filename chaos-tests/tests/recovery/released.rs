@@ -73,15 +73,13 @@ async fn the_data_of_a_release_opens_and_adds_up() -> anyhow::Result<()> {
     }
     cluster.interrupt_starts().await?;
     cluster.start_all(&cluster.node_ids()).await?;
-    cluster.leader().await?;
+    cluster.newest_rules_in_force().await?;
     cluster.with_logs(adds_up(&cluster, &expected).await)?;
     cluster.with_logs(is_proven(&cluster, &expected).await)
 }
 
 /// Its events are in the tree that is signed today, and are not published, for they have no salt.
 async fn is_proven(cluster: &Cluster, expected: &Expected) -> anyhow::Result<()> {
-    let in_force = cluster.leader().await?.topology.context("a record")?.rules_version;
-    cluster.activate_rules(in_force + 1..=registry_ledger::PROOFS).await?;
     let policy = set_policy(cluster, "ets.example/released").await?;
     let proofs = |user| cluster.connect_as(user).map(ProofClient::new);
     let (officer, bank) = (proofs("registry-officer-1")?, proofs("bank-102")?);

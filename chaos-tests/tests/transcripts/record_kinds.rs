@@ -116,10 +116,6 @@ async fn the_allocations_that_bbe6f6ea_stored_become_entitlements() -> anyhow::R
     let expected = [20_034, 10_200 + 9_534, 300];
     assert_eq!(entitlement_totals(&cluster).await?, expected);
 
-    let proposal = run(&cluster, "cluster rules activate --to 16 --document upgrade").await?;
-    let hash = proposal["content_sha256"].as_str().context("no hash")?;
-    let approve = format!("control approve --proposal {} --sha256 {hash}", proposal["proposal_id"]);
-    cluster.registryctl("registry-officer-2", approve.split(' ')).await?;
     cluster.stop_all().await?;
     let kinds = stored_kinds(&data.join("ledger"))?;
     assert_eq!([85, 86, 112].map(|kind| kinds.contains(&kind)), [false, false, true]);

@@ -16,9 +16,6 @@ const CLUSTER: Registry = Registry::on_six_nodes("0dcf0ebf/cluster");
 /// A new registry cannot have basic controls, so only this registry's stored data is tested.
 const BASIC: Registry = Registry::on_one_node("0dcf0ebf/basic");
 
-/// Keeps nodes from raising the rules of stored data, which would change its events and digests.
-const RELEASED_RULES_ONLY: &[&str] = &["--rules-up-to", "16"];
-
 /// A registry that a release ran.
 struct Registry {
     /// The directory of its files, below `../released`.
@@ -57,9 +54,7 @@ impl Registry {
     /// nodes then restart as they would in production, and the journal must pass the audit.
     async fn open_stored_data(&self) -> anyhow::Result<()> {
         let mut session = self.start("stored", Programs::of_this_build()?).await?;
-        session.cluster.set_node_arguments(RELEASED_RULES_ONLY);
         replay(&format!("{}/stored", self.directory), &mut session).await?;
-        session.cluster.set_node_arguments(&[]);
         session.direct("restart", "").await?;
         session.direct("settle", "").await?;
         session.cluster.registryctl("auditor-1", ["audit"]).await.map(drop)

@@ -5,7 +5,7 @@ use anyhow::{bail, ensure};
 use crate::allowed::AllowedDifferences;
 use crate::pattern::{self, Detail};
 use crate::session::Session;
-use crate::transcript::{Action, read_chapters, released_path};
+use crate::transcript::{Action, Outcome, read_chapters, released_path};
 
 /// Fails unless the outcomes differ from the recorded ones by exactly the listed differences.
 pub(crate) async fn replay(transcript: &str, session: &mut Session) -> anyhow::Result<()> {
@@ -44,6 +44,11 @@ async fn replay_step(
             return session.direct(directive, content).await.map(|()| None);
         }
     };
+    if let Some(checkpoint) = stored_checkpoint(command, recorded) {
+        let audit = format!("registry-officer-1 audit --checkpoint {checkpoint}");
+        let (actual, _) = session.run(&audit).await?;
+        return Ok((actual.exit_code != 0).then(|| format!("{audit}\n    {actual:?}")));
+    }
     let (actual, detail) = session.run(command).await?;
     let mut recorded = recorded.clone();
     if detail != Detail::Stored {
@@ -56,4 +61,13 @@ async fn replay_step(
     let changes = pattern::changes(&recorded, &actual);
     let is_expected = changes.is_empty() || allowed.allow(command, &changes);
     Ok((!is_expected).then(|| format!("{command}\n    {}", changes.join("\n    "))))
+}
+
+/// Returns the size and the root of a release's stored journal, if this step recorded them. The
+/// activation of the newest rules has added events since, so the journal must only begin with them.
+fn stored_checkpoint<'a>(command: &str, recorded: &'a Outcome) -> Option<&'a str> {
+    let reads_journal = command.ends_with(" audit") || command.ends_with(" journal show");
+    let output =
+        recorded.output.first().filter(|_| reads_journal && command.starts_with("[stored]"));
+    output?["checkpoint"].as_str()
 }

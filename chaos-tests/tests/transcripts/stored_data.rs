@@ -63,5 +63,5 @@ async fn run_tar(
 
 async fn start_again(cluster: &mut Cluster) -> anyhow::Result<()> {
     cluster.start_all(&cluster.node_ids()).await?;
-    cluster.leader().await.map(drop)
+    cluster.newest_rules_in_force().await
 }

@@ -68,7 +68,6 @@ const LINES: &[&str] = &[
     "doctor --store s.toml",
     "support-bundle --out bundle.zip",
     "cluster bootstrap --endpoints 127.0.0.1:7111,127.0.0.1:7112",
-    "cluster rules activate --to 2 --document D --dry-run",
     "backup create --out b --node sh-2 --limit-mb-per-s 50 --peer-ca peer-ca.pem",
     "backup verify b --peer-ca peer-ca.pem --archive a",
     "backup verify --archive a",
@@ -511,7 +510,6 @@ const LISTS: [(&str, &str, &str); 10] = [
     ("trades", "day retry-held --date 2021-12-16 --trades", "1,2"),
     ("trades", "day fail-held --date 2021-12-16 --trades", "1,2"),
     ("applications", "carry-over process --document D --applications", "1,2"),
-    ("without", "cluster rules activate --to 2 --document D --without", "sh-1,wh-1"),
     ("sectors", "account sectors --account 1 --document D --sectors", "steel,power"),
     ("identities", "control person --person P --document D --identities", "registry/a,registry/b"),
 ];

@@ -158,7 +158,6 @@ impl World {
             observation.check_stop(&self.stopped),
             planned.map(|planned| observation.preflight(planned)),
             crate::common_log_index(&observation.nodes),
-            crate::upgrade::check_activation(&observation.nodes, 1, &[]),
         );
         format!("{verdicts:?}")
     }

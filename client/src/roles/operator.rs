@@ -162,22 +162,8 @@ impl OperatorClient {
     /// Any [`ClientError`]. The call is not retried after `Unknown`: use
     /// [`OperatorClient::statuses`] to see whether the cluster was formed.
     pub async fn bootstrap(&self, recovery_city: &str) -> Result<BootstrapReply, ClientError> {
-        self.bootstrap_with_rules(recovery_city, 0).await
-    }
-
-    /// Bootstraps the cluster with this version of the rules. 0 selects the latest version that
-    /// every member supports.
-    ///
-    /// # Errors
-    /// Same as [`OperatorClient::bootstrap`].
-    pub async fn bootstrap_with_rules(
-        &self,
-        recovery_city: &str,
-        rules_version: u32,
-    ) -> Result<BootstrapReply, ClientError> {
         let recovery_city = recovery_city.to_owned();
-        self.bootstrap_as(BootstrapRequest { recovery_city, rules_version, strict_controls: false })
-            .await
+        self.bootstrap_as(BootstrapRequest { recovery_city, ..Default::default() }).await
     }
 
     /// Bootstraps the cluster with all options of the request.

@@ -212,25 +212,16 @@ pub(crate) fn vote_request_out(request: &VoteRequest<TypeConfig>) -> peer::VoteR
     }
 }
 
-/// Decodes a request for a vote or a pre-vote. `own` is the receiving node's vote.
-///
-/// An older release asks to ignore the lease without naming the leader that it replaces. Such a
-/// candidate always campaigns in the term after that leader's term. The request therefore applies
-/// to this node's leader only if that leader has the preceding term, and a delayed request cannot
-/// depose a newer leader.
+/// Decodes a request for a vote or a pre-vote.
 pub(crate) fn vote_request_in(
     request: peer::VoteRequest,
-    own: Vote,
 ) -> Result<VoteRequest<TypeConfig>, Malformed> {
     let mut inner = VoteRequest::<TypeConfig>::new(
         vote_in(request.vote)?,
         optional_log_id(request.last_log_id)?,
     );
-    let is_next_term = own.leader_id.term + 1 == inner.vote.leader_id.term;
-    inner.leadership_transfer_from = match request.replaced_leader {
-        Some(leader) => Some(vote_in(Some(leader))?),
-        None => (request.leadership_transfer && is_next_term).then_some(own),
-    };
+    inner.leadership_transfer_from =
+        request.replaced_leader.map(|it| vote_in(Some(it))).transpose()?;
     Ok(inner)
 }
 
@@ -310,22 +301,13 @@ mod tests {
     }
 
     #[test]
-    fn a_transfer_applies_only_to_the_leader_that_it_replaces_in_a_mixed_cluster() {
-        let (replaced, newer) = (Vote::new_committed(3, 11), Vote::new_committed(4, 12));
-        let mut request = VoteRequest::<TypeConfig>::new(Vote::new(4, 13), None);
-        let ordinary = vote_request_out(&request);
-        request.leadership_transfer_from = Some(replaced);
-        let current = vote_request_out(&request);
-        assert!(current.leadership_transfer, "an older voter reads only the flag");
-        let older = peer::VoteRequest { replaced_leader: None, ..current };
-        let leader_in = |request, own| {
-            vote_request_in(request, own).expect("well formed").leadership_transfer_from
-        };
-        assert_eq!(leader_in(current, replaced), Some(replaced));
-        assert_eq!(leader_in(current, newer), Some(replaced));
-        assert_eq!(leader_in(older, replaced), Some(replaced));
-        assert_eq!(leader_in(older, newer), None);
-        assert_eq!(leader_in(ordinary, replaced), None);
+    fn a_vote_request_keeps_the_leader_that_it_replaces() {
+        for replaced in [None, Some(Vote::new_committed(3, 11))] {
+            let mut request = VoteRequest::<TypeConfig>::new(Vote::new(4, 13), None);
+            request.leadership_transfer_from = replaced;
+            let received = vote_request_in(vote_request_out(&request)).expect("well formed");
+            assert_eq!(received.leadership_transfer_from, replaced);
+        }
     }
 
     #[test]

@@ -23,9 +23,7 @@ registry_ledger::messages! {
     rules_not_supported(known: Integer, version: Integer) =
         "the leader's release supports the rules up to version {known}, not {version}; upgrade \
          every node first (`registryctl runbook rolling-upgrade`)";
-    later_rules_needed(name: Text, since: Integer, in_force: Integer, next: Integer) =
-        "{name} requires version {since} of the rules, and version {in_force} is in force: this \
-         attempt was not applied. Once every node supports version {since}, two registry officers \
-         must activate the versions one at a time, starting with `registryctl cluster rules \
-         activate --to {next}` (`registryctl runbook rolling-upgrade`)";
+    upgrade_unfinished(name: Text) =
+        "{name} cannot be used until every node runs the new release, so this attempt was not \
+         applied (`registryctl runbook rolling-upgrade`)";
 }

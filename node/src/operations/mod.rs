@@ -1,7 +1,7 @@
 //! Defines every operation that changes the registry.
 //!
 //! `table` has one row per operation. The row names the decoder, the roles that may call the
-//! operation, the party that it concerns and the rules version that introduced it.
+//! operation and the party that it concerns.
 //!
 //! A service decodes a command before proposing it, so malformed commands never reach the log.
 //! Every node decodes the same bytes again when it applies them. The result depends only on the
@@ -15,8 +15,8 @@ pub(crate) mod messages;
 mod reference_tests;
 mod request;
 mod rows;
+pub(crate) mod schema;
 mod signature;
-pub(crate) mod since;
 pub(crate) mod single_trades;
 mod table;
 

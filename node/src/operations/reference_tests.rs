@@ -2,7 +2,7 @@
 //! operations.
 
 use super::access::RULES;
-use super::table::{CALLS, OPERATIONS, PROPOSERS};
+use super::table::{CALLS, PROPOSERS};
 use crate::security::Role;
 use crate::security::policy::{Port, Rule, Scope};
 
@@ -12,16 +12,13 @@ fn client_rules() -> impl Iterator<Item = &'static Rule> {
     RULES.iter().filter(|rule| rule.port == Port::Client)
 }
 
-/// Returns the rules version that introduced a write, or `None` for any other call.
-fn since(rule: &Rule) -> Option<u32> {
-    // `OPERATIONS` begins with the leader's own commands, and continues in the order of `CALLS`.
-    let of_clients = &OPERATIONS[OPERATIONS.len() - CALLS.len()..];
-    CALLS.iter().zip(of_clients).find(|(call, _)| call.rpc == rule.rpc).map(|(_, it)| it.since)
+fn is_write(rule: &Rule) -> bool {
+    CALLS.iter().any(|call| call.rpc == rule.rpc)
 }
 
 #[test]
 fn the_access_reference_is_up_to_date() {
-    // A row has the RPC, one cell for each role, and the rules version.
+    // A row has the RPC, one cell for each role, and whether the call is a write.
     const COLUMNS: usize = Role::ALL.len() + 2;
     let row = |rule: &Rule| -> [String; COLUMNS] {
         std::array::from_fn(|column| match (column, Role::ALL.get(column.wrapping_sub(1))) {
@@ -33,12 +30,12 @@ fn the_access_reference_is_up_to_date() {
                 None => "–",
             }
             .to_owned(),
-            (_, None) => since(rule).map_or("–".to_owned(), |version| version.to_string()),
+            (_, None) => if is_write(rule) { "yes" } else { "–" }.to_owned(),
         })
     };
     let mut rules: Vec<&Rule> = client_rules().collect();
     rules.sort_by_key(|rule| (!rule.rpc.starts_with("registry."), rule.rpc.split('/').next()));
-    let mut header = ["Write since"; COLUMNS];
+    let mut header = ["Write"; COLUMNS];
     header[0] = "RPC";
     header[1..COLUMNS - 1].copy_from_slice(&Role::ALL.map(Role::as_str));
     let table = registry_docs::table(header, rules.into_iter().map(row));
@@ -54,7 +51,7 @@ fn the_command_lines_reference_of_roles_is_up_to_date() {
     let proposals = PROPOSERS.iter().map(|(name, roles)| (*name, roles.to_vec()));
     let row = |(name, roles): (&str, Vec<&str>)| format!("    ({name:?}, &{roles:?}),\n");
     let rows: String = calls.chain(proposals).map(row).collect();
-    let own_reads = client_rules().filter(|rule| since(rule).is_none()).map(|rule| {
+    let own_reads = client_rules().filter(|rule| !is_write(rule)).map(|rule| {
         let is_limited = |role: &Role| matches!(rule.scope_of(*role), Some(Scope::Own));
         (rule.rpc, Role::ALL.into_iter().filter(is_limited).map(Role::as_str).collect::<Vec<_>>())
     });

@@ -1,18 +1,9 @@
 //! The macros that expand the table of operations into code.
 
-/// The tag and rules version of one operation in the table.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Operation {
-    /// The operation's field number in `LogCommand` or `ControlledCommand`.
-    pub(crate) tag: u32,
-    /// The rules version that introduced the operation.
-    pub(crate) since: u32,
-}
-
 /// Expands the table of operations. Rows are grouped by service and have this form:
 ///
 /// ```text
-/// tag Name [as Rpc]: decoder, by [who], [of whom |message| id,] [takes long,] [since version,];
+/// tag Name [as Rpc]: decoder, by [who], [of whom |message| id,] [takes long];
 /// ```
 ///
 /// The macro generates the decoding, the access rules, the ownership checks and the list that tests
@@ -26,7 +17,6 @@ pub(crate) struct Operation {
 /// - `with request` means that the decoder also builds the client's `Request`.
 /// - `takes long` marks work that grows with the number of accounts, the day's trades or the size
 ///   of the command.
-/// - `since` is the rules version that introduced it. Operations of the first release omit it.
 ///
 /// The `by_leader` block comes first. It lists the commands that the leader proposes itself, which
 /// no client may call.
@@ -34,22 +24,18 @@ macro_rules! operations {
     (
         by_leader {$(
             $own_tag:literal $own_name:ident: $own_decoder:expr
-            $(, takes $own_long:ident)?
-            $(, since $own_since:literal)?;
+            $(, takes $own_long:ident)?;
         )+}
         $($service:ident {$(
             $tag:literal $name:ident $(as $rpc:ident)?: $decoder:expr, by $allowed:expr
             $(, of $whom:ident |$message:ident| $id:expr)?
             $(, with $with:ident)?
-            $(, takes $long:ident)?
-            $(, since $since:literal)?;
+            $(, takes $long:ident)?;
         )+})+
     ) => {
-        /// Every command that a log entry can contain.
-        pub(crate) const OPERATIONS: &[Operation] = &[
-            $(Operation { tag: $own_tag, since: since!($($own_since)?) },)+
-            $($(Operation { tag: $tag, since: since!($($since)?) },)+)+
-        ];
+        /// The tag of every command that a log entry can contain.
+        #[cfg(test)]
+        pub(super) const OPERATIONS: &[u32] = &[$($own_tag,)+ $($($tag,)+)+];
 
         /// The access rule of each operation that clients can call.
         pub(super) const CALLS: &[Rule] = &[
@@ -103,7 +89,7 @@ macro_rules! operations {
 ///
 /// ```text
 /// tag Name: decoder [, by operators] [, of whom |message| id]
-///     [, about account |message| id] [, since version];
+///     [, about account |message| id];
 /// ```
 ///
 /// The optional parts of a row have these meanings:
@@ -118,13 +104,11 @@ macro_rules! controlled {
         $tag:literal $name:ident: $decoder:expr
         $(, by $operators:ident)?
         $(, of $whom:ident |$message:ident| $id:expr)?
-        $(, about account |$about:ident| $account:expr)?
-        $(, since $since:literal)?;
+        $(, about account |$about:ident| $account:expr)?;
     )+) => {
-        /// Every command that takes effect only through an approval.
-        pub(crate) const CONTROLLED: &[Operation] = &[
-            $(Operation { tag: $tag, since: since!($($since)?) },)+
-        ];
+        /// The tag of every command that takes effect only through an approval.
+        #[cfg(test)]
+        pub(super) const CONTROLLED: &[u32] = &[$($tag,)+];
 
         /// The name of each such command, and the roles that may propose it.
         #[cfg(test)]
@@ -139,8 +123,7 @@ macro_rules! controlled {
         }
 
         /// Returns whether operators, rather than registry officers, propose and approve the
-        /// command. Operators change the voters and the right to recover, but officers activate a
-        /// rules version.
+        /// command. Operators change the voters and the right to recover.
         pub(super) fn is_of_operators(content: &Content) -> bool {
             $($(if let Content::$name(_) = content {
                 return stringify!($operators) == "operators";
@@ -210,15 +193,6 @@ macro_rules! proposers {
     };
 }
 
-macro_rules! since {
-    () => {
-        FIRST_RULES
-    };
-    ($since:literal) => {
-        $since
-    };
-}
-
 macro_rules! rpc {
     ($service:ident $name:ident) => {
         concat!("registry.v1.", stringify!($service), "/", stringify!($name))
@@ -240,4 +214,4 @@ macro_rules! decoded {
 
 #[cfg(test)]
 pub(super) use proposers;
-pub(super) use {caller_of, controlled, decoded, operations, party, rpc, since};
+pub(super) use {caller_of, controlled, decoded, operations, party, rpc};

@@ -1,6 +1,6 @@
 //! The table of operations. Every command that changes the registry has a row here.
 
-use registry_ledger::{Command, FIRST_RULES, Rejection, Request};
+use registry_ledger::{Command, Rejection, Request};
 use registry_proto::registry::controlled_command::Command as Content;
 use registry_proto::storage::log_command::Command as Wire;
 use tonic::Extensions;
@@ -8,7 +8,7 @@ use tonic::Extensions;
 use super::request::request;
 #[cfg(test)]
 use super::rows::proposers;
-use super::rows::{Operation, caller_of, controlled, decoded, operations, party, rpc, since};
+use super::rows::{caller_of, controlled, decoded, operations, party, rpc};
 use super::{control, request as asked};
 use crate::decode::compliance::{self, carry_over, files, offset};
 use crate::decode::holder::{self, account};
@@ -31,7 +31,7 @@ operations! {
         44 ExpireDue: control::expire_due;
         145 ConfirmVoters: cluster::confirm_voters;
         146 RecordRecovery: cluster::record_recovery;
-        150 HandOverPolicy: proof::hand_over, since 11;
+        150 HandOverPolicy: proof::hand_over;
     }
     AccountService {
         11 OpenAccount: account::open_account, by &[REGISTRY];
@@ -58,8 +58,8 @@ operations! {
         79 ReportBalance: cash::report_balance, by &[REGISTRY, BANK_OWN],
             of bank |asked| asked.bank_id;
         80 ReturnTonnes: cash::return_tonnes, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 9;
-        81 ChargeTradingFees: cash::trading_fees, by &[REGISTRY], takes long, since 9;
+            of account |asked| asked.account_id;
+        81 ChargeTradingFees: cash::trading_fees, by &[REGISTRY], takes long;
     }
     InstrumentService {
         15 RegisterInstrument: instrument::register, by &[REGISTRY];
@@ -97,10 +97,10 @@ operations! {
         58 DeclareDefault: pledge::declare_default, by &[BANK];
         59 SellPledged: pledge::sell, by &[EXCHANGE];
         60 TakeProceeds: pledge::take_proceeds, by &[BANK_OWN], of bank |asked| asked.bank_id;
-        62 PayClaim: pledge::pay_claim, by &[FIRM], since 8;
-        63 ReleaseWholePledge: pledge::release_whole, by &[BANK], since 16;
-        64 ReleasePartOfPledge: pledge::release_part, by &[BANK], since 16;
-        65 CorrectClaim: pledge::correct_claim, by &[BANK], since 16;
+        62 PayClaim: pledge::pay_claim, by &[FIRM];
+        63 ReleaseWholePledge: pledge::release_whole, by &[BANK];
+        64 ReleasePartOfPledge: pledge::release_part, by &[BANK];
+        65 CorrectClaim: pledge::correct_claim, by &[BANK];
     }
     // Operators may handle only proposals about the cluster. Provinces, firms and the exchange may
     // handle a proposal only if its row in `controlled!` names them.
@@ -126,48 +126,48 @@ operations! {
         90 CancelUnits: compliance::cancel, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id;
         91 AskHelp: compliance::ask_help, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 7;
+            of account |asked| asked.account_id;
         // Officers may not call `GiveHelp`, because a single officer must not be able to give one
         // holder's allowances to another holder.
         92 GiveHelp: compliance::give_help, by &[FIRM_OWN],
-            of account |asked| asked.account_id, since 7;
+            of account |asked| asked.account_id;
         93 DeclineHelp: compliance::decline_help, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 7;
+            of account |asked| asked.account_id;
     }
     AuctionService {
-        34 AnnounceAuction: trading::announce, by &[EXCHANGE], since 9;
+        34 AnnounceAuction: trading::announce, by &[EXCHANGE];
     }
     OffsetService {
-        94 ReceiveOffset: offset::receive, by &[BRIDGE], since 9;
+        94 ReceiveOffset: offset::receive, by &[BRIDGE];
         95 ReleaseOffset: offset::release, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 9;
-        96 AnswerInstruction: offset::answer, by &[BRIDGE], since 9;
+            of account |asked| asked.account_id;
+        96 AnswerInstruction: offset::answer, by &[BRIDGE];
     }
     CarryOverService {
         97 ApplyCarryOver: carry_over::apply, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 9;
+            of account |asked| asked.account_id;
         98 DeclineCarryOver: carry_over::decline, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 9;
+            of account |asked| asked.account_id;
     }
     ConsentService {
         99 SetConsent: compliance::consent, by &[FIRM_OWN],
-            of account |asked| asked.account_id, since 9;
+            of account |asked| asked.account_id;
     }
     LockService {
-        100 OfferLock: lock::offer, by &[FIRM_OWN], of account |asked| asked.account_id, since 9;
+        100 OfferLock: lock::offer, by &[FIRM_OWN], of account |asked| asked.account_id;
         101 WithdrawLock: lock::withdraw, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 9;
+            of account |asked| asked.account_id;
         102 AcceptLock: lock::accept, by &[CLEARING_OWN],
-            of house |asked| asked.house_account_id, since 9;
+            of house |asked| asked.house_account_id;
         103 ReleaseLock: lock::release, by &[CLEARING_OWN],
-            of house |asked| asked.house_account_id, since 9;
+            of house |asked| asked.house_account_id;
         104 TakeLock: lock::take, by &[CLEARING_OWN],
-            of house |asked| asked.house_account_id, since 9;
+            of house |asked| asked.house_account_id;
     }
     // Officers may release reservations, so that a firm has a remedy against a wrong reservation.
     PreTradeService {
-        110 Reserve: pre_trade::reserve, by &[EXCHANGE], since 14;
-        111 ReleaseReservations: pre_trade::release, by &[REGISTRY, EXCHANGE], takes long, since 14;
+        110 Reserve: pre_trade::reserve, by &[EXCHANGE];
+        111 ReleaseReservations: pre_trade::release, by &[REGISTRY, EXCHANGE], takes long;
     }
     InclusiveService {
         120 OpenInclusiveAccounts: inclusive::open, by &[PLATFORM_OWN],
@@ -188,63 +188,63 @@ operations! {
     }
     // The ledger checks that a firm requests certificates only for its own pledges.
     ProofService {
-        151 CertifyPledge: proof::pledge, by &[REGISTRY, BANK, FIRM], since 11;
+        151 CertifyPledge: proof::pledge, by &[REGISTRY, BANK, FIRM];
         152 CertifyCompliance: proof::compliance, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 11;
+            of account |asked| asked.account_id;
         153 CertifyCancellation: proof::cancellation, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 11;
+            of account |asked| asked.account_id;
         154 CertifySurrender: proof::surrender, by &[REGISTRY, FIRM_OWN],
-            of account |asked| asked.account_id, since 11;
+            of account |asked| asked.account_id;
         155 CertifyStatement: asked::statement, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.request.as_ref().map_or(0, |it| it.account_id),
-            with request, since 11;
+            with request;
         // The ledger checks that a bank has the firm's intensity consent.
         156 CertifyIntensity: emissions::certify_intensity, by &[REGISTRY, BANK, FIRM_OWN],
-            of account |asked| asked.account_id, since 15;
+            of account |asked| asked.account_id;
         157 CertifyMeasure: emissions::certify_measure, by &[REGISTRY, BANK, FIRM_OWN],
-            of account |asked| asked.account_id, since 15;
+            of account |asked| asked.account_id;
         158 IssuePledgeCertificate: asked::dated_pledge, by &[REGISTRY, BANK, FIRM],
-            with request, since 16;
+            with request;
     }
     EmissionsService {
         160 DeclareEmissions: emissions::declare, by &[FIRM_OWN],
-            of account |asked| asked.account_id, takes long, since 15;
+            of account |asked| asked.account_id, takes long;
     }
     ComplianceFileService {
         161 BeginFile: files::begin, by &[REGISTRY, PROVINCE_OWN],
-            of province |asked| files::province_of(asked.header.as_ref()), since 15;
+            of province |asked| files::province_of(asked.header.as_ref());
         162 UploadFilePart: files::upload, by &[REGISTRY, PROVINCE_OWN],
-            of province |asked| asked.province, takes long, since 15;
+            of province |asked| asked.province, takes long;
         163 DiscardFile: files::discard, by &[REGISTRY, PROVINCE_OWN],
-            of province |asked| asked.province, takes long, since 15;
+            of province |asked| asked.province, takes long;
     }
     // The ledger checks that the caller is a party to the undertaking or the pledge.
     GreenFinanceService {
         170 SetIntensityConsent: emissions::consent, by &[FIRM_OWN],
-            of account |asked| asked.account_id, since 15;
+            of account |asked| asked.account_id;
         171 RecordMeasure: emissions::measure, by &[FIRM_OWN],
-            of account |asked| asked.account_id, since 15;
+            of account |asked| asked.account_id;
         172 MakeUndertaking: products::make_undertaking, by &[FIRM_OWN],
-            of account |asked| asked.account_id, since 15;
+            of account |asked| asked.account_id;
         173 EndUndertaking: products::end_undertaking, by &[BANK, FIRM_OWN],
-            of account |asked| asked.account_id, since 15;
-        174 SetInsurer: products::set_insurer, by &[BANK, FIRM], since 15;
+            of account |asked| asked.account_id;
+        174 SetInsurer: products::set_insurer, by &[BANK, FIRM];
         175 TakeOverClaim: products::take_over_claim, by &[FIRM_OWN],
-            of account |asked| asked.account_id, since 15;
+            of account |asked| asked.account_id;
         176 WaiveClaim: products::waive_claim, by &[FIRM_OWN],
-            of account |asked| asked.account_id, since 15;
+            of account |asked| asked.account_id;
     }
     // The ledger checks a bank's search consent, and the parties of a pledge.
     PledgeSearchService {
         180 SetSearchConsent: search::consent, by &[FIRM_OWN],
-            of account |asked| asked.account_id, since 16;
+            of account |asked| asked.account_id;
         181 SearchEncumbrances: search::encumbrances, by &[REGISTRY, BANK, FIRM_OWN],
-            of account |asked| asked.account_id, since 16;
-        182 IssueVerificationCode: search::issue_code, by &[BANK, FIRM], since 16;
+            of account |asked| asked.account_id;
+        182 IssueVerificationCode: search::issue_code, by &[BANK, FIRM];
     }
     // The ledger checks that a participant suspends only its own persons.
     RosterService {
-        190 SuspendPerson: roster::suspend, by &[REGISTRY, BANK, FIRM, PROVINCE], since 16;
+        190 SuspendPerson: roster::suspend, by &[REGISTRY, BANK, FIRM, PROVINCE];
     }
     ClusterService {
         140 AdmitNode: asked::newcomer, by &[OPERATOR], with request;
@@ -267,59 +267,59 @@ controlled! {
     9 FreezeOrder: freeze::order;
     10 FreezeLifting: freeze::lifting;
     11 FreezeExecution: freeze::execution;
-    12 AccountChange: account::change, about account |change| change.account_id, since 6;
-    13 ParameterChange: parameters::change, since 7;
+    12 AccountChange: account::change, about account |change| change.account_id;
+    13 ParameterChange: parameters::change;
     14 AccountRestriction: holder::restriction, of exchange |order| order.by_exchange,
-        about account |order| order.account_id, since 8;
+        about account |order| order.account_id;
     15 RestrictionLifting: holder::lifting, of exchange |order| order.by_exchange,
-        about account |order| order.account_id, since 8;
-    16 AccountLimits: holder::limits, about account |order| order.account_id, since 8;
-    17 AccountClosure: holder::closure, about account |order| order.account_id, since 8;
+        about account |order| order.account_id;
+    16 AccountLimits: holder::limits, about account |order| order.account_id;
+    17 AccountClosure: holder::closure, about account |order| order.account_id;
     18 FirmOrder: holder::order, of firm |order| order.account_id,
-        about account |order| order.account_id, since 8;
+        about account |order| order.account_id;
     20 Allocation: compliance::allocation, of province |order| order.province;
     21 Recall: compliance::recall, about account |order| order.account_id;
     22 EmissionsCorrection: compliance::correction;
     23 CarryOver: compliance::carry_over, about account |order| order.account_id;
     24 NonTradeTransfer: compliance::transfer, of province |order| order.province;
     25 EntrustedSurrender: compliance::entrusted, of province |order| order.province,
-        about account |order| order.account_id, since 7;
-    26 CarryOverLimits: carry_over::limits, since 9;
-    27 CarryOverProcessing: carry_over::processing, since 9;
-    28 AuthorityAuction: trading::authority_auction, of province |order| order.province, since 9;
-    29 PreviousClose: trading::previous_close, of exchange |_order| true, since 9;
-    30 EarlierTotals: trading::earlier_totals, since 9;
-    31 Payout: cash::payout, since 9;
+        about account |order| order.account_id;
+    26 CarryOverLimits: carry_over::limits;
+    27 CarryOverProcessing: carry_over::processing;
+    28 AuthorityAuction: trading::authority_auction, of province |order| order.province;
+    29 PreviousClose: trading::previous_close, of exchange |_order| true;
+    30 EarlierTotals: trading::earlier_totals;
+    31 Payout: cash::payout;
     40 InclusiveQuota: inclusive::quota;
     50 CityLeave: cluster::city_leave, by operators;
     51 CityReturn: cluster::city_return, by operators;
     52 RecoveryRight: cluster::recovery_right, by operators;
     53 RecoveryOverride: cluster::recovery_override, by operators;
     54 RulesActivation: cluster::rules_activation;
-    60 PolicyChange: proof::policy, since 11;
-    61 SigningKeyRegistration: proof::registration, since 11;
-    62 SigningKeyRevocation: proof::revocation, since 11;
-    63 SignatureDemand: proof::demand, since 11;
-    70 OfficerOrder: controls::order, since 12;
-    71 Reversal: controls::reversal, about account |order| order.account_id, since 12;
-    72 ExcessReturn: controls::excess_return, since 12;
+    60 PolicyChange: proof::policy;
+    61 SigningKeyRegistration: proof::registration;
+    62 SigningKeyRevocation: proof::revocation;
+    63 SignatureDemand: proof::demand;
+    70 OfficerOrder: controls::order;
+    71 Reversal: controls::reversal, about account |order| order.account_id;
+    72 ExcessReturn: controls::excess_return;
     73 SecurityTaking: controls::security_taking,
-        about account |order| order.account_id, since 12;
-    74 TopupShortening: controls::topup_shortening, since 12;
-    75 MaxSecuredAmount: controls::max_secured_amount, since 12;
-    76 AccountSectors: controls::sectors, about account |order| order.account_id, since 12;
-    77 PersonRegistration: controls::person, since 12;
-    78 FreezeRenewal: freeze::renewal, since 13;
-    79 FrozenMoneyPayment: freeze::payment, since 13;
-    80 TradeReversal: controls::trade_reversal, since 13;
-    81 PendingRecall: controls::pending_recall, about account |order| order.account_id, since 13;
+        about account |order| order.account_id;
+    74 TopupShortening: controls::topup_shortening;
+    75 MaxSecuredAmount: controls::max_secured_amount;
+    76 AccountSectors: controls::sectors, about account |order| order.account_id;
+    77 PersonRegistration: controls::person;
+    78 FreezeRenewal: freeze::renewal;
+    79 FrozenMoneyPayment: freeze::payment;
+    80 TradeReversal: controls::trade_reversal;
+    81 PendingRecall: controls::pending_recall, about account |order| order.account_id;
     82 FileApproval: files::approval,
-        of province |order| files::province_of(order.header.as_ref()), since 15;
-    83 Factor: emissions::factor, since 15;
-    84 TimeSetback: controls::time_setback, since 16;
-    85 CarriedEntitlements: controls::carried_entitlements, since 16;
-    86 BankOrder: bank_order::order, of bank |order| order.bank_id, since 16;
-    87 BankSecondPerson: bank_order::second_person, of bank |order| order.bank_id, since 16;
-    88 PersonReinstatement: roster::reinstatement, since 16;
-    89 ApplicationApproval: roster::application, since 16;
+        of province |order| files::province_of(order.header.as_ref());
+    83 Factor: emissions::factor;
+    84 TimeSetback: controls::time_setback;
+    85 CarriedEntitlements: controls::carried_entitlements;
+    86 BankOrder: bank_order::order, of bank |order| order.bank_id;
+    87 BankSecondPerson: bank_order::second_person, of bank |order| order.bank_id;
+    88 PersonReinstatement: roster::reinstatement;
+    89 ApplicationApproval: roster::application;
 }

@@ -1,91 +1,104 @@
-//! Activates, in a new registry, the newest rules version that every member supports.
+//! Activates the newest rules version that every member supports.
 //!
-//! The genesis always starts a ledger at version 1 of the rules. Ordinary maker-checker commands,
-//! which every release understands, then activate the later versions. The maker is the
-//! bootstrapping node and the checker is the operator who requested the bootstrap. Their actor
-//! names start with `registry/founding`, so auditors of every release treat both as the registry
-//! itself. No TLS certificate can have such a name.
+//! The genesis starts a ledger at version 1 of the rules, and a restored or upgraded ledger has the
+//! version of an earlier release. The leader activates each later version with ordinary
+//! maker-checker commands, which every release understands. It accepts no client's write meanwhile.
 
 use std::time::Duration;
 
 use futures::future::try_join_all;
 use prost::Message as _;
 use registry_core::ids::new_request_id;
-use registry_ledger::{FIRST_RULES, Receipt};
+use registry_ledger::Receipt;
 use registry_proto::registry::controlled_command::Command as Controlled;
 use registry_proto::registry::{
-    ApproveRequest, ControlledCommand, ParameterChange, ParameterName, ProposeRequest,
-    RulesActivation,
+    ApproveRequest, ControlledCommand, ProposeRequest, RulesActivation,
 };
 use registry_proto::storage::Approve;
 use registry_proto::storage::log_command::Command;
 
-use crate::raft::consensus::Consensus;
+use super::consensus::Consensus;
 
-/// The document reference that the ledger stores with the decisions made during the bootstrap.
-const DOCUMENT: &str = "founding of the registry";
-/// How long a command is retried while the new cluster has no leader or no quorum.
-const BOOTSTRAP_COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
-/// Prefix of the maker's and the checker's actor names during the bootstrap. The node id or the
-/// operator's name is appended to it.
-const FOUNDING: &str = "registry/founding";
+/// The newest rules version of release 1.0.0. A rolling upgrade starts from that release, so every
+/// member supports this version.
+pub(super) const RELEASED_RULES: u32 = 16;
+/// How long a command is retried while the cluster has no leader or no quorum.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
+/// Interval between the checks whether newer rules can be activated.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// Delay after an activation has failed.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// Why rules are activated. The journal shows the occasion in the actors' names and the document.
+#[derive(Clone, Copy)]
+pub(super) enum Occasion<'a> {
+    /// This operator bootstraps a new registry.
+    Founding {
+        operator: &'a str,
+    },
+    Upgrade,
+}
+
+/// Activates newer rules whenever this node is the leader and every member supports them. Runs
+/// until the node stops.
+pub(super) async fn run(consensus: Consensus) {
+    let mut topology = consensus.inner.applied.topology.subscribe();
+    let known = consensus.rules().known;
+    while topology
+        .wait_for(|it| it.as_ref().is_some_and(|it| it.rules_version < known))
+        .await
+        .is_ok()
+    {
+        tokio::time::sleep(CHECK_INTERVAL).await;
+        // An entry of an earlier term may already activate the rules.
+        if !(consensus.leads() && consensus.has_genesis() && consensus.has_applied_own()) {
+            continue;
+        }
+        let _exclusive = consensus.inner.activation.lock().await;
+        let through = consensus.rules_of_all_members();
+        if let Err(error) = consensus.activate_rules(through, Occasion::Upgrade).await {
+            tracing::warn!(%error, through, "newer rules could not be activated");
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
+    }
+}
 
 impl Consensus {
-    /// Activates each rules version up to and including `through`, with the bootstrapping operator
-    /// as the checker.
-    pub(in crate::raft) async fn begin_with_rules(
+    /// Returns the newest rules version that every member is known to support.
+    pub(super) fn rules_of_all_members(&self) -> u32 {
+        let of_peers = self.inner.peer_health.rules_known().unwrap_or(RELEASED_RULES);
+        of_peers.max(RELEASED_RULES).min(self.inner.config.rules_known)
+    }
+
+    /// Activates the versions after the one in force, up to `through`. The caller must hold the lock
+    /// `activation`.
+    pub(super) async fn activate_rules(
         &self,
-        operator: &str,
         through: u32,
+        occasion: Occasion<'_>,
     ) -> anyhow::Result<()> {
-        let activations = (FIRST_RULES + 1..=through).map(|rules_version| {
-            Controlled::RulesActivation(RulesActivation {
-                rules_version,
-                document: DOCUMENT.to_owned(),
-            })
-        });
-        self.decide_at_bootstrap(operator, activations.collect()).await
-    }
-
-    /// Sets the parameter `controls` of a new registry to `strict`.
-    pub(crate) async fn begin_with_strict_controls(&self, operator: &str) -> anyhow::Result<()> {
-        let is_restored = self.ledger().read().await.ledger.restoration().is_some();
-        anyhow::ensure!(
-            !is_restored,
-            "cannot set strict controls at bootstrap: a restored registry keeps the parameters \
-             of its backup"
-        );
-        let change = ParameterChange {
-            name: ParameterName::Controls.into(),
-            value: "strict".to_owned(),
-            document: DOCUMENT.to_owned(),
-            ..Default::default()
+        // Auditors of every release treat these actors as the registry itself. No TLS certificate
+        // can have such a name.
+        let (prefix, checker, document) = match occasion {
+            Occasion::Founding { operator } => {
+                ("registry/founding", operator, "founding of the registry")
+            }
+            Occasion::Upgrade => ("registry/upgrade", "members", "upgrade of the nodes"),
         };
-        self.decide_at_bootstrap(operator, vec![Controlled::ParameterChange(change)]).await
-    }
-
-    /// Proposes the commands with this node as the maker, then approves them in order with the
-    /// operator as the checker.
-    async fn decide_at_bootstrap(
-        &self,
-        operator: &str,
-        commands: Vec<Controlled>,
-    ) -> anyhow::Result<()> {
-        let own = self.inner.config.node.id;
-        let (maker, checker) = (format!("{FOUNDING}/node/{own}"), format!("{FOUNDING}/{operator}"));
-        let proposing = commands.into_iter().map(async |command| {
-            let content = ControlledCommand { command: Some(command) }.encode_to_vec();
+        let maker = format!("{prefix}/node/{}", self.inner.config.node.id);
+        let proposing = (self.rules().in_force + 1..=through).map(async |rules_version| {
+            let activation = RulesActivation { rules_version, document: document.to_owned() };
+            let command = Some(Controlled::RulesActivation(activation));
+            let content = ControlledCommand { command }.encode_to_vec();
             let request_id = new_request_id()?;
             let propose =
                 ProposeRequest { request_id, content: content.clone().into(), time_to_live_ms: 0 };
-            let answer = self
-                .propose_as(maker.clone(), Command::Propose(propose), BOOTSTRAP_COMMAND_TIMEOUT)
-                .await?;
-            anyhow::Ok((answer, content))
+            let answer =
+                self.propose_as(maker.clone(), Command::Propose(propose), COMMAND_TIMEOUT).await?;
+            anyhow::Ok((rules_version, answer, content))
         });
-        let proposed = try_join_all(proposing).await?;
         // Approve sequentially, because versions must be activated in order.
-        for (answer, content) in proposed {
+        for (rules_version, answer, content) in try_join_all(proposing).await? {
             let Receipt::Proposed { proposal, content_sha256, .. } = answer.outcome? else {
                 anyhow::bail!("unexpected response to a proposal");
             };
@@ -96,9 +109,11 @@ impl Consensus {
             };
             let approve =
                 Approve { request: Some(approval), content: content.into(), ..Default::default() };
-            self.propose_as(checker.clone(), Command::Approve(approve), BOOTSTRAP_COMMAND_TIMEOUT)
-                .await?
-                .outcome?;
+            let checker = format!("{prefix}/{checker}");
+            self.propose_as(checker, Command::Approve(approve), COMMAND_TIMEOUT).await?.outcome?;
+            if matches!(occasion, Occasion::Upgrade) {
+                tracing::info!(rules_version, "newer rules are in force");
+            }
         }
         Ok(())
     }

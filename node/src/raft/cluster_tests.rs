@@ -11,11 +11,11 @@ use std::time::{Duration, Instant};
 
 use openraft::impls::EmptyNode;
 use prost::Message as _;
-use registry_ledger::{Answer, FIRST_RULES, Reason, Receipt};
+use registry_ledger::{Answer, Reason, Receipt};
 use registry_proto::registry::controlled_command::Command as Controlled;
 use registry_proto::registry::{
-    ApproveRequest, CityLeave, CityReturn, ControlledCommand, DepositRequest, OpenBankRequest,
-    ProposeRequest, SettleTradeRequest,
+    ApproveRequest, CityLeave, CityReturn, ControlledCommand, OpenBankRequest, ProposeRequest,
+    SettleTradeRequest,
 };
 use registry_proto::storage::log_command::Command;
 use registry_proto::storage::{Approve, LogCommand};
@@ -121,8 +121,6 @@ pub(super) async fn start_cities_with(adjust: impl Fn(&mut RaftConfig)) -> Citie
     let mut ports = JoinSet::new();
     for mut config in configs(folder.path()) {
         adjust(&mut config.raft);
-        // Those that it begins with: nothing has to follow its genesis.
-        config.rules_known = FIRST_RULES;
         let config = Arc::new(config);
         let running = started(config.clone()).await;
         nodes.insert(config.node.id, running.consensus.clone());
@@ -154,7 +152,7 @@ impl Cities {
     async fn bootstrap(&self, id: u64) -> Result<u64, BootstrapError> {
         within(async {
             loop {
-                match self.nodes[&id].bootstrap("operator/1".into(), "", FIRST_RULES).await {
+                match self.nodes[&id].bootstrap("operator/1".into(), "", 0).await {
                     Err(BootstrapError::Unreachable { .. }) => a_moment().await,
                     ended => return ended,
                 }
@@ -177,26 +175,30 @@ impl Cities {
     }
 }
 
-/// Two operators decide something; proposals count from 1. Waits until the voters are as
-/// decided.
-async fn decided(leader: &Consensus, proposal_id: u64, command: Controlled) {
+/// Two operators decide something. Waits until the voters are as decided.
+async fn decided(leader: &Consensus, request_id: &str, command: Controlled) {
+    let accepted = async |operator: &str, command| {
+        let command =
+            LogCommand { actor: operator.to_owned(), command: Some(command), ..Default::default() };
+        within(answer(leader, command)).await.expect("an answer").outcome.expect("accepted")
+    };
     let content = ControlledCommand { command: Some(command) }.encode_to_vec();
+    let request_id = request_id.to_owned();
+    let propose = ProposeRequest {
+        request_id: request_id.clone(),
+        content: content.clone().into(),
+        time_to_live_ms: 0,
+    };
+    let Receipt::Proposed { proposal, .. } =
+        accepted("operator/1", Command::Propose(propose)).await
+    else {
+        panic!("no proposal was made");
+    };
     let content_sha256 = Sha256::digest(&content).to_vec().into();
-    let request_id = format!("decision-{proposal_id}");
-    let propose =
-        ProposeRequest { request_id, content: content.clone().into(), time_to_live_ms: 0 };
-    let request_id = format!("approval-{proposal_id}");
-    let approval = ApproveRequest { request_id, proposal_id, content_sha256 };
+    let approval = ApproveRequest { request_id, proposal_id: proposal.0, content_sha256 };
     let approve =
         Approve { request: Some(approval), content: content.into(), ..Default::default() };
-    for (operator, command) in [(1, Command::Propose(propose)), (2, Command::Approve(approve))] {
-        let command = LogCommand {
-            actor: format!("operator/{operator}"),
-            command: Some(command),
-            ..Default::default()
-        };
-        within(answer(leader, command)).await.expect("an answer").outcome.expect("accepted");
-    }
+    accepted("operator/2", Command::Approve(approve)).await;
     within(async {
         while leader.directory().topology().expect("a record").is_changing() {
             a_moment().await;
@@ -411,13 +413,13 @@ async fn a_new_leader_changes_no_voters_before_it_has_applied_what_was_decided()
     };
     let (city, document) = (out.to_owned(), "change 7".to_owned());
     let leave = CityLeave { city: city.clone(), document: document.clone() };
-    decided(leader, 1, Controlled::CityLeave(leave)).await;
+    decided(leader, "leave", Controlled::CityLeave(leave)).await;
     assert_eq!(leader.status().voter_sets.len(), 1);
     let next = &cities.nodes[&next];
     within(next.read_barrier(crate::raft::ReadPriority::Normal)).await.expect("a quorum");
     // It gets the log, and applies nothing more of it for now.
     let busy = next.ledger().read().await;
-    decided(leader, 2, Controlled::CityReturn(CityReturn { city, document })).await;
+    decided(leader, "return", Controlled::CityReturn(CityReturn { city, document })).await;
     assert_eq!(leader.status().voter_sets.len(), 2);
     transfer_leadership(leader, next).await;
     let city_out = async {
@@ -486,9 +488,8 @@ async fn without_a_city_nothing_commits_and_the_outcome_is_unknown() {
     cities.ports.abort_all();
 }
 
-/// Neither what is malformed nor what members of earlier programs would pass over.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_member_could_not_read_does_not_reach_the_log() {
+async fn a_malformed_command_does_not_reach_the_log() {
     let cities = Cities::formed().await;
     let leader = cities.leader().await;
     let refused = |command| {
@@ -502,18 +503,8 @@ async fn what_a_member_could_not_read_does_not_reach_the_log() {
     };
     let proposals = leader.status().counters.proposals;
     let (date, request_id) = ("yesterday".to_owned(), "r".to_owned());
-    let trade = SettleTradeRequest { request_id: request_id.clone(), date, trade: None };
+    let trade = SettleTradeRequest { request_id, date, trade: None };
     assert_eq!(refused(Command::SettleTrade(trade)), (Reason::FieldMissing, "trade".to_owned()));
-    let deposit = DepositRequest {
-        request_id,
-        account_id: 1,
-        bank_id: 102,
-        amount_yuan: "1.00".to_owned(),
-        bank_reference: "payment-7".to_owned(),
-        bank_entry: None,
-    };
-    let later = (Reason::RulesVersion, "bank_reference".to_owned());
-    assert_eq!(refused(Command::Deposit(deposit)), later);
     assert_eq!(leader.status().counters.proposals, proposals);
 }
 

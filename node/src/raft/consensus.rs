@@ -121,8 +121,8 @@ pub(crate) struct RaftStatus {
     /// Members that, under this leader, repeatedly lagged so far that the entries they needed were
     /// purged from the log.
     pub(crate) too_slow: Vec<u64>,
-    /// Newest rules version that every member supports, as known to this leader.
-    pub(crate) rules_known_by_all: Option<u32>,
+    /// The newest rules version of this leader's release. `None` on other nodes.
+    pub(crate) rules_of_leader: Option<u32>,
     /// Members whose round-trip time is at least the heartbeat interval, each with its round-trip
     /// time.
     pub(crate) distant: Vec<(u64, Duration)>,
@@ -154,6 +154,8 @@ pub(super) struct Inner {
     pub(super) durability: Arc<Durability>,
     pub(super) freshness: Arc<Freshness>,
     pub(super) promise: Promise,
+    /// Held while this node activates rules, so that no version is proposed twice.
+    pub(super) activation: tokio::sync::Mutex<()>,
     pub(super) recovering: Recovering,
     pub(super) rivals: Rivals,
     pub(super) repair: Repair,
@@ -381,7 +383,8 @@ impl Consensus {
             stopped: self.inner.peer_health.stopped(),
             lagging: self.lagging(&metrics),
             too_slow: self.too_slow(&metrics),
-            rules_known_by_all: self.rules_known_by_all(&metrics),
+            rules_of_leader: (metrics.state == ServerState::Leader)
+                .then_some(self.inner.config.rules_known),
             distant: self.inner.peer_health.beyond(Duration::from_millis(heartbeat_ms)),
             membership_as_layout: voters::is_as_layout(
                 &self.inner.config,
@@ -409,12 +412,6 @@ impl Consensus {
         let mut unreachable = self.inner.peer_health.repeatedly_unreachable();
         unreachable.retain(|id| voters.contains(id) && !heard(metrics, *id));
         unreachable
-    }
-
-    fn rules_known_by_all(&self, metrics: &RaftMetrics<TypeConfig>) -> Option<u32> {
-        let of_others = self.inner.peer_health.rules_known()?;
-        let known = self.inner.config.rules_known.min(of_others);
-        (metrics.state == ServerState::Leader).then_some(known)
     }
 
     fn counters(&self) -> Counters {

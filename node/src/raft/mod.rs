@@ -38,6 +38,9 @@
 //!   that.
 //! - After a failed fsync the state on disk is unknown, so `storage::log::writer` ends the process.
 
+mod activation;
+#[cfg(test)]
+mod activation_tests;
 mod at_rest;
 mod batcher;
 pub(crate) mod clocks;

@@ -25,8 +25,21 @@ pub(crate) struct Proposal<'a> {
 }
 
 impl Consensus {
-    /// Starts an empty proposal.
+    /// Starts an empty proposal for a client's commands. Clients retry while the leader activates
+    /// newer rules.
     pub(crate) fn proposal(&self) -> Proposal<'_> {
+        let proposal = self.own_proposal();
+        match proposal.leader {
+            Ok((_, Rules { in_force, known }))
+                if in_force < known && in_force < self.rules_of_all_members() =>
+            {
+                Proposal::refused(Unavailable::NotLeader { leader_id: None })
+            }
+            _ => proposal,
+        }
+    }
+
+    fn own_proposal(&self) -> Proposal<'_> {
         let leader_id = self.current_leader();
         let leader = self.serves().and_then(|()| {
             if leader_id != Some(self.inner.config.node.id) {
@@ -49,12 +62,12 @@ impl Consensus {
         applied.response_quota.heavy_callers()
     }
 
-    /// See [`Proposal::of_one`].
-    pub(crate) fn propose(
+    /// Proposes one of the node's own commands. See [`Proposal::of_one`].
+    pub(super) fn propose(
         &self,
         command: LogCommand,
     ) -> Result<impl Future<Output = Result<Answer, Unavailable>> + Send + use<>, Rejection> {
-        self.proposal().of_one(&command)
+        self.own_proposal().of_one(&command)
     }
 }
 

@@ -7,13 +7,13 @@ use std::fmt;
 
 use prost::Message as _;
 use prost::bytes::Bytes;
-use registry_ledger::{Command, Ledger, Reason, Rejection, SAFE_BY_DEFAULT};
+use registry_ledger::{Command, Ledger, RULES_KNOWN, Reason, Rejection};
 use registry_proto::storage::{LogBatch, LogCommand};
 use registry_wording::{error_texts, text};
 
 use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
-use crate::operations::since::{UnsupportedContent, check_in_force, check_known};
+use crate::operations::schema::{UnknownField, check_known, check_released};
 use crate::operations::{check_extent_is_stated, messages};
 
 /// The advice that is appended to each error about unsupported rules.
@@ -97,23 +97,14 @@ pub(crate) fn check_entry(
         return Ok(());
     }
     match check_known(payload) {
-        Err(unready) => refused(told(&unready)),
+        Err(UnknownField { number, of: "storage.v1.LogCommand", .. }) => {
+            refused(text!("a command of the unknown kind {number}"))
+        }
+        Err(UnknownField { number, of, .. }) => {
+            refused(text!("the unknown field or value number {number} of {of}"))
+        }
         Ok(()) if !has_commands => refused("an empty command".to_owned()),
         Ok(()) => Ok(()),
-    }
-}
-
-fn told(unready: &UnsupportedContent) -> String {
-    match unready {
-        UnsupportedContent::Unknown { number, of } if of == "storage.v1.LogCommand" => {
-            text!("a command of the unknown kind {number}")
-        }
-        UnsupportedContent::Unknown { number, of } => {
-            text!("the unknown field or value number {number} of {of}")
-        }
-        UnsupportedContent::Later { name, since } => {
-            text!("{name}, which needs version {since} of the rules")
-        }
     }
 }
 
@@ -141,18 +132,11 @@ pub(super) fn check_proposal(
         let message = messages::rules_not_supported(known, version);
         return refused("rules_version", message);
     }
-    if let Some(wire) = command.command.as_ref().filter(|_| in_force >= SAFE_BY_DEFAULT) {
-        check_extent_is_stated(wire)?;
+    if in_force < RULES_KNOWN {
+        return check_released(command)
+            .or_else(|field| refused(field.name, messages::upgrade_unfinished(field.name)));
     }
-    match check_in_force(command, in_force) {
-        Err(UnsupportedContent::Later { name, since }) => {
-            let next = in_force.saturating_add(1);
-            let message = messages::later_rules_needed(&name, since, in_force, next);
-            refused(&name, message)
-        }
-        // This binary decoded the command, so the command has no unknown fields.
-        Err(UnsupportedContent::Unknown { .. }) | Ok(()) => Ok(()),
-    }
+    command.command.as_ref().map_or(Ok(()), check_extent_is_stated)
 }
 
 #[cfg(test)]

@@ -159,6 +159,7 @@ async fn open_and_start(
             recovering: Recovering::default(),
             rivals: Rivals::default(),
             repair: Repair::new(lost),
+            activation: tokio::sync::Mutex::default(),
             strangers: UnknownPeers::default(),
             cosigner: Cosigner::default(),
             checkpoints: Checkpoints::default(),
@@ -170,6 +171,7 @@ async fn open_and_start(
     };
     tokio::spawn(timing::run(consensus.inner.peers.timing.clone()));
     tokio::spawn(early::run(consensus.clone()));
+    tokio::spawn(super::activation::run(consensus.clone()));
     tokio::spawn(due::run(consensus.clone()));
     repair::spawn(&consensus, &snapshots);
     tokio::spawn(durability::run(consensus.clone()));

@@ -21,12 +21,12 @@ use crate::storage::StorageThreads;
 const DAY: &str = "2021-12-16";
 const INSTRUMENT_RECORD: u8 = 4;
 
-struct Node {
-    running: Arc<Running>,
+pub(super) struct Node {
+    pub(super) running: Arc<Running>,
 }
 
 impl Node {
-    async fn start(config: &Arc<Config>) -> Self {
+    pub(super) async fn start(config: &Arc<Config>) -> Self {
         let certificates = Arc::new(Certificates::load(config).expect("certificates"));
         let running = start(config.clone(), certificates, &StorageThreads::default()).await;
         let running = Arc::new(running.expect("the node starts"));
@@ -35,7 +35,7 @@ impl Node {
         Self { running }
     }
 
-    fn consensus(&self) -> &Consensus {
+    pub(super) fn consensus(&self) -> &Consensus {
         &self.running.consensus
     }
 
@@ -45,7 +45,7 @@ impl Node {
     }
 }
 
-async fn until<T>(attempt: impl AsyncFn() -> Option<T>) -> T {
+pub(super) async fn until<T>(attempt: impl AsyncFn() -> Option<T>) -> T {
     within(async {
         loop {
             match attempt().await {

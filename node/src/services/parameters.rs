@@ -2,8 +2,7 @@
 
 use registry_ledger::calendar::beijing_date;
 use registry_ledger::{
-    ComplianceYear, Date, Ledger, LedgerTime, ParameterName, ParameterRow, RULES_V9, Rejection,
-    Scope, Scoped,
+    ComplianceYear, Date, Ledger, LedgerTime, ParameterName, ParameterRow, Rejection, Scope, Scoped,
 };
 use registry_proto::registry::parameter_service_server::ParameterService;
 use registry_proto::registry::{ListParametersReply, ListParametersRequest, Parameter};
@@ -33,7 +32,6 @@ impl ParameterService for Parameters {
 }
 
 fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParametersReply, Rejection> {
-    ledger.require_dated_parameters()?;
     let date = fields::any_date(&asked.date, "date")?.unwrap_or_else(|| today(ledger));
     let instrument = match asked.instrument.as_str() {
         "" => Scope::All,
@@ -50,10 +48,7 @@ fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParameters
         Scoped::ByInstrument => instrument,
         Scoped::ByYear | Scoped::AlwaysByYear => Scope::Year(year),
     };
-    // Hide the parameters of rules versions that are not in force yet, so that clients of an older
-    // release get the list that they expect.
-    let newest = ledger.rules_version().max(RULES_V9);
-    let names = ParameterName::ALL.iter().filter(|name| name.since() <= newest);
+    let names = ParameterName::ALL.iter();
     Ok(ListParametersReply {
         stamp: None,
         date: date.on_wire(),

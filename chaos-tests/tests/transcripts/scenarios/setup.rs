@@ -3,7 +3,6 @@
 use anyhow::bail;
 use registry_chaos_tests::cluster::{Layout, repository_root};
 use registry_chaos_tests::{beijing, opening_market, scratch};
-use registry_ledger::RULES_KNOWN;
 
 use crate::session::{Programs, Session, parse_time};
 
@@ -12,7 +11,6 @@ const DEFAULT_TIME: &str = "2026-10-14T18:00:00+08:00";
 
 pub(super) struct Setup {
     layout: Layout,
-    rules: u32,
     has_limits: bool,
     has_market: bool,
     /// `None` means the machine's clock.
@@ -23,7 +21,6 @@ impl Setup {
     pub(super) fn parse(options: &str) -> anyhow::Result<Self> {
         let mut setup = Self {
             layout: Layout::SingleNode,
-            rules: RULES_KNOWN,
             has_limits: true,
             has_market: true,
             time_ms: parse_time(DEFAULT_TIME)?,
@@ -33,12 +30,10 @@ impl Setup {
                 ("six-nodes", _) => setup.layout = Layout::DualCity,
                 ("no-limits", _) => setup.has_limits = false,
                 ("empty", _) => setup.has_market = false,
-                (_, Some(("rules", version))) => setup.rules = version.parse()?,
                 (_, Some(("clock", time))) => setup.time_ms = parse_time(time)?,
-                _ => bail!(
-                    "unknown option {option}: use empty, no-limits, six-nodes, rules=VERSION or \
-                     clock=TIME"
-                ),
+                _ => {
+                    bail!("unknown option {option}: use empty, no-limits, six-nodes or clock=TIME")
+                }
             }
         }
         Ok(setup)
@@ -47,10 +42,10 @@ impl Setup {
     pub(super) async fn start(&self, name: &str) -> anyhow::Result<Session> {
         let plan = scratch::plan(name, self.layout, |_| {})?.starting_at(self.time_ms);
         let mut session = Session::start_on(plan, Programs::of_this_build()?).await?;
-        session.cluster.bootstrap_with_rules(self.rules).await?;
+        session.cluster.bootstrap().await?;
         if self.has_market {
             let year = opening_market::open(&session.cluster).await?;
-            if self.has_limits && self.rules == RULES_KNOWN {
+            if self.has_limits {
                 opening_market::set_limits(&year).await?;
             }
         }

@@ -5,7 +5,6 @@ pub(crate) mod can_stop;
 pub(crate) mod certificates;
 pub(crate) mod health;
 pub(crate) mod node;
-pub(crate) mod rules;
 mod set_time_back;
 
 use std::collections::BTreeSet;
@@ -102,8 +101,6 @@ pub enum ClusterCommand {
     /// second officer must approve within one hour. Ledger time then becomes the leader's time, and
     /// every booking stays. See `registryctl runbook ledger-time-ahead`.
     SetTimeBack(set_time_back::SetTimeBack),
-    #[command(subcommand)]
-    Rules(rules::RulesCommand),
 }
 
 #[derive(Debug, Args)]
@@ -112,9 +109,8 @@ pub struct Bootstrap {
     /// the first endpoint.
     #[arg(long, value_name = "CITY", default_value = "", hide_default_value = true)]
     recovery_city: String,
-    /// Initial rules version of a new registry. Default: the latest version that every node
-    /// supports.
-    #[arg(long, value_name = "VERSION", default_value_t = 0, hide_default_value = true)]
+    /// Rules version. A registry always starts with the newest rules, so any other is refused.
+    #[arg(long, value_name = "VERSION", default_value_t = 0, hide = true)]
     rules: u32,
     /// Financial controls. They are always `strict`, so this flag changes nothing.
     #[arg(long, value_name = "CONTROLS", hide = true)]
@@ -123,7 +119,7 @@ pub struct Bootstrap {
 
 /// Explains to an operator why a registry under earlier rules is not safe.
 pub(crate) const BASIC_CONTROLS: &str = "the controls are `basic`, so one officer alone can book a deposit and thereby create money. \
-     Have two officers activate the newest rules with `cluster rules activate`";
+     Finish the upgrade of all nodes (`registryctl runbook rolling-upgrade`)";
 
 pub(crate) fn controls_name(is_strict: bool) -> &'static str {
     if is_strict { "strict" } else { "basic" }
@@ -154,7 +150,6 @@ impl ClusterCommand {
             Self::Move(moved) => moved.run(global).await,
             Self::AcceptTime(accept) => accept.run(global).await,
             Self::SetTimeBack(setback) => setback.propose(global).await,
-            Self::Rules(rules) => rules.run(global).await,
         }
     }
 }
@@ -168,11 +163,8 @@ impl Bootstrap {
         }
         let operator = global.operator()?;
         let recovery_city = self.recovery_city.clone();
-        let request = BootstrapRequest {
-            recovery_city,
-            rules_version: self.rules,
-            strict_controls: self.controls.is_some(),
-        };
+        let request =
+            BootstrapRequest { recovery_city, rules_version: self.rules, ..Default::default() };
         let reply = operator.bootstrap_as(request).await?;
         let record = Record::default()
             .with("cluster_id", reply.cluster_id)
@@ -180,8 +172,7 @@ impl Bootstrap {
             .with("voter_sets", cluster::voter_sets(&reply.voter_sets))
             .with("rules_version", reply.rules_version)
             .with("controls", controls_name(reply.strict_controls));
-        let page = Page::default().one(record);
-        Ok(if reply.strict_controls { page } else { page.note(BASIC_CONTROLS.to_owned()) })
+        Ok(Page::default().one(record))
     }
 }
 

@@ -21,7 +21,7 @@ use registry_presentation::say;
 
 use crate::cluster::health::Health;
 use crate::cluster::node;
-pub(crate) use switchover::{check_lines, failed_checks};
+pub(crate) use switchover::check_lines;
 
 /// Switchover and failover between the cities (operator).
 #[derive(Debug, Subcommand)]

@@ -121,7 +121,7 @@ pub(crate) fn check_lines(checks: &[Check]) -> Vec<Record> {
 }
 
 /// Returns an alarm that lists the failed checks and sets the exit code, or `None` if all passed.
-pub(crate) fn failed_checks(checks: &[Check], told: &str, hint: &str) -> Option<Alarm> {
+fn failed_checks(checks: &[Check], told: &str, hint: &str) -> Option<Alarm> {
     let failed = checks.iter().filter(|check| !check.passed);
     let found: Vec<String> =
         failed.map(|check| format!("{}: {}", check.what, check.found)).collect();

@@ -73,7 +73,7 @@ impl Messages {
             (Type::Message, _) => self.full(field.type_name()),
             (Type::String, _) => text(name).into(),
             (Type::Bytes, "chunk") => self.full("registry.v1.TradeChunk"),
-            (Type::Bytes, "content") => self.with_only(CONTENT, CONTROLLED[0].tag),
+            (Type::Bytes, "content") => self.with_only(CONTENT, CONTROLLED[0]),
             (Type::Bytes, _) => vec![7; if name.ends_with("sha256") { 32 } else { 16 }],
             _ => {
                 int64::encode(tag, &number(name), &mut encoded);
@@ -119,7 +119,7 @@ fn number(field: &str) -> i64 {
 fn the_ledger_wants_a_checker_for_every_controlled_row() {
     let messages = Messages::of_the_wire();
     for row in CONTROLLED {
-        let message = ControlledCommand::decode(&*messages.with_only(CONTENT, row.tag)).unwrap();
+        let message = ControlledCommand::decode(&*messages.with_only(CONTENT, *row)).unwrap();
         let command = decode_content(&message.command.unwrap())
             .unwrap_or_else(|refused| panic!("the example of {row:?} is malformed: {refused:?}"));
         assert!(command.needs_checker(), "{row:?} is not in `needs_checker`: {command:?}");
@@ -130,7 +130,7 @@ fn the_ledger_wants_a_checker_for_every_controlled_row() {
 fn no_other_row_leads_to_what_needs_a_checker() {
     let messages = Messages::of_the_wire();
     for row in OPERATIONS {
-        let encoded = messages.with_only("storage.v1.LogCommand", row.tag);
+        let encoded = messages.with_only("storage.v1.LogCommand", *row);
         let (_, command) = decode_command(&LogCommand::decode(&*encoded).unwrap())
             .unwrap_or_else(|refused| panic!("the example of {row:?} is malformed: {refused:?}"));
         assert!(!command.needs_checker(), "{row:?} lets one person alone do {command:?}");

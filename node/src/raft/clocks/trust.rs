@@ -202,12 +202,9 @@ impl Trust {
             agreeing.retain(|peer| peer.trust == ClockTrust::Confirmed);
             asked.step_ms() != 0 && !agreeing.is_empty()
         } else {
-            // An older release cannot say whether it is confirmed. It counts as confirmed here, so
-            // that the guard does not block a rolling upgrade.
-            let has_older_peer = agreeing.iter().any(|peer| peer.trust == ClockTrust::Unspecified);
             // A node without a guard must not confirm a time that its peers' guards refuse.
             agreeing.retain(|peer| self.guard.is_some() || peer.trust != ClockTrust::Blocked);
-            !time().is_confirmed && (has_older_peer || self.is_plausible(asked))
+            !time().is_confirmed && self.is_plausible(asked)
         };
         let is_verified = is_trusted && offsets.is_most_with(own, agreeing.len());
         if asked.is_confirmed {

@@ -139,7 +139,6 @@ fn a_step_that_all_voters_share_is_not_followed() {
         &[][..],
         &[peer(ClockTrust::Confirmed, 0, STEP_MS); 2],
         &[peer(ClockTrust::Pending, STEP_MS, 0); 2],
-        &[peer(ClockTrust::Unspecified, STEP_MS, 0); 2],
     ] {
         compare(&trust, peers);
         assert_eq!(machine.error_ms(), 0, "{peers:?}");
@@ -235,13 +234,11 @@ fn an_idle_holiday_is_not_downtime() {
 
 #[test]
 fn a_running_peer_confirms_the_clock_after_a_long_downtime() {
-    for level in [ClockTrust::Confirmed, ClockTrust::Unspecified] {
-        let (machine, _) = Machine::running();
-        let trust = machine.reboot(10 * 24 * HOUR_MS, 0);
-        assert_eq!(trust.level(time()), ClockTrust::Blocked);
-        compare(&trust, &[peer(ClockTrust::Blocked, 0, 0), peer(level, 0, 0)]);
-        assert_eq!(trust.level(time()), ClockTrust::Confirmed, "{level:?}");
-    }
+    let (machine, _) = Machine::running();
+    let trust = machine.reboot(10 * 24 * HOUR_MS, 0);
+    assert_eq!(trust.level(time()), ClockTrust::Blocked);
+    compare(&trust, &[peer(ClockTrust::Blocked, 0, 0), peer(ClockTrust::Confirmed, 0, 0)]);
+    assert_eq!(trust.level(time()), ClockTrust::Confirmed);
 }
 
 #[test]

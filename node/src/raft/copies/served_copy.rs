@@ -158,7 +158,7 @@ impl StoredCopy {
             stopped: Vec::new(),
             lagging: Vec::new(),
             too_slow: Vec::new(),
-            rules_known_by_all: None,
+            rules_of_leader: None,
             distant: Vec::new(),
             matched: Vec::new(),
             counters: Counters::default(),

@@ -4,8 +4,7 @@
 //!    been silent for the minimum election timeout.
 //! 2. The follower cannot reach the leader over a new connection either.
 //! 3. It sends an early pre-vote: a pre-vote that names the leader to be replaced. A voter grants
-//!    it only if it has lost that leader too. An older release may refuse it for as long as the
-//!    leader's lease runs.
+//!    it only if it has lost that leader too.
 //! 4. With a quorum of grants, the follower campaigns as if the leader had transferred leadership
 //!    to it. The voters then decide by term and log, without waiting for the lease.
 //!

@@ -28,6 +28,7 @@ use registry_wording::text;
 use tokio::time::Instant;
 
 use crate::config::{Layout, MemberConfig};
+use crate::raft::activation::Occasion;
 use crate::raft::consensus::Consensus;
 use crate::raft::membership::hello;
 use crate::raft::membership::voters;
@@ -127,8 +128,8 @@ impl Consensus {
     /// Bootstraps the configured cluster and returns the log index of its genesis.
     ///
     /// `recovery_city` is the city that may continue alone if the other city is lost. If it is
-    /// empty, this node's city is used. `rules_version` is the version that a new registry starts
-    /// with. If it is 0, the newest version that every member supports is used.
+    /// empty, this node's city is used. `rules_version` is the version that the caller asks for,
+    /// which must be the newest version or 0.
     pub(crate) async fn bootstrap(
         &self,
         actor: String,
@@ -137,6 +138,13 @@ impl Consensus {
     ) -> Result<u64, BootstrapError> {
         if self.has_genesis() || self.is_repairing() {
             return Err(self.already_bootstrapped());
+        }
+        let known = self.inner.config.rules_known;
+        if ![0, known].contains(&rules_version) {
+            return Err(self.cannot_take_part(text!(
+                "a registry always starts with the newest rules, which are version {known}, because \
+                 earlier rules let one officer create money: omit the version"
+            )));
         }
         let recovery_city = self.recovery_city(recovery_city)?;
         let resuming = self.has_log();
@@ -165,9 +173,8 @@ impl Consensus {
         // The other nodes may already have a log only if the interrupted bootstrap had added them
         // as members.
         let has_members = resuming && !self.is_alone();
-        let known = self.look(has_members).await?;
+        self.look(has_members).await?;
         let restored = self.ledger().read().await.ledger.restoration().is_some();
-        let rules_version = self.first_rules(rules_version, known, restored)?;
         let storage_ids = self.gather_promises(has_members).await?;
         if !resuming {
             // Renew this node's own promise, which may have expired while it waited for the others.
@@ -178,43 +185,19 @@ impl Consensus {
         let limit = if restored { RESTORED_STEP_TIMEOUT } else { STEP_TIMEOUT };
         tokio::time::timeout(limit, self.widen(limit)).await.map_err(failed)??;
         let genesis = self.genesis(actor.clone(), &recovery_city, &storage_ids);
+        let _exclusive = self.inner.activation.lock().await;
         let log_index = self.found(genesis).await?;
-        if !restored {
-            let consensus = self.clone();
-            // Activate the rules in a separate task, so that the activation continues if the caller
-            // disconnects.
-            let beginning = async move { consensus.begin_with_rules(&actor, rules_version).await };
-            let begun = tokio::spawn(beginning).await.map_err(anyhow::Error::from).flatten();
-            if let Err(error) = begun {
-                // The bootstrap itself succeeded. An alarm reports the rules that still need
-                // activation.
-                tracing::warn!(%error, rules_version, "the newest rules could not be activated");
-            }
+        let occasion =
+            if restored { Occasion::Upgrade } else { Occasion::Founding { operator: &actor } };
+        if let Err(error) = self.activate_rules(known, occasion).await {
+            // The bootstrap itself succeeded, and the leader continues the activation.
+            tracing::warn!(%error, "the newest rules are not in force yet");
         }
         Ok(log_index)
     }
 
     pub(in crate::raft) fn already_bootstrapped(&self) -> BootstrapError {
         BootstrapError::AlreadyBootstrapped { cluster_id: self.inner.config.cluster_id.clone() }
-    }
-
-    /// Returns the rules version that a new registry starts with.
-    fn first_rules(&self, asked: u32, known: u32, restored: bool) -> Result<u32, BootstrapError> {
-        let refused = |why| Err(self.cannot_take_part(why));
-        match asked {
-            0 => Ok(known),
-            _ if restored => refused(
-                "the node holds a restored registry, which keeps its rules version: omit the \
-                 version, and activate newer versions after the bootstrap"
-                    .to_owned(),
-            ),
-            asked if asked > known => refused(text!(
-                "every member must support version {asked} of the rules, but one member \
-                 supports only versions up to {known}: upgrade that member first, or start with \
-                 the older version"
-            )),
-            asked => Ok(asked),
-        }
     }
 
     /// Validates the requested recovery city, or chooses the default if `asked` is empty.
@@ -259,27 +242,28 @@ impl Consensus {
         }
     }
 
-    /// Checks that every other member can join, and returns the newest rules version that all
-    /// members support.
+    /// Checks that every other member can join.
     ///
     /// It requests no promises, so a bootstrap that was started too early or on the wrong node does
     /// not block a later attempt.
-    async fn look(&self, has_members: bool) -> Result<u32, BootstrapError> {
+    async fn look(&self, has_members: bool) -> Result<(), BootstrapError> {
         let config = &self.inner.config;
         let others = config.members.iter().filter(|member| member.id != config.node.id);
         let asked = others.map(async |member| (member, self.greet(member, false).await));
-        let (mut unreachable, mut rules_known) = (Vec::new(), config.rules_known);
+        let mut unreachable = Vec::new();
         for (member, hello) in join_all(asked).await {
             match hello {
-                Ok(hello) => {
-                    self.check_hello(member, &hello, has_members)?;
-                    rules_known = rules_known.min(hello.rules_known);
+                Ok(hello) if hello.rules_known < config.rules_known => {
+                    let why =
+                        text!("it runs an earlier release: install this release on every node");
+                    return Err(BootstrapError::Foreign { node: member.name.clone(), why });
                 }
+                Ok(hello) => self.check_hello(member, &hello, has_members)?,
                 Err(why) => unreachable.push(why),
             }
         }
         match unreachable.is_empty() {
-            true => Ok(rules_known),
+            true => Ok(()),
             false => Err(BootstrapError::Unreachable(unreachable.join("; "))),
         }
     }

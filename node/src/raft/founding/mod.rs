@@ -1,5 +1,4 @@
 //! Cluster bootstrap.
 
 pub(crate) mod bootstrap;
-pub(crate) mod first_rules;
 pub(crate) mod turn;

@@ -1,7 +1,7 @@
 //! How far the cluster can count on each member, according to the member's own alarms.
 //!
 //! The services compute this node's alarms and record their codes here. Members exchange the codes
-//! in their hello responses. A member of an older release sends no codes, and counts as fit.
+//! in their hello responses.
 
 use std::collections::BTreeMap;
 

@@ -87,8 +87,8 @@ impl PeerHealth {
         known.fenced.retain(|id| asked.contains(id));
         known.took.retain(|id, _| asked.contains(id));
         known.stopped.retain(|id, _| asked.contains(id));
-        let rules = answers.iter().map(|answer| answer.rules_known).min();
-        known.rules = rules.filter(|_| known.unreachable.is_empty());
+        let rules = answers.iter().map(|answer| answer.rules_known).min().unwrap_or(u32::MAX);
+        known.rules = known.unreachable.is_empty().then_some(rules);
         for Answer { node_id, storage_id, is_fenced, took, stops, .. } in answers {
             match *is_fenced {
                 true => known.fenced.insert(*node_id),

@@ -6,7 +6,6 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::{Stream, StreamExt as _};
-use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::{AppendError, AppendResult, VoteRequest};
 use registry_proto::peer;
 use registry_proto::peer::raft_service_server::RaftService;
@@ -90,8 +89,7 @@ impl PeerService {
         request: Request<peer::VoteRequest>,
     ) -> Result<VoteRequest<TypeConfig>, Status> {
         self.admit_leading(&request)?;
-        let own = self.raft().metrics().borrow_watched().vote;
-        let request = wire::vote_request_in(request.into_inner(), own).map_err(refused)?;
+        let request = wire::vote_request_in(request.into_inner()).map_err(refused)?;
         #[cfg(feature = "planted")]
         let request = self.with_a_log_as_long(request);
         Ok(request)

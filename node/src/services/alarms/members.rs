@@ -122,7 +122,7 @@ pub(super) fn of_cluster(
     for (city, missing) in topology.incomplete() {
         alarms.push(Alarm::new(Code::VotersMissing, messages::voters_missing(city, missing)));
     }
-    alarms.extend(of_rules(topology.rules_version, raft.rules_known_by_all));
+    alarms.extend(of_rules(topology.rules_version, raft.rules_of_leader));
     alarms
 }
 
@@ -256,12 +256,11 @@ fn of_lagging(directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     too_slow.chain(lagging).collect()
 }
 
-/// Returns an alarm if all nodes support a rules version that is not in force yet. An upgrade is
-/// complete only when its rules version is activated.
-fn of_rules(in_force: u32, known_by_all: Option<u32>) -> Option<Alarm> {
-    let known = known_by_all.filter(|known| *known > in_force)?;
-    let next = in_force.saturating_add(1);
-    Some(Alarm::new(Code::RulesBehind, messages::rules_behind(known, in_force, next)))
+/// Returns an alarm while the rules of the leader's release are not in force, because a member does
+/// not respond or runs an earlier release.
+fn of_rules(in_force: u32, of_leader: Option<u32>) -> Option<Alarm> {
+    let known = of_leader.filter(|known| *known > in_force)?;
+    Some(Alarm::new(Code::RulesBehind, messages::rules_await_members(in_force, known)))
 }
 
 #[cfg(test)]
@@ -277,12 +276,9 @@ mod tests {
     }
 
     #[test]
-    fn rules_that_everybody_knows_and_nobody_activated_are_told() {
-        assert_eq!(
-            (of_rules(5, Some(5)), of_rules(4, None), of_rules(5, Some(4))),
-            (None, None, None)
-        );
-        let told = of_rules(2, Some(5)).expect("three versions wait").message.to_string();
-        assert!(told.contains("version 2 is in force") && told.contains("--to 3"), "{told}");
+    fn the_leader_reports_an_unfinished_upgrade() {
+        assert_eq!((of_rules(17, Some(17)), of_rules(16, None)), (None, None));
+        let alarm = of_rules(16, Some(17)).expect("an alarm");
+        assert_eq!(alarm.message, messages::rules_await_members(16_u32, 17_u32));
     }
 }

@@ -91,10 +91,10 @@ registry_ledger::messages! {
     member_lags(node: Phrase, seconds: Integer, entries: Integer) =
         "{node} has lagged behind the log for {seconds} s and is missing {entries} entries: it \
          may be catching up, or its disk may be too slow";
-    rules_behind(known: Integer, in_force: Integer, next: Integer) =
-        "every node supports version {known} of the rules, but version {in_force} is in force: \
-         have two registry officers activate the next version with `registryctl cluster rules \
-         activate --to {next}` (`registryctl runbook rolling-upgrade`)";
+    rules_await_members(in_force: Integer, known: Integer) =
+        "version {in_force} of the rules stays in force until every member responds and supports \
+         version {known}: upgrade or retire the remaining nodes (`registryctl runbook \
+         rolling-upgrade`)";
     ledger_inconsistent(cause: Phrase) = "the ledger's records contradict each other: {cause}";
     writes_interrupted(seconds: Integer, count: Integer) =
         "writes were impossible for {seconds} s of the last five minutes, in {count} outages, as \

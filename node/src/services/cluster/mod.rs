@@ -10,7 +10,6 @@ use bytes::Bytes;
 use prost::Message as _;
 use registry_core::attestation::ATTESTATION_PURPOSE;
 use registry_ledger::Receipt;
-use registry_ledger::SAFE_BY_DEFAULT;
 use registry_proof::KeyKind;
 use registry_proto::registry::cluster_service_server::ClusterService;
 use registry_proto::registry::{
@@ -118,8 +117,6 @@ impl ClusterService for Cluster {
             strict_controls: view.ledger.is_strict_on(today(&view.ledger)),
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),
             missing_precautions: precautions.iter().map(Alarm::encoded).collect(),
-            // Never send 0, because clients take 0 to mean that the node runs an older release
-            // without this field.
             commit_age_ms: raft.commit_age.map_or(-1, |age| milliseconds(Some(age)).max(1)),
         }))
     }
@@ -132,17 +129,9 @@ impl ClusterService for Cluster {
         let consensus = self.consensus()?;
         let actor = caller.principal.actor();
         tracing::info!(actor, "bootstrap asked");
-        let BootstrapRequest { recovery_city, rules_version, strict_controls } = request.get_ref();
-        let formed = consensus.bootstrap(actor.clone(), recovery_city, *rules_version).await;
+        let BootstrapRequest { recovery_city, rules_version, .. } = request.get_ref();
+        let formed = consensus.bootstrap(actor, recovery_city, *rules_version).await;
         let log_index = formed.map_err(|error| status::bootstrap(&error))?;
-        if *strict_controls
-            && consensus.rules().in_force < SAFE_BY_DEFAULT
-            && let Err(error) = consensus.begin_with_strict_controls(&actor).await
-        {
-            // The cluster has been bootstrapped, so the call succeeds. Its response shows that
-            // strict controls are off.
-            tracing::warn!(%error, "strict controls were not switched on");
-        }
         let strict_controls = consensus.ledger().read().await.ledger.is_strict();
         Ok(Response::new(BootstrapReply {
             cluster_id: self.0.config.cluster_id.clone(),

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
-    ComplianceReceipt, InclusiveReceipt, Ledger, LedgerTime, MarketReceipt, PERSONS_ARE_LISTED,
-    Proposal, ProposalId, Quantity, Reason, Receipt, Rejection, institution,
+    ComplianceReceipt, InclusiveReceipt, Ledger, LedgerTime, MarketReceipt, Proposal, ProposalId,
+    Quantity, Reason, Receipt, Rejection, institution,
 };
 use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::control_service_server::ControlService;
@@ -50,7 +50,7 @@ impl ControlService for Control {
     ) -> Result<Response<ProposeReply>, Status> {
         let caller = Caller::of_party(request.extensions())?;
         require_own_matter(&caller, ProposalAuthority::of_bytes(&request.get_ref().content))?;
-        let certificate = self.maker_certificate(&request);
+        let certificate = Self::maker_certificate(&request);
         let command = Command::Propose(request.into_inner());
         let (stamp, receipt) = self.0.propose_certified(&caller, command, certificate)?.await?;
         Ok(Response::new(ProposeReply::of(stamp, receipt)?))
@@ -292,12 +292,10 @@ fn approved_of_market(receipt: MarketReceipt) -> Result<Approved, Status> {
 }
 
 impl Control {
-    /// Returns the caller's TLS certificate, or nothing if the rules in force cannot store it.
-    fn maker_certificate<T>(&self, request: &Request<T>) -> Bytes {
-        let topology = self.0.replica.directory().topology();
-        let is_stored = topology.is_some_and(|it| it.rules_version >= PERSONS_ARE_LISTED);
+    /// Returns the caller's TLS certificate.
+    fn maker_certificate<T>(request: &Request<T>) -> Bytes {
         let connection = request.extensions().get::<TlsConnectInfo<TcpConnectInfo>>();
-        let chain = connection.and_then(TlsConnectInfo::peer_certs).filter(|_| is_stored);
+        let chain = connection.and_then(TlsConnectInfo::peer_certs);
         chain.and_then(|chain| Some(Bytes::copy_from_slice(chain.first()?))).unwrap_or_default()
     }
 

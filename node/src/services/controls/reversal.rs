@@ -2,9 +2,7 @@
 
 use bytes::Bytes;
 use registry_ledger::history::Source as _;
-use registry_ledger::{
-    BookingDetails, Ledger, REVERSALS_ARE_COMPLETE, Reason, Rejection, Reversible,
-};
+use registry_ledger::{BookingDetails, Reason, Rejection, Reversible};
 use registry_proto::registry::Reversal;
 use tonic::Status;
 
@@ -23,7 +21,7 @@ const EVENTS_PER_BOOKING: usize = 3;
 /// Events never change, so every node gives the same result. The caller must have just made a
 /// linearizable read, so that this node's journal is up to date.
 ///
-/// Returns the booking's events for the log entry, or nothing before version 16 of the rules.
+/// Returns the booking's events for the log entry.
 pub(in crate::services) async fn check_original(
     gateway: &Gateway,
     reversal: Reversal,
@@ -34,9 +32,6 @@ pub(in crate::services) async fn check_original(
         let numbers = (event..=end.event).take(EVENTS_PER_BOOKING);
         let events = numbers.map(|number| source.event(number)).collect::<Result<Vec<_>, _>>()?;
         if events.first().and_then(Reversible::of) == Some(claimed) {
-            if source.ledger(Ledger::rules_version) < REVERSALS_ARE_COMPLETE {
-                return Ok(Vec::new());
-            }
             let own = events
                 .iter()
                 .take_while(|it| it.ordinal == event || BookingDetails::continues_booking(it));

@@ -16,11 +16,7 @@ use std::sync::Arc;
 
 use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
-use registry_ledger::{
-    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, Changes, DATED_PARAMETERS, FINANCIAL_CONTROLS,
-    FREEZES_HAVE_TERMS, Ledger, ORDERS_CAN_RESERVE, PROOFS, RULES_V9, SAFE_BY_DEFAULT,
-    TIME_CAN_BE_SET_BACK, Visitor, YEAR_FROM_FILES, is_dense,
-};
+use registry_ledger::{Changes, Ledger, RULES_KNOWN, Visitor, is_dense};
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
     BlockBasedOptions, Cache, DB, DBCompressionType, Direction, FlushOptions,
@@ -39,30 +35,10 @@ pub(super) const MARK_KEY: &[u8] = b"mark";
 /// The newest storage format that this release writes and reads. It is used from version 17 of the
 /// rules on, because an older release would report that version's new records as corruption.
 pub(crate) const MARK_FORMAT: u32 = 15;
-/// The storage format of a ledger under version 16 of the rules.
-const MARK_FORMAT_OF_SETBACKS: u32 = 14;
-/// The storage format of a ledger under version 15 of the rules.
-const MARK_FORMAT_OF_FILES: u32 = 13;
-/// The storage format of a ledger under version 14 of the rules.
-const MARK_FORMAT_OF_RESERVATIONS: u32 = 12;
-/// The storage format of a ledger under version 13 of the rules.
-const MARK_FORMAT_OF_FREEZE_TERMS: u32 = 11;
-/// The storage format of a ledger under version 12 of the rules.
-const MARK_FORMAT_OF_CONTROLS: u32 = 10;
-/// The storage format of a ledger under version 11 of the rules.
-const MARK_FORMAT_OF_PROOFS: u32 = 9;
-/// The storage format of a ledger under version 10 of the rules.
-const MARK_FORMAT_OF_FEWER_RECORDS: u32 = 8;
-/// The storage format of a ledger under version 9 of the rules.
-const MARK_FORMAT_OF_RULES_V9: u32 = 7;
-/// The storage format of a ledger under version 8 of the rules.
-const MARK_FORMAT_WITH_HOLDERS: u32 = 6;
-/// The storage format of a ledger under version 7 of the rules.
-const MARK_FORMAT_WITH_PARAMETERS: u32 = 5;
-/// The storage format before version 7 of the rules, if the ledger has payment records.
-const MARK_FORMAT_WITH_PAYMENTS: u32 = 4;
-/// The storage format before version 7 of the rules, if the ledger has no payment records.
-const MARK_FORMAT_BEFORE_PAYMENTS: u32 = 3;
+/// The storage format of release 1.0.0.
+const RELEASED_MARK_FORMAT: u32 = 14;
+/// The storage format of the first release.
+const FIRST_MARK_FORMAT: u32 = 3;
 /// Maximum overhead of one record in a write batch, in addition to its key and value.
 const FRAME_BYTES: usize = 16;
 /// A generous estimate of the size of the `AppliedMark` that each write includes.
@@ -364,29 +340,15 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
     key.extend_from_slice(record);
 }
 
-/// Returns the oldest format that can represent this ledger, so that any release that reads that
-/// format can load it.
+/// Returns the format in which a ledger is stored. Until the newest rules are in force, a node can
+/// be downgraded, so the last release must be able to load the ledger.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
-    match ledger.rules_version() {
-        SAFE_BY_DEFAULT.. => MARK_FORMAT,
-        TIME_CAN_BE_SET_BACK => MARK_FORMAT_OF_SETBACKS,
-        YEAR_FROM_FILES => MARK_FORMAT_OF_FILES,
-        ORDERS_CAN_RESERVE => MARK_FORMAT_OF_RESERVATIONS,
-        FREEZES_HAVE_TERMS => MARK_FORMAT_OF_FREEZE_TERMS,
-        FINANCIAL_CONTROLS => MARK_FORMAT_OF_CONTROLS,
-        PROOFS => MARK_FORMAT_OF_PROOFS,
-        COMPACT_RECORD_UPDATES => MARK_FORMAT_OF_FEWER_RECORDS,
-        RULES_V9 => MARK_FORMAT_OF_RULES_V9,
-        ACCOUNT_LIFECYCLE => MARK_FORMAT_WITH_HOLDERS,
-        DATED_PARAMETERS => MARK_FORMAT_WITH_PARAMETERS,
-        _ if ledger.has_payments() => MARK_FORMAT_WITH_PAYMENTS,
-        _ => MARK_FORMAT_BEFORE_PAYMENTS,
-    }
+    if ledger.rules_version() < RULES_KNOWN { RELEASED_MARK_FORMAT } else { MARK_FORMAT }
 }
 
 /// Returns whether this release can read records of the given format.
 pub(crate) fn is_read(format: u32) -> bool {
-    (MARK_FORMAT_BEFORE_PAYMENTS..=MARK_FORMAT).contains(&format)
+    (FIRST_MARK_FORMAT..=MARK_FORMAT).contains(&format)
 }
 
 /// Refuses records in a format that this release cannot read.

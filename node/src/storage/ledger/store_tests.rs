@@ -120,18 +120,8 @@ impl Written {
     }
 }
 
-/// The first release would take the new records for damage if it read them.
 #[test]
-fn records_of_payments_have_a_format_that_earlier_programs_refuse() {
-    let folder = tempfile::tempdir().expect("temporary folder");
-    let mut written = Written::new(folder.path());
-    assert_eq!(mark_format(&written.ledger), 3);
-    written.flush();
-    let mut records = written.ledger.records();
-    let key = [&[28, 0, 102][..], &[7; 16]].concat();
-    records.push((key, vec![1, 1, 0, 3]));
-    let with_payment = Ledger::load(records).expect("a payment into the reserve");
-    assert_eq!(mark_format(&with_payment), 4);
+fn the_format_of_every_release_is_read() {
     let is_known = |format: &_| {
         let mark = AppliedMark { format: *format, ..Default::default() };
         check_format(&mark, "the ledger").is_ok()
@@ -140,7 +130,7 @@ fn records_of_payments_have_a_format_that_earlier_programs_refuse() {
 }
 
 #[test]
-fn later_rules_have_formats_that_earlier_programs_refuse() {
+fn the_last_release_can_load_a_ledger_until_the_newest_rules_are_in_force() {
     let folder = tempfile::tempdir().expect("temporary folder");
     let mut written = Written::new(folder.path());
     let formats = (2..=17).map(|rules_version| {
@@ -148,7 +138,7 @@ fn later_rules_have_formats_that_earlier_programs_refuse() {
         written.apply(Command::Cluster(ClusterCommand::ActivateRules { rules_version, document }));
         mark_format(&written.ledger)
     });
-    assert_eq!(formats.collect::<Vec<_>>(), [3, 3, 3, 3, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]);
+    assert_eq!(formats.collect::<Vec<_>>(), [vec![14; 15], vec![15]].concat());
 }
 
 #[test]

@@ -2,7 +2,6 @@
 //! them beside the market's proposals.
 
 mod cities;
-pub mod rules;
 mod time_setback;
 
 use anyhow::Result;
@@ -13,7 +12,6 @@ use registry_presentation::sentence;
 use registry_presentation::words::moment;
 use registry_support::text::plain;
 
-use self::rules::changes_for_callers;
 use super::display::{Effects, with_looked_up};
 use super::{OpenProposals, propose_described};
 use crate::global::Global;
@@ -87,7 +85,6 @@ pub async fn effects(global: &Global, command: &Command) -> Effects {
         Command::CityLeave(order) => lookup.city_leave(&order.city).await,
         Command::CityReturn(order) => lookup.city_return(&order.city).await,
         Command::RecoveryRight(order) => lookup.recovery_right(&order.city).await,
-        Command::RulesActivation(order) => Ok(changes_for_callers(order.rules_version)),
         Command::TimeSetback(order) => lookup.time_setback(order).await,
         _ => Ok(Vec::new()),
     }
