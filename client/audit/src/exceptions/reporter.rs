@@ -182,6 +182,12 @@ impl Reporter {
         self.begin_day();
         let history: &History = &self.state.history;
         self.report.controls = history.calendar.controls(self.day);
+        // A new registry has its controls from the bootstrap on, which is during its first day.
+        if self.state_before.as_ref().is_some_and(|state| state.event_count() == 0)
+            && history.calendar.parameters.has_no_modes(self.day)
+        {
+            self.report.controls_at_start = self.report.controls;
+        }
         rules::reserve_debts(history)
             .chain(rules::over_allocations(history))
             .for_each(|line| self.report.add(line));
