@@ -7,7 +7,6 @@ use std::time::Duration;
 use anyhow::Result;
 use registry_chaos_tests::cluster::{Cluster, Layout, registryctl_command};
 use registry_client::pki::{self, Role};
-use registry_ledger::RULES_KNOWN;
 use serde_json::Value;
 use tokio::process::Child;
 
@@ -53,7 +52,7 @@ async fn available(scene: &Scene, account: u64) -> Result<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_that_loses_the_quorum_is_completed_by_two_concurrent_imports() -> Result<()> {
     const PAYMENTS: u64 = 600;
-    let scene = Scene::start_on("bank-import-cut", Layout::DualCity, RULES_KNOWN).await?;
+    let scene = Scene::start_on("bank-import-cut", Layout::DualCity).await?;
     let rows = (1..=PAYMENTS).map(|number| format!("2021-12-16,P{number},1,,,登记账户1\n"));
     let statement = scene.cluster.plan().work_dir().join("many.csv");
     std::fs::write(&statement, format!("{HEADER}{}", rows.collect::<String>()))?;

@@ -12,7 +12,6 @@ use registry_client::proto::{
     ListInclusiveAccountsRequest,
 };
 use registry_client::{ClientError, PlatformClient, ReadClient, credit_request};
-use registry_ledger::RULES_KNOWN;
 
 use super::reason;
 use super::scene::Scene;
@@ -74,7 +73,7 @@ async fn check_accounts_and_events(auditor: &ReadClient) -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn persons_are_credited_in_bulk_and_burn_into_vouchers() -> anyhow::Result<()> {
-    let mut scene = Scene::start_on("inclusive", Layout::DualCity, RULES_KNOWN).await?;
+    let mut scene = Scene::start_on("inclusive", Layout::DualCity).await?;
     let platform = PlatformClient::new(scene.cluster.connect_as(&format!("platform-{PLATFORM}"))?);
     grant(scene.year.officers(), PERSONS as i64 * GRAMS_EACH + 1_000).await?;
     let loaded = persons::load(&platform, "a", PERSONS, GRAMS_EACH).await;

@@ -20,7 +20,6 @@ use registry_client::proto::{
     OffsetRefusal, ReceiveOffsetRequest, ReleaseOffsetRequest, SurrenderState,
 };
 use registry_client::{BridgeClient, ClientError, FirmClient, Identity, SERVER_NAME};
-use registry_ledger::RULES_KNOWN;
 use tokio::process::{Child, Command};
 
 use super::reason;
@@ -35,7 +34,7 @@ const SEED: u64 = 28;
 
 /// Opens the market, in which the four firms owe for 2025 and two bridges have certificates.
 async fn start(name: &str, layout: Layout) -> anyhow::Result<Scene> {
-    let scene = Scene::start_on(name, layout, RULES_KNOWN).await?;
+    let scene = Scene::start_on(name, layout).await?;
     for firm in 1..=FIRMS {
         scene.year.assign(firm, HUBEI).await?;
         scene.year.verify_emissions(HUBEI, firm, EMITTED_TCO2E).await?;

@@ -4,10 +4,10 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::{INSTRUMENT, Market, open_day, payment};
+use registry_chaos_tests::market::{Market, open_day, payment};
 use registry_chaos_tests::scratch;
 use registry_client::pki::{self, Role};
-use registry_client::proto::{GetJournalRequest, ReserveRequest};
+use registry_client::proto::GetJournalRequest;
 use registry_client::{PreTradeBook, ReadClient};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -25,26 +25,6 @@ async fn snapshot(reads: &ReadClient) -> anyhow::Result<PreTradeBook> {
     });
     timeout(DEADLINE, watch).await??;
     Ok(book)
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_first_rules_have_the_feed_but_no_reservations() -> anyhow::Result<()> {
-    let plan = scratch::plan("pre-trade-first-rules", Layout::SingleNode, |_| {})?;
-    let cluster = Cluster::start(plan, Duration::ZERO).await?;
-    cluster.bootstrap_with_rules(1).await?;
-    Market::take_over(&cluster.officers()?, 4, 1_000, 1_000_000).await?;
-    cluster.registry()?.open_day(open_day(DAY)).await?;
-    let exchange = cluster.exchange()?;
-    let (date, instrument) = (DAY.to_owned(), INSTRUMENT.to_owned());
-    let sale =
-        ReserveRequest { date, account_id: 1, instrument, quantity_tco2e: 1, ..Default::default() };
-    assert_eq!(
-        exchange.reserve(sale).await.expect_err("too early").reason(),
-        Some("RULES_VERSION")
-    );
-    let book = snapshot(exchange.reads()).await?;
-    assert_eq!(book.accounts[&4].money[0].spendable_yuan, "10000.00");
-    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]

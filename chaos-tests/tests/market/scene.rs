@@ -12,7 +12,6 @@ use registry_client::journal::audit_node;
 use registry_client::pki::{self, Role};
 use registry_client::proto::{Consistency, GetAccountRequest};
 use registry_client::{BankClient, FirmClient, ReadClient};
-use registry_ledger::RULES_KNOWN;
 use serde_json::Value;
 
 use super::{refused, words};
@@ -29,15 +28,15 @@ pub(super) struct Scene {
 }
 
 impl Scene {
-    /// Opens the market on one node, under the newest rules.
+    /// Opens the market on one node.
     pub(super) async fn start(name: &str) -> anyhow::Result<Self> {
-        Self::start_on(name, Layout::SingleNode, RULES_KNOWN).await
+        Self::start_on(name, Layout::SingleNode).await
     }
 
-    pub(super) async fn start_on(name: &str, layout: Layout, rules: u32) -> anyhow::Result<Self> {
+    pub(super) async fn start_on(name: &str, layout: Layout) -> anyhow::Result<Self> {
         let plan = scratch::plan(name, layout, |_| {})?;
         let cluster = Cluster::start(plan, RTT).await?;
-        cluster.bootstrap_with_rules(rules).await?;
+        cluster.bootstrap().await?;
         let year = opening_market::open(&cluster).await?;
         opening_market::set_limits(&year).await?;
         Ok(Self { cluster, year })

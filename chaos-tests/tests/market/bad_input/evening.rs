@@ -24,8 +24,6 @@ use tonic::Code::{FailedPrecondition, NotFound};
 use super::{Bench, DATE, Refused, trade};
 use crate::refusal::Refusals;
 
-/// The version of the rules since which the registry covers what a trade lacks.
-pub(super) const COVERING_RULES: u32 = 9;
 const NEXT: &str = "2021-12-17";
 const PATIENCE: Duration = Duration::from_secs(60);
 const TONNES_EACH: i64 = 1_000;
@@ -87,11 +85,11 @@ fn withdrawal() -> RequestWithdrawalRequest {
 
 impl Bench {
     /// Four firms with little money, and no day.
-    async fn with_little_money(rules: u32, layout: Layout) -> anyhow::Result<Self> {
+    async fn with_little_money() -> anyhow::Result<Self> {
         let keep_leader = RaftSection::keep_leader;
-        let plan = scratch::plan(&format!("bad-evening-{rules}"), layout, keep_leader)?;
+        let plan = scratch::plan("bad-evening", Layout::DualCity, keep_leader)?;
         let cluster = Cluster::start(plan, Duration::from_millis(1)).await?;
-        cluster.bootstrap_with_rules(rules).await?;
+        cluster.bootstrap().await?;
         let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
         let officers = cluster.officers()?;
         Market::set_up(&officers, 4, TONNES_EACH, CASH_FEN_EACH).await?;
@@ -124,29 +122,21 @@ impl Bench {
     }
 }
 
-pub(super) async fn tables(rules: u32, layout: Layout) -> anyhow::Result<()> {
-    let covers = rules >= COVERING_RULES;
-    let mut bench = Bench::with_little_money(rules, layout).await?;
+pub(super) async fn tables() -> anyhow::Result<()> {
+    let mut bench = Bench::with_little_money().await?;
     bench.evening(DATE, 0).await?;
-    if covers {
-        let outcome = bench.poor_firm()?.request_withdrawal(withdrawal()).await;
-        let owed = precondition("OWED_FOR_TRADES", "amount_yuan");
-        bench.refusals.row("money that a held trade needs", outcome, owed).await;
-    }
+    let outcome = bench.poor_firm()?.request_withdrawal(withdrawal()).await;
+    let owed = precondition("OWED_FOR_TRADES", "amount_yuan");
+    bench.refusals.row("money that a held trade needs", outcome, owed).await;
     while_topups_are_possible(&mut bench).await?;
     statements_and_objections(&mut bench).await?;
-    if covers {
-        bench.evening(NEXT, 1).await?;
-    }
+    bench.evening(NEXT, 1).await?;
     let outcome = bench.registry.raise_objection(objection(DATE)).await;
     let late = precondition("OBJECTION_LATE", "date");
     bench.refusals.row("an objection too late", outcome, late).await;
-    if !covers {
-        bench.evening(NEXT, 1).await?;
-    }
-    after_the_deadline(&mut bench, covers).await?;
-    reserve(&mut bench, covers).await?;
-    money(&mut bench, covers).await?;
+    after_the_deadline(&mut bench).await?;
+    reserve(&mut bench).await?;
+    money(&mut bench).await?;
     bench.refusals.end(&bench.cluster).await
 }
 
@@ -202,7 +192,7 @@ async fn statements_and_objections(bench: &mut Bench) -> anyhow::Result<()> {
     bench.refusals.accept_changes().await
 }
 
-async fn after_the_deadline(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
+async fn after_the_deadline(bench: &mut Bench) -> anyhow::Result<()> {
     let registry = bench.registry.clone();
     let request = GetDayRequest { date: NEXT.to_owned(), ..Default::default() };
     let found = registry.reads().get_day(request).await?.day.context("the day")?;
@@ -210,30 +200,20 @@ async fn after_the_deadline(bench: &mut Bench, covers: bool) -> anyhow::Result<(
         Ok((beijing::now().0 > found.topup_deadline_ms).then_some(()))
     })
     .await?;
-    let outcome = registry.retry_held(held(NEXT, 2)).await;
-    if covers {
-        outcome?;
-        return bench.refusals.accept_changes().await;
-    }
-    bench.refusals.row("a top-up too late", outcome, precondition("TOPUP_DEADLINE", "date")).await;
-    Ok(())
+    registry.retry_held(held(NEXT, 2)).await?;
+    bench.refusals.accept_changes().await
 }
 
-async fn reserve(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
+async fn reserve(bench: &mut Bench) -> anyhow::Result<()> {
     let (registry, bank_id) = (bench.registry.clone(), bank_of(POOR));
     let fund = FundReserveRequest {
         bank_id,
         amount_yuan: "1000.00".to_owned(),
         document: "decision 2".to_owned(),
+        bank_reference: "reserve".to_owned(),
         ..Default::default()
     };
-    // Under the earlier rules, an officer books incoming money.
-    if covers {
-        let fund = FundReserveRequest { bank_reference: "reserve".to_owned(), ..fund };
-        bench.cluster.bank(bank_id)?.fund_reserve(fund).await?;
-    } else {
-        registry.fund_reserve(fund).await?;
-    }
+    bench.cluster.bank(bank_id)?.fund_reserve(fund).await?;
     bench.officers.carry_out("", reserve_use(NEXT, 2)).await?;
     bench.officers.deposit(deposit("1000.00")).await?;
     bench.refusals.accept_changes().await?;
@@ -247,16 +227,14 @@ async fn reserve(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
     let outcome = registry.repay_reserve(repay("360.01")).await;
     let exceeded = precondition("CLAIM_EXCEEDED", "amount_yuan");
     bench.refusals.row("more than is owed", outcome, exceeded).await;
-    if covers {
-        let outcome = bench.poor_firm()?.request_withdrawal(withdrawal()).await;
-        let owed = precondition("RESERVE_OWED", "account_id");
-        bench.refusals.row("a debtor's withdrawal", outcome, owed).await;
-        registry.repay_reserve(repay("360.00")).await?;
-    }
+    let outcome = bench.poor_firm()?.request_withdrawal(withdrawal()).await;
+    let owed = precondition("RESERVE_OWED", "account_id");
+    bench.refusals.row("a debtor's withdrawal", outcome, owed).await;
+    registry.repay_reserve(repay("360.00")).await?;
     bench.refusals.accept_changes().await
 }
 
-async fn money(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
+async fn money(bench: &mut Bench) -> anyhow::Result<()> {
     let (firm, bank, bank_id) = (bench.poor_firm()?, bench.cluster.bank_of(POOR)?, bank_of(POOR));
     let back = ReturnSuspenseRequest {
         bank_id,
@@ -265,13 +243,8 @@ async fn money(bench: &mut Bench, covers: bool) -> anyhow::Result<()> {
         ..Default::default()
     };
     let (what, short) = ("more than is in suspense", precondition("SUSPENSE_SHORT", "amount_yuan"));
-    if covers {
-        let order = OfficerOrder { order: Some(Order::SuspenseReturn(back)) };
-        bench.controlled_row(what, Command::OfficerOrder(order), short).await;
-    } else {
-        let outcome = bench.registry.return_suspense(back).await;
-        bench.refusals.row(what, outcome, short).await;
-    }
+    let order = OfficerOrder { order: Some(Order::SuspenseReturn(back)) };
+    bench.controlled_row(what, Command::OfficerOrder(order), short).await;
 
     let report = |as_of_date: &str| ReportBalanceRequest {
         bank_id,

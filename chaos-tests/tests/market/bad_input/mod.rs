@@ -133,12 +133,13 @@ async fn bad_input_is_refused_by_reason_and_field_and_changes_nothing() -> anyho
 }
 
 /// What no client can bring about on a cluster that serves.
-const NEVER_SEEN: [(Reason, &str); 6] = [
+const NEVER_SEEN: [(Reason, &str); 7] = [
     (Reason::InconsistentState, "no request can cause it: in the ledger's own tests"),
     (Reason::RecoveryEpoch, "only the first leader after a recovery writes it down"),
     (Reason::NotBootstrapped, "a cluster that is not formed proposes nothing"),
     (Reason::ClearingImbalance, "both sides are sums of the same trades"),
     (Reason::DeliveryGap, "only the leader asks for steps of a delivery"),
+    (Reason::TopupDeadline, "only the replay of earlier rules gives it"),
     (Reason::TooManyProposals, "256 MiB of proposals: in the ledger's own tests"),
 ];
 
@@ -174,10 +175,5 @@ fn every_reason_of_the_ledger_is_shown_at_the_client_port() -> anyhow::Result<()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_an_evening_refuses_changes_nothing() -> anyhow::Result<()> {
-    evening::tables(registry_ledger::RULES_KNOWN, Layout::DualCity).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn what_an_evening_refused_before_the_duty_to_cover_changes_nothing() -> anyhow::Result<()> {
-    evening::tables(evening::COVERING_RULES - 1, Layout::SingleNode).await
+    evening::tables().await
 }

@@ -40,8 +40,6 @@ pub(super) enum Incident {
 
 pub(super) struct Incidents {
     pub(super) rng: Rng,
-    /// If set, these incidents occur at every opportunity, and no other incident occurs.
-    only: Option<Vec<Incident>>,
     skips_left: BTreeMap<Incident, u64>,
     /// The number of occurrences of each incident that has had an opportunity.
     pub(super) counts: BTreeMap<Incident, u64>,
@@ -49,22 +47,13 @@ pub(super) struct Incidents {
 
 impl Incidents {
     pub(super) fn seeded(seed: u64) -> Self {
-        Self {
-            rng: Rng::new(seed),
-            only: None,
-            skips_left: BTreeMap::new(),
-            counts: BTreeMap::new(),
-        }
-    }
-
-    pub(super) fn only(incidents: &[Incident]) -> Self {
-        Self { only: Some(incidents.to_vec()), ..Self::seeded(1) }
+        Self { rng: Rng::new(seed), skips_left: BTreeMap::new(), counts: BTreeMap::new() }
     }
 
     /// Returns whether the incident occurs at this opportunity.
     pub(super) fn occurs(&mut self, incident: Incident) -> bool {
         let skips = self.skips_left.entry(incident).or_insert_with(|| self.rng.below(2));
-        let occurs = self.only.as_ref().map_or(*skips == 0, |only| only.contains(&incident));
+        let occurs = *skips == 0;
         *skips = skips.checked_sub(1).unwrap_or_else(|| self.rng.below(SKIP_LIMIT));
         *self.counts.entry(incident).or_default() += u64::from(occurs);
         occurs

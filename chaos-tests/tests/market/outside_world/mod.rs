@@ -16,9 +16,8 @@ mod trading;
 mod world;
 
 use anyhow::{Context as _, Result};
-use registry_ledger::RULES_KNOWN;
 
-use self::incidents::{Incident, Incidents};
+use self::incidents::Incidents;
 use self::world::World;
 
 /// A longer run starts a new market after this many days, because each import reads its bank's whole
@@ -39,7 +38,7 @@ async fn the_banks_books_agree_with_the_registry_after_every_day() -> Result<()>
     let (mut days_left, mut seed) = (days.unwrap_or(DEFAULT_DAYS), seed.unwrap_or(1));
     while days_left > 0 {
         let days = days_left.min(MARKET_DAYS);
-        let run = World::run("all", RULES_KNOWN, Incidents::seeded(seed), days).await;
+        let run = World::run(Incidents::seeded(seed), days).await;
         let replay = format!("replay with: make outside-world SEED={seed} DAYS={days}");
         let counts = run.context(replay.clone())?.counts;
         eprintln!("seed {seed}, {days} days: {counts:?}");
@@ -52,41 +51,4 @@ async fn the_banks_books_agree_with_the_registry_after_every_day() -> Result<()>
         (days_left, seed) = (days_left - days, seed.wrapping_add(1));
     }
     Ok(())
-}
-
-/// Asserts that one kind of incident is enough to fail the test under version 15 of the rules.
-async fn assert_fails_under_rules_15(incident: Incident, failure: &str) {
-    let run = World::run(&format!("{incident:?}"), 15, Incidents::only(&[incident]), 5).await;
-    let error = format!("{:#}", run.map(drop).expect_err("the books agreed"));
-    assert!(error.contains(failure), "{error}");
-}
-
-#[tokio::test]
-async fn rules_15_pass_without_incidents() -> Result<()> {
-    World::run("none", 15, Incidents::only(&[]), 5).await.map(drop)
-}
-
-#[tokio::test]
-async fn rules_15_cannot_settle_an_omitted_trade() {
-    assert_fails_under_rules_15(Incident::TradeOmitted, "adding the omitted trade").await;
-}
-
-#[tokio::test]
-async fn rules_15_instruct_the_wrong_payer_of_a_covered_default() {
-    assert_fails_under_rules_15(Incident::CoveredDefault, "sub-ledgers differ").await;
-}
-
-#[tokio::test]
-async fn rules_15_instruct_the_wrong_receiver_of_a_forced_sale() {
-    assert_fails_under_rules_15(Incident::ForcedSale, "sub-ledgers differ").await;
-}
-
-#[tokio::test]
-async fn rules_15_show_a_false_difference_after_a_repo() {
-    assert_fails_under_rules_15(Incident::RepoAfterDelivery, "the registry expects").await;
-}
-
-#[tokio::test]
-async fn rules_15_show_a_false_difference_after_a_late_import() {
-    assert_fails_under_rules_15(Incident::ImportDelayed, "the registry expects").await;
 }

@@ -1,4 +1,4 @@
-//! One node under strict controls, its clock, and a client for each participant.
+//! One node, its clock, and a client for each participant.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -44,8 +44,8 @@ pub(super) struct Registry {
 }
 
 impl Registry {
-    pub(super) async fn start(name: &str, rules: u32) -> Result<Self> {
-        let plan = scratch::plan(&format!("outside-world-{name}"), Layout::SingleNode, |_| {})?;
+    pub(super) async fn start() -> Result<Self> {
+        let plan = scratch::plan("outside-world", Layout::SingleNode, |_| {})?;
         // The node follows each step of its clock, which is much faster than a restart.
         for path in plan.config_paths() {
             let config = fs::read_to_string(path)?;
@@ -54,10 +54,8 @@ impl Registry {
         let clock = TimeSource::new(&plan.work_dir().join("clock"))?;
         let plan = plan.run_by(&clock.node).starting_at(opening_ms(&FIRST_DATE.to_string())?);
         let cluster = Cluster::start(plan, RTT).await?;
-        cluster.bootstrap_with_rules(rules).await?;
+        cluster.bootstrap().await?;
         let officers = cluster.officers()?;
-        // Earlier rules begin under basic controls.
-        set_parameter(&officers, ParameterName::Controls, "strict").await?;
         set_parameter(&officers, ParameterName::Repos, "on").await?;
         Market::set_up(&officers, FIRMS, OPENING_TONNES, 0).await?;
         let (mut banks, mut firms) = (BTreeMap::new(), BTreeMap::new());

@@ -31,15 +31,10 @@ pub(super) struct World {
 
 impl World {
     /// Runs a new market for a number of trading days, and audits it.
-    pub(super) async fn run(
-        name: &str,
-        rules: u32,
-        incidents: Incidents,
-        days: u64,
-    ) -> Result<Incidents> {
+    pub(super) async fn run(incidents: Incidents, days: u64) -> Result<Incidents> {
         let tonnes = (1..=FIRMS).map(|account| (account, OPENING_TONNES)).collect();
         let mut world = Box::new(Self {
-            registry: Box::pin(Registry::start(name, rules)).await?,
+            registry: Box::pin(Registry::start()).await?,
             incidents,
             today: FIRST_DATE,
             banks: BANKS.map(|id| (id, Bank::new(id))).into(),
