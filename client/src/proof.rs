@@ -40,7 +40,7 @@ impl ProofClient {
         /// Records the current state of a pledge as an event that can be proved.
         certify_pledge(proto::CertifyPledgeRequest) -> proto::CertifyReply;
         /// Records a pledge's current state, its effective time and the issuing body as a provable
-        /// event. It needs version 16 of the rules.
+        /// event.
         issue_pledge_certificate(proto::CertifyPledgeRequest) -> proto::CertifyReply;
         /// Records, as a provable event, that a firm has satisfied its surrender obligation for a
         /// year.

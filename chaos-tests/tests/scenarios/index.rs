@@ -8,16 +8,13 @@ topic! { accounts:
     a_merged_account_is_closed
     a_wrong_registration_or_issuance_changes_nothing
     persons_are_admitted_by_a_parameter
-    rules_8_bring_limits_and_a_second_officer
     staff_act_for_their_bank_or_province
-    staff_cannot_write_under_rules_15
     the_exchange_restricts_an_account
     transferring_everything_needs_all
     two_representatives_act_beyond_the_limits
 }
 
 topic! { bank_import:
-    a_balance_is_compared_with_the_current_books_under_rules_9
     a_bank_reports_its_balance_and_a_gap_is_refused
     a_batch_is_not_booked_again_after_its_total
     a_dated_payout_explains_only_its_own_day
@@ -34,7 +31,6 @@ topic! { bank_import:
     an_undated_booking_explains_only_one_credit
     only_the_bank_books_a_statement
     payments_are_booked_exactly_once
-    payments_have_no_date_under_rules_15
 }
 
 topic! { carry_over:
@@ -100,7 +96,6 @@ topic! { corrections:
     a_wrong_confirmation_reopens_the_withdrawal
     a_wrong_deposit_is_reversed_once
     money_returns_to_suspense
-    payment_instructions_omit_a_repo_under_rules_11
     the_checker_is_warned_of_a_repeated_issuance
     the_checker_sees_how_many_firms_become_late
 }
@@ -126,16 +121,13 @@ topic! { executions:
 topic! { freezes:
     a_bank_can_confirm_a_frozen_withdrawal
     a_bank_gets_events_about_a_held_withdrawal
-    a_bank_sees_a_frozen_withdrawal_under_rules_9
     a_queued_court_follows_an_expired_freeze
     a_wrong_freeze_changes_nothing
     frozen_money_is_paid_only_as_the_court_orders
-    money_is_frozen_in_an_upgraded_market
 }
 
 topic! { green_finance:
     a_bank_certifies_intensity_with_consent
-    a_claim_taken_over_needs_no_correction
     an_insurer_takes_over_a_claim
     an_undertaking_becomes_an_offer
 }
@@ -164,7 +156,6 @@ topic! { inclusive:
 topic! { locks:
     a_later_restriction_blocks_the_acceptance
     only_the_clearing_house_decides_on_an_accepted_lock
-    only_the_clearing_house_decides_under_rules_9
 }
 
 topic! { maker_checker:
@@ -181,7 +172,6 @@ topic! { offsets:
 
 topic! { parameters:
     a_cut_off_precedes_its_deadline
-    rules_7_bring_parameters
     two_officers_widen_a_price_band
 }
 
@@ -192,7 +182,6 @@ topic! { pledge_search:
     a_report_shows_pledges_to_other_banks
     an_ended_consent_is_explained
     no_consent_includes_another
-    rules_15_have_no_searches
 }
 
 topic! { pledges:
@@ -259,7 +248,6 @@ topic! { roster:
 topic! { settlement:
     a_closed_account_cannot_object
     a_disputed_day_receives_an_omitted_trade
-    a_disputed_day_takes_no_trade_under_rules_15
     a_mistyped_hash_disputes_nothing
     a_wrong_chunk_changes_nothing
     a_wrong_file_disputes_a_day_only_on_request
@@ -267,14 +255,13 @@ topic! { settlement:
     a_wrong_step_of_a_day_changes_nothing
     a_wrong_trade_changes_nothing
     auctions_and_defaults_are_settled_charged_and_carried_over
-    auctions_and_defaults_are_settled_in_an_upgraded_market
-    auctions_and_defaults_are_settled_under_rules_9
 }
 
 topic! { strict:
     a_fee_needs_another_person
     a_firm_without_limits_needs_two_persons
     a_missing_calendar_raises_an_alarm_in_december
+    a_new_registry_is_prepared_from_its_first_day
     a_pending_recall_takes_allowances_out_of_trading
     a_public_screen_does_not_see_a_surrender
     a_registry_cannot_begin_with_basic_controls
@@ -286,4 +273,5 @@ topic! { strict:
     open_work_under_basic_controls_finishes
     proceeds_secure_lent_allowances
     two_officers_decline_an_accepted_pledge
+    unprepared_participants_are_listed_until_their_remedy
 }

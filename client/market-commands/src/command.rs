@@ -16,6 +16,7 @@ use crate::compliance::offset::OffsetCommand;
 use crate::controls::audit::Audit;
 use crate::controls::control::ControlCommand;
 use crate::controls::exceptions::Exceptions;
+use crate::controls::unprepared::Unprepared;
 use crate::emissions::EmissionsCommand;
 use crate::emissions::intensity_consent::IntensityConsentCommand;
 use crate::emissions::measure::MeasureCommand;
@@ -206,6 +207,7 @@ pub enum MarketCommand {
     /// ends the audit: use the `registryctl` of the registry's release.
     Audit(Audit),
     Exceptions(Exceptions),
+    Unprepared(Unprepared),
     /// Manage personal carbon credits and vouchers (platform, bank, registry).
     #[command(subcommand)]
     Inclusive(InclusiveCommand),
@@ -354,6 +356,7 @@ impl MarketCommand {
             Self::Events(command) => Box::pin(command.run(global)).await,
             Self::Audit(command) => Box::pin(command.run(global)).await,
             Self::Exceptions(command) => Box::pin(command.run(global)).await,
+            Self::Unprepared(_) => Box::pin(Unprepared::run(global)).await,
             Self::Inclusive(command) => Box::pin(command.run(global)).await,
             Self::Repo(command) => Box::pin(command.run(global)).await,
             Self::Auction(command) => Box::pin(command.run(global)).await,
@@ -397,6 +400,7 @@ impl MarketCommand {
             | Self::Events(_)
             | Self::Audit(_)
             | Self::Exceptions(_)
+            | Self::Unprepared(_)
             | Self::Query(_)
             | Self::Publish(_)
             | Self::Account(

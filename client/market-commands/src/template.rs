@@ -107,6 +107,8 @@ impl Import {
     pub fn workbook(self, language: Language) -> Result<Vec<u8>> {
         let is_offered = |column: &&Column| match self {
             Self::BankStatement => STATEMENT_COLUMNS.contains(&column.name),
+            // Only a bank books money.
+            Self::Accounts => !["bank_id", "amount_yuan"].contains(&column.name),
             // `year submit` computes the hashes from the reports.
             _ => column.name != "report_sha256",
         };

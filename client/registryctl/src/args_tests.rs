@@ -303,6 +303,7 @@ const LINES: &[&str] = &[
     "events watch --instrument CEA-2020",
     "events watch --bank 102 --after 9",
     "exceptions",
+    "unprepared",
     "exceptions --date 2026-10-14 --out exceptions.csv --state exceptions.state",
     "audit",
     "audit --file j.journal",

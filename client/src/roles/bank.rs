@@ -36,11 +36,11 @@ impl BankClient {
     }
 
     write_calls! { cash_service:
-        /// Under strict controls: credits money that the bank has received for an account.
+        /// Credits money that the bank has received for an account.
         deposit(DepositRequest) -> DepositReply;
-        /// Under strict controls: books money whose owner is unknown to the suspense account.
+        /// Books money whose owner is unknown to the suspense account.
         deposit_to_suspense(DepositToSuspenseRequest) -> PotsReply;
-        /// Under strict controls: books money that the bank has received for the reserve.
+        /// Books money that the bank has received for the reserve.
         fund_reserve(FundReserveRequest) -> PotsReply;
         /// Confirms that the bank has paid out a withdrawal.
         confirm_withdrawal(ConfirmWithdrawalRequest) -> WithdrawalReply;
@@ -63,11 +63,11 @@ impl BankClient {
         decline_substitution(PledgeRequest) -> PledgeReply;
         /// Declares that the pledgor is in default.
         declare_default(DeclareDefaultRequest) -> PledgeReply, signed as DeclareDefault;
-        /// Releases all the collateral of a pledge. Needs version 16 of the rules.
+        /// Releases all the collateral of a pledge.
         release_whole_pledge(PledgeRequest) -> PledgeReply, signed as ReleaseWholePledge;
-        /// Releases a stated, positive quantity of collateral. Needs version 16 of the rules.
+        /// Releases a stated, positive quantity of collateral.
         release_part_of_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePartOfPledge;
-        /// Corrects the claim of a pledge in default. Needs version 16 of the rules.
+        /// Corrects the claim of a pledge in default.
         correct_claim(DeclareDefaultRequest) -> PledgeReply, signed as CorrectClaim;
         /// Collects the proceeds from sales of pledged allowances.
         take_proceeds(TakeProceedsRequest) -> TakeProceedsReply;

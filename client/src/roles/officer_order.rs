@@ -1,5 +1,5 @@
-//! Requests that a registry officer may make alone under basic controls. Under strict controls, the
-//! officer must propose them as an `OfficerOrder` for a second officer to approve.
+//! Requests that a registry officer must propose as an `OfficerOrder`, for a second officer to
+//! approve.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,8 @@ use crate::proto::{DepositRequest, OfficerOrder};
 use crate::{BankClient, ClientError, FirmClient, TwoOfficers, new_request_id};
 
 impl TwoOfficers {
-    /// Adds a client for each settlement bank, keyed by bank code. This is for rehearsals under
-    /// strict controls, in which one program plays every role.
+    /// Adds a client for each settlement bank, keyed by bank code. This is for rehearsals, in which
+    /// one program plays every role.
     #[must_use]
     pub fn with_banks(mut self, banks: BTreeMap<u32, BankClient>) -> Self {
         self.banks = banks;

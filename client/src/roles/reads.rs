@@ -111,7 +111,7 @@ impl ReadClient {
 
     read_calls! { parameter_service:
         /// Returns the market parameters in force on a day, and every value with the date from
-        /// which it applies. Requires version 7 of the rules.
+        /// which it applies.
         list_parameters(ListParametersRequest) -> ListParametersReply;
     }
 

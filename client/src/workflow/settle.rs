@@ -48,8 +48,7 @@ pub async fn settle_day(
     Box::pin(job.run()).await
 }
 
-/// Runs [`settle_day`] for a rehearsal under strict controls, in which the bank clients of
-/// `officers` book the top-ups.
+/// Runs [`settle_day`] for a rehearsal, in which the bank clients of `officers` book the top-ups.
 ///
 /// # Errors
 /// Same as [`settle_day`].

@@ -141,15 +141,6 @@ impl<'a> Lookups<'a> {
         Some(plain(&notice.statement?.holder))
     }
 
-    /// Returns whether the registry uses strict controls today.
-    pub(super) async fn is_strict(&mut self) -> Result<bool> {
-        let page = self.run(vec!["parameter".to_owned(), "list".to_owned()]).await?;
-        Ok(page
-            .rows("parameters")
-            .iter()
-            .any(|row| raw(row, "name") == "controls" && raw(row, "value") == "strict"))
-    }
-
     /// Saves the policy that is in force. Returns false if the registry has none.
     pub(super) async fn save_policy(&mut self, file: &Path) -> Result<bool> {
         let mut line = ["journal", "policy", "show"].map(str::to_owned).to_vec();

@@ -22,7 +22,7 @@ use registry_support::table_file::needs_confirmation;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::catalogue::{Operation, Source, UnderStrict};
+use super::catalogue::{Operation, Source};
 use super::fields::{self, Kind};
 use super::filling::{Entered, Filled, Filler};
 use super::lookups::{self, Lookups};
@@ -140,7 +140,6 @@ impl Review<'_> {
             Ok(command) => command,
             Err(error) => return Ok(Some(json!({ "fields": refused_fields(&error, operation)? }))),
         };
-        let needs_second_person = self.needs_second_person(&mut filler.lookups).await?;
         let mut pages = Vec::new();
         if operation.is_read() {
             let page = filler.lookups.run(self.request.line.clone()).await?;
@@ -157,7 +156,7 @@ impl Review<'_> {
             pages.push(filler.lookups.run(line).await?);
         }
         self.describe(&all, &pages, recent);
-        self.request.review["needs_second_person"] = needs_second_person.into();
+        self.request.review["needs_second_person"] = self.needs_second_person().into();
         self.request.review["confirms_files"] = (!self.global.confirm_file.is_empty()).into();
         Ok(None)
     }
@@ -244,19 +243,10 @@ impl Review<'_> {
         Ok([entered, known].into_iter().find(|of| !of.is_empty()).map(|of| json!({ "fields": of })))
     }
 
-    /// Returns whether the request becomes a proposal although its effect does not say so. Fails if
-    /// the registry's controls assign the operation to the other role.
-    async fn needs_second_person(&self, lookups: &mut Lookups<'_>) -> Result<bool> {
-        let is_officer = self.site.holder.role == "registry";
-        match self.operation.under_strict {
-            UnderStrict::SecondOfficer if is_officer => lookups.is_strict().await,
-            UnderStrict::BankOnly => match (is_officer, lookups.is_strict().await?) {
-                (true, true) => bail!(Usage("the registry uses strict controls, so only the bank itself can book money that it receives".to_owned())),
-                (false, false) => bail!(Usage("the registry uses basic controls, so only its officers can book money that a bank receives".to_owned())),
-                _ => Ok(false),
-            },
-            _ => Ok(self.request.line.iter().any(|word| word == "--propose")),
-        }
+    /// Returns whether the request becomes a proposal although its effect does not say so.
+    fn needs_second_person(&self) -> bool {
+        (self.operation.is_officers_order && self.site.holder.role == "registry")
+            || self.request.line.iter().any(|word| word == "--propose")
     }
 
     /// Runs the command as far as that is possible without a write, and returns what it found.

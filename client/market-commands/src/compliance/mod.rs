@@ -134,8 +134,8 @@ pub enum ComplianceCommand {
     CarryOver(CarryOver),
     /// Cancel allowances voluntarily and permanently (registry, firm).
     ///
-    /// A cancellation cannot be undone, and is public in `compliance cancellations`. Since version
-    /// 8 of the rules, a registry officer must use --propose.
+    /// A cancellation cannot be undone, and is public in `compliance cancellations`. A registry
+    /// officer must use --propose.
     Cancel(Cancel),
     /// Propose a non-trade transfer to another holder (registry, province).
     ///

@@ -1,7 +1,7 @@
 //! The exceptions report as a page of output.
 
 use registry_client::amount::format_fen;
-use registry_client::journal::exceptions::{Controls, Exception, Level, Report};
+use registry_client::journal::exceptions::{Exception, Level, Report};
 use registry_presentation::language::{self, translate};
 use registry_presentation::output::{Page, Record, moment, title};
 use registry_presentation::say;
@@ -26,11 +26,6 @@ const SEPARATOR: &str = " · ";
 pub(crate) fn summary(date: &str, report: &Report, is_over: bool) -> Page {
     let [value, control, routine] =
         [Level::Value, Level::Control, Level::Routine].map(|level| report.count(level));
-    let controls = match (report.controls_at_start, report.controls) {
-        (Controls::Basic, Controls::Basic) => "the basic controls were in force",
-        (Controls::Strict, Controls::Strict) => "the strict controls were in force",
-        _ => "the controls changed during the day",
-    };
     let record = Record::default()
         .with("date", date)
         .with("day_over", is_over)
@@ -40,8 +35,8 @@ pub(crate) fn summary(date: &str, report: &Report, is_over: bool) -> Page {
         .with("value_count", value)
         .with("control_count", control)
         .with("routine_count", routine);
-    let found = say!("exceptions that put value at risk on {date}: {value}");
-    Page::default().with_headline(format!("{found}; {controls}")).one(record)
+    let headline = say!("exceptions that put value at risk on {date}: {value}");
+    Page::default().with_headline(headline).one(record)
 }
 
 /// Adds the list of exceptions. Table output prints each exception as a paragraph, because its

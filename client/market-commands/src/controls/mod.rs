@@ -14,3 +14,4 @@ pub(super) mod officer_order;
 pub(crate) mod outcomes;
 pub(crate) mod proposal_view;
 pub(crate) mod proposal_words;
+pub(crate) mod unprepared;

@@ -1,4 +1,4 @@
-//! Under strict controls, some commands of a registry officer become an order that a second officer
+//! Some commands of a registry officer become an order that a second officer
 //! must approve.
 
 use anyhow::Result;

@@ -246,7 +246,7 @@ impl OpenPledge {
                 item.with_actions([self.action("enforce")]).unless_proposed(Step::Enforcement(id))
             }
             Role::Bank(_) => item,
-            // The extra controls reject the full payment of such a claim.
+            // The ledger rejects the full payment of such a claim.
             _ if self.has_low_claim => item,
             _ => item.with_actions([self.action("pay").flag("amount", unpaid)]),
         }

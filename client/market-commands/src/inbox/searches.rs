@@ -19,10 +19,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         consistency: reader.consistency,
         ..Default::default()
     };
-    let page = match reader.reads.list_search_consents(request).await {
-        Err(error) if error.reason() == Some("RULES_VERSION") => return Ok(Findings::default()),
-        page => page?,
-    };
+    let page = reader.reads.list_search_consents(request).await?;
     let since_ms = reader.now_ms - NOTICE_INTERVAL_MS;
     let recent = page.consents.into_iter().filter(|it| it.last_searched_at_ms > since_ms);
     Ok(Findings { items: recent.map(item).collect(), stamp: page.stamp, ..Findings::default() })

@@ -273,19 +273,9 @@ impl OfPledge {
         self.files.check()?;
         let proofs = client(global)?;
         let asked = CertifyPledgeRequest { request_id: global.write_id(), pledge_id: self.pledge };
-        let written = match proofs.issue_pledge_certificate(asked.clone()).await {
-            Err(error) if needs_older_call(&error) => proofs.certify_pledge(asked).await?,
-            written => written?,
-        };
+        let written = proofs.issue_pledge_certificate(asked).await?;
         self.files.save_written(&proofs, written).await
     }
-}
-
-/// Returns whether `CertifyPledge` may succeed where `IssuePledgeCertificate` failed. The rules
-/// may be older, or the request may repeat a request from before an upgrade.
-fn needs_older_call(error: &ClientError) -> bool {
-    matches!(error, ClientError::Rejected(refused)
-            if refused.reason == "RULES_VERSION" || refused.reason == "REQUEST_ID_REUSED")
 }
 
 impl Renew {

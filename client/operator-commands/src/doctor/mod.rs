@@ -94,7 +94,7 @@ impl Doctor {
         let newest = survey.newest().filter(|_| survey.is_bootstrapped());
         let is_strict = newest.map(|status| status.strict_controls);
         let controls = Record::default().with("controls", is_strict.map(cluster::controls_name));
-        let mut page = Page::default()
+        let page = Page::default()
             .with_headline(say!("errors {errors}, warnings {warnings}, not checked {unchecked}"))
             .one(
                 Record::default()
@@ -106,11 +106,6 @@ impl Doctor {
             .many("links", links)
             .many("city_loss", cities)
             .told("findings", findings.into_records());
-        // This is not a finding, because `--strict` would then fail on a registry that has chosen
-        // basic controls.
-        if is_strict == Some(false) {
-            page = page.note(cluster::BASIC_CONTROLS.to_owned());
-        }
         match fails {
             true => page.with_alarm(Alarm {
                 text: "the cluster needs attention".to_owned(),

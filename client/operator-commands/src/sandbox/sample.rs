@@ -6,9 +6,8 @@ use registry_client::proof::draft_policy;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
-    AccountLimits, BootstrapRequest, DailyLimits, GetStatusReply, Issuance, PledgeRequest,
-    PledgeTerms, PolicyChange, Position, ProposePledgeRequest, RegisterInstrumentRequest,
-    RequestWithdrawalRequest,
+    AccountLimits, DailyLimits, GetStatusReply, Issuance, PledgeRequest, PledgeTerms, PolicyChange,
+    Position, ProposePledgeRequest, RegisterInstrumentRequest, RequestWithdrawalRequest,
 };
 use registry_client::sample::{DEFAULT_INSTRUMENT, POPULATION_COLUMNS, Population};
 use registry_client::workflow::{
@@ -72,9 +71,7 @@ pub(super) async fn load(
     folder: &Folder,
     status: GetStatusReply,
 ) -> Result<()> {
-    // A bank can book its own deposits only under strict controls.
-    let strict = BootstrapRequest { strict_controls: true, ..Default::default() };
-    parties.operator()?.bootstrap_as(strict).await?;
+    parties.operator()?.bootstrap("").await?;
     let banks = customers().map(|(_, bank_id)| Ok((bank_id, parties.bank(bank_id)?)));
     let officers = parties.officers()?.with_banks(banks.collect::<Result<_>>()?);
     Box::pin(set_policy(&officers, folder, status)).await?;

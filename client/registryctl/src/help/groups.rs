@@ -36,7 +36,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Personal carbon credits (platforms, banks)", &["inclusive"]),
     (
         "Approvals and supervision (officers, auditors)",
-        &["control", "freeze", "parameter", "signing", "exceptions", "audit"],
+        &["control", "freeze", "parameter", "signing", "exceptions", "unprepared", "audit"],
     ),
     ("Public data and proofs (everybody)", &["publish", "certificate", "verify", "journal"]),
     (

@@ -1,6 +1,5 @@
 //! The forms for accounts, their allowances and their representatives' limits.
 
-use super::UnderStrict::SecondOfficer;
 use super::input::{
     ACCOUNT, ANY_BANK, DOCUMENT, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, PARTY, POSITION,
     QUANTITY, REASON, input, lookup,
@@ -32,7 +31,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("The details of {account} change once a second officer approves."),
     form("compliance assign-province", "AssignProvince", "Assign an account to a province")
         .inputs(&[ACCOUNT, OWN_PROVINCE, DOCUMENT])
-        .under_strict(SecondOfficer).effect("Province {province} can then allocate allowances to {account} and decide its surrenders."),
+        .officers_order().effect("Province {province} can then allocate allowances to {account} and decide its surrenders."),
     form("account sectors", "AccountSectors", "Record an emitter's sectors")
         .inputs(&[ACCOUNT, input("sectors", "Sectors").hint("One or more of power, steel, cement and aluminium, separated by commas."), DOCUMENT])
         .effect("These sectors replace the recorded sectors of {account} once a second officer approves."),
@@ -61,10 +60,10 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("{account} is closed permanently once a second officer approves."),
     form("instrument register", "RegisterInstrument", "Register an instrument")
         .inputs(&[input("instrument", "Instrument"), input("reference-price", "First reference price").unit(Unit::YuanPerTonne)])
-        .under_strict(SecondOfficer).effect("{instrument} can then be issued and traded."),
+        .officers_order().effect("{instrument} can then be issued and traded."),
     form("instrument usable-until", "SetUsableUntil", "Set an instrument's last usable day")
         .inputs(&[INSTRUMENT, input("date", "Last usable day").hint("Leave it empty to remove the limit.")])
-        .under_strict(SecondOfficer).effect("After its last usable day, {instrument} cannot be carried over, and can be surrendered only for arrears. Without a day, it has no such limit."),
+        .officers_order().effect("After its last usable day, {instrument} cannot be carried over, and can be surrendered only for arrears. Without a day, it has no such limit."),
     form("instrument issue", "Issuance", "Issue allowances")
         .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} are created for {account} once a second officer approves."),

@@ -1,6 +1,5 @@
 //! The forms for emissions, allocations, surrenders, offsets and carry-over.
 
-use super::UnderStrict::SecondOfficer;
 use super::input::{
     ACCOUNT, DOCUMENT, EVIDENCE, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, PARTY, QUANTITY,
     REASON, SECOND_PERSON, YEAR, input, lookup,
@@ -66,10 +65,10 @@ pub(super) const OPERATIONS: &[Operation] = &[
             ),
             REASON,
         ])
-        .under_strict(SecondOfficer).effect("Application {application} ends, and its allowances are free again."),
+        .officers_order().effect("Application {application} ends, and its allowances are free again."),
     form("compliance record-emissions", "RecordEmissions", "Record verified emissions")
         .inputs(&[OWN_PROVINCE.only_for(&[PROVINCE]), ACCOUNT, YEAR, QUANTITY.named("tonnes", "Verified emissions"), EVIDENCE.named("file", "Verification report")])
-        .under_strict(SecondOfficer).effect("{account} must then surrender {tonnes} for {year}. Only two registry officers can correct this figure."),
+        .officers_order().effect("{account} must then surrender {tonnes} for {year}. Only two registry officers can correct this figure."),
     form("compliance allocate", "Allocation", "Allocate allowances")
         .inputs(&[OWN_PROVINCE, ACCOUNT, input("kind", "Kind of allocation"), INSTRUMENT, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} move from the province's account to {account} once a registry officer approves.")

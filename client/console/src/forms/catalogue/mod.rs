@@ -62,17 +62,8 @@ pub(crate) struct Operation {
     pub context: &'static [&'static str],
     /// The argument of `registryctl template` for the table that the form uploads.
     pub template: Option<&'static str>,
-    pub(super) under_strict: UnderStrict,
-}
-
-/// How strict controls change an operation.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum UnderStrict {
-    Unchanged,
-    /// An officer's request becomes a proposal.
-    SecondOfficer,
-    /// Only the bank may do it. Under basic controls, only an officer may.
-    BankOnly,
+    /// Whether an officer's request becomes a proposal for a second officer.
+    pub(super) is_officers_order: bool,
 }
 
 /// Starts the description of an operation.
@@ -86,7 +77,7 @@ const fn form(command: &'static str, operation: &'static str, title: &'static st
         effect: "",
         context: &[],
         template: None,
-        under_strict: UnderStrict::Unchanged,
+        is_officers_order: false,
     }
 }
 
@@ -115,8 +106,8 @@ impl Operation {
         Self { template: Some(template), ..self }
     }
 
-    const fn under_strict(self, under_strict: UnderStrict) -> Self {
-        Self { under_strict, ..self }
+    const fn officers_order(self) -> Self {
+        Self { is_officers_order: true, ..self }
     }
 
     /// Returns the roles that may perform the form's operation, which may repeat.

@@ -1,12 +1,11 @@
 //! The forms for deposits, withdrawals, fees and the reserve.
 
-use super::UnderStrict::{BankOnly, SecondOfficer};
 use super::input::{
     ACCOUNT, ACCOUNTS_BANK, AMOUNT, ANY_BANK, DOCUMENT, INSTRUMENT, PARTY, QUANTITY, REASON,
     SECOND_PERSON, input, lookup,
 };
 use super::settlement::FINAL_DAY;
-use super::{Input, Operation, form};
+use super::{Input, OFFICER, Operation, form};
 
 /// The forms require it, because it keeps two persons from booking the same payment.
 const BANK_DATE: Input = input("bank-date", "Date in the bank's books");
@@ -42,26 +41,26 @@ pub(super) const OPERATIONS: &[Operation] = &[
             input("accept-gap", "Import even if the opening balance does not continue the last statement"),
             input("new-account", "The bank has moved the settlement money to this account"),
         ])
-        .under_strict(BankOnly).effect("The incoming payments in the statements are booked at {bank}. A payment that is already booked is not booked again.")
+        .except(&[OFFICER]).effect("The incoming payments in the statements are booked at {bank}. A payment that is already booked is not booked again.")
         .template("bank-statement"),
     form("cash deposit", "Deposit", "Book a deposit")
         .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE, BANK_DATE])
-        .under_strict(BankOnly).effect("{amount} at {bank} are credited to {account}."),
+        .except(&[OFFICER]).effect("{amount} at {bank} are credited to {account}."),
     form("cash suspense deposit", "DepositToSuspense", "Book money whose owner is unknown")
         .inputs(&[ANY_BANK, AMOUNT, input("reference", "Sender or remittance text"), BANK_REFERENCE, BANK_DATE])
-        .under_strict(BankOnly).effect("{amount} at {bank} are held in suspense until their owner is known."),
+        .except(&[OFFICER]).effect("{amount} at {bank} are held in suspense until their owner is known."),
     form("cash suspense allocate", "AllocateSuspense", "Allocate money in suspense")
         .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
-        .under_strict(SecondOfficer).effect("{amount} at {bank} move from suspense to {account}."),
+        .officers_order().effect("{amount} at {bank} move from suspense to {account}."),
     form("cash suspense return", "ReturnSuspense", "Return money in suspense")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
-        .under_strict(SecondOfficer).effect("{amount} in suspense at {bank} are recorded as returned to their sender."),
+        .officers_order().effect("{amount} in suspense at {bank} are recorded as returned to their sender."),
     form("cash report", "ReportBalance", "Report a bank's balance")
         .inputs(&[ANY_BANK, input("date", "Date"), AMOUNT.named("balance", "Balance at the end of that day")])
-        .effect("The balance of {balance} on {date} is recorded for {bank}, and compared with the registry's books."),
+        .except(&[OFFICER]).effect("The balance of {balance} on {date} is recorded for {bank}, and compared with the registry's books."),
     form("cash fee", "ChargeFee", "Charge a fee")
         .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT, DOCUMENT])
-        .under_strict(SecondOfficer).effect("{account} pays a fee of {amount} at {bank}."),
+        .officers_order().effect("{account} pays a fee of {amount} at {bank}."),
     form("cash charge-trading-fees", "ChargeTradingFees", "Charge an account's trading fees")
         .inputs(&[ACCOUNT.required(), ACCOUNTS_BANK.required(), FINAL_DAY.named("through", "Last day to charge")])
         .effect("{account} pays at {bank} the trading fees of all days through {through} that it has not paid for. No day is charged twice."),
@@ -70,13 +69,13 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("{amount} at {bank} leave the market once a second officer approves."),
     form("bank open", "OpenBank", "Admit a settlement bank")
         .inputs(&[input("bank", "Bank code").hint("The first three digits of the bank's interbank code."), input("name", "Name of the bank")])
-        .under_strict(SecondOfficer).effect("Accounts can then hold money at {name}, under the code {bank}."),
-    form("bank second-person", "BankSecondPerson", "Set the bank's second person").except(&[super::OFFICER])
+        .officers_order().effect("Accounts can then hold money at {name}, under the code {bank}."),
+    form("bank second-person", "BankSecondPerson", "Set the bank's second person").except(&[OFFICER])
         .inputs(&[input("set", "Requirement"), DOCUMENT])
         .effect("Once another staff member approves, this setting applies to your bank's releases, defaults, corrections of claims, substitutions, removals of insurers and endings of undertakings."),
     form("cash reserve fund", "FundReserve", "Pay into the reserve")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, BANK_DATE, DOCUMENT])
-        .under_strict(BankOnly).effect("{amount} are credited to the settlement risk reserve at {bank}."),
+        .except(&[OFFICER]).effect("{amount} are credited to the settlement risk reserve at {bank}."),
     form("cash reserve repay", "RepayReserve", "Repay money to the reserve")
         .inputs(&[PARTY, ACCOUNTS_BANK, AMOUNT])
         .effect("{account} pays {amount} towards its debt to the reserve at {bank}."),

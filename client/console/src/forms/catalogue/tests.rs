@@ -211,3 +211,14 @@ fn a_firm_never_has_to_name_its_own_account_on_the_command_line() {
     }
     assert!(checked > 30, "{checked} flags");
 }
+
+#[test]
+fn only_a_bank_gets_the_forms_that_book_or_confirm_its_money() {
+    for command in
+        ["bank import", "cash deposit", "cash suspense deposit", "cash reserve fund", "cash report"]
+    {
+        let roles: Vec<_> =
+            ROLES.into_iter().filter(|role| find(command, role).is_some()).collect();
+        assert_eq!(roles, [BANK], "{command}");
+    }
+}

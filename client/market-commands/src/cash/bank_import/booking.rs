@@ -29,8 +29,6 @@ pub(super) struct Booker {
     bank: u32,
     /// The number of the settlement account, if the statements state it.
     bank_account: String,
-    /// Whether the rules in force accept a payment's bank date. Assumed until a node refuses one.
-    sends_dates: bool,
     /// The response metadata of the most recent write.
     pub(super) stamp: Option<Stamp>,
 }
@@ -38,7 +36,7 @@ pub(super) struct Booker {
 impl Booker {
     pub(super) fn new(global: &Global, bank: u32, bank_account: String) -> Result<Self> {
         let (registry, bank_client) = (global.registry()?, global.bank()?);
-        Ok(Self { registry, bank_client, bank, bank_account, sends_dates: true, stamp: None })
+        Ok(Self { registry, bank_client, bank, bank_account, stamp: None })
     }
 
     /// Books the planned payments and updates their outcomes. Stops at the first failure.
@@ -91,17 +89,14 @@ impl Booker {
     /// Books a payment with its bank date, or without that date if the registry does not accept it.
     async fn send_dated(&mut self, item: &mut Item<'_>) -> Result<(), ClientError> {
         let (date, account) = (item.entry.date.to_string(), self.bank_account.clone());
-        let entry = self.sends_dates.then_some(BankEntry { date, account });
-        let mut result = self.send(item, entry).await;
+        let mut result = self.send(item, Some(BankEntry { date, account })).await;
         if let Err(ClientError::Rejected(rejected)) = &result {
-            let has_no_dates = rejected.reason == "RULES_VERSION";
             if rejected.reason == "FUTURE_DAY" {
                 item.outcome = Outcome::Review(ReviewReason::OutsidePeriod);
                 return Ok(());
             }
-            // A payment that is too old to be dated counts from today, as under earlier rules.
-            if has_no_dates || rejected.field == "bank_entry.date" {
-                self.sends_dates &= !has_no_dates;
+            // A payment that is too old to be dated counts from today.
+            if rejected.field == "bank_entry.date" {
                 result = self.send(item, None).await;
             }
         }

@@ -55,7 +55,7 @@ impl EffectLookup<'_> {
             (trade.quantity_tco2e, trade.instrument, trade.price_yuan);
         Ok(vec![sentence!(
             "{buyer} returns {quantity} t of {instrument} to {seller}, and is refunded {price} yuan \
-             a tonne; from version 16 of the rules, any loan for this trade is repaid first"
+             a tonne; any loan for this trade is repaid first"
         )])
     }
 }

@@ -25,7 +25,7 @@ impl EffectLookup<'_> {
         if before.is_final && (order.kind() == AllocationKind::PreAllocation || quantity > open) {
             return Ok(vec![sentence!(
                 "{who} has its final allocation, so only a true-up of at most {open} t can be \
-                 approved (since version 16 of the rules)"
+                 approved"
             )]);
         }
         let GetEntitlementReply {
@@ -145,8 +145,7 @@ impl EffectLookup<'_> {
                 continue;
             }
             effects.push(sentence!(
-                "an advance of {advance} t of {instrument} then counts as given to {successor} \
-                 (since version 16 of the rules)"
+                "an advance of {advance} t of {instrument} then counts as given to {successor}"
             ));
             effects.extend(self.excess(to, &instrument, advance).await?);
         }

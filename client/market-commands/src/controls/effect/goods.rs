@@ -113,7 +113,7 @@ fn recalled(order: &RecallOrder, account: &Account) -> Vec<String> {
     if (1..=trading).contains(&rest) {
         effects.push(sentence!(
             "the remaining {rest} t can come from its trading position of {trading} t only if the \
-             account is frozen and no trade or order needs them (since version 16 of the rules)"
+             account is frozen and no trade or order needs them"
         ));
     }
     effects

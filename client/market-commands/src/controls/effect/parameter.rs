@@ -27,21 +27,8 @@ impl EffectLookup<'_> {
         };
         let now = self.reads.list_parameters(request).await?;
         let mut effects = replaced(change, &now);
-        match (change.name(), change.value.as_str()) {
-            (ParameterName::SurrenderDeadline, deadline) => {
-                effects.extend(self.late_firms(change.year, deadline, &now.date).await?);
-            }
-            (ParameterName::Controls, "strict") => effects.push(
-                "under strict controls, only banks can book deposits, firms need two \
-                 representatives, and payments from the reserve are limited"
-                    .to_owned(),
-            ),
-            (ParameterName::Controls, _) => effects.push(
-                "under basic controls, which apply from tomorrow at the earliest, one officer \
-                 can book money without a second person"
-                    .to_owned(),
-            ),
-            _ => {}
+        if change.name() == ParameterName::SurrenderDeadline {
+            effects.extend(self.late_firms(change.year, &change.value, &now.date).await?);
         }
         Ok(effects)
     }

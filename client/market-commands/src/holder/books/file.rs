@@ -18,8 +18,8 @@ pub(crate) const COLUMNS: &[Column] = &[
     Column::optional("instrument", &["交易品种", "品种"], Holds::Code),
     Column::optional("registered_tco2e", &["登记可用"], Holds::Tonnes),
     Column::optional("trading_tco2e", &["交易可用"], Holds::Tonnes),
-    Column::optional("bank_id", &["结算银行", "银行代码", "行别代码"], Holds::Id),
-    Column::optional("amount_yuan", &["资金", "资金余额", "金额"], Holds::Yuan),
+    Column::optional("bank_id", &["结算银行", "银行代码", "行别代码"], Holds::Id).or_absent(),
+    Column::optional("amount_yuan", &["资金", "资金余额", "金额"], Holds::Yuan).or_absent(),
     Column::optional(
         "given_tco2e",
         &["已发放配额量", "已发放配额", "pre_allocation_tco2e"],

@@ -36,6 +36,14 @@ fn an_instrument_is_the_same_under_its_published_code() {
 }
 
 #[test]
+fn a_file_needs_no_columns_for_money() {
+    let header = HEADER.replace(",bank_id,amount_yuan", "");
+    let read = read_text(&format!("{header}{A},Example Power,emitter,CEA-2020,300,700\n"));
+    let Sums { tonnes, fen } = read.expect("good books").sums;
+    assert_eq!((tonnes, fen), (1_000, 0));
+}
+
+#[test]
 fn rows_of_one_code_are_one_account() {
     let Books { accounts, sums, .. } = books(&format!(
         "{A},Example Power,emitter,CEA-2020,300,700,102,21825.00\n\

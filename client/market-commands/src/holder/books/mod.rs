@@ -37,9 +37,8 @@ const FIELD_HEAD_BYTES: usize = 4;
 pub struct Load {
     /// File of the accounts and their opening balances: CSV or xlsx.
     ///
-    /// Columns: uscc, name, kind, instrument, registered_tco2e, trading_tco2e, bank_id,
-    /// amount_yuan. A company's rows must be consecutive, with one row for each instrument and each
-    /// bank.
+    /// Columns: uscc, name, kind, instrument, registered_tco2e, trading_tco2e. A company's rows
+    /// must be consecutive, with one row for each instrument.
     ///
     /// The columns given_tco2e, withheld_tco2e and final_allocation_tco2e state the allocation that
     /// the previous system has made of the row's vintage.

@@ -33,8 +33,6 @@ const OLD_PRICE: &str = "Some prices are more than ten days old. Check each loan
 const NO_CLOSE: &str = "Some collateral has no settled close, and is valued at zero.";
 const NO_MARGIN_PRICE: &str = "Some collateral has no margin price yet, so the close is used \
      instead. The registry makes no new margin call until there is a margin price.";
-const OLDER_NODE: &str = "This node does not report margin prices, so the close is used instead. \
-     Under strict controls, the actual margin calls may differ.";
 const COURT_STAY: &str =
     "A court has frozen some collateral. Its value is still counted in the cover.";
 const LOW_CLAIM: &str = "A declared claim is far below its loan's principal, so the cover may be \
@@ -133,22 +131,21 @@ impl Report {
         let now = OffsetDateTime::from_unix_timestamp(at.ledger_time_ms.div_euclid(1_000))?;
         let oldest_date = now.saturating_sub(PRICE_LIFE).to_offset(BEIJING).date().to_string();
         let is_old = |date: &str| !date.is_empty() && date < oldest_date.as_str();
-        let strict = reply.margin_basis.as_ref().filter(|basis| basis.uses_margin_prices);
+        let basis = reply.margin_basis.as_ref().filter(|basis| basis.uses_margin_prices);
         for entry in reply.pledges {
             let pledge = entry.pledge.unwrap_or_default();
             if matches!(pledge.status(), PledgeStatus::Proposed | PledgeStatus::Accepted) {
                 self.offer_count += 1;
                 continue;
             }
-            let margin_price = strict.and_then(|basis| {
+            let margin_price = basis.and_then(|basis| {
                 basis.prices.iter().find(|of| of.instrument == pledge.instrument)
             });
             let loan = Loan::new(pledge, entry.value.unwrap_or_default(), margin_price, self.fall)?;
             let warnings = [
                 (is_old(&loan.close.date) || is_old(&loan.margin_price.date), OLD_PRICE),
                 (loan.close.date.is_empty(), NO_CLOSE),
-                (strict.is_some() && margin_price.is_none(), NO_MARGIN_PRICE),
-                (reply.margin_basis.is_none(), OLDER_NODE),
+                (basis.is_some() && margin_price.is_none(), NO_MARGIN_PRICE),
                 (loan.pledge.court_stays > 0, COURT_STAY),
                 (loan.has_low_claim, LOW_CLAIM),
             ];

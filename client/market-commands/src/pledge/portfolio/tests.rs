@@ -83,7 +83,7 @@ fn a_margin_call_begins_one_fen_below_the_line_and_counts_added_collateral() {
 }
 
 #[test]
-fn the_margin_price_decides_the_call_only_under_strict_controls() {
+fn the_margin_price_decides_the_call_if_the_registry_uses_it() {
     let page = |uses_margin_prices| {
         let price = LatestMarginPrice {
             instrument: "CEA".into(),
@@ -115,13 +115,12 @@ fn totals_span_pages_and_omit_offers_and_do_not_net_loans() {
 #[test]
 fn old_and_missing_prices_cause_warnings() {
     let dated = |date| reply(PledgeStatus::Active, 1_000, date);
-    let strict = Some(MarginBasis { uses_margin_prices: true, prices: Vec::new() });
+    let basis = Some(MarginBasis { uses_margin_prices: true, prices: Vec::new() });
     for (page, expected) in [
         (dated("2026-10-04"), None),
         (dated("2026-10-03"), Some(OLD_PRICE)),
         (dated(""), Some(NO_CLOSE)),
-        (ListPledgesReply { margin_basis: strict, ..active(1) }, Some(NO_MARGIN_PRICE)),
-        (ListPledgesReply { margin_basis: None, ..active(1) }, Some(OLDER_NODE)),
+        (ListPledgesReply { margin_basis: basis, ..active(1) }, Some(NO_MARGIN_PRICE)),
     ] {
         assert_eq!(report("0", [page]).warnings, expected.into_iter().collect::<BTreeSet<_>>());
     }

@@ -82,9 +82,8 @@ pub enum DayCommand {
     RetryHeld(held::Numbers),
     /// Fail held trades permanently after the top-up window has ended (registry).
     ///
-    /// Since version 9 of the rules, a trade whose shortage the reserve can cover is delivered
-    /// instead. A trade stays held if one of its parties still has time to top up. Only the
-    /// remaining trades fail.
+    /// A trade whose shortage the reserve can cover is delivered instead. A trade stays held if one
+    /// of its parties still has time to top up. Only the remaining trades fail.
     FailHeld(held::Numbers),
     /// Propose to end a day's top-up window earlier (registry).
     ///

@@ -200,9 +200,6 @@ fn advice_for_closed_day(state: DayState) -> Option<&'static str> {
             "the day must be disputed first. Once it is cleared, run `day confirm --dispute` with \
              this file, then repeat this command",
         ),
-        DayState::Disputed => {
-            Some("a disputed day accepts trades only from version 16 of the rules")
-        }
         _ => None,
     }
 }
