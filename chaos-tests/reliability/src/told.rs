@@ -35,6 +35,7 @@ macro_rules! replies {
 replies! {
     ApproveReply: |it| match &it.result {
         Some(Approved::Pledge(step)) => pledge(step),
+        Some(Approved::Accounts(accounts)) => format!("account {}", accounts.first_account_id),
         Some(Approved::Event(event)) => format!("event {event}"),
         Some(Approved::Freeze(step)) => {
             format!("freeze {}: {} t of account {}", step.freeze_id, step.frozen_tco2e, step.account_id)
@@ -252,6 +253,7 @@ pub(crate) fn of_pledge(view: &PledgeView) -> String {
 /// As the reply to the command with this receipt.
 pub(crate) fn of_receipt(receipt: &Receipt) -> String {
     match receipt {
+        Receipt::Account(account) => format!("account {}", account.0),
         Receipt::Cash(_, balance) => format!("{} fen", balance.available.0),
         Receipt::Clearing(it) => {
             let banks = it.banks.iter();

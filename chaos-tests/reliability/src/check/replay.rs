@@ -134,7 +134,9 @@ impl Replay {
         self.remember(entry, &found);
         if let Some(request) = &entry.request {
             let key = (entry.actor.clone(), request.id.clone());
-            if let Command::Deposit { account, amount, .. } = &entry.command {
+            if let Command::Payment { booking, .. } = &entry.command
+                && let Command::Deposit { account, amount, .. } = &**booking
+            {
                 let credited = (u64::from(account.0), amount.0);
                 let asked = workload::credit_of(&request.id).map(workload::credited);
                 Broken::Lost.unless(asked.is_none_or(|asked| asked == credited), || {

@@ -258,7 +258,7 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     let site = Site { pki, nodes: seats.collect(), dialler: None };
     let load = Load {
         dates: recent_trading_days(DAYS)?,
-        day_lasts: settings.lasts / DAYS as u32,
+        day_lasts: settings.lasts / (DAYS as u32 - 1),
         chunks: 20,
         chunk_trades: 500,
         singles: 24,
@@ -266,7 +266,6 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         loses: None,
         splits: false,
         learner: None,
-        has_newest_rules: settings.upgrades.is_none(),
         has_offsets_and_locks: settings.upgrades.is_none(),
         has_emissions_and_insurers: settings.upgrades.is_none(),
     };

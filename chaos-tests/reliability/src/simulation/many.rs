@@ -45,10 +45,14 @@ impl Totals {
         FAULTS.into_iter().filter(|kind| !self.faults.contains_key(*kind)).collect()
     }
 
-    /// Returns the commands of rules 14 and 15 that no simulation accepted.
+    /// Returns the commands of the workload that no simulation accepted.
     #[must_use]
     pub fn never_accepted(&self) -> Vec<&'static str> {
-        REQUIRED_COMMANDS.into_iter().filter(|name| !self.accepted.contains_key(*name)).collect()
+        REQUIRED_COMMANDS
+            .iter()
+            .copied()
+            .filter(|name| !self.accepted.contains_key(*name))
+            .collect()
     }
 
     fn add(&mut self, report: &Report) {

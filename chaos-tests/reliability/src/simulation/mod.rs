@@ -77,7 +77,7 @@ pub struct Report {
     pub leaders: u64,
     /// Answers that clients got, and what became of those that they did not.
     pub answers: BTreeMap<String, u64>,
-    /// How often each command of rules 14 and 15 was accepted.
+    /// How often each command of the workload was accepted.
     pub accepted: BTreeMap<String, u64>,
     /// Faults that bit, by kind.
     pub faults: BTreeMap<String, u64>,
@@ -159,7 +159,6 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         loses: (seed % 8 == 5).then_some("shanghai"),
         splits: seed % 16 == 13,
         learner,
-        has_newest_rules: true,
         has_offsets_and_locks: !has_emissions(seed),
         has_emissions_and_insurers: has_emissions(seed),
     };

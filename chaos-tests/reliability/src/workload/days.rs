@@ -3,16 +3,21 @@
 
 use std::time::Duration;
 
-use anyhow::{bail, ensure};
+use anyhow::{Context as _, bail, ensure};
 use registry_chaos_tests::day::ExchangeDay;
-use registry_chaos_tests::market::{Market, open_day};
+use registry_chaos_tests::market::{Market, REFERENCE_PRICE_YUAN, open_day};
+use registry_chaos_tests::pledging::{Close, settle_close};
+use registry_client::amount::parse_fen;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
-    ConfirmClearingRequest, DayRequest, HeldTradesRequest, OpenDayRequest, SettleTradeRequest,
-    SubmitManifestRequest, Trade, TradeResult, TradeStatus,
+    ConfirmClearingRequest, DayRequest, HeldTradesRequest, OfficerOrder, OpenDayRequest,
+    SettleTradeRequest, SubmitManifestRequest, Trade, TradeResult, TradeStatus,
 };
 use registry_client::{ClientError, ExchangeClient, RegistryClient, SubmitOptions};
 use tokio::time::sleep;
 
+use super::officers::Officers;
 use super::{Caller, Desk, HOLDER, INTERVAL, Load, TRADERS};
 use crate::history::{Answered, Question};
 use crate::message::message;
@@ -23,6 +28,18 @@ const FIRST_SINGLE: u64 = 1_000_000_000;
 /// The exchange reserves allowances for one of this many single trades.
 const TRADES_PER_RESERVATION: u64 = 25;
 
+/// Settles the first day, so that loans have a close as soon as the faults begin.
+pub(super) async fn set_up(
+    registry: &RegistryClient,
+    exchange: &ExchangeClient,
+    load: &Load,
+) -> anyhow::Result<()> {
+    let date = load.dates.first().context("a trading day")?.clone();
+    let trade = Market::of_firms(TRADERS).trades(&date, 1, 1)?.remove(0);
+    let close = Close { date, price_fen: parse_fen(REFERENCE_PRICE_YUAN)? };
+    settle_close(registry, exchange, trade, &close).await.context("settling the first day")
+}
+
 pub(super) async fn run(desk: Desk, load: Load) -> anyhow::Result<()> {
     desk.begun().await;
     // Connections of its own for each.
@@ -31,6 +48,7 @@ pub(super) async fn run(desk: Desk, load: Load) -> anyhow::Result<()> {
         exchange: exchange()?,
         rival: exchange()?,
         registry: RegistryClient::new(desk.cluster("registry-officer-2")?.connector()?),
+        officers: Officers::new(&desk)?,
         exchange_calls: desk.caller("exchange/sh"),
         registry_calls: desk.caller("registry/officer-2"),
         singles: (0..load.singles).map(|_| desk.caller("exchange/sh")).collect(),
@@ -38,7 +56,7 @@ pub(super) async fn run(desk: Desk, load: Load) -> anyhow::Result<()> {
         load,
     };
     let last = days.load.dates.len().saturating_sub(1);
-    for (number, date) in days.load.dates.iter().enumerate() {
+    for (number, date) in days.load.dates.iter().enumerate().skip(1) {
         days.settle(date, number == last).await?;
         if !days.desk.works() {
             break;
@@ -60,6 +78,7 @@ struct Days {
     /// The exchange once more, which does not know of the other.
     rival: ExchangeClient,
     registry: RegistryClient,
+    officers: Officers,
     exchange_calls: Caller,
     registry_calls: Caller,
     singles: Vec<Caller>,
@@ -70,14 +89,10 @@ impl Days {
     async fn settle(&self, date: &str, is_last: bool) -> anyhow::Result<()> {
         let (exchange, registry) = (&self.exchange, &self.registry);
         let day = |request_id| DayRequest { request_id, date: date.to_owned() };
-        let opening = async |request_id| {
-            // Nobody tops up: a default is covered as soon as may be.
-            let topup_window_ms = 1;
-            registry
-                .open_day(OpenDayRequest { request_id, topup_window_ms, ..open_day(date) })
-                .await
-        };
-        self.registry_calls.insist("open", &format!("open:{date}"), opening).await?;
+        // Nobody tops up, so a default is covered at once. Such a short window needs two officers.
+        let opening = Order::DayOpening(OpenDayRequest { topup_window_ms: 1, ..open_day(date) });
+        let order = Command::OfficerOrder(OfficerOrder { order: Some(opening) });
+        Box::pin(self.officers.insist("open", &format!("open:{date}"), order)).await;
 
         let now = self.desk.history.now();
         let until = if is_last { Duration::MAX } else { now + self.load.day_lasts };
@@ -133,9 +148,7 @@ impl Days {
         if let (Some(same), Some(place)) = (one.get(second.clone()), other.get_mut(second)) {
             place.clone_from_slice(same);
         }
-        if self.load.has_newest_rules {
-            (one[0].seller_account, other[0].seller_account) = (HOLDER, HOLDER);
-        }
+        (one[0].seller_account, other[0].seller_account) = (HOLDER, HOLDER);
         Ok([one, other])
     }
 
@@ -239,8 +252,7 @@ impl Days {
             };
             let request_id = format!("{date}:{number}");
             let seller = trade.seller_account;
-            let reserves =
-                self.load.has_newest_rules && number.is_multiple_of(TRADES_PER_RESERVATION);
+            let reserves = number.is_multiple_of(TRADES_PER_RESERVATION);
             if reserves {
                 Box::pin(self.reserve(caller, date, &request_id, &trade)).await;
             }
@@ -276,7 +288,8 @@ impl Days {
             let request = message!(ReleaseReservationsRequest {
                 request_id: id,
                 date: date,
-                account_id: seller
+                account_id: seller,
+                all: true
             });
             self.exchange.release_reservations(request).await
         };

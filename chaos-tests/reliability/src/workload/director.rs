@@ -3,15 +3,19 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use registry_chaos_tests::market::Market;
+use futures::future::try_join_all;
+use registry_chaos_tests::market::{BANKS, Market};
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{AssignProvinceRequest, GetStatusReply, RecordEmissionsRequest};
-use registry_client::{OperatorClient, ProvinceClient, RegistryClient, TwoOfficers, is_fenced};
+use registry_client::{
+    ExchangeClient, OperatorClient, ProvinceClient, RegistryClient, TwoOfficers, is_fenced,
+};
 use tokio::time::sleep;
 
-use super::officers::YEAR;
+use super::officers::{YEAR, generous_limits};
 use super::{
-    Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, insurers, learner, locks, lost_city,
-    offsets, proofs, reads,
+    Desk, HOLDER, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, days, insurers, learner, locks,
+    lost_city, offsets, proofs, reads,
 };
 use crate::check::Broken;
 
@@ -23,8 +27,6 @@ pub(super) const PLEDGEABLE: i64 = TONNES;
 pub(crate) const CASH_FEN: i64 = 100_000_000_000;
 /// What each firm may surrender: some have done it before the end.
 const EMITTED: i64 = 15;
-/// The last rules under which one officer can book the workload's deposits and surrenders.
-const WORKLOAD_RULES: u32 = 16;
 
 pub(super) async fn run(
     mut desk: Desk,
@@ -42,16 +44,22 @@ pub(super) async fn run(
     let mut founding = desk.cluster("operator-1")?;
     (founding.attempt_timeout, founding.call_timeout) = (patience, patience);
     let founder = OperatorClient::new(founding.connector()?);
-    founder.bootstrap_with_rules(may_recover, WORKLOAD_RULES).await.context("bootstrap")?;
-    let officers = TwoOfficers::new(officer(1)?, officer(2)?);
+    founder.bootstrap(may_recover).await.context("bootstrap")?;
+    let banks = BANKS.map(|id| anyhow::Ok((id, desk.bank(id)?.with_timeout(patience))));
+    let banks = banks.into_iter().collect::<anyhow::Result<_>>()?;
+    let officers = TwoOfficers::new(officer(1)?, officer(2)?).with_banks(banks);
     Market::set_up(&officers, TRADERS + PLEDGORS, TONNES, CASH_FEN).await?;
-    emissions(&desk, officers.maker()).await?;
-    if load.has_newest_rules {
-        offsets::set_up(&officers).await?;
-        locks::set_up(&officers).await?;
-        let funded = Box::pin(insurers::set_up(&officers));
-        futures::try_join!(proofs::set_up(&desk, &operator, &officers), funded)?;
+    emissions(&desk, &officers).await?;
+    offsets::set_up(&officers).await?;
+    locks::set_up(&officers).await?;
+    let limits = (1..=HOLDER).map(|account| officers.carry_out("", generous_limits(account)));
+    try_join_all(limits).await.context("setting daily limits")?;
+    let exchange = ExchangeClient::new(desk.cluster("exchange-sh")?.connector()?);
+    Box::pin(days::set_up(officers.maker(), &exchange.with_timeout(patience), &load)).await?;
+    if load.has_emissions_and_insurers {
+        Box::pin(insurers::set_up(&desk, &officers)).await?;
     }
+    proofs::set_up(&desk, &operator, &officers).await?;
     desk.history.note("the market stands");
     desk.stage.working_until.set(Some(desk.history.now() + load.lasts));
     if let Some(learner) = &load.learner {
@@ -62,12 +70,10 @@ pub(super) async fn run(
     }
     all_agree(&desk, &operator).await?;
     let is_whole = || desk.history.why_ended().is_empty() && desk.history.fenced().is_empty();
-    if load.has_newest_rules {
-        // The policy does not name the nodes that joined later, as real nodes always do.
-        let has_first_nodes = desk.site.dialler.is_some() && load.learner.is_none();
-        proofs::in_the_end(&desk, &operator, is_whole() && has_first_nodes).await?;
-        all_agree(&desk, &operator).await?;
-    }
+    // The policy does not name the nodes that joined later, as real nodes always do.
+    let has_first_nodes = desk.site.dialler.is_some() && load.learner.is_none();
+    proofs::in_the_end(&desk, &operator, is_whole() && has_first_nodes).await?;
+    all_agree(&desk, &operator).await?;
     // Two intact nodes of a city hold everything; where one is fenced, it may take the third.
     let is_whole = is_whole();
     if let Some(city) = load.loses.filter(|_| is_whole) {
@@ -99,7 +105,7 @@ fn running(desk: &Desk) -> Vec<&str> {
 }
 
 /// Every trader owes tonnes of a year.
-async fn emissions(desk: &Desk, registry: &RegistryClient) -> anyhow::Result<()> {
+async fn emissions(desk: &Desk, officers: &TwoOfficers) -> anyhow::Result<()> {
     let province = desk.cluster(&format!("province-{PROVINCE}"))?;
     let province = ProvinceClient::new(province.connector()?);
     for account_id in 1..=TRADERS {
@@ -109,7 +115,10 @@ async fn emissions(desk: &Desk, registry: &RegistryClient) -> anyhow::Result<()>
             document: "letter 1".to_owned(),
             ..Default::default()
         };
-        registry.assign_province(assigning).await.context("assigning a province")?;
+        officers
+            .order(Order::ProvinceAssignment(assigning))
+            .await
+            .context("assigning a province")?;
         let verified = RecordEmissionsRequest {
             province: PROVINCE,
             account_id,

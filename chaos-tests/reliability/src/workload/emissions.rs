@@ -10,7 +10,7 @@ use registry_client::{FirmClient, GreenFinanceClient};
 use tokio::time::sleep;
 
 use super::files::Province;
-use super::officers::{Officers, YEAR};
+use super::officers::{Officers, YEAR, generous_limits};
 use super::{Caller, Desk, INTERVAL, PLANT};
 use crate::message::message;
 
@@ -53,6 +53,10 @@ pub(super) async fn run(desk: Desk) -> anyhow::Result<()> {
                 } else if !Box::pin(province.apply(&officers, file)).await? {
                     // The later steps need this file.
                     continue;
+                }
+                // The first file has opened the plant's account.
+                if step == 0 {
+                    Box::pin(officers.insist("AccountLimits", &id, generous_limits(PLANT))).await;
                 }
             }
             1 => Box::pin(plant.declare(&id, attempt)).await,

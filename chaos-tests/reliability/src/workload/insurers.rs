@@ -1,14 +1,16 @@
 //! Insured loans that default. The insurer takes each claim over, and then waives it.
 //!
-//! A run is too short for an ordinary default. The warning price is therefore the close itself,
-//! and the cure period is 1 ms, so that any lower close allows a default. A loan also matures
-//! during the fault that advances all clocks by weeks.
+//! A cure period lasts at least a day, so a loan defaults only after the simulation has left all
+//! nodes down for weeks. One loan is made before the faults begin, so that it precedes those weeks.
+//! Another loan follows each close. The warning price is the close itself, so that any lower price
+//! makes a margin call.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use registry_chaos_tests::market::{bank_of, deposit};
-use registry_chaos_tests::pledging::{activation, offer};
+use registry_chaos_tests::pledging::{Close, activation, offer};
 use registry_client::proto::{PledgeRequest, PledgeStep, ProposePledgeRequest};
 use registry_client::{BankClient, Connector, FirmClient, GreenFinanceClient, TwoOfficers};
 use tokio::time::sleep;
@@ -22,10 +24,22 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(60);
 const TONNES: i64 = 100;
 const CLAIM_YUAN: &str = "1000.00";
 
-/// Gives the insurer the money for the claims.
-pub(super) async fn set_up(officers: &TwoOfficers) -> anyhow::Result<()> {
+/// Gives the insurer the money for the claims, and makes the first loan.
+pub(super) async fn set_up(desk: &Desk, officers: &TwoOfficers) -> anyhow::Result<()> {
     officers.deposit(deposit("", INSURER, "1000000.00")).await.context("funding the insurer")?;
+    let loans = Loans::new(desk)?;
+    if let Some(close) = last_close(loans.officers.reads()).await? {
+        desk.stage.first_loan.set(loans.lend("insured-0", &terms(desk, &close)?).await);
+    }
     Ok(())
+}
+
+fn terms(desk: &Desk, close: &Close) -> anyhow::Result<ProposePledgeRequest> {
+    let mut offered = offer(INSURED, bank_of(INSURER), TONNES, close);
+    let terms = offered.terms.as_mut().context("an offer's terms")?;
+    terms.warning_price_yuan.clone_from(&terms.reference_price_yuan);
+    terms.maturity_date = desk.date_after(2)?;
+    Ok(offered)
 }
 
 struct Party {
@@ -65,29 +79,25 @@ struct Loans {
 
 pub(super) async fn run(desk: Desk) -> anyhow::Result<()> {
     desk.begun().await;
-    let loans = Loans {
-        borrower: Party::new(&desk, "firm", INSURED)?,
-        bank: Party::new(&desk, "bank", bank_of(INSURER).into())?,
-        insurer: Party::new(&desk, "firm", INSURER)?,
-        officers: Officers::new(&desk)?,
-    };
-    let mut running: Option<PledgeStep> = None;
+    let loans = Loans::new(&desk)?;
+    let mut running: VecDeque<PledgeStep> = desk.stage.first_loan.get().into_iter().collect();
+    let mut last_loan_date = String::new();
     for round in 1_u64.. {
-        // The last day gets its close after the other clients have stopped.
+        // The last day ends after the faults, so the last round finds a working cluster.
         let (id, is_last) = (format!("insured-{round}"), desk.stage.are_days_over.get());
-        if let Some(pledge) = running {
-            if Box::pin(loans.declare_default(&id, pledge)).await {
-                Box::pin(loans.settle_claim(&id, pledge.pledge_id)).await;
-                running = None;
-            }
-        } else if !desk.works() {
-            break;
-        } else if let Some(close) = last_close(loans.officers.reads()).await? {
-            let mut offered = offer(INSURED, bank_of(INSURER), TONNES, &close);
-            let terms = offered.terms.as_mut().context("an offer's terms")?;
-            terms.warning_price_yuan.clone_from(&terms.reference_price_yuan);
-            (terms.cure_period_ms, terms.maturity_date) = (1, desk.date_after(2)?);
-            running = Box::pin(loans.lend(&id, &offered)).await;
+        if let Some(&oldest) = running.front()
+            && Box::pin(loans.declare_default(&format!("{id}:default"), oldest)).await
+        {
+            Box::pin(loans.settle_claim(&id, oldest.pledge_id)).await;
+            running.pop_front();
+        }
+        if desk.works()
+            && let Some(close) = last_close(loans.officers.reads()).await?
+            && close.date != last_loan_date
+            && let Some(pledge) = Box::pin(loans.lend(&id, &terms(&desk, &close)?)).await
+        {
+            running.push_back(pledge);
+            last_loan_date = close.date;
         }
         if is_last {
             break;
@@ -99,6 +109,15 @@ pub(super) async fn run(desk: Desk) -> anyhow::Result<()> {
 }
 
 impl Loans {
+    fn new(desk: &Desk) -> anyhow::Result<Self> {
+        Ok(Self {
+            borrower: Party::new(desk, "firm", INSURED)?,
+            bank: Party::new(desk, "bank", bank_of(INSURER).into())?,
+            insurer: Party::new(desk, "firm", INSURER)?,
+            officers: Officers::new(desk)?,
+        })
+    }
+
     /// Returns an active and insured pledge, unless a step fails.
     async fn lend(&self, id: &str, offered: &ProposePledgeRequest) -> Option<PledgeStep> {
         let firm = FirmClient::new(self.borrower.connector.clone());

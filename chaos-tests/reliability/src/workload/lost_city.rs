@@ -5,12 +5,12 @@
 use std::cell::Cell;
 
 use anyhow::ensure;
+use registry_client::OperatorClient;
 use registry_client::recovery::SealedOverride;
-use registry_client::{OperatorClient, RegistryClient};
 use tokio::time::sleep;
 
+use super::credits::Cashiers;
 use super::failover::Operators;
-use super::officers::credit;
 use super::{Desk, INTERVAL, Loss, Lost, TRADERS, pledges, searches};
 
 /// Numbers of credits that nobody used before a city was lost.
@@ -120,17 +120,15 @@ async fn one_lags(
     }
     desk.stage.lost.set(Some(Lost { city, phase: Loss::OneLags }));
     sleep(INTERVAL).await;
-    let registry = RegistryClient::new(desk.cluster("registry-officer-1")?.connector()?);
-    credit(&registry, &desk.caller("registry/officer-1"), FIRST_CREDIT).await;
+    Cashiers::new(desk)?.credit(FIRST_CREDIT).await;
     Ok(())
 }
 
-async fn credits(desk: &Desk, officer: u32, is_over: &Cell<bool>) -> anyhow::Result<()> {
-    let cluster = desk.cluster(&format!("registry-officer-{officer}"))?;
-    let registry = RegistryClient::new(cluster.connector()?);
-    let caller = desk.caller(format!("registry/officer-{officer}"));
-    for number in FIRST_CREDIT + 1.. {
-        credit(&registry, &caller, number).await;
+/// Books every second credit, so that two of these clients never send the same request.
+async fn credits(desk: &Desk, offset: u64, is_over: &Cell<bool>) -> anyhow::Result<()> {
+    let cashiers = Cashiers::new(desk)?;
+    for number in (FIRST_CREDIT + offset..).step_by(2) {
+        cashiers.credit(number).await;
         if is_over.get() {
             break;
         }

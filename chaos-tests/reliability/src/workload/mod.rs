@@ -5,6 +5,7 @@
 //! that is unknown stays unknown until the registry tells.
 
 mod coverage;
+mod credits;
 mod days;
 mod director;
 mod emissions;
@@ -31,8 +32,8 @@ use anyhow::{Context as _, bail};
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::pledging::DAY_MS;
 use registry_client::pki::{self, Role};
-use registry_client::proto::Stamp;
-use registry_client::{ClientError, Cluster, Dialler, Identity};
+use registry_client::proto::{PledgeStep, Stamp};
+use registry_client::{BankClient, ClientError, Cluster, Dialler, Identity};
 use registry_ledger::{LedgerTime, calendar};
 use tokio::time::sleep;
 
@@ -61,10 +62,10 @@ const INTERVAL: Duration = Duration::from_millis(10);
 const PROVINCE: u32 = 42;
 
 pub(crate) use coverage::{REQUIRED_COMMANDS, accepted_commands};
+pub(crate) use credits::{credit_of, credited};
 pub(crate) use director::CASH_FEN as FIRST_CASH_FEN;
 pub use learner::Learner;
 pub(crate) use lost_city::FIRST_CREDIT as FIRST_LATE_CREDIT;
-pub(crate) use officers::{credit_of, credited};
 
 /// Accounts whose money only deposits change.
 pub(crate) fn accounts_without_trades() -> impl Iterator<Item = u64> {
@@ -74,9 +75,7 @@ pub(crate) fn accounts_without_trades() -> impl Iterator<Item = u64> {
 /// Who needs a certificate beside those of [`registry_client::pki::Layout::dual_city`].
 #[must_use]
 pub fn users() -> Vec<(Role, String)> {
-    let firms = accounts_without_trades()
-        .chain([HOLDER, PLANT, INSURED])
-        .map(|firm| (Role::Firm, firm.to_string()));
+    let firms = (1..=HOLDER).chain([PLANT]).map(|firm| (Role::Firm, firm.to_string()));
     firms.chain([(Role::Province, PROVINCE.to_string())]).collect()
 }
 
@@ -110,7 +109,7 @@ pub struct Seat {
 /// How much is asked.
 #[derive(Clone, Debug)]
 pub struct Load {
-    /// Trading days, the first one first; none later than today in Beijing.
+    /// Trading days in order, up to today in Beijing. The first day is settled before the faults.
     pub dates: Vec<String>,
     /// How long a day trades.
     pub day_lasts: Duration,
@@ -128,11 +127,9 @@ pub struct Load {
     pub splits: bool,
     /// A node that joins the cluster while the faults happen.
     pub learner: Option<Learner>,
-    /// Whether every node knows offsets, locks, the cover of a default and proofs from the beginning.
-    pub has_newest_rules: bool,
-    /// Whether the bridge and the clearing house work. This needs the newest rules.
+    /// Whether the bridge and the clearing house work.
     pub has_offsets_and_locks: bool,
-    /// Whether a power plant, its province and an insurer work. This needs the newest rules.
+    /// Whether a power plant, its province and an insurer work.
     pub has_emissions_and_insurers: bool,
 }
 
@@ -166,6 +163,8 @@ pub struct Stage {
     finished: Cell<usize>,
     /// Whether the exchange has settled its last day.
     are_days_over: Cell<bool>,
+    /// The insured loan that was made before the faults began.
+    first_loan: Cell<Option<PledgeStep>>,
     runs_twice: Cell<bool>,
     lost: Cell<Option<Lost>>,
     /// The keys of those who sign are registered.
@@ -246,6 +245,7 @@ pub fn workers(
     };
     add("exchange", "shanghai", Box::pin(days::run(desk("shanghai"), load.clone())));
     add("registry", "wuhan", Box::pin(officers::run(desk("wuhan"))));
+    add("cashiers", "wuhan", Box::pin(credits::run(desk("wuhan"))));
     add("banks", "wuhan", Box::pin(pledges::run(desk("wuhan"))));
     for city in ["shanghai", "wuhan"] {
         add(&format!("reader-{city}"), city, Box::pin(reads::run(desk(city))));
@@ -258,11 +258,9 @@ pub fn workers(
         add("plant", "wuhan", Box::pin(emissions::run(desk("wuhan"))));
         add("insurer", "shanghai", Box::pin(insurers::run(desk("shanghai"))));
     }
-    if load.has_newest_rules {
-        add("prover", "wuhan", Box::pin(proofs::run(desk("wuhan"))));
-        for (city, account) in ["shanghai", "wuhan"].into_iter().zip(accounts_without_trades()) {
-            add(&format!("searcher-{city}"), city, Box::pin(searches::run(desk(city), account)));
-        }
+    add("prover", "wuhan", Box::pin(proofs::run(desk("wuhan"))));
+    for (city, account) in ["shanghai", "wuhan"].into_iter().zip(accounts_without_trades()) {
+        add(&format!("searcher-{city}"), city, Box::pin(searches::run(desk(city), account)));
     }
     let director = director::run(desk("shanghai"), load.clone(), workers.len(), patience);
     workers.push(Worker {
@@ -307,6 +305,10 @@ impl Desk {
     /// All nodes, those of this city first.
     fn cluster(&self, user: &str) -> anyhow::Result<Cluster> {
         self.cluster_from(user, self.city)
+    }
+
+    fn bank(&self, bank_id: u32) -> anyhow::Result<BankClient> {
+        Ok(BankClient::new(self.cluster(&format!("bank-{bank_id}"))?.connector()?))
     }
 
     fn cluster_from(&self, user: &str, city: &str) -> anyhow::Result<Cluster> {

@@ -1,20 +1,20 @@
-//! Officers of the registry: money credited, tonnes frozen for a court and given back,
-//! and firms that surrender.
+//! Officers who freeze and unfreeze allowances for a court, and firms that surrender.
 
 use anyhow::Context as _;
 use prost::Message as _;
-use registry_chaos_tests::market::{INSTRUMENT, bank_of, mix};
+use registry_chaos_tests::market::INSTRUMENT;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
-    ApplySurrenderRequest, ApproveReply, ApproveRequest, ApproveSurrenderRequest,
-    ControlledCommand, DepositRequest, FreezeLifting, FreezeOrder, FreezeTarget, FrozenTonnes,
+    AccountLimits, ApplySurrenderRequest, ApproveReply, ApproveRequest, ApproveSurrenderRequest,
+    ControlledCommand, DailyLimits, FreezeLifting, FreezeOrder, FreezeTarget, FrozenTonnes,
     MoveHoldingRequest, Position, ProposeRequest, approve_reply,
 };
 use registry_client::{ProvinceClient, ReadClient, RegistryClient};
 use sha2::{Digest as _, Sha256};
+use tokio::time::sleep;
 
-use super::{Caller, Desk, PLEDGORS, PROVINCE, TRADERS};
+use super::{Caller, Desk, INTERVAL, PROVINCE, TRADERS};
 
 /// Tonnes frozen or surrendered at once.
 const TONNES: i64 = 5;
@@ -23,57 +23,17 @@ pub(super) const YEAR: u32 = 2020;
 
 pub(super) async fn run(desk: Desk) -> anyhow::Result<()> {
     desk.begun().await;
-    futures::try_join!(deposits(desk.clone()), freezes(desk.clone()), surrenders(desk.clone()))?;
+    futures::try_join!(freezes(desk.clone()), surrenders(desk.clone()))?;
     desk.finished();
     Ok(())
 }
 
-async fn deposits(mut desk: Desk) -> anyhow::Result<()> {
-    let registry = RegistryClient::new(desk.cluster("registry-officer-1")?.connector()?);
-    let caller = desk.caller("registry/officer-1");
-    for latest in 1.. {
-        if !desk.works() {
-            break;
-        }
-        // Who asks for something once more, however late, gets the first answer.
-        let number = if desk.rng.chance(30) { 1 + desk.rng.below(latest) } else { latest };
-        credit(&registry, &caller, number).await;
-    }
-    Ok(())
-}
-
-/// How the request ids of credits begin; then comes the number.
-const CREDIT: &str = "credit-";
-
-/// The number of the credit that a request id is of.
-pub(crate) fn credit_of(request_id: &str) -> Option<u64> {
-    request_id.strip_prefix(CREDIT)?.parse().ok()
-}
-
-/// Whom a credit is for, and how much it is, less than 100 fen.
-pub(crate) fn credited(number: u64) -> (u64, i64) {
-    let chosen = mix(number);
-    let fen = i64::try_from(1 + (chosen >> 32) % 99);
-    (1 + chosen % (TRADERS + PLEDGORS), fen.unwrap_or(i64::MAX))
-}
-
-/// Money for a firm; the number decides whose and how much.
-pub(super) async fn credit(registry: &RegistryClient, caller: &Caller, number: u64) {
-    let (account_id, fen) = credited(number);
-    let amount_yuan = format!("0.{fen:02}");
-    let ask = async |request_id| {
-        let (bank_id, amount_yuan) = (bank_of(account_id), amount_yuan.clone());
-        registry
-            .deposit(DepositRequest {
-                request_id,
-                account_id,
-                bank_id,
-                amount_yuan,
-                ..Default::default()
-            })
-            .await
-    };
-    caller.write(&format!("credit {account_id}"), &format!("{CREDIT}{number}"), ask).await;
+/// Returns daily limits that let one representative act for a firm. No run reaches them, although
+/// a pledgor offers a million tonnes many times a second.
+pub(super) fn generous_limits(account_id: u64) -> Command {
+    let limits = DailyLimits { daily_tco2e: i64::MAX, daily_yuan: "1000000000.00".to_owned() };
+    let document = "the firm's request".to_owned();
+    Command::AccountLimits(AccountLimits { account_id, limits: Some(limits), document })
 }
 
 /// Two officers, one of whom proposes.
@@ -121,6 +81,17 @@ impl Officers {
         let approved: ApproveReply =
             caller.write(&format!("approve: {what}"), &format!("{request_id}:a"), approve).await?;
         approved.result
+    }
+
+    /// Proposes a command until it is executed. A proposal can expire while all nodes are down.
+    pub(super) async fn insist(&self, what: &str, request_id: &str, command: Command) {
+        for attempt in 1_u64.. {
+            let id = format!("{request_id}.{attempt}");
+            if self.carry_out(what, &id, command.clone()).await.is_some() {
+                break;
+            }
+            sleep(INTERVAL).await;
+        }
     }
 
     /// A court keeps something by this order; the number of the freeze if it came so far.
@@ -180,11 +151,16 @@ async fn surrenders(mut desk: Desk) -> anyhow::Result<()> {
     let user = format!("province-{PROVINCE}");
     let province = ProvinceClient::new(desk.cluster(&user)?.connector()?);
     let authority = desk.caller(format!("province/{PROVINCE}"));
+    let mut firms = Vec::new();
+    for account_id in 1..=TRADERS {
+        let firm = RegistryClient::new(desk.cluster(&format!("firm-{account_id}"))?.connector()?);
+        firms.push((account_id, firm, desk.caller(format!("firm/{account_id}"))));
+    }
     for number in 1.. {
         if !desk.works() {
             break;
         }
-        let account_id = 1 + desk.rng.below(TRADERS);
+        let &(account_id, ref firm, ref firm_calls) = desk.rng.pick(&firms).context("a firm")?;
         let instrument = INSTRUMENT.to_owned();
         let moving = async |request_id| {
             let (from, instrument) = (Position::Trading.into(), instrument.clone());
@@ -205,9 +181,9 @@ async fn surrenders(mut desk: Desk) -> anyhow::Result<()> {
                 quantity_tco2e,
                 offset_id: 0,
             };
-            registry.apply_surrender(request).await
+            firm.apply_surrender(request).await
         };
-        let applied = officer.write("surrender", &format!("surrender-{number}"), applying).await;
+        let applied = firm_calls.write("surrender", &format!("surrender-{number}"), applying).await;
         let Some(applied) = applied else { continue };
         let surrender_id = applied.surrender.context("a surrender")?.surrender_id;
         let approving = async |request_id| {

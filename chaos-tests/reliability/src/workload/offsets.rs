@@ -5,6 +5,7 @@ use anyhow::Context as _;
 use futures::future::join_all;
 use registry_chaos_tests::market::credit_code;
 use registry_client::proto::controlled_command::Command;
+use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     AnswerInstructionRequest, ApplySurrenderRequest, ApproveSurrenderRequest,
     AssignProvinceRequest, ListOffsetInstructionsRequest, OffsetItem, ParameterChange,
@@ -40,7 +41,7 @@ pub(super) async fn set_up(officers: &TwoOfficers) -> anyhow::Result<()> {
         document: "letter 2".to_owned(),
         ..Default::default()
     };
-    officers.maker().assign_province(assigning).await.context("assigning a province")?;
+    officers.order(Order::ProvinceAssignment(assigning)).await.context("assigning a province")?;
     let verified = RecordEmissionsRequest {
         account_id: FIRM,
         year: YEAR,
@@ -48,7 +49,7 @@ pub(super) async fn set_up(officers: &TwoOfficers) -> anyhow::Result<()> {
         report_sha256: vec![7; 32].into(),
         ..Default::default()
     };
-    officers.maker().record_emissions(verified).await.context("recording emissions")?;
+    officers.order(Order::Emissions(verified)).await.context("recording emissions")?;
     Ok(())
 }
 
@@ -61,8 +62,8 @@ pub(super) async fn run(desk: Desk) -> anyhow::Result<()> {
     let province = desk.cluster(&format!("province-{PROVINCE}"))?;
     let offsets = Offsets {
         bridges: [bridge("shanghai")?, bridge("wuhan")?],
-        registry: RegistryClient::new(desk.cluster("registry-officer-1")?.connector()?),
-        officer: desk.caller("registry/officer-1"),
+        firm: RegistryClient::new(desk.cluster(&format!("firm-{FIRM}"))?.connector()?),
+        firm_calls: desk.caller(format!("firm/{FIRM}")),
         province: ProvinceClient::new(province.connector()?),
         authority: desk.caller(format!("province/{PROVINCE}")),
     };
@@ -82,8 +83,8 @@ pub(super) async fn run(desk: Desk) -> anyhow::Result<()> {
 
 struct Offsets {
     bridges: [(&'static str, BridgeClient, Caller); 2],
-    registry: RegistryClient,
-    officer: Caller,
+    firm: RegistryClient,
+    firm_calls: Caller,
     province: ProvinceClient,
     authority: Caller,
 }
@@ -129,9 +130,10 @@ impl Offsets {
                 quantity_tco2e: TONNES,
                 offset_id,
             };
-            self.registry.apply_surrender(request).await
+            self.firm.apply_surrender(request).await
         };
-        let applied = self.officer.write("offset", &format!("offset-{number}"), applying).await?;
+        let applied =
+            self.firm_calls.write("offset", &format!("offset-{number}"), applying).await?;
         let surrender_id = applied.surrender?.surrender_id;
         let approving = async |request_id| {
             let request = ApproveSurrenderRequest { request_id, province: PROVINCE, surrender_id };

@@ -7,7 +7,7 @@ use registry_client::amount::parse_fen;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
     Consistency, ListInstrumentsRequest, PledgeReply, PledgeRequest, PledgeStatus,
-    ProposePledgeRequest, ReleasePledgeRequest, VerifyPledgeRequest,
+    ProposePledgeRequest, VerifyPledgeRequest,
 };
 use registry_client::{BankClient, FirmClient, ReadClient};
 use tokio::time::sleep;
@@ -178,10 +178,8 @@ impl Race {
                 }
                 PledgeStatus::Active | PledgeStatus::MarginCall => {
                     let release = async |request_id| {
-                        let quantity_tco2e = 0;
-                        let request =
-                            ReleasePledgeRequest { request_id, pledge_id, version, quantity_tco2e };
-                        bank.release_pledge(request).await
+                        bank.release_whole_pledge(PledgeRequest { request_id, pledge_id, version })
+                            .await
                     };
                     calls.write("release", &request_id, release).await;
                 }

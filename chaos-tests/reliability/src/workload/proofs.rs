@@ -33,7 +33,7 @@ fn signers() -> impl Iterator<Item = (String, String)> {
     all.map(|(role, name)| (format!("{role}/{name}"), format!("{role}-{name}")))
 }
 
-/// Not beside the user's certificate: against earlier programs nobody signs.
+/// Returns the path of a user's signing key. A client uses it only once the key is registered.
 pub(super) fn key_file(pki: &Path, user: &str) -> PathBuf {
     pki.join(format!("{user}.signing.key"))
 }

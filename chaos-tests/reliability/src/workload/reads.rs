@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use registry_client::ReadClient;
 use registry_client::proto::{
     Consistency, GetAccountRequest, ListEventsRequest, ListInstrumentTotalsRequest,
     ListPledgesRequest, VerifyPledgeRequest,
 };
-use registry_client::{ReadClient, RegistryClient};
 use tokio::time::sleep;
 
-use super::officers::credit;
+use super::credits::Cashiers;
 use super::{Desk, FEW, INTERVAL, PAGE_SIZE, PLEDGORS, TRADERS};
 use crate::history::{Listed, Question};
 
@@ -33,11 +33,10 @@ fn reader_of(desk: &Desk, endpoint: &str) -> anyhow::Result<ReadClient> {
 pub(super) async fn answered_by_each(desk: &Desk, endpoints: &[&str]) -> anyhow::Result<()> {
     let caller = desk.caller("auditor/1");
     let (account_id, consistency) = (1, Consistency::Linearizable.into());
-    let registry = RegistryClient::new(desk.cluster("registry-officer-1")?.connector()?);
-    let officer = desk.caller("registry/officer-1");
+    let cashiers = Cashiers::new(desk)?;
     let first_credit = LAST_CREDITS + u64::try_from(desk.history.now().as_millis())?;
     for (endpoint, number) in endpoints.iter().zip(first_credit..) {
-        credit(&registry, &officer, number).await;
+        cashiers.credit(number).await;
         // What is answered in the same millisecond does not count as earlier.
         sleep(Duration::from_millis(1)).await;
         let node = reader_of(desk, endpoint)?;
