@@ -125,7 +125,7 @@ planted-nodes: setup ## Injects the checkpoint signing bugs into real nodes, and
 	@mv $(BIN)/registry-node $(BIN)/planted-node
 	@$(BIN)/planted --nodes $(BIN)/planted-node $(ARGS)
 
-upgrade: setup ## Upgrades a cluster under load from a released commit to the current code (BASE=<commit> MINUTES=1)
+upgrade: setup ## Upgrades a cluster under load from version 1.0.0 to the current code (BASE=0dcf0ebf MINUTES=1)
 	@released=$$(.ci/released "$(BASE)") && $(MAKE) --no-print-directory build && \
 		$(BIN)/nemesis --upgrade-from "$$released" --report target/upgrade --minutes=$(or $(MINUTES),1) $(ARGS)
 

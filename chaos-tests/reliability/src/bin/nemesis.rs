@@ -24,8 +24,8 @@ struct Args {
     /// Print everything that happens.
     #[arg(long)]
     trace: bool,
-    /// Bring no fault about: begin with this `registry-node` of an earlier release, and
-    /// upgrade the nodes to today's one after the other. Writes no report.
+    /// Inject no faults. Start with this `registry-node` of version 1.0.0, and upgrade the nodes to
+    /// this build one by one. Writes no report.
     #[arg(long, value_name = "PROGRAM")]
     upgrade_from: Option<PathBuf>,
 }

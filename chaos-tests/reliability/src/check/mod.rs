@@ -60,12 +60,22 @@ fn id_of(write: &Operation) -> (&str, Option<&str>) {
     (&write.actor, write.question.request_id())
 }
 
+/// What the committed log is replayed in, to find the expected responses.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Reference {
+    /// The naive model, and a ledger without faults.
+    #[default]
+    ModelAndLedger,
+    /// Only that ledger. An upgrade's log begins under older rules than those of the naive model.
+    Ledger,
+}
+
 /// Compares everything with the committed log; answers how much was compared: commands,
 /// trades of chunks and answers.
 ///
 /// # Errors
 /// Names the first thing that is not as it must be.
-pub fn check(history: &History, log: &[Entry]) -> anyhow::Result<u64> {
+pub fn check(history: &History, log: &[Entry], reference: Reference) -> anyhow::Result<u64> {
     let operations = history.operations();
     let wrong = operations.iter().find(|it| matches!(it.answer, Answered::Wrong(_)));
     ensure!(wrong.is_none(), "nobody should ever be told this: {wrong:?}");
@@ -80,7 +90,7 @@ pub fn check(history: &History, log: &[Entry]) -> anyhow::Result<u64> {
             reads_at.entry(stamp.log_index).or_default().push(read);
         }
     }
-    let mut replay = Replay::default();
+    let mut replay = Replay::new(reference);
     let (agreed_index, agreed_digest) = history.agreed_state();
     let mut digest = None;
     for entry in log {
@@ -95,8 +105,10 @@ pub fn check(history: &History, log: &[Entry]) -> anyhow::Result<u64> {
     Broken::Divergent.unless(digest == agreed_digest, || {
         format!("the nodes hold {agreed_digest} at {agreed_index}, the log played again {digest}")
     })?;
-    let compared = compare_state(&replay.model, &replay.ledger);
-    Broken::Divergent.unless(compared.is_ok(), || format!("{compared:?}"))?;
+    if reference == Reference::ModelAndLedger {
+        let compared = compare_state(&replay.model, &replay.ledger);
+        Broken::Divergent.unless(compared.is_ok(), || format!("{compared:?}"))?;
+    }
     replay.check_invariants()?;
     replay.check_checkpoints(history.checkpoints())?;
     order::check(&operations, |operation| replay.denied_until(operation))?;

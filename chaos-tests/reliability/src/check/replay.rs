@@ -6,10 +6,12 @@ use registry_chaos_tests::model::{Model, without_sentence};
 use registry_client::proof::Checkpoint;
 use registry_ledger::journal::{SealedEvent, Tree, leaf_hash};
 use registry_ledger::{
-    AccountId, Answer, BrokenInvariant, CertificateSubject, ClusterCommand, Command, Entry,
-    InvariantReport, Ledger, PledgeFilter, PledgeId, ProofCommand, Receipt,
+    AccountId, Answer, BrokenInvariant, CertificateSubject, ClusterCommand, Command,
+    EncumbranceReport, Entry, InvariantReport, Ledger, PledgeFilter, PledgeId, ProofCommand,
+    Receipt,
 };
 
+use super::Reference;
 use super::finding::Broken;
 use super::search::Step;
 use crate::history::{Answered, Listed, Operation, Question};
@@ -20,6 +22,7 @@ const UNKNOWN: &str = "UNKNOWN_PLEDGE";
 
 #[derive(Default)]
 pub(super) struct Replay {
+    reference: Reference,
     pub(super) model: Model,
     pub(super) ledger: Ledger,
     /// Commands, and trades of chunks.
@@ -53,6 +56,10 @@ pub(super) struct Replay {
 const LOOKS: u64 = 100;
 
 impl Replay {
+    pub(super) fn new(reference: Reference) -> Self {
+        Self { reference, ..Self::default() }
+    }
+
     pub(super) fn digest(&self) -> String {
         registry_client::hex(&self.ledger.state_digest().0)
     }
@@ -117,16 +124,11 @@ impl Replay {
 
     pub(super) fn apply(&mut self, entry: &Entry) -> anyhow::Result<()> {
         self.entries += 1;
-        let expected = self.model.apply(entry);
         let answer = self.ledger.apply(entry);
-        self.model.learn_ids(&self.ledger);
         let found = without_sentence(answer.clone());
-        // The model has no topology, so it cannot tell when a promotion is repeated or too early.
-        let is_promotion =
-            matches!(entry.command, Command::Cluster(ClusterCommand::PromoteToVoter { .. }));
-        Broken::Divergent.unless(expected == found || is_promotion, || {
-            format!("{entry:?}\n  expected {expected:?}\n  found    {found:?}")
-        })?;
+        if self.reference == Reference::ModelAndLedger {
+            self.compare_with_model(entry, &found)?;
+        }
         self.compared += match &entry.command {
             Command::SubmitTrades(chunk) => chunk.trades.len() as u64,
             _ => 1,
@@ -146,13 +148,31 @@ impl Replay {
             }
             if let Command::Proof(ProofCommand::Certify(about)) = &entry.command
                 && let CertificateSubject::Encumbrances { account } = about
-                && let Some(report) = self.model.encumbrance_report(*account)
+                && let Some(report) = self.expected_report(*account)
             {
                 self.reports.entry(key.clone()).or_insert_with(|| told::of_report(&report));
             }
             self.answers.entry(key).or_insert(answer);
         }
         Ok(())
+    }
+
+    fn compare_with_model(&mut self, entry: &Entry, found: &Answer) -> anyhow::Result<()> {
+        let expected = self.model.apply(entry);
+        self.model.learn_ids(&self.ledger);
+        // The model has no topology, so it cannot tell when a promotion is repeated or too early.
+        let is_promotion =
+            matches!(entry.command, Command::Cluster(ClusterCommand::PromoteToVoter { .. }));
+        Broken::Divergent.unless(expected == *found || is_promotion, || {
+            format!("{entry:?}\n  expected {expected:?}\n  found    {found:?}")
+        })
+    }
+
+    fn expected_report(&self, account: AccountId) -> Option<EncumbranceReport> {
+        match self.reference {
+            Reference::ModelAndLedger => self.model.encumbrance_report(account),
+            Reference::Ledger => self.ledger.encumbrance_report(account).ok(),
+        }
     }
 
     fn remember(&mut self, entry: &Entry, found: &Answer) {

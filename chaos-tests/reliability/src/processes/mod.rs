@@ -44,7 +44,7 @@ use registry_client::pki;
 use tokio::sync::{Mutex, Notify};
 use tokio::task::{LocalSet, spawn_local};
 
-use crate::check;
+use crate::check::{self, Reference};
 use crate::history::{History, Operation};
 use crate::report::{Processes, Span, Timeline};
 use crate::workload::{Load, Seat, Site, Stage, users, workers};
@@ -82,7 +82,7 @@ pub struct Settings {
     pub folder: PathBuf,
     /// Everything that happens goes to standard output at once.
     pub tells: bool,
-    /// The `registry-node` of an earlier release: the nodes begin as that one and are
+    /// The `registry-node` of version 1.0.0: the nodes begin as that one and are
     /// upgraded to this build's, and no fault happens to them.
     pub upgrades: Option<PathBuf>,
 }
@@ -266,8 +266,9 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         loses: None,
         splits: false,
         learner: None,
-        has_offsets_and_locks: settings.upgrades.is_none(),
-        has_emissions_and_insurers: settings.upgrades.is_none(),
+        has_offsets_and_locks: true,
+        has_emissions_and_insurers: true,
+        is_upgrade: settings.upgrades.is_some(),
     };
     let stage = Rc::new(Stage::default());
     let working: Vec<_> = workers(&site, &load, rng.bits(), history, &stage, PATIENCE)?
@@ -297,7 +298,9 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         let operator = bed.cluster.connect_as("operator-1")?;
         let archive = Archive::begin(operator, &settings.folder.join("archive"));
         match &settings.upgrades {
-            Some(released) => upgrade::run(&mut bed, &stage, released).await?,
+            Some(released) => {
+                upgrade::run(&mut bed, &stage, released, &load.dates[DAYS - 1]).await?
+            }
             None => nemesis.run(&mut bed, &links, seed).await?,
         }
         history.note("everything is healed");
@@ -327,9 +330,12 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     archive::compare(&archived, &log)?;
     drop(archived);
     eprintln!("comparing the responses with {} commands of the log", log.len());
-    let compared = check::check(history, &log)?;
+    let reference = if load.is_upgrade { Reference::Ledger } else { Reference::ModelAndLedger };
+    let compared = check::check(history, &log, reference)?;
     let mut coverage = nemesis.coverage.into_inner();
-    if settings.upgrades.is_none() {
+    if load.is_upgrade {
+        upgrade::check_result(&bed).await?;
+    } else {
         let began_at = history.now();
         split::run(&mut bed).await.context("failing over in both cities")?;
         bed.nobody_panicked()?;

@@ -1,89 +1,117 @@
-//! A cluster under load goes from a released program to this one, node by node. Whoever
-//! leads changes between the two all the time, and all must hold the same at every step:
-//! what one of them writes into the log, the others apply. Then the rules that came with
-//! this program are put in force.
-
-mod later;
-mod referenced;
+//! Upgrades a registry of version 1.0.0 with `basic` controls, node by node and under load.
+//!
+//! The leader alternates between the two releases, and all nodes must have the same state at every
+//! step. The rules must stay while any member runs the old release, and must then rise without a
+//! command.
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{Consistency, GetStatusReply, RulesActivation};
+use registry_client::proto::{Consistency, DayState, GetStatusReply};
+use registry_ledger::RULES_KNOWN;
 
 use super::bed::{Bed, DEADLINE};
-use crate::workload::Stage;
+use crate::history::{Answered, Operation};
+use crate::message::message;
+use crate::workload::{Stage, credit_of};
 
-/// Questions that are answered under each leader.
+/// The number of responses that clients get under each leader.
 const ANSWERS: usize = 200;
-/// Exit code of a node whose program does not know the rules.
+/// The exit code of a node whose program does not know the rules.
 const OTHER_VERSION: i32 = 3;
-/// First byte of an event with a salt.
-const SALTED: u8 = 2;
-/// The version of the rules that brings it.
-const SALTED_SINCE: u32 = 5;
+/// The rules of version 1.0.0.
+const RELEASED_RULES: u32 = 16;
 
-/// Clients work until it is through.
-pub(super) async fn run(bed: &mut Bed, stage: &Stage, released: &Path) -> anyhow::Result<()> {
+/// Keeps the clients working until the upgrade is complete. The exchange keeps the settlement day
+/// of `last_date` open for as long as the clients work.
+pub(super) async fn run(
+    bed: &mut Bed,
+    stage: &Stage,
+    released: &Path,
+    last_date: &str,
+) -> anyhow::Result<()> {
     let planned_end = stage.working_until().unwrap_or_default();
-    stage.work_until(std::time::Duration::MAX);
-    let (_, first) = bed.leader().await?;
-    activate(bed, first.rules_known).await?;
-    bed.history.note(&format!("the released program goes by rules {}", first.rules_known));
+    stage.work_until(Duration::MAX);
+    let (_, status) = bed.leader().await?;
+    ensure!(
+        rules_of(&status) == RELEASED_RULES && !status.strict_controls,
+        "{} is not version 1.0.0, which begins with rules {RELEASED_RULES} and basic controls",
+        released.display()
+    );
+    let timeout = planned_end + DEADLINE;
+    eventually("open pledges", timeout, || async { Ok(stage.has_open_work().then_some(())) })
+        .await?;
 
+    // The cities take turns, so that both cities are mixed for as long as possible.
     let machines = bed.manned();
-    // A city after the other would leave no old node there.
     let (shanghai, wuhan) = machines.split_at(machines.len() / 2);
     let order: Vec<u64> =
         shanghai.iter().zip(wuhan).flat_map(|(one, other)| [*one, *other]).collect();
-    for (upgraded, machine) in order.iter().enumerate() {
-        let status = replace(bed, *machine, None).await?;
-        ensure!(status.rules_known >= first.rules_known, "{} forgot rules", status.node_name);
-        lead(bed, *machine).await?;
-        if let Some(old) = order.get(upgraded + 1) {
-            lead(bed, *old).await?;
-        }
-        // Before the activation an upgrade can be taken back.
-        if upgraded == order.len() / 2 {
-            replace(bed, *machine, Some(released)).await?;
-            lead(bed, *machine).await?;
-            replace(bed, *machine, None).await?;
-            switch_over_while_mixed(bed).await?;
-        }
+    let [first, second, .., last] = order[..] else { anyhow::bail!("too few nodes: {order:?}") };
+    for (machine, next) in order.iter().zip(&order[1..]) {
+        replace(bed, *machine, None).await?;
+        lead(bed, *machine, RELEASED_RULES).await?;
+        lead(bed, *next, RELEASED_RULES).await?;
+    }
+    switch_over_while_mixed(bed).await?;
+    let deadline = bed.history.now() + timeout;
+    while !is_open(bed, last_date).await? {
+        ensure!(bed.history.now() < deadline, "the exchange has not opened {last_date}");
+        lead(bed, last, RELEASED_RULES).await?;
+        lead(bed, second, RELEASED_RULES).await?;
     }
 
-    let (_, leader) = bed.leader().await?;
-    let salted = salted_events(bed).await?;
-    let may_be_salted = first.rules_known >= SALTED_SINCE;
-    ensure!(may_be_salted || salted == 0, "{salted} events have a salt before the rules say so");
-    let registry = bed.cluster.registry()?;
-    let brings = (first.rules_known + 1..=leader.rules_known).contains(&referenced::SINCE);
-    if brings {
-        referenced::is_refused(&registry).await?;
+    // The leader has then seen every member run the new release, but never all of them at once.
+    replace(bed, first, Some(released)).await?;
+    replace(bed, last, None).await?;
+    for machine in [second, first, last] {
+        lead(bed, machine, RELEASED_RULES).await?;
     }
-    later::prepare(&bed.cluster)?;
-    later::are_answered_by(&bed.cluster, first.rules_known).await?;
-    activate(bed, leader.rules_known).await?;
-    let sent = later::are_answered_by(&bed.cluster, leader.rules_known).await?;
-    bed.history
-        .note(&format!("{sent} later commands were refused before their rules, and decided"));
-    if brings {
-        referenced::is_booked_once(&registry).await?;
-    }
+
+    replace(bed, first, None).await?;
+    eventually("the rules to rise", DEADLINE, || async {
+        Ok((rules_of(&bed.leader().await?.1) == RULES_KNOWN).then_some(()))
+    })
+    .await?;
+    bed.history.note(&format!("the rules have risen to version {RULES_KNOWN}"));
+    ensure!(is_open(bed, last_date).await?, "{last_date} did not stay open");
+    stage.is_upgraded.set(true);
     for machine in &order {
-        lead(bed, *machine).await?;
+        lead(bed, *machine, RULES_KNOWN).await?;
     }
-    if leader.rules_known > first.rules_known {
-        ensure!(salted_events(bed).await? > 0, "no event has a salt");
-        stops(bed, released).await?;
-    }
-    let audited = bed.cluster.registryctl("auditor-1", ["audit"]).await;
-    audited.context("an audit under load")?;
+    refuses_to_go_back(bed, released).await?;
+    bed.cluster.registryctl("auditor-1", ["audit"]).await.context("an audit under load")?;
     stage.work_until(planned_end.max(bed.history.now()));
     Ok(())
+}
+
+/// Checks the registry after the clients have finished their open work.
+pub(super) async fn check_result(bed: &Bed) -> anyhow::Result<()> {
+    let is_credit = |it: &&Operation| {
+        matches!(it.answer, Answered::At(..))
+            && it.question.request_id().and_then(credit_of).is_some()
+    };
+    let operations = bed.history.operations();
+    for role in ["registry/", "bank/"] {
+        let has_booked = operations.iter().filter(is_credit).any(|it| it.actor.starts_with(role));
+        ensure!(has_booked, "officers book money before the change and banks after it: no {role}");
+    }
+    bed.cluster.registryctl("auditor-1", ["audit"]).await.context("the final audit").map(drop)
+}
+
+fn rules_of(status: &GetStatusReply) -> u32 {
+    status.topology.as_ref().map_or(0, |topology| topology.rules_version)
+}
+
+async fn is_open(bed: &Bed, date: &str) -> anyhow::Result<bool> {
+    let request = message!(GetDayRequest { date: date, consistency: Consistency::Linearizable });
+    match bed.cluster.registry()?.reads().get_day(request).await {
+        Err(error) if error.is_rejected_with("UNKNOWN_DAY") => Ok(false),
+        reply => Ok(reply?.day.is_some_and(|day| day.state() == DayState::Open)),
+    }
 }
 
 /// Moves the leader to each city with the operator's command, while the nodes' releases differ.
@@ -101,41 +129,26 @@ async fn switch_over_while_mixed(bed: &Bed) -> anyhow::Result<()> {
     agree(bed).await
 }
 
-/// Puts the rules in force up to this version.
-async fn activate(bed: &Bed, through: u32) -> anyhow::Result<()> {
-    let in_force = |leader: GetStatusReply| leader.topology.map_or(0, |of| of.rules_version);
-    let officers = bed.cluster.officers()?;
-    for rules_version in in_force(bed.leader().await?.1) + 1..=through {
-        let activation = RulesActivation { rules_version, document: "decision 1".to_owned() };
-        let decided = officers.carry_out("", Command::RulesActivation(activation)).await;
-        decided.with_context(|| format!("activating rules {rules_version}"))?;
-    }
-    agree(bed).await
-}
-
-/// A node goes on with its data as another program: as this build's when none is named.
-async fn replace(
-    bed: &mut Bed,
-    machine: u64,
-    program: Option<&Path>,
-) -> anyhow::Result<GetStatusReply> {
+/// Restarts a node with another program, which is this build's if `program` is `None`.
+async fn replace(bed: &mut Bed, machine: u64, program: Option<&Path>) -> anyhow::Result<()> {
     bed.note(machine, if program.is_some() { "goes back" } else { "is upgraded" });
     bed.cluster.stop(machine).await?;
     bed.cluster.run_by(program)?;
-    let status = bed.start(machine).await?;
+    bed.start(machine).await?;
     let (_, leader) = bed.leader().await?;
     bed.cluster.applied(machine, leader.applied_log_index, DEADLINE).await?;
-    Ok(status)
+    Ok(())
 }
 
-/// Makes a node lead until clients have been answered; then all must hold the same.
-async fn lead(bed: &Bed, machine: u64) -> anyhow::Result<()> {
+/// Lets a node lead until the clients have got responses. These rules must then be in force, and
+/// all nodes must have the same state.
+async fn lead(bed: &Bed, machine: u64, rules: u32) -> anyhow::Result<()> {
     let operator = bed.operator()?;
     eventually("a node to lead", DEADLINE, || async {
         if bed.leader().await?.0 == machine {
             return Ok(Some(()));
         }
-        // Refused as long as it has not caught up.
+        // A handover is refused until the node has caught up.
         let _ = operator.hand_over("", machine).await;
         Ok(None)
     })
@@ -146,6 +159,8 @@ async fn lead(bed: &Bed, machine: u64) -> anyhow::Result<()> {
         Ok((bed.history.count() >= before + ANSWERS).then_some(()))
     })
     .await?;
+    let in_force = rules_of(&bed.leader().await?.1);
+    ensure!(in_force == rules, "rules {in_force} are in force instead of rules {rules}");
     agree(bed).await
 }
 
@@ -155,24 +170,9 @@ async fn agree(bed: &Bed) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// How many of the last events have one.
-async fn salted_events(bed: &Bed) -> anyhow::Result<usize> {
-    let registry = bed.cluster.registry()?;
-    let reads = registry.reads();
-    let last = reads.get_journal(Default::default()).await?.event_count;
-    let mut events = reads.all_events(last.saturating_sub(100), None, Consistency::Linearizable);
-    let mut salted = 0;
-    while let Some(event) = events.next().await? {
-        salted += usize::from(event.canonical.first() == Some(&SALTED));
-        if event.event >= last {
-            break;
-        }
-    }
-    Ok(salted)
-}
-
-/// The released program must not go on by rules that it does not know.
-async fn stops(bed: &mut Bed, released: &Path) -> anyhow::Result<()> {
+/// Checks that the released program stops under rules that it does not know, and that it leaves the
+/// node's data intact.
+async fn refuses_to_go_back(bed: &mut Bed, released: &Path) -> anyhow::Result<()> {
     let machine = bed.follower().await?;
     bed.cluster.stop(machine).await?;
     bed.cluster.run_by(Some(released))?;

@@ -161,6 +161,7 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         learner,
         has_offsets_and_locks: !has_emissions(seed),
         has_emissions_and_insurers: has_emissions(seed),
+        is_upgrade: false,
     };
     let mut sim = turmoil::Builder::new()
         .rng_seed(rng.bits())
@@ -207,7 +208,7 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         // What is wrong with the nodes is not to be wrong with what they are compared with.
         #[cfg(feature = "planted")]
         registry_ledger::planted::plant(None);
-        check::check(&history, &log)
+        check::check(&history, &log, check::Reference::ModelAndLedger)
     });
     let named = |counts: BTreeMap<&str, u64>| {
         counts.into_iter().map(|(name, count)| (name.to_owned(), count)).collect()

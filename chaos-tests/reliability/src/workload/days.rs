@@ -27,6 +27,8 @@ use crate::told;
 const FIRST_SINGLE: u64 = 1_000_000_000;
 /// The exchange reserves allowances for one of this many single trades.
 const TRADES_PER_RESERVATION: u64 = 25;
+/// The part of a reserved order that its trade does not fill.
+const UNFILLED_TONNES: i64 = 20;
 
 /// Settles the first day, so that loans have a close as soon as the faults begin.
 pub(super) async fn set_up(
@@ -251,17 +253,16 @@ impl Days {
                 self.exchange.settle_trade(SettleTradeRequest { request_id, date, trade }).await
             };
             let request_id = format!("{date}:{number}");
-            let seller = trade.seller_account;
             let reserves = number.is_multiple_of(TRADES_PER_RESERVATION);
             if reserves {
                 Box::pin(self.reserve(caller, date, &request_id, &trade)).await;
             }
             if caller.write(&format!("settle {number}"), &request_id, ask).await.is_some() {
-                settled.push(trade);
+                settled.push(trade.clone());
             }
             // The day's delivery ends the reservations that are not released.
             if reserves && number.is_multiple_of(2) {
-                Box::pin(self.release(caller, date, &request_id, seller)).await;
+                Box::pin(self.release(caller, date, &request_id, &trade)).await;
             }
             number += self.load.singles;
         }
@@ -276,21 +277,27 @@ impl Days {
                 date: date,
                 account_id: trade.seller_account,
                 instrument: trade.instrument.as_str(),
-                quantity_tco2e: trade.quantity_tco2e + 20
+                quantity_tco2e: trade.quantity_tco2e + UNFILLED_TONNES
             });
             self.exchange.reserve(request).await
         };
         caller.write("Reserve", &format!("reserve:{id}"), reserve).await;
     }
 
-    async fn release(&self, caller: &Caller, date: &str, id: &str, seller: u64) {
+    async fn release(&self, caller: &Caller, date: &str, id: &str, trade: &Trade) {
         let release = async |id: String| {
-            let request = message!(ReleaseReservationsRequest {
+            let mut request = message!(ReleaseReservationsRequest {
                 request_id: id,
                 date: date,
-                account_id: seller,
-                all: true
+                account_id: trade.seller_account
             });
+            if self.desk.is_upgrade {
+                // Version 1.0.0 does not know `all`.
+                request.instrument.clone_from(&trade.instrument);
+                request.quantity_tco2e = UNFILLED_TONNES;
+            } else {
+                request.all = true;
+            }
             self.exchange.release_reservations(request).await
         };
         caller.write("ReleaseReservations", &format!("release:{id}"), release).await;

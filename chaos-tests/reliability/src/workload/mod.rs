@@ -17,6 +17,7 @@ mod locks;
 mod lost_city;
 mod officers;
 mod offsets;
+mod open_work;
 mod pledges;
 mod proofs;
 mod reads;
@@ -131,6 +132,8 @@ pub struct Load {
     pub has_offsets_and_locks: bool,
     /// Whether a power plant, its province and an insurer work.
     pub has_emissions_and_insurers: bool,
+    /// Whether the registry begins under `basic` controls, and is upgraded while the clients work.
+    pub is_upgrade: bool,
 }
 
 /// A city that is lost for good.
@@ -173,6 +176,10 @@ pub struct Stage {
     is_seating: Cell<bool>,
     /// Whether the nemesis may still replace a node. The final checks need a fixed set of nodes.
     pub(crate) is_nemesis_active: Cell<bool>,
+    /// The number of pledges that wait for the upgrade.
+    waiting_pledges: Cell<usize>,
+    /// Whether an upgraded registry has raised its rules.
+    pub(crate) is_upgraded: Cell<bool>,
 }
 
 impl Stage {
@@ -238,6 +245,7 @@ pub fn workers(
         history: history.clone(),
         stage: stage.clone(),
         rng: Rng::new(seeds.bits()),
+        is_upgrade: load.is_upgrade,
     };
     let mut workers = Vec::new();
     let mut add = |name: &str, city, work| {
@@ -257,6 +265,9 @@ pub fn workers(
     if load.has_emissions_and_insurers {
         add("plant", "wuhan", Box::pin(emissions::run(desk("wuhan"))));
         add("insurer", "shanghai", Box::pin(insurers::run(desk("shanghai"))));
+    }
+    if load.is_upgrade {
+        add("open work", "wuhan", Box::pin(open_work::run(desk("wuhan"))));
     }
     add("prover", "wuhan", Box::pin(proofs::run(desk("wuhan"))));
     for (city, account) in ["shanghai", "wuhan"].into_iter().zip(accounts_without_trades()) {
@@ -279,6 +290,8 @@ struct Desk {
     history: Rc<History>,
     stage: Rc<Stage>,
     rng: Rng,
+    /// See [`Load::is_upgrade`].
+    is_upgrade: bool,
 }
 
 impl Desk {
