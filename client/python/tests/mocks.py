@@ -30,12 +30,13 @@ def key_pem(key: ec.EllipticCurvePrivateKey | Ed25519PrivateKey) -> bytes:
 
 
 class Authority:
-    """A CA with its files in `folder`."""
+    """A CA with its files in `folder`. It is an intermediate CA if it has a `root`."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, root: "Authority | None" = None) -> None:
         self._folder = folder
         self._key = ec.generate_private_key(ec.SECP256R1())
-        self.pem = self._sign("CA", self._key, x509.BasicConstraints(True, None), days=1)
+        self._name = "Intermediate CA" if root else "CA"
+        self.pem = (root or self)._sign(self._name, self._key, x509.BasicConstraints(True, None), 1)
         (folder / "client-ca.pem").write_bytes(self.pem)
         (folder / "users").mkdir()
 
@@ -50,12 +51,26 @@ class Authority:
             (self._folder / "users" / f"{user}.{suffix}").write_bytes(content)
         return Identity.from_pki(self._folder, user, signer=signer)
 
+    def revocation_list(self, *certificates: bytes, age_days: int = 0) -> bytes:
+        """Returns a list in PEM that was issued `age_days` days ago, and was valid for a day."""
+        issued_at = datetime.now(UTC) - timedelta(days=age_days)
+        builder = x509.CertificateRevocationListBuilder(
+            x509.Name.from_rfc4514_string(f"CN={self._name}"),
+            last_update=issued_at,
+            next_update=issued_at + timedelta(days=1),
+        )
+        for pem in certificates:
+            serial = x509.load_pem_x509_certificate(pem).serial_number
+            entry = x509.RevokedCertificateBuilder(serial, issued_at).build()
+            builder = builder.add_revoked_certificate(entry)
+        return builder.sign(self._key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)
+
     def _sign(
         self, name: str, key: ec.EllipticCurvePrivateKey, extension: x509.ExtensionType, days: int
     ) -> bytes:
         now = datetime.now(UTC)
         certificate = x509.CertificateBuilder(
-            issuer_name=x509.Name.from_rfc4514_string("CN=CA"),
+            issuer_name=x509.Name.from_rfc4514_string(f"CN={self._name}"),
             subject_name=x509.Name.from_rfc4514_string(f"CN={name}"),
             public_key=key.public_key(),
             serial_number=x509.random_serial_number(),
@@ -111,7 +126,7 @@ class Received:
 class Node(grpc.GenericRpcHandler):
     """Gives one response per call. The last response repeats."""
 
-    def __init__(self, authority: Authority, pair: tuple[bytes, bytes]) -> None:
+    def __init__(self, authority: Authority, pair: tuple[bytes, bytes], port: int = 0) -> None:
         self.responses: list[Response] = []
         self.headers = {"cluster-id": "original"}
         self.calls: list[Received] = []
@@ -120,7 +135,8 @@ class Node(grpc.GenericRpcHandler):
         options = [("grpc.http2.max_ping_strikes", 0), ("grpc.so_reuseport", 0)]
         self._server = grpc.server(ThreadPoolExecutor(8), [self], options=options)
         credentials = grpc.ssl_server_credentials([pair], authority.pem, require_client_auth=True)
-        self.address = f"127.0.0.1:{self._server.add_secure_port('127.0.0.1:0', credentials)}"
+        self.port = self._server.add_secure_port(f"127.0.0.1:{port}", credentials)
+        self.address = f"127.0.0.1:{self.port}"
         self._server.start()
 
     def stop(self) -> None:
@@ -175,8 +191,10 @@ class Nodes:
         self.authority = authority
         self.started: list[Node] = []
 
-    def start(self, *responses: Response, pair: tuple[bytes, bytes] | None = None) -> Node:
-        node = Node(self.authority, pair or self.authority.issue("carbon-registry"))
+    def start(
+        self, *responses: Response, pair: tuple[bytes, bytes] | None = None, port: int = 0
+    ) -> Node:
+        node = Node(self.authority, pair or self.authority.issue("carbon-registry"), port)
         node.responses += responses
         self.started.append(node)
         return node

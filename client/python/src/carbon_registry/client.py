@@ -67,5 +67,9 @@ class Client(Service):
         return other
 
     def renew(self, identity: Identity) -> None:
-        """Switches to a renewed TLS certificate. Calls in flight finish on the old connections."""
+        """Switches to a renewed TLS certificate, or to newer revocation lists.
+
+        Calls in flight finish on the old connections. The old identity's revocation lists stay in
+        force until later editions replace them.
+        """
         self._session.nodes.renew(identity)

@@ -1,7 +1,9 @@
 """The caller's TLS certificate and keys, and the CA that it trusts."""
 
+from collections.abc import Iterable
 from datetime import UTC, datetime
 from os import PathLike
+from os.path import lexists
 from pathlib import Path
 from typing import Self
 
@@ -17,6 +19,7 @@ from cryptography.hazmat.primitives.serialization import (
 
 from carbon_registry.errors import SetupError
 from carbon_registry.pem import read_pem
+from carbon_registry.revocation import RevocationLists, read_lists
 from carbon_registry.signing import FileSigner, Signer
 
 
@@ -35,6 +38,9 @@ class Identity:
 
         Without `signer`, the identity signs with the key file in the same folder, if there is
         one. For `bank-102.key`, that file is `bank-102.signing.key`.
+
+        If the CA file's folder has a revocation list of the same name, such as `client-ca.crl` for
+        `client-ca.pem`, a client refuses the nodes on that list. The file is read only once.
         """
         authorities, chain = _read_certificates(Path(ca)), _read_certificates(Path(cert))
         try:
@@ -50,11 +56,14 @@ class Identity:
         self.expires_at: datetime = chain[0].not_valid_after_utc
         """When the caller's TLS certificate expires."""
         self.files = f"CA certificate {ca} and certificate {cert}"
-        self.credentials = grpc.ssl_channel_credentials(
-            _encode(authorities),
-            private_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()),
-            _encode(chain),
-        )
+        self.authorities = authorities
+        self.revocation_lists: RevocationLists = ()
+        # A link to a missing file is an error, because somebody meant the list to be checked.
+        if lexists(crl := Path(ca).with_suffix(".crl")):
+            # The CA file may have only the root, while an intermediate CA signs the list.
+            self.revocation_lists = read_lists(crl, authorities + chain[1:])
+        self._chain = encode_certificates(chain)
+        self._key = private_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
     @classmethod
     def from_pki(cls, pki: str | PathLike[str], user: str, *, signer: Signer | None = None) -> Self:
@@ -62,6 +71,10 @@ class Identity:
         users = Path(pki, "users")
         ca = Path(pki, "client-ca.pem")
         return cls(ca, users / f"{user}.pem", users / f"{user}.key", signer=signer)
+
+    def credentials(self, trusted: Iterable[x509.Certificate]) -> grpc.ChannelCredentials:
+        """Returns gRPC's credentials for connections to nodes under the `trusted` certificates."""
+        return grpc.ssl_channel_credentials(encode_certificates(trusted), self._key, self._chain)
 
     @property
     def is_expired(self) -> bool:
@@ -77,5 +90,5 @@ def _read_certificates(path: Path) -> list[x509.Certificate]:
         raise SetupError(f"{path} contains no valid certificate in PEM") from error
 
 
-def _encode(certificates: list[x509.Certificate]) -> bytes:
+def encode_certificates(certificates: Iterable[x509.Certificate]) -> bytes:
     return b"".join(certificate.public_bytes(Encoding.PEM) for certificate in certificates)

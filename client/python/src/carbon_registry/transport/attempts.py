@@ -15,7 +15,7 @@ from carbon_registry.errors import (
     SetupError,
     UnavailableError,
 )
-from carbon_registry.transport.failure import Failure
+from carbon_registry.transport.failure import Failure, NodeUnchecked
 from carbon_registry.transport.io import Headers, as_headers
 from carbon_registry.transport.method import Kind
 from carbon_registry.transport.session import Session
@@ -73,16 +73,36 @@ class Attempts:
 
     async def next(self) -> Attempt:
         """Waits for the back-off delay, and returns the next attempt."""
-        if self._failures:
-            await self.io.pause(max(0.0, min(self._delay, self.time_left)), self._nodes.closed)
-            if self.time_left <= _MIN_ATTEMPT_TIMEOUT:
+        while True:
+            if self._failures:
+                await self.io.pause(max(0.0, min(self._delay, self.time_left)), self._nodes.closed)
+                if self.time_left <= _MIN_ATTEMPT_TIMEOUT:
+                    raise self.give_up()
+            picked = self._nodes.pick(self._needs_leader)
+            if picked is None:
                 raise self.give_up()
-        picked = self._nodes.pick(self._needs_leader)
-        if picked is None:
+            # A call that cannot be repeated gets all the remaining time.
+            longest = 86_400 if self._kind == Kind.ONCE else self.session.timeouts.attempt
+            attempt = Attempt(*picked, min(self.time_left, longest), self._nodes.headers())
+            if attempt.channel is not None:
+                return attempt
+            await self._check_node(attempt)
+
+    async def _check_node(self, attempt: Attempt) -> None:
+        """Checks a node's TLS certificate against the revocation lists."""
+        now = time.monotonic()
+        deadline = min(self._deadline, now + self.session.timeouts.connect)
+        try:
+            await self.io.call_blocking(
+                lambda: self._nodes.trust.check(attempt.address, now, deadline)
+            )
+        except NodeUnchecked as error:
+            self.failed(attempt, error)
+            self._nodes.set_slow(attempt.address, error.is_slow)
+            return
+        self._delay = 0.0
+        if self.time_left <= _MIN_ATTEMPT_TIMEOUT:
             raise self.give_up()
-        # A call that cannot be repeated gets all the remaining time.
-        longest = 86_400 if self._kind == Kind.ONCE else self.session.timeouts.attempt
-        return Attempt(*picked, min(self.time_left, longest), self._nodes.headers())
 
     @contextmanager
     def unless_closed(self) -> Iterator[None]:
@@ -106,7 +126,12 @@ class Attempts:
             self._nodes.learn(
                 as_headers(error.initial_metadata()) + as_headers(error.trailing_metadata())
             )
-        failure = self._failures[attempt.address] = Failure.of_error(error)
+        failure = Failure.of_error(error)
+        if failure.is_untrusted_by_grpc and self._nodes.trust.lists:
+            # The node may have renewed its certificate. The next check decides.
+            self._nodes.trust.check_again(attempt.address)
+            failure = Failure.of_error(NodeUnchecked("the certificate has changed"))
+        self._failures[attempt.address] = failure
         _log.debug("%s failed at %s: %s", self._name, attempt.address, failure)
         self._nodes.set_slow(attempt.address, failure.is_timeout)
         self.is_in_doubt |= self._kind.has_effect and failure.may_be_applied

@@ -13,6 +13,7 @@ from carbon_registry.errors import DeniedError, RejectedError
 from carbon_registry.transport.io import as_headers
 from carbon_registry.v1.settlement_pb2 import Refusal
 
+_UNCHECKED = "failed to check the node's TLS certificate"
 _DETAILS = "grpc-status-details-bin"
 _CODES = {code.value[0]: code for code in StatusCode}
 _DENIALS = {StatusCode.UNAUTHENTICATED, StatusCode.PERMISSION_DENIED}
@@ -33,12 +34,8 @@ _LIBRARY_REASONS = {
 # gRPC reveals the following facts only in its messages. If their wording changes, the client
 # merely retries for longer, and reports an outcome as unknown that it could have known.
 _NOT_CONNECTED = ("failed to connect to all addresses", "errors resolving", "DNS resolution failed")
-_BAD_CERTIFICATE = (
-    "CERTIFICATE_VERIFY_FAILED",
-    "BAD_SIGNATURE",
-    "Hostname Verification",
-    "_ALERT_",
-)
+_UNTRUSTED_NODE = ("CERTIFICATE_VERIFY_FAILED", "BAD_SIGNATURE")
+_BAD_CERTIFICATE = (*_UNTRUSTED_NODE, "Hostname Verification", "_ALERT_", " is revoked")
 # In TLS 1.3, a node checks the caller's certificate after the caller has finished its handshake.
 # gRPC reports the node's alert as corrupt data.
 _ALERT_AFTER_HANDSHAKE = "TSI_DATA_CORRUPTED"
@@ -57,6 +54,14 @@ class StreamStalled(grpc.RpcError):
 
 class ChannelClosed(grpc.RpcError):
     """The client was closed during an attempt."""
+
+
+class NodeUnchecked(grpc.RpcError):
+    """Nothing was sent to a node, because its TLS certificate has not passed the client's check."""
+
+    def __init__(self, cause: str, *, is_slow: bool = False) -> None:
+        self.cause = cause
+        self.is_slow = is_slow
 
 
 class RequestRefused(grpc.RpcError):
@@ -80,6 +85,8 @@ class Failure:
     def of_error(cls, error: grpc.RpcError) -> "Failure":
         if isinstance(error, RequestRefused):
             return error.failure
+        if isinstance(error, NodeUnchecked):
+            return cls(StatusCode.UNAVAILABLE, f"{_UNCHECKED}: {error.cause}")
         if isinstance(error, StreamEnded):
             return cls(StatusCode.UNAVAILABLE, "the node ended the stream early")
         if isinstance(error, StreamStalled):
@@ -127,11 +134,17 @@ class Failure:
     def was_not_sent(self) -> bool:
         """Whether there was no connection on which the request could have been sent."""
         is_transport = not self.reason and self.code == StatusCode.UNAVAILABLE
-        return is_transport and self.message.startswith(_NOT_CONNECTED)
+        return is_transport and self.message.startswith((*_NOT_CONNECTED, _UNCHECKED))
 
     @property
     def is_certificate_error(self) -> bool:
         return self._failed_to_connect_with(*_BAD_CERTIFICATE, _ALERT_AFTER_HANDSHAKE)
+
+    @property
+    def is_untrusted_by_grpc(self) -> bool:
+        """Whether gRPC found no trusted certificate for the node's TLS certificate."""
+        is_from_grpc = self.message.startswith(_NOT_CONNECTED)
+        return is_from_grpc and self._failed_to_connect_with(*_UNTRUSTED_NODE)
 
     def _failed_to_connect_with(self, *texts: str) -> bool:
         return self.was_not_sent and any(text in self.message for text in texts)

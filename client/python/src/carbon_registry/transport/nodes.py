@@ -10,6 +10,7 @@ from typing import Any
 from carbon_registry.errors import SetupError
 from carbon_registry.identity import Identity
 from carbon_registry.transport.io import Headers, Io
+from carbon_registry.transport.trust import Trust
 
 SERVER_NAME = "carbon-registry"
 """The DNS name in every node's TLS certificate."""
@@ -70,7 +71,7 @@ class Nodes:
         if cluster_id is not None and not re.fullmatch(r"[ -~]+", cluster_id):
             raise SetupError(f"the cluster id {cluster_id!r} must be printable ASCII")
         self.addresses = tuple(dict.fromkeys(addresses))
-        self.identity = identity
+        self.trust = Trust(identity, server_name)
         self.io = io
         self.cluster_id = cluster_id
         self.recovery_epoch = 0
@@ -83,25 +84,36 @@ class Nodes:
             ("grpc.min_reconnect_backoff_ms", max(100, int(connect_timeout * 1_000))),
         )
         self._lock = Lock()
-        self._channels: dict[str, Any] = {}
+        # Each node's channel, and the credentials with which it was opened.
+        self._channels: dict[str, tuple[Any, object]] = {}
         self._replaced_channels: list[Any] = []
         self._slow_until: dict[str, float] = {}
         # The node for the next read (False), and the presumed leader (True).
         self._current = {False: addresses[0], True: addresses[0]}
 
+    @property
+    def identity(self) -> Identity:
+        return self.trust.identity
+
     def pick(self, needs_leader: bool) -> tuple[str, Any] | None:
-        """Returns the node for the next attempt, or `None` if the client is closed."""
+        """Returns the node for the next attempt and its channel, or `None` if the client is closed.
+
+        The channel is `None` if the node's TLS certificate must be checked first.
+        """
         with self._lock:
             if self.closed.is_set():
                 return None
             address = self._current[needs_leader]
             if not needs_leader and self._is_slow(address):
                 address = self._current[False] = self._after(address)
+            if (credentials := self.trust.credentials(address)) is None:
+                return address, None
+            if address in self._channels and self._channels[address][1] is not credentials:
+                self._replaced_channels.append(self._channels.pop(address)[0])
             if address not in self._channels:
-                self._channels[address] = self.io.open_channel(
-                    f"dns:///{address}", self.identity.credentials, self._options
-                )
-            return address, self._channels[address]
+                channel = self.io.open_channel(f"dns:///{address}", credentials, self._options)
+                self._channels[address] = channel, credentials
+            return address, self._channels[address][0]
 
     def move_on(self, needs_leader: bool, failed: str, leader: str = "") -> bool:
         """Moves to the node `leader`, or else to the next node. Returns whether `leader` is used."""
@@ -148,14 +160,14 @@ class Nodes:
 
     def renew(self, identity: Identity) -> None:
         with self._lock:
-            self.identity = identity
-            self._replaced_channels += self._channels.values()
+            self.trust = Trust(identity, self.trust.server_name, self.trust.lists)
+            self._replaced_channels += [channel for channel, _ in self._channels.values()]
             self._channels = {}
 
     async def close(self) -> None:
         with self._lock:
             self.closed.set()
-            channels = [*self._channels.values(), *self._replaced_channels]
+            channels = [channel for channel, _ in self._channels.values()] + self._replaced_channels
             self._channels, self._replaced_channels = {}, []
         for channel in channels:
             await self.io.close_channel(channel)
