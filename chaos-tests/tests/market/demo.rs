@@ -131,6 +131,7 @@ async fn the_printed_commands_open_the_console_and_verify_a_certificate() -> any
     }
     let nodes = run(status).await?;
     assert!(nodes.contains("serving") && !nodes.contains("accepted-policies"), "{nodes}");
+    assert!(!nodes.contains("CALENDAR_MISSING"), "{nodes}");
     run(&format!("{prepare} && registryctl --version")).await?;
     let stopped = run(stop).await?;
     assert!(stopped.contains("wh-3"), "{stopped}");

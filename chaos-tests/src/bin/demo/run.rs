@@ -9,6 +9,7 @@ use registry_chaos_tests::IS_RELEASE_BUILD;
 use registry_chaos_tests::cluster::{
     Cluster, ClusterPlan, Layout, Managed, repository_root, start_links,
 };
+use registry_chaos_tests::market::enter_calendar;
 use registry_chaos_tests::sample_day::SampleDay;
 use registry_client::workflow::load_population;
 
@@ -229,6 +230,7 @@ async fn keep(
     if has_policy {
         cluster.with_logs(policy::set(&cluster).await)?;
     }
+    cluster.with_logs(enter_calendar(&cluster.officers()?).await)?;
     kept::configurations(cluster.plan())?;
     context::write_launcher(cluster.plan())?;
     let first_hour = first_hour::write(&cluster).await;
