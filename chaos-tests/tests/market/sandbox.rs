@@ -184,6 +184,13 @@ async fn every_listed_identity_exists_and_every_bank_has_its_sample_work() -> Re
         let withdrawals = desk.call(&bank, "cash withdrawals").await?;
         assert_eq!(withdrawals["withdrawals"][0]["withdrawal_id"], number);
     }
+    // Without a calendar, the sandbox would raise an alarm in December and January.
+    let parameters = desk.call("registry-officer-1", "parameter list").await?;
+    let mut rows = parameters["parameters"].as_array().into_iter().flatten();
+    assert!(
+        rows.any(|row| row["name"] == "closed-days" && row["default"] == false),
+        "{parameters}"
+    );
     sandbox.stop(&desk, "TERM").await
 }
 

@@ -6,11 +6,12 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
-use registry_client::ReadClient;
-use registry_client::proto::{Day, DayState, ListDaysRequest};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{Day, DayState, ListDaysRequest, ParameterChange, ParameterName};
 use registry_client::sample::{
     BEIJING, DEFAULT_INSTRUMENT, DayFigures, DayTrade, PublishedDay, SessionPrices,
 };
+use registry_client::{ReadClient, TwoOfficers};
 use registry_command_context::files;
 use registry_presentation::say;
 use time::macros::format_description;
@@ -51,6 +52,23 @@ fn weekdays_from(first: Date) -> impl Iterator<Item = Date> {
 pub(super) fn first_day(today: Date) -> Date {
     let earlier = std::iter::successors(Some(today), |date| date.previous_day());
     earlier.filter(is_weekday).nth(UNSETTLED_DAYS).unwrap_or(today)
+}
+
+/// Declares that this year and the next have no holidays. In December and January, a registry
+/// without a calendar raises an alarm.
+pub(super) async fn enter_calendar(officers: &TwoOfficers) -> Result<()> {
+    let this_year = u32::try_from(today().year())?;
+    for year in [this_year, this_year + 1] {
+        let change = ParameterChange {
+            name: ParameterName::ClosedDays.into(),
+            year,
+            value: "none".to_owned(),
+            document: sample::SAMPLE.to_owned(),
+            ..Default::default()
+        };
+        officers.carry_out("", Command::ParameterChange(change)).await?;
+    }
+    Ok(())
 }
 
 /// Reads the latest settlement day.

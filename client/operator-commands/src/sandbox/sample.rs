@@ -25,7 +25,7 @@ use super::{days, officers};
 const ISSUER: &str = "沙箱登记机构（仅供测试）";
 pub(super) const SEED: u64 = 1;
 /// The name of the run in request ids, and the reference of every sample document.
-const SAMPLE: &str = "sandbox";
+pub(super) const SAMPLE: &str = "sandbox";
 /// A vintage that the firms hold but the sample days do not trade.
 const SECOND_INSTRUMENT: &str = "CEA-2025";
 const PRICE_FEN: i64 = 8_000;
@@ -76,6 +76,7 @@ pub(super) async fn load(
     let officers = parties.officers()?.with_banks(banks.collect::<Result<_>>()?);
     Box::pin(set_policy(&officers, folder, status)).await?;
     Box::pin(open_accounts(&officers)).await?;
+    Box::pin(days::enter_calendar(&officers)).await?;
 
     let settled = days::first_day(days::today());
     let trades = days::trades(settled, PRICE_FEN)?.iter().map(wire_day_trade).collect();
