@@ -31,16 +31,12 @@ pub(super) fn is_open_to_officers(command: &Command) -> bool {
     )
 }
 
-impl Model {
-    /// `firm/17`, and since the eighth version of the rules `firm/17-a`.
-    pub(super) fn acts_for(&self, actor: &str, account: AccountId) -> bool {
-        let firm = match actor.split_once('-') {
-            Some((firm, _)) if self.has_eighth_rules() => firm,
-            _ => actor,
-        };
-        firm == format!("firm/{}", account.0)
-    }
+/// `firm/17` and `firm/17-a` act for account 17.
+pub(super) fn acts_for(actor: &str, account: AccountId) -> bool {
+    actor.split_once('-').map_or(actor, |(firm, _)| firm) == format!("firm/{}", account.0)
+}
 
+impl Model {
     /// Of all other commands the client port knows who may propose and approve them.
     pub(super) fn check_deciders(
         &self,
@@ -78,7 +74,7 @@ impl Model {
             true => both.into_iter().any(is_officer),
             false => both.into_iter().all(is_officer),
         };
-        both.iter().all(|actor| self.acts_for(actor, account))
+        both.iter().all(|actor| acts_for(actor, account))
             || (officers && is_open_to_officers(command))
     }
 }

@@ -142,9 +142,6 @@ impl Model {
 
     /// The unsettled tonnes of the applicant's other auctions of a notice's instrument.
     fn offered_elsewhere(&self, notice: &AuctionNotice) -> i128 {
-        if !self.has_sixteenth_rules() {
-            return 0;
-        }
         let others = self.notices.iter().filter(|it| {
             (it.applicant, it.instrument) == (notice.applicant, notice.instrument)
                 && (&it.reference, it.date) != (&notice.reference, notice.date)
@@ -169,7 +166,6 @@ impl Model {
     }
 
     pub(super) fn announce(&mut self, notice: &AuctionNotice, by: Option<ProvinceCode>) -> Outcome {
-        self.check_rules_v9()?;
         self.check_notice(notice)?;
         let is_replaced = |it: &AuctionNotice| {
             (&it.reference, it.date, it.applicant)

@@ -54,7 +54,6 @@ fn check_count(count: usize, field: &str) -> Result<(), Refused> {
 
 impl Model {
     pub(super) fn decide_carry_over(&mut self, command: &CarryOverCommand) -> Outcome {
-        self.check_rules_v9()?;
         match command {
             CarryOverCommand::FixLimits { to, cut_off, firms, document } => {
                 self.fix_limits(*to, *cut_off, firms, document)
@@ -132,7 +131,7 @@ impl Model {
         let (first, last) =
             written::vintages(&self.parameter_today(Name::CarryOverYears, into(to)));
         let years = (first..=last).filter_map(ComplianceYear::from_year);
-        years.filter(|year| self.missed_deadline(account, *year)).collect()
+        years.filter(|year| self.was_ever_behind(account, *year)).collect()
     }
 
     pub(super) fn check_not_excluded(
@@ -240,17 +239,14 @@ impl Model {
         let Some(old) = vintage(from) else {
             return refuse(Reason::VintageNotAllowed, "from_instrument");
         };
-        let Some(new) = vintage(to).filter(|new| *new > old) else {
+        if vintage(to).is_none_or(|new| new <= old) {
             return refuse(Reason::VintageNotAllowed, TO);
-        };
-        let tonnes = self.check_registered(account, from, quantity)?;
-        let is_one_instrument = (old, new) == (2019, 2020);
-        if !is_one_instrument {
-            self.check_may_apply(account, to, tonnes)?;
         }
+        let tonnes = self.check_registered(account, from, quantity)?;
+        self.check_may_apply(account, to, tonnes)?;
         self.shift(account, from, tonnes, (Position::Registered, Position::PendingOut));
         let number = self.carrying.applications.len() as u64 + 1;
-        let mut application = CarryOverApplication {
+        let application = CarryOverApplication {
             number,
             account,
             from,
@@ -262,9 +258,6 @@ impl Model {
             reason: String::new(),
         };
         self.carrying.applications.push(application.clone());
-        if is_one_instrument {
-            application = self.carry(number, "CEA");
-        }
         Ok(MarketReceipt::Application { application }.into())
     }
 

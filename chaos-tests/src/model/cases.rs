@@ -28,7 +28,7 @@ impl Model {
     #[must_use]
     pub fn situations(&self) -> Vec<String> {
         let mut names = self.situations.clone();
-        for (name, planted) in EXCUSES.into_iter().filter(|_| self.has_thirteenth_rules()) {
+        for (name, planted) in EXCUSES {
             let without = Self { planted: Some(planted), ..self.clone() };
             if self.obligations().iter().any(|it| {
                 without.was_ever_behind(it.account, it.year)

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use registry_ledger::journal::CashControl;
 use registry_ledger::{
     AccountId, BankId, CashBalance, ControlAccounts, Date, DayState, Fen, HeldReason, Ledger,
-    LedgerTime, OpenWithdrawal, ParameterName, Reason, Receipt, ReportedBalance, Reversible,
-    TradeNumber, TradeStatus, WithdrawalFilter,
+    LedgerTime, OpenWithdrawal, Reason, Receipt, ReportedBalance, Reversible, TradeNumber,
+    TradeStatus, WithdrawalFilter,
 };
 
 use super::calendar::{beijing_day, day_number};
@@ -147,7 +147,7 @@ impl Model {
         if self.positions.cash(account, bank) < i128::from(amount.0) {
             return refuse(Reason::InsufficientCash, "amount_yuan");
         }
-        if self.has_twelfth_rules() && !self.plants(Planted::FeeTakesOwedMoney) {
+        if !self.plants(Planted::FeeTakesOwedMoney) {
             self.check_money_stays(account, bank, amount.0.into())?;
         }
         Ok(amount.0.into())
@@ -176,7 +176,7 @@ impl Model {
         let fen = self.check_available(account, bank, amount)?;
         let is_short =
             |it: ReportedBalance| i128::from(it.balance.0) < self.had_to_hold(bank, it.as_of);
-        if self.is_on(ParameterName::ShortBankHold) && self.reported(bank).is_some_and(is_short) {
+        if self.reported(bank).is_some_and(is_short) {
             return refuse(Reason::BankShort, "bank_id");
         }
         if self.open_withdrawals().iter().filter(|w| w.account == account).count() >= 20 {
@@ -423,9 +423,7 @@ impl Model {
         }
         let reported = ReportedBalance { as_of, balance, reported_at: LedgerTime(self.now.0) };
         self.cash.reports.push((bank, reported));
-        if self.has_twelfth_rules() {
-            self.controls.reporters.insert(bank, actor.to_owned());
-        }
+        self.controls.reporters.insert(bank, actor.to_owned());
         let expected = Fen(fits(self.had_to_hold(bank, as_of)));
         Ok(Receipt::Reported { bank, expected, reported })
     }

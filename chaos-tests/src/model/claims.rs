@@ -2,7 +2,7 @@
 
 use registry_ledger::{Fen, PledgeId, PledgeState, Reason};
 
-use super::pledges::{Contract, only, pledgee_of};
+use super::pledges::{Contract, only, only_pledgor, pledgee_of};
 use super::{Model, Outcome, Planted, Refused, refuse};
 
 impl Model {
@@ -13,8 +13,7 @@ impl Model {
         version: u32,
         amount: Fen,
     ) -> Outcome {
-        self.check_eighth_rules()?;
-        self.only_pledgor(actor, self.contract(id)?.pledgor)?;
+        only_pledgor(actor, self.contract(id)?.pledgor)?;
         let in_default = [PledgeState::Defaulted, PledgeState::Enforcing];
         let contract = self.seen_before(id, version, &in_default)?.clone();
         self.refuse_stay(&contract)?;
@@ -37,7 +36,7 @@ impl Model {
 
     pub(super) fn refuse_low_claim(&self, contract: &Contract) -> Result<(), Refused> {
         let is_plausible = 10 * contract.claim >= i128::from(contract.terms.principal.0);
-        if is_plausible || contract.state == PledgeState::Enforcing || !self.has_extra_controls() {
+        if is_plausible || contract.state == PledgeState::Enforcing {
             return Ok(());
         }
         refuse(Reason::PledgeNotActive, "pledge_id")
@@ -50,7 +49,6 @@ impl Model {
         version: u32,
         claim: Fen,
     ) -> Outcome {
-        self.check_sixteenth_rules()?;
         only(actor, &pledgee_of(self.contract(id)?))?;
         self.check_bank_is_creditor(id)?;
         let in_default = [PledgeState::Defaulted, PledgeState::Enforcing];

@@ -36,9 +36,19 @@ const OBSTACLES: [(&str, Has); 19] = [
     ("a province", |model, id| {
         model.province_of(id).is_some_and(|province| model.own_account(province) == Some(id))
     }),
-    ("unpaid fees", |model, id| model.is_strict() && model.has_unpaid_fees(id)),
-    ("unverified emissions", |model, id| model.is_strict() && model.has_unverified_year(id)),
+    ("unpaid fees", Model::has_unpaid_fees),
+    ("unverified emissions", Model::has_unverified_year),
 ];
+
+/// Whether the closure of an account declines this request for help.
+fn is_request_to(account: AccountId, entry: &Surrender) -> bool {
+    (entry.state, helper_of(entry)) == (SurrenderState::Asked, Some(account))
+}
+
+/// Whether the closure of an account declines this repo.
+fn is_offer_to(account: AccountId, repo: &Repo) -> bool {
+    (repo.state, repo.terms.buyer) == (RepoState::Proposed, account)
+}
 
 impl Model {
     pub(super) fn is_closed(&self, account: AccountId) -> bool {
@@ -72,7 +82,7 @@ impl Model {
         self.surrenders().iter().any(|entry| {
             WAITING.contains(&entry.state)
                 && (entry.account == account || helper_of(entry) == Some(account))
-                && !self.is_request_to(account, entry)
+                && !is_request_to(account, entry)
         })
     }
 
@@ -94,7 +104,7 @@ impl Model {
         self.repos.iter().any(|repo| {
             [RepoState::Proposed, RepoState::Open].contains(&repo.state)
                 && [repo.terms.seller, repo.terms.buyer].contains(&account)
-                && !self.is_offer_to(account, repo)
+                && !is_offer_to(account, repo)
         })
     }
 
@@ -132,27 +142,15 @@ impl Model {
         Ok(Receipt::Account(account))
     }
 
-    /// Whether the closure of an account declines this request for help.
-    fn is_request_to(&self, account: AccountId, entry: &Surrender) -> bool {
-        self.has_sixteenth_rules()
-            && (entry.state, helper_of(entry)) == (SurrenderState::Asked, Some(account))
-    }
-
-    /// Whether the closure of an account declines this repo.
-    fn is_offer_to(&self, account: AccountId, repo: &Repo) -> bool {
-        self.has_sixteenth_rules()
-            && (repo.state, repo.terms.buyer) == (RepoState::Proposed, account)
-    }
-
     fn decline_incoming(&mut self, account: AccountId) {
         for repo in self.repos.clone() {
-            if self.is_offer_to(account, &repo) {
+            if is_offer_to(account, &repo) {
                 self.close_repo(repo, RepoState::Declined);
                 self.note("closure: declined a repo");
             }
         }
         for entry in self.surrenders().to_vec() {
-            if self.is_request_to(account, &entry) {
+            if is_request_to(account, &entry) {
                 self.close_surrender(entry.number, SurrenderState::Declined, "ACCOUNT_CLOSED");
                 self.note("closure: declined help");
             }

@@ -33,9 +33,6 @@ impl Model {
 
     /// What a command would take out of `trading` or from a bank, before its own rule is asked.
     pub(super) fn check_commitments(&self, command: &Command) -> Result<(), Refused> {
-        if !self.has_rules_v9() {
-            return Ok(());
-        }
         match command {
             Command::MoveHolding { account, instrument, from, quantity } => {
                 self.check_tonnes_stay(*account, *instrument, *from, *quantity)

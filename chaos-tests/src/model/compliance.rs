@@ -63,7 +63,9 @@ impl Model {
                 }
                 let this_year = super::calendar::date_of(super::calendar::beijing_day(self.now))
                     .map_or(0, |today| today.yyyymmdd() / 10_000);
-                if self.has_no_modes() && u32::from(year.year()) > this_year {
+                if u32::from(year.year()) > this_year
+                    && !self.plants(Planted::FutureEmissionsRecorded)
+                {
                     return refuse(Reason::FutureDay, "year");
                 }
                 if self.counting(*account, *year).is_some() {
@@ -193,7 +195,7 @@ impl Model {
         let Some(own) = self.own_account(province) else {
             return refuse(Reason::ProvinceMissing, "province");
         };
-        if self.later_rules >= 3 && !self.plants(Planted::FrozenProvinceAllocates) {
+        if !self.plants(Planted::FrozenProvinceAllocates) {
             self.refuse_frozen(own, "province")?;
         }
         Ok(own)
@@ -201,7 +203,7 @@ impl Model {
 
     /// What a firm may still be pre-allocated of a vintage; none where there is no limit.
     pub(super) fn may_pre_allocate(&self, firm: AccountId, of: InstrumentCode) -> Option<i128> {
-        let year = vintage(of).filter(|_| self.has_seventh_rules())?;
+        let year = vintage(of)?;
         let mut earlier = (2019..year).rev().filter_map(ComplianceYear::from_year);
         let verified = earlier.find_map(|year| self.counting(firm, year))?.verified;
         let mut has = self.carried_steps(firm, of).map_or(0, |it| i128::from(it.given.0.max(0)));
@@ -356,10 +358,7 @@ impl Model {
             false => verified,
         };
         let (account, year) = (before.account, before.year);
-        let province = match self.province_of(account) {
-            Some(current) if self.has_sixteenth_rules() => current,
-            _ => before.province,
-        };
+        let province = self.province_of(account).unwrap_or(before.province);
         self.remember_correction((account, year), None);
         let corrects = Some(corrects);
         self.add_emissions(account, province, year, verified, report_sha256, corrects, document)
@@ -403,7 +402,7 @@ impl Model {
         base + share - self.carried(account, to)
     }
 
-    /// Since the second version of the rules: the day after the last one is too late.
+    /// The day after the last one is too late.
     pub(super) fn check_not_over(
         &self,
         instrument: InstrumentCode,
@@ -411,13 +410,13 @@ impl Model {
     ) -> Result<(), Refused> {
         let last = self.pledges.usable_until.get(&instrument).map(|date| day_number(*date));
         let over = last.is_some_and(|last| beijing_day(self.now) > last);
-        if over && self.later_rules >= 1 && !self.plants(Planted::LastDayForgotten) {
+        if over && !self.plants(Planted::LastDayForgotten) {
             return refuse(Reason::VintageExpiring, field);
         }
         Ok(())
     }
 
-    /// Since the fourth version of the rules: whether one of these days can still be opened.
+    /// Whether one of these days can still be opened.
     pub(super) fn trades_may_come(&self, from: Date, to: Date) -> bool {
         let opened = self.days.keys().next_back().map_or(0, |last| day_number(*last));
         let mut left = day_number(from).max(opened + 1)..=day_number(to);
@@ -458,8 +457,7 @@ impl Model {
         if days.any(|day| day.state != DayState::Final) {
             return refuse(Reason::PreviousDayUnresolved, "sold_to_date");
         }
-        let knows = self.later_rules >= 3 && !self.plants(Planted::SalesStillToCome);
-        if knows && self.trades_may_come(*sold_from, *sold_to) {
+        if !self.plants(Planted::SalesStillToCome) && self.trades_may_come(*sold_from, *sold_to) {
             return refuse(Reason::PreviousDayUnresolved, "sold_to_date");
         }
         let tonnes = self.check_registered(*account, *from, *quantity)?;
@@ -468,9 +466,7 @@ impl Model {
         if tonnes > self.may_carry(*account, *to, sold - by_repo) {
             return refuse(Reason::CarryOverLimit, QUANTITY);
         }
-        if self.has_rules_v9() {
-            self.check_not_excluded(*account, *to, "account_id")?;
-        }
+        self.check_not_excluded(*account, *to, "account_id")?;
         if self.left_of_limit(*account, *to).is_some_and(|left| tonnes > left) {
             return refuse(Reason::CarryOverLimit, QUANTITY);
         }

@@ -13,7 +13,6 @@ impl Model {
         bank: BankId,
         until: Option<Date>,
     ) -> Outcome {
-        self.check_rules_v9()?;
         self.check_consent(account, bank, until)?;
         if let Some(until) = until {
             self.consents.insert((account, bank), until);

@@ -39,7 +39,7 @@ impl Model {
         let own = || self.waiting.iter().filter(|waiting| waiting.maker == maker);
         let makers: usize = own().map(|waiting| waiting.content.len()).sum();
         let crowded = own().count() >= 1_000 || makers + content.len() > 64 * 1_048_576;
-        if crowded && self.later_rules >= 3 {
+        if crowded {
             return refuse(Reason::TooManyProposals, "content");
         }
         self.proposals_made += 1;

@@ -273,7 +273,7 @@ impl Model {
             statements_issued: false,
             objections: BTreeSet::new(),
             objected: Vec::new(),
-            opens_by_time: self.has_rules_v9() && !self.plants(Planted::FirstToArriveOpens),
+            opens_by_time: !self.plants(Planted::FirstToArriveOpens),
             previous_closes: BTreeMap::new(),
             suspended_from: None,
             dispute_reason: String::new(),

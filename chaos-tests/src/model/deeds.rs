@@ -2,11 +2,10 @@
 
 use registry_ledger::{
     AccountId, Command, ComplianceCommand, DailyTotals, Fen, LockCommand, OffsetCommand,
-    ParameterName, PledgeCommand, PledgeId, PledgeProductCommand, Quantity, Reason, Receipt,
-    RepoCommand,
+    PledgeCommand, PledgeId, PledgeProductCommand, Quantity, Reason, Receipt, RepoCommand,
 };
 
-use super::actors::is_officer;
+use super::actors::acts_for;
 use super::calendar::beijing_day;
 use super::help::helper_of;
 use super::positions::fits;
@@ -92,7 +91,7 @@ impl Model {
     /// Who is not the pledgor commits nothing by a pledge, and is told so by its own rule.
     pub(super) fn deed_by(&self, actor: &str, command: &Command) -> Option<Deed> {
         let of_pledge = matches!(command, Command::Pledge(_) | Command::PledgeProduct(_));
-        self.deed(command).filter(|deed| !of_pledge || self.acts_for(actor, deed.account))
+        self.deed(command).filter(|deed| !of_pledge || acts_for(actor, deed.account))
     }
 
     fn compliance_deed(&self, command: &ComplianceCommand) -> Option<Deed> {
@@ -150,11 +149,9 @@ impl Model {
         self.limits.set.iter().rfind(|(of, _)| *of == account).and_then(|(_, limits)| *limits)
     }
 
-    /// None where one person may commit anything.
-    pub(super) fn limits_of(&self, account: AccountId) -> Option<DailyTotals> {
-        let nothing = DailyTotals { quantity: Quantity(0), amount: Fen(0) };
-        let by_parameter = || self.is_on(ParameterName::SecondPerson).then_some(nothing);
-        self.own_limits(account).or_else(by_parameter)
+    /// One person may commit nothing of an account that has no limits of its own.
+    pub(super) fn limits_of(&self, account: AccountId) -> DailyTotals {
+        self.own_limits(account).unwrap_or(DailyTotals { quantity: Quantity(0), amount: Fen(0) })
     }
 
     pub(super) fn used_today(&self, account: AccountId) -> DailyTotals {
@@ -181,7 +178,7 @@ impl Model {
     }
 
     pub(super) fn is_beyond_limits(&self, deed: &Deed) -> bool {
-        let Some(limits) = self.limits_of(deed.account) else { return false };
+        let limits = self.limits_of(deed.account);
         let used = match self.plants(Planted::LimitForEachDeed) {
             true => DailyTotals::default(),
             false => self.used_today(deed.account),
@@ -197,11 +194,10 @@ impl Model {
     /// A deed of one person.
     pub(super) fn do_alone(&mut self, actor: &str, deed: Deed, command: &Command) -> Outcome {
         self.check_deed_allowed(&deed, command)?;
-        let officer_cancels = deed.kind == DeedKind::Cancellation
-            && is_officer(actor)
-            && !self.plants(Planted::OfficerCancelsAlone);
-        if officer_cancels || self.needs_second_person(actor, &deed) || self.is_beyond_limits(&deed)
-        {
+        let is_exempt = self.plants(Planted::RepresentativeActsAlone)
+            && self.own_limits(deed.account).is_none()
+            && acts_for(actor, deed.account);
+        if !is_exempt && (self.needs_second_person(actor, &deed) || self.is_beyond_limits(&deed)) {
             return refuse(Reason::SecondPersonNeeded, "account_id");
         }
         let receipt = self.carry_out(actor, command)?;

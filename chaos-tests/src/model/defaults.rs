@@ -137,7 +137,6 @@ impl Model {
         instrument: InstrumentCode,
         quantity: Quantity,
     ) -> Outcome {
-        self.check_rules_v9()?;
         let tonnes = self.check_registered(account, instrument, quantity)?;
         self.refuse_frozen(account, "account_id")?;
         let debt = self.tonnes_owed(account).into_iter().find(|(of, _)| *of == instrument);

@@ -150,9 +150,6 @@ impl Model {
 
     pub(super) fn retry_held(&mut self, date: Date, numbers: &[TradeNumber]) -> Outcome {
         let places = self.held_places(date, numbers)?;
-        if self.now > self.deadline(date) && !self.has_rules_v9() {
-            return refuse(Reason::TopupDeadline, "date");
-        }
         for place in &places {
             self.try_deal(date, *place);
             self.note_end_of_hold(date, *place);
@@ -166,16 +163,9 @@ impl Model {
             return refuse(Reason::TopupOpen, "date");
         }
         for place in &places {
-            if self.has_rules_v9() {
-                let trade = self.days[&date].deals[*place].trade;
-                self.day_mut(date).deals[*place].status = self.end_default(date, &trade);
-                self.note_end_of_hold(date, *place);
-                continue;
-            }
-            let deal = &mut self.day_mut(date).deals[*place];
-            if let TradeStatus::Held(short) = deal.status {
-                deal.status = TradeStatus::Failed(short);
-            }
+            let trade = self.days[&date].deals[*place].trade;
+            self.day_mut(date).deals[*place].status = self.end_default(date, &trade);
+            self.note_end_of_hold(date, *place);
         }
         self.results(date, &places)
     }
@@ -204,12 +194,9 @@ impl Model {
         Ok(receipt)
     }
 
-    /// Under `strict`, an immediate trade leaves what undelivered trades need, and collateral has a
+    /// An immediate trade leaves what undelivered trades need, and collateral has a
     /// lowest price. An enforced sale takes its allowances from the pledge, not from `trading`.
     fn check_immediate_trade(&self, date: Date, trade: &Trade, sale: Sale) -> Result<(), Refused> {
-        if !self.has_strict_thirteenth_rules() {
-            return Ok(());
-        }
         if !self.plants(Planted::ImmediateTradeTakesOwedAssets) {
             if sale == Sale::Voluntary {
                 self.check_owed_tonnes_stay(

@@ -22,7 +22,6 @@ impl Model {
         else {
             unreachable!("an entrusted surrender")
         };
-        self.check_seventh_rules()?;
         let own = self.account_that_allocates(province, account)?;
         let withheld = self.check_registered(own, instrument, quantity)?;
         if vintage(instrument).is_none() {

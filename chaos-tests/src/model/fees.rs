@@ -52,7 +52,6 @@ impl Model {
         bank: BankId,
         through: Date,
     ) -> Outcome {
-        self.check_rules_v9()?;
         self.check_open(account, "account_id")?;
         self.check_bank(bank)?;
         if self.live_day(through, THROUGH)?.state != DayState::Final {
@@ -86,7 +85,6 @@ impl Model {
         amount: Fen,
         document: &str,
     ) -> Outcome {
-        self.check_rules_v9()?;
         self.check_bank(bank)?;
         check_positive(amount.0, "amount_yuan")?;
         check_text(document, 200, "document")?;

@@ -1,5 +1,4 @@
-//! The terms that a freeze can have since version 13 of the rules: an amount of money, a position
-//! in a queue, and a last day.
+//! The terms that a freeze can have: an amount of money, a position in a queue, and a last day.
 
 use registry_ledger::{AccountId, BankId, Date, Fen, FreezeId, FreezeTarget, LedgerTime, Reason};
 
@@ -94,7 +93,6 @@ impl Model {
         payee: &str,
         document: &str,
     ) -> Outcome {
-        self.check_thirteenth_rules()?;
         let order = self.order_in_force(id)?;
         check_positive(amount.0, AMOUNT)?;
         let fen = i128::from(amount.0);
@@ -117,7 +115,6 @@ impl Model {
     }
 
     pub(super) fn renew(&mut self, id: FreezeId, last_day: Date, document: &str) -> Outcome {
-        self.check_thirteenth_rules()?;
         let order = self.order_in_force(id)?;
         self.check_last_day(last_day)?;
         check_text(document, 200, "document")?;

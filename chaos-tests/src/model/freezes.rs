@@ -81,12 +81,6 @@ impl Model {
         court: &str,
         document: &str,
     ) -> Outcome {
-        if terms.queues
-            || terms.expires_on.is_some()
-            || matches!(target, FreezeTarget::Money { .. })
-        {
-            self.check_thirteenth_rules()?;
-        }
         let account = match target {
             FreezeTarget::Account { account }
             | FreezeTarget::Tonnes { account, .. }
@@ -174,7 +168,7 @@ impl Model {
     /// events themselves.
     fn note_withdrawals(&mut self, account: AccountId, situation: &'static str) {
         let has_open = self.open_withdrawals().iter().any(|it| it.account == account);
-        if self.has_thirteenth_rules() && has_open && !self.is_frozen(account) {
+        if has_open && !self.is_frozen(account) {
             self.note(situation);
         }
     }
@@ -214,7 +208,7 @@ impl Model {
         let frozen = wanted.min(free(self));
         self.take_free(order, frozen);
         let mut reached = frozen;
-        if queues && self.has_sixteenth_rules() {
+        if queues {
             order.missing = (wanted - frozen).min(self.held_by_freezes(order.target));
             reached += order.missing;
         }

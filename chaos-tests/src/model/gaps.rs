@@ -22,7 +22,6 @@ impl Model {
         price: Price,
         document: &str,
     ) -> Outcome {
-        self.check_rules_v9()?;
         let day = self.live_day(date, "date")?;
         if day.state != DayState::Open {
             return refuse(Reason::DayClosed, "date");

@@ -35,7 +35,6 @@ impl Model {
         instrument: InstrumentCode,
         quantity: Quantity,
     ) -> Outcome {
-        self.check_seventh_rules()?;
         let province = self.firm_province(account)?;
         self.check_open(helper, HELPER)?;
         if self.kind_of(helper) == Some(AccountKind::Province) {
@@ -79,7 +78,6 @@ impl Model {
     }
 
     pub(super) fn give_help(&mut self, helper: AccountId, number: u64) -> Outcome {
-        self.check_seventh_rules()?;
         let Surrender { account, year, instrument, quantity, .. } =
             self.unanswered(number, helper)?;
         if helper == account {
@@ -98,7 +96,6 @@ impl Model {
     }
 
     pub(super) fn decline_help(&mut self, party: AccountId, number: u64, reason: &str) -> Outcome {
-        self.check_seventh_rules()?;
         self.unanswered(number, party)?;
         check_text(reason, 200, "reason")?;
         self.close_surrender(number, SurrenderState::Declined, reason);

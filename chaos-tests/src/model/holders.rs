@@ -2,24 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use registry_ledger::{AccountId, HolderCommand, Ledger, Reason};
+use registry_ledger::{AccountId, HolderCommand, Ledger};
 
 use super::calendar::{beijing_day, date_of};
 use super::compare::{Difference, same};
-use super::{Model, Outcome, Refused, refuse};
+use super::{Model, Outcome};
 
 impl Model {
-    pub(super) fn has_eighth_rules(&self) -> bool {
-        self.later_rules >= 7
-    }
-
-    /// For what earlier rules do not know.
-    pub(super) fn check_eighth_rules(&self) -> Result<(), Refused> {
-        if self.has_eighth_rules() { Ok(()) } else { refuse(Reason::RulesVersion, "rules_version") }
-    }
-
     pub(super) fn decide_holder(&mut self, actor: &str, command: &HolderCommand) -> Outcome {
-        self.check_eighth_rules()?;
         match command {
             HolderCommand::Restrict { account, by, scope, reason, document } => {
                 self.restrict(*account, *by, *scope, reason, document)
@@ -60,7 +50,7 @@ fn compare_holder(model: &Model, ledger: &Ledger, account: AccountId) -> Result<
     same(what("restrictions"), &restrictions, &found.restrictions)?;
     same(what("closure"), &model.closures.get(&account), &found.closure.as_ref())?;
     same(what("own limits"), &model.own_limits(account), &found.limits)?;
-    same(what("limits"), &model.limits_of(account), &ledger.limits_of(account))?;
+    same(what("limits"), &Some(model.limits_of(account)), &ledger.limits_of(account))?;
     let used = date_of(beijing_day(model.now)).map(|today| found.used_on(today));
     same(what("use of the limits"), &model.used_today(account), &used.unwrap_or_default())
 }

@@ -126,9 +126,7 @@ impl Model {
         let id = self.platform_id(platform)?;
         check_count(owners.len(), "owner_ids")?;
         let PlatformView { accounts, quota, .. } = self.platform_view(id);
-        if self.has_extra_controls()
-            && (i64::from(accounts) + owners.len() as i64) * 1_000 > quota.0
-        {
+        if (i64::from(accounts) + owners.len() as i64) * 1_000 > quota.0 {
             self.note("platform: too many accounts");
             return refuse(Reason::QuotaExceeded, "owner_ids");
         }

@@ -33,9 +33,7 @@ impl Model {
         receiver: Party,
         fen: i128,
     ) {
-        if self.has_sixteenth_rules() {
-            self.instruct_sides(&[(payer, bank, -fen), (receiver, bank, fen)]);
-        }
+        self.instruct_sides(&[(payer, bank, -fen), (receiver, bank, fen)]);
     }
 
     /// Adds the net amounts of one event to the next instructions.
@@ -50,7 +48,7 @@ impl Model {
 
     /// Adds the reserve's loan to a buyer to the instructions of the trade's own day.
     pub(super) fn instruct_loan(&mut self, date: Date, trade: &Trade, fen: i128) {
-        if self.has_sixteenth_rules() && !self.plants(Planted::LoanNotInstructed) {
+        if !self.plants(Planted::LoanNotInstructed) {
             let (buyer, bank) = (Party::Account(trade.buyer), trade.buyer_bank);
             self.day_mut(date)
                 .other_sides
@@ -70,7 +68,7 @@ impl Model {
 
     /// The balance of a bank that has executed all of its instructions.
     pub(super) fn instructed_balance(&self, bank: BankId) -> i128 {
-        if !self.has_sixteenth_rules() || self.plants(Planted::UninstructedMoneyCounts) {
+        if self.plants(Planted::UninstructedMoneyCounts) {
             return self.must_hold(bank);
         }
         let booked: i128 = self.banks[&bank].interbank.iter().sum();

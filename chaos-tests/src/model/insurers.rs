@@ -9,14 +9,13 @@ use super::compare::{Difference, same};
 use super::controls::recorded;
 use super::deeds::{Deed, DeedKind};
 use super::instructions::Party;
-use super::pledges::{Contract, only, pledgee_of};
+use super::pledges::{Contract, only, only_pledgor, pledgee_of};
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 const INSURER: &str = "insurer_account_id";
 
 impl Model {
     pub(super) fn decide_pledge_product(&mut self, actor: &str, command: &Asked) -> Outcome {
-        self.check_fifteenth_rules()?;
         match *command {
             Asked::MakeUndertaking { account, ref terms } => self.undertake(actor, account, terms),
             Asked::EndUndertaking { account, undertaking } => {
@@ -38,7 +37,7 @@ impl Model {
             }
             Asked::WaiveClaim { insurer, pledge } => {
                 // A blocked account is told so even if it insures nothing.
-                self.only_pledgor(actor, insurer)?;
+                only_pledgor(actor, insurer)?;
                 let waiver = Deed { kind: DeedKind::Waiver, account: insurer, tonnes: 0, fen: 0 };
                 self.check_deed_allowed(&waiver, &Command::PledgeProduct(command.clone()))?;
                 let tonnes = self.insured_default(actor, insurer, pledge)?.tonnes;
@@ -61,7 +60,7 @@ impl Model {
     ) -> Outcome {
         use PledgeState::{Accepted, Active, MarginCall, Proposed};
         let pledgor = self.contract(id)?.pledgor;
-        self.only_pledgor(actor, pledgor)?;
+        only_pledgor(actor, pledgor)?;
         self.contract_in(id, &[Proposed, Accepted, Active, MarginCall])?;
         self.check_open(insurer, INSURER)?;
         if insurer == pledgor || self.kind_of(insurer) != Some(AccountKind::Institution) {
@@ -98,7 +97,7 @@ impl Model {
         insurer: AccountId,
         id: PledgeId,
     ) -> Result<Contract, Refused> {
-        self.only_pledgor(actor, insurer)?;
+        only_pledgor(actor, insurer)?;
         if self.insured_by(insurer, id).is_none() {
             return refuse(Reason::NotInsured, "pledge_id");
         }

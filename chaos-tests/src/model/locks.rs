@@ -22,7 +22,6 @@ fn check_holds(lock: &Lock, quantity: Quantity) -> Result<(), Refused> {
 
 impl Model {
     pub(super) fn decide_lock(&mut self, command: &LockCommand) -> Outcome {
-        self.check_rules_v9()?;
         let lock = match *command {
             LockCommand::Offer { account, house, instrument, quantity, ref reference } => {
                 self.offer_lock(account, house, instrument, quantity, reference)?

@@ -7,6 +7,8 @@
 //! It stays so: no rule is to be taken from the ledger or the auditor (`client/audit`),
 //! however alike they look, or one mistake would be in all of them.
 //!
+//! It knows only the newest rules, so a registry must activate them before its first booking.
+//!
 //! [`Model::apply`] foretells the whole [`Answer`] but for the sentence of a
 //! rejection; [`Workload`] makes commands; [`Run`] plays them to both.
 
@@ -79,8 +81,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use registry_ledger::{
     AccountId, AccountKind, Answer, AuctionNotice, BankId, Closure, ClusterCommand, Command, Date,
     DayState, EarlierTotals, Entry, Fen, InstrumentCode, Insurance, LedgerTime, Lock, ParameterRow,
-    PledgeId, Price, Reason, Receipt, Rejection, Reorganisation, Repo, Restriction, SearchConsent,
-    Trade,
+    PledgeId, Price, RULES_KNOWN, Reason, Receipt, Rejection, Reorganisation, Repo, Restriction,
+    SearchConsent, Trade,
 };
 
 use carry_over::CarryOverBook;
@@ -134,10 +136,10 @@ pub struct Model {
     /// The times before and after the latest step of more than 14 days.
     last_jump: Option<(LedgerTime, LedgerTime)>,
     bootstrapped: bool,
-    /// Versions of the rules that came after the first.
-    later_rules: u32,
-    /// The first day under version 17 of the rules.
-    no_modes_from: Option<i64>,
+    /// The number of versions of the rules that were activated. No rule reads it.
+    activations: u32,
+    /// The number of the day of the last activation.
+    founded_on: i64,
     answers: BTreeMap<(String, String), ([u8; 32], Answer)>,
     accounts: Vec<Account>,
     banks: BTreeMap<BankId, Bank>,
@@ -242,7 +244,7 @@ impl Model {
             self.note_balances(calendar::beijing_day(self.now));
         }
         let step_ms = entry.proposed_at.0.saturating_sub(self.now.0);
-        if self.has_sixteenth_rules() && step_ms > 14 * calendar::DAY_MS {
+        if step_ms > 14 * calendar::DAY_MS {
             self.last_jump = Some((self.now, entry.proposed_at));
         }
         self.now = self.now.max(entry.proposed_at);
@@ -256,8 +258,8 @@ impl Model {
             return self.answer(entry, Err(no_id));
         }
         let key = (entry.actor.clone(), request.id.clone());
-        // What it says counts since the fifth version of the rules, how it is written before.
-        let by_value = self.later_rules >= 4 && !self.plants(Planted::RepeatsKnownByBytes);
+        // A retry is recognized by its values, however they are written.
+        let by_value = !self.plants(Planted::RepeatsKnownByBytes);
         let known_by = match &request.canonical {
             Some(said) if by_value => **said,
             _ => request.fingerprint,
@@ -326,9 +328,7 @@ impl Model {
         {
             self.check_commitments(command)?;
         }
-        let counts = |deed: &deeds::Deed| {
-            self.has_eighth_rules() && self.check_open(deed.account, "").is_ok()
-        };
+        let counts = |deed: &deeds::Deed| self.check_open(deed.account, "").is_ok();
         match self.deed_by(actor, command).filter(counts) {
             Some(deed) => self.do_alone(actor, deed, command),
             None => self.carry_out(actor, command),
@@ -473,60 +473,23 @@ impl Model {
         }
     }
 
-    fn has_rules_v9(&self) -> bool {
-        self.later_rules >= 8
-    }
-
-    /// For what earlier rules do not know.
-    fn check_rules_v9(&self) -> Result<(), Refused> {
-        if self.has_rules_v9() { Ok(()) } else { refuse(Reason::RulesVersion, "rules_version") }
-    }
-
-    fn has_thirteenth_rules(&self) -> bool {
-        self.later_rules >= 12
-    }
-
-    fn has_strict_thirteenth_rules(&self) -> bool {
-        self.has_thirteenth_rules() && self.is_strict()
-    }
-
-    fn check_thirteenth_rules(&self) -> Result<(), Refused> {
-        if self.has_thirteenth_rules() {
-            Ok(())
-        } else {
-            refuse(Reason::RulesVersion, "rules_version")
-        }
-    }
-
-    fn check_sixteenth_rules(&self) -> Result<(), Refused> {
-        if self.has_sixteenth_rules() {
-            Ok(())
-        } else {
-            refuse(Reason::RulesVersion, "rules_version")
-        }
-    }
-
-    fn has_no_modes(&self) -> bool {
-        self.no_modes_from.is_some()
-    }
-
+    /// A registry is founded by activating every version of the rules in turn. The model only counts
+    /// the versions, and always applies the newest rules.
     fn activate_rules(&mut self, version: u32, document: &str) -> Outcome {
         check_text(document, 200, "document")?;
-        if version != self.later_rules + 2 {
+        if version != self.activations + 2 {
             return refuse(Reason::RulesVersion, "rules_version");
         }
-        self.later_rules += 1;
-        if version == 12 {
-            // All earlier dates have the balances with which this version begins.
-            self.note_balances(i64::MIN);
-        }
-        if version == 16 {
-            self.instruct_interbank_amounts();
-        }
-        if version == 17 {
-            self.no_modes_from = Some(calendar::beijing_day(self.now));
-        }
+        self.activations += 1;
+        self.founded_on = calendar::beijing_day(self.now);
+        // No bank held money on an earlier date.
+        self.note_balances(i64::MIN);
         Ok(Receipt::Done)
+    }
+
+    /// Whether the ledger has reached the only rules that the model knows.
+    fn is_founded(&self) -> bool {
+        self.activations + 1 == RULES_KNOWN
     }
 
     fn plants(&self, planted: Planted) -> bool {

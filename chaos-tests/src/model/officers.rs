@@ -18,9 +18,9 @@ impl Model {
     /// A day whose statements can be objected to.
     fn day_with_statements(&self, date: Date) -> Result<&Day, Refused> {
         let day = self.live_day(date, "date")?;
-        let is_late = match self.has_rules_v9() && !self.plants(Planted::FinalDayTakesNoObjection) {
-            true => self.days.keys().any(|later| *later > date),
-            false => day.state == DayState::Final,
+        let is_late = match self.plants(Planted::FinalDayTakesNoObjection) {
+            true => day.state == DayState::Final,
+            false => self.days.keys().any(|later| *later > date),
         };
         if is_late {
             return refuse(Reason::ObjectionLate, "date");
@@ -44,13 +44,11 @@ impl Model {
         if !traded {
             return refuse(Reason::UnknownAccount, "account_id");
         }
-        if self.has_sixteenth_rules() {
-            self.check_open(account, "account_id")?;
-        }
+        self.check_open(account, "account_id")?;
         if day.objections.contains(&account) {
             return refuse(Reason::ObjectionOpen, "account_id");
         }
-        if self.has_rules_v9() && day.objected.iter().filter(|by| **by == account).count() >= 3 {
+        if day.objected.iter().filter(|by| **by == account).count() >= 3 {
             return refuse(Reason::TooManyRequests, "account_id");
         }
         self.day_mut(date).objections.insert(account);
@@ -96,7 +94,7 @@ impl Model {
         if day.state == DayState::Final {
             return refuse(Reason::DayState, "date");
         }
-        let waits = self.later_rules >= 3 && !self.plants(Planted::TopupsRunWhileSuspended);
+        let waits = !self.plants(Planted::TopupsRunWhileSuspended);
         let now = self.now;
         let day = self.day_mut(date);
         // Whoever can still pay for a held trade gets all the time again.

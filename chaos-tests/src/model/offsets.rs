@@ -28,7 +28,6 @@ pub(super) fn offset_of(entry: &Surrender) -> Option<u64> {
 
 impl Model {
     pub(super) fn decide_offset(&mut self, command: &OffsetCommand) -> Outcome {
-        self.check_rules_v9()?;
         match *command {
             OffsetCommand::Receive(ref item) => self.receive(item),
             OffsetCommand::Surrender { account, year, offset, quantity } => {

@@ -10,13 +10,12 @@ use super::{Model, Planted, Refused, check_request_id, refuse};
 
 const ORDER: &str = "order_id";
 
-impl Model {
-    fn order_key(&self, account: AccountId, order: &str) -> Result<(AccountId, String), Refused> {
-        self.check_sixteenth_rules()?;
-        check_request_id(order).or_else(|_| refuse(Reason::Malformed, ORDER))?;
-        Ok((account, order.to_owned()))
-    }
+fn order_key(account: AccountId, order: &str) -> Result<(AccountId, String), Refused> {
+    check_request_id(order).or_else(|_| refuse(Reason::Malformed, ORDER))?;
+    Ok((account, order.to_owned()))
+}
 
+impl Model {
     pub(super) fn reserve_order(
         &mut self,
         date: Date,
@@ -24,7 +23,7 @@ impl Model {
         order: &str,
         asset: Asset,
     ) -> Result<(), Refused> {
-        let key = self.order_key(account, order)?;
+        let key = order_key(account, order)?;
         if self.reserved_orders.contains_key(&key) {
             return refuse(Reason::OrderExists, ORDER);
         }
@@ -43,7 +42,7 @@ impl Model {
         order: &str,
         part: Option<Asset>,
     ) -> Result<(), Refused> {
-        let key = self.order_key(account, order)?;
+        let key = order_key(account, order)?;
         self.reserving_accounts(date)?;
         let Some(&(what, reserved)) = self.reserved_orders.get(&key) else {
             return refuse(Reason::NotReserved, ORDER);

@@ -1,4 +1,4 @@
-//! The cells that version 12 of the rules added to the table in `docs/market/outflows.md`.
+//! The cells about provinces and repos in the table of `docs/market/outflows.md`.
 
 use registry_ledger::{AccountId, AccountKind, BankId, Reason, Repo, RepoShortage, RepoTerms};
 
@@ -7,17 +7,13 @@ use super::pre_trade::Reservable;
 use super::{Model, Planted, Refused, refuse};
 
 impl Model {
-    pub(super) fn has_twelfth_rules(&self) -> bool {
-        self.later_rules >= 11
-    }
-
     pub(super) fn check_not_provincial(
         &self,
         seller: AccountId,
         field: &str,
     ) -> Result<(), Refused> {
         let is_provincial = self.kind_of(seller) == Some(AccountKind::Province);
-        if is_provincial && self.has_twelfth_rules() && !self.plants(Planted::ProvinceSellsFreely) {
+        if is_provincial && !self.plants(Planted::ProvinceSellsFreely) {
             return refuse(Reason::AccountKind, field);
         }
         Ok(())
@@ -30,26 +26,18 @@ impl Model {
         field: &str,
     ) -> Result<(), Refused> {
         self.refuse_frozen(giver, field)?;
-        if self.has_sixteenth_rules() { self.check_not_provincial(giver, field) } else { Ok(()) }
+        self.check_not_provincial(giver, field)
     }
 
     /// The allowances that a repo's leg can take from an account.
     pub(super) fn tonnes_for_leg(&self, giver: AccountId, terms: &RepoTerms) -> i128 {
-        match self.has_twelfth_rules() {
-            true => (self.spare_tonnes(giver, terms.instrument))
-                .min(self.unreserved(giver, Reservable::Tonnes(terms.instrument))),
-            false => self.positions.goods(giver, terms.instrument, Position::Trading),
-        }
+        self.spare_tonnes(giver, terms.instrument)
+            .min(self.unreserved(giver, Reservable::Tonnes(terms.instrument)))
     }
 
     /// The money that a repo's leg can take from an account.
     pub(super) fn money_for_leg(&self, taker: AccountId, bank: BankId) -> i128 {
-        match self.has_twelfth_rules() {
-            true => {
-                self.spare_money(taker, bank).min(self.unreserved(taker, Reservable::Money(bank)))
-            }
-            false => self.positions.cash(taker, bank),
-        }
+        self.spare_money(taker, bank).min(self.unreserved(taker, Reservable::Money(bank)))
     }
 
     /// If the party that is short for a return has the assets, returns the claim that binds them.

@@ -7,7 +7,7 @@ use registry_ledger::{
 
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, date_of, day_number, is_weekend};
 use super::compare::{Difference, same};
-use super::{Model, Outcome, Planted, Refused, check_text, refuse, written};
+use super::{Model, Outcome, Planted, check_text, refuse, written};
 
 /// The others go by the day on which a command is decided.
 const BY_TRADE_DATE: [Name; 11] = [
@@ -48,18 +48,14 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
         (Name::PreAllocationShare, _) => "50".to_owned(),
         (Name::CarryOverBase, _) => "10000".to_owned(),
         (Name::CarryOverShare, _) => "150".to_owned(),
-        (Name::Repos, _) => "on".to_owned(),
         (
-            Name::SecondPerson
-            | Name::Persons
-            | Name::CcerBridge
-            | Name::MustCover
-            | Name::ShortBankHold
-            | Name::SaleProceeds
-            | Name::ExtraControls
-            | Name::PrivatePledges,
+            Name::Repos | Name::Persons | Name::CcerBridge | Name::MustCover | Name::SaleProceeds,
             _,
         ) => "off".to_owned(),
+        (
+            Name::SecondPerson | Name::ShortBankHold | Name::ExtraControls | Name::PrivatePledges,
+            _,
+        ) => "on".to_owned(),
         (Name::CcerRegisteredFrom, ..=2024) => "1990-01-01".to_owned(),
         (Name::CcerRegisteredFrom, _) => "2024-01-22".to_owned(),
         (Name::OldCcerBefore, _) => "2017-03-14".to_owned(),
@@ -71,10 +67,10 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
         (Name::BuyerCover, _) => "reserve,fees".to_owned(),
         (Name::SellerCover, _) => "registered,reserve".to_owned(),
         (Name::CarryOverSalesFrom, _) => format!("{}-01-01", year - 1),
-        (Name::CarryOverDeadline, 2025) => "2026-06-10".to_owned(),
-        (Name::CarryOverCutOff | Name::CarryOverDeadline, _) => format!("{year}-12-31"),
+        (Name::CarryOverDeadline, _) => format!("{}-06-10", year + 1),
+        (Name::CarryOverCutOff, _) => format!("{year}-12-31"),
         (Name::CarryOverYears, _) => format!("{}-{}", (year - 2).max(2019), (year - 1).max(2019)),
-        (Name::Controls, _) => "basic".to_owned(),
+        (Name::Controls, _) => "strict".to_owned(),
         (Name::CoverLimit, _) => "10000000".to_owned(),
         (Name::MarginVolume, _) => "1000".to_owned(),
         (Name::PreAllocationShareIndustry, ..=2025) => "70".to_owned(),
@@ -87,35 +83,20 @@ fn default_of(name: Name, scope: Scope, day: i64) -> String {
     }
 }
 
-/// Returns the only value that a control can have once the rules have no modes.
-fn fixed_value(name: Name) -> Option<&'static str> {
-    match name {
-        Name::Controls => Some("strict"),
-        Name::ExtraControls | Name::PrivatePledges | Name::SecondPerson | Name::ShortBankHold => {
-            Some("on")
-        }
-        _ => None,
-    }
-}
+/// The controls, which keep their default values.
+pub(super) const FIXED: [Name; 5] = [
+    Name::Controls,
+    Name::ExtraControls,
+    Name::PrivatePledges,
+    Name::SecondPerson,
+    Name::ShortBankHold,
+];
 
 pub(super) fn of_year(year: u32) -> Scope {
     ComplianceYear::from_year(year).map_or(Scope::All, Scope::Year)
 }
 
 impl Model {
-    pub(super) fn has_seventh_rules(&self) -> bool {
-        self.later_rules >= 6
-    }
-
-    /// For commands that earlier rules do not know.
-    pub(super) fn check_seventh_rules(&self) -> Result<(), Refused> {
-        if self.has_seventh_rules() {
-            Ok(())
-        } else {
-            refuse(Reason::RulesVersion, "rules_version")
-        }
-    }
-
     /// Number of the first day that is not decided for a parameter; none while any is free.
     pub(super) fn first_free_day(&self, name: Name) -> Option<i64> {
         match BY_TRADE_DATE.contains(&name) {
@@ -130,21 +111,9 @@ impl Model {
         valid_from: Option<Date>,
         document: &str,
     ) -> Outcome {
-        self.check_seventh_rules()?;
-        if matches!(setting.name(), Name::SecondPerson | Name::Persons) {
-            self.check_eighth_rules()?;
-        }
-        if setting.name() >= Name::CcerBridge {
-            self.check_rules_v9()?;
-        }
-        if setting.name() >= Name::Controls {
-            self.check_twelfth_rules()?;
-        }
-        if setting.name() >= Name::ShortBankHold && !self.has_sixteenth_rules() {
-            return refuse(Reason::RulesVersion, "rules_version");
-        }
-        if self.has_no_modes()
-            && fixed_value(setting.name()).is_some_and(|only| setting.value().to_string() != only)
+        if FIXED.contains(&setting.name())
+            && setting.value().to_string() != default_of(setting.name(), Scope::All, 0)
+            && !self.plants(Planted::ControlSwitchedOff)
         {
             return refuse(Reason::OutOfRange, "value");
         }
@@ -162,11 +131,7 @@ impl Model {
             return refuse(Reason::WrongInstrument, "instrument");
         }
         check_text(document, 200, "document")?;
-        let mut free = self.first_free_day(setting.name()).unwrap_or(i64::MIN);
-        let relaxes = setting.value().to_string() == "basic" && self.is_strict();
-        if relaxes && !self.plants(Planted::ControlsRelaxedToday) {
-            free += 1;
-        }
+        let free = self.first_free_day(setting.name()).unwrap_or(i64::MIN);
         let begins = valid_from.map_or(free.max(beijing_day(self.now)), day_number);
         if begins < free {
             return refuse(Reason::ParameterInUse, "valid_from_date");
@@ -190,10 +155,6 @@ impl Model {
 
     /// The value on the day of that number, as the table writes it.
     pub(super) fn parameter(&self, name: Name, scope: Scope, day: i64) -> String {
-        let has_no_modes = self.no_modes_from.is_some_and(|first| first <= day);
-        if let Some(value) = fixed_value(name).filter(|_| has_no_modes) {
-            return value.to_owned();
-        }
         let begun = self.parameters.iter().filter(|row| {
             row.setting.name() == name
                 && [scope, Scope::All].contains(&row.setting.scope())
@@ -204,13 +165,7 @@ impl Model {
         };
         match begun.max_by_key(|row| (is_own(row), row.valid_from, row.number)) {
             Some(row) => row.setting.value().to_string(),
-            None => match (name, scope) {
-                (Name::Repos, _) if has_no_modes => "off".to_owned(),
-                (Name::CarryOverDeadline, Scope::Year(year)) if has_no_modes => {
-                    format!("{}-06-10", year.year() + 1)
-                }
-                _ => default_of(name, scope, day),
-            },
+            None => default_of(name, scope, day),
         }
     }
 
@@ -257,7 +212,7 @@ impl Model {
         self.around(self.close_before(of, date), &self.parameter_of_trades(name, of, date))
     }
 
-    /// The lowest and the highest price of a repo under `strict`, in fen.
+    /// The lowest and the highest price of a repo, in fen.
     pub(super) fn repo_band(&self, of: InstrumentCode) -> (i64, i64) {
         let band = self.parameter_today(Name::BlockBand, Scope::Instrument(of));
         self.around(self.credit_price(of), &band)
@@ -337,6 +292,7 @@ pub(super) fn compare_parameters(model: &Model, ledger: &Ledger) -> Result<(), D
         let rows = model.parameters.iter().filter(|row| row.setting.name() == name);
         let begins = rows.map(|row| day_number(row.valid_from));
         let days = begins.flat_map(|day| day - 1..=day + 1).chain([beijing_day(model.now)]);
+        let days = days.filter(|day| *day >= model.founded_on);
         for (day, date) in days.filter_map(|day| Some((day, date_of(day)?))) {
             for scope in scopes(model, name) {
                 let found = ledger.parameter(name, scope, date).to_string();

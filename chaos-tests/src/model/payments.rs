@@ -34,9 +34,6 @@ impl Model {
         reference: &BankReference,
         booking: &Command,
     ) -> Outcome {
-        if self.later_rules < 4 {
-            return self.decide(actor, booking);
-        }
         let (bank, booked_as) = match booking {
             Command::Deposit { account, bank, .. } => {
                 (*bank, Some(BookedAs::Account { account: *account }))

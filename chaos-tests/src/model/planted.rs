@@ -45,31 +45,31 @@ pub enum Planted {
     OldVintageSurrendered,
     /// The limit of a carry-over is rounded up.
     CarryOverRoundedUp,
-    /// Under the second version of the rules, too, a last usable day binds pledges only.
+    /// A last usable day binds pledges only.
     LastDayForgotten,
-    /// Under the fourth version of the rules, too, a suspension hides a dispute.
+    /// A suspension hides a dispute.
     DisputeSuspendedToo,
-    /// Under it, too, a frozen account of a province allocates.
+    /// A frozen account of a province allocates.
     FrozenProvinceAllocates,
-    /// Under it, too, the time for top-ups runs on while a day is suspended.
+    /// The time for top-ups runs on while a day is suspended.
     TopupsRunWhileSuspended,
-    /// Under it, too, a repo opens although its return fell due while it was on offer.
+    /// A repo opens although its return fell due while it was on offer.
     RepoOpenedWhenDue,
-    /// Under it, too, a pledge is accepted and recognised after its loan's maturity.
+    /// A pledge is accepted and recognised after its loan's maturity.
     OverdueLoanPledged,
-    /// Under it, too, a carry-over counts days that can still be opened.
+    /// A carry-over counts days that can still be opened.
     SalesStillToCome,
-    /// Under the fifth version of the rules, too, a repeat is known by how it is written.
+    /// A repeat is known by how it is written.
     RepeatsKnownByBytes,
-    /// Under it, too, one payment of a bank is booked again under another request id.
+    /// One payment of a bank is booked again under another request id.
     PaymentBookedTwice,
-    /// Under it, too, more of a payment in suspense is given away than had come.
+    /// More of a payment in suspense is given away than had come.
     SuspensePaymentGivenTwice,
     /// Corrected emissions are added to those before.
     CorrectionAdded,
     /// A frozen account surrenders, cancels, carries over and is transferred from.
     FrozenAccountGives,
-    /// A settled close below the warning line calls for nothing.
+    /// A margin price below the warning line calls for nothing.
     MarginCallMissed,
     /// A pledge is changed by who has seen an older version of it.
     OldVersionTaken,
@@ -111,8 +111,8 @@ pub enum Planted {
     LimitForEachDeed,
     /// What maker and checker ordered uses up what one may do alone.
     OrderCountsAgainstLimit,
-    /// Under the eighth version of the rules, too, one officer cancels a firm's units.
-    OfficerCancelsAlone,
+    /// One officer commits a firm's assets within the firm's limits.
+    OfficerActsForFirmAlone,
     /// A representative and an officer are a pair for an order.
     OfficerPairsWithFirm,
     /// Officers propose an emitter's merger in the place of its province.
@@ -123,15 +123,15 @@ pub enum Planted {
     ClosedAccountTakesDeposit,
     /// A pledgor pays more than is still claimed.
     ClaimOverpaid,
-    /// Under the ninth version of the rules, too, the first trade to arrive opens a day.
+    /// The first trade to arrive opens a day.
     FirstToArriveOpens,
-    /// Under it, too, a final day takes no objection.
+    /// A final day takes no objection.
     FinalDayTakesNoObjection,
-    /// Under it, too, who owes the reserve withdraws.
+    /// Who owes the reserve withdraws.
     DebtorWithdraws,
-    /// Under it, too, tonnes that a trade needs leave `trading`.
+    /// Tonnes that a trade needs leave `trading`.
     OwedTonnesLeave,
-    /// Under it, too, money that a trade needs leaves its bank.
+    /// Money that a trade needs leaves its bank.
     OwedMoneyLeaves,
     /// What a seller's own registered tonnes cover is owed to the reserve.
     OwnTonnesAreDebt,
@@ -169,29 +169,33 @@ pub enum Planted {
     FeeTakesOwedMoney,
     /// An offer that was made before a restriction is still accepted.
     RestrictedOfferAccepted,
-    /// Under `strict`, one officer gives a command that needs two.
+    /// One officer gives a command that needs two.
     OfficerActsAlone,
-    /// Under `strict`, anybody books a receipt or reports a balance.
+    /// Anybody books a receipt or reports a balance.
     OfficerBooksReceipt,
-    /// Under `strict`, one person commits an account that has no limits.
+    /// One person commits an account that has no limits.
     RepresentativeActsAlone,
     /// Two identities of one person are maker and checker.
     OnePersonIsTwo,
-    /// The return from `strict` to `basic` takes effect on the same day.
-    ControlsRelaxedToday,
-    /// Under `strict`, the reserve covers any price and any amount.
+    /// Officers switch a control off.
+    ControlSwitchedOff,
+    /// Emissions are recorded for a year that has not begun.
+    FutureEmissionsRecorded,
+    /// A bank's clerk gives up collateral without a colleague. Only a workload with staff reveals it.
+    BankClerkActsAlone,
+    /// The reserve covers any price and any amount.
     CoverWithoutBounds,
-    /// Under `strict`, a covered purchase is not locked.
+    /// A covered purchase is not locked.
     CoverWithoutSecurity,
-    /// Under `strict`, a debtor of the reserve pledges, locks and gives allowances.
+    /// A debtor of the reserve pledges, locks and gives allowances.
     DebtorGivesAway,
-    /// Under `strict`, a repo has prices outside the block band.
+    /// A repo has prices outside the block band.
     RepoAtAnyPrice,
     /// A pledgee claims more than the maximum secured amount.
     ClaimBeyondCeiling,
     /// Failed trades count for the margin price.
     FailedTradeSetsMargin,
-    /// Under `strict`, one document supports two issuances.
+    /// One document supports two issuances.
     DocumentUsedTwice,
     /// An event is reversed a second time.
     ReversedTwice,
@@ -209,7 +213,7 @@ pub enum Planted {
     ReportComparedWithToday,
     /// Payment instructions omit the legs of repos.
     RepoLegNotInstructed,
-    /// Corrected emissions are due on the year's deadline.
+    /// New and corrected emissions are due on the year's deadline.
     CorrectionWithoutGrace,
     /// Today's purchases cannot be surrendered.
     PurchasesNotSurrendered,
@@ -225,21 +229,19 @@ pub enum Planted {
     ReversedTradeStillCounts,
     /// A pending recall blocks no outflow.
     RecallBlocksNothing,
-    /// The reversal of a repeated issuance frees the document of the earlier issuance.
-    ReversalFreesSharedDocument,
     /// A purchase that was delivered late does not count as applied for.
     LateDeliveryMakesLate,
     /// A helper's surrender that the province declines gives no days of grace.
     RefusedHelpMakesLate,
     /// An entrusted surrender counts only from the day on which it is made.
     EntrustedSurrenderIsLate,
-    /// Under `strict`, the proceeds of lent allowances are not locked.
+    /// The proceeds of lent allowances are not locked.
     ProceedsStayFree,
-    /// Under `strict`, an immediate trade takes what undelivered trades need.
+    /// An immediate trade takes what undelivered trades need.
     ImmediateTradeTakesOwedAssets,
-    /// Under `strict`, collateral is sold below the block band.
+    /// Collateral is sold below the block band.
     CollateralSoldAtAnyPrice,
-    /// Under `strict`, an imported account brings money.
+    /// An imported account brings money.
     ImportBringsMoney,
     /// Reserved allowances and money can leave the account.
     ReservedAssetsLeave,
@@ -293,7 +295,7 @@ pub enum Planted {
     OrderReleasedWithoutId,
     /// A sale backs orders although the buyer has not reserved the money.
     ProceedsOfUnreservedPurchase,
-    /// Under the extra controls, a pending recall moves nothing to `registered`.
+    /// A pending recall moves nothing to `registered`.
     RecallLeavesAllowancesTradable,
     /// A lock's taken quantity still includes a reversed taking.
     ReversedTakingStillCounts,
@@ -375,7 +377,7 @@ impl Planted {
         Self::EntrustedBesideApplications,
         Self::LimitForEachDeed,
         Self::OrderCountsAgainstLimit,
-        Self::OfficerCancelsAlone,
+        Self::OfficerActsForFirmAlone,
         Self::OfficerPairsWithFirm,
         Self::OfficersMergeEmitters,
         Self::RestrictedAccountTrades,
@@ -408,7 +410,8 @@ impl Planted {
         Self::OfficerBooksReceipt,
         Self::RepresentativeActsAlone,
         Self::OnePersonIsTwo,
-        Self::ControlsRelaxedToday,
+        Self::ControlSwitchedOff,
+        Self::FutureEmissionsRecorded,
         Self::CoverWithoutBounds,
         Self::CoverWithoutSecurity,
         Self::DebtorGivesAway,
@@ -432,7 +435,6 @@ impl Planted {
         Self::RefundNotInstructed,
         Self::ReversedTradeStillCounts,
         Self::RecallBlocksNothing,
-        Self::ReversalFreesSharedDocument,
         Self::LateDeliveryMakesLate,
         Self::RefusedHelpMakesLate,
         Self::EntrustedSurrenderIsLate,

@@ -6,7 +6,7 @@ use registry_ledger::{
 };
 
 use super::calendar::{DAY_MS, beijing_midnight_ms};
-use super::pledges::{Contract, check_offer_life, covered, free, only, pledgee_of};
+use super::pledges::{Contract, check_offer_life, covered, free, only, only_pledgor, pledgee_of};
 use super::positions::{Position, fits};
 use super::registration::check_positive;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
@@ -14,16 +14,11 @@ use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 /// Where more, less or other tonnes can be pledged.
 const RUNNING: [PledgeState; 2] = [PledgeState::Active, PledgeState::MarginCall];
 
-impl Model {
-    /// Where all can be given back.
-    fn releasable(&self) -> Vec<PledgeState> {
-        let mut states = vec![PledgeState::Active, PledgeState::MarginCall, PledgeState::Defaulted];
-        if self.has_eighth_rules() {
-            states.push(PledgeState::Enforcing);
-        }
-        states
-    }
+/// The states in which all collateral can be given back.
+const RELEASABLE: [PledgeState; 4] =
+    [PledgeState::Active, PledgeState::MarginCall, PledgeState::Defaulted, PledgeState::Enforcing];
 
+impl Model {
     pub(super) fn refuse_stay(&self, contract: &Contract) -> Result<(), Refused> {
         match self.stays(contract.id) == 0 || self.plants(Planted::StayForgotten) {
             true => Ok(()),
@@ -59,7 +54,7 @@ impl Model {
         from: FreePosition,
         quantity: Quantity,
     ) -> Outcome {
-        self.only_pledgor(actor, self.contract(id)?.pledgor)?;
+        only_pledgor(actor, self.contract(id)?.pledgor)?;
         let contract = self.seen_in(id, version, &RUNNING)?;
         check_positive(quantity.0, "quantity_tco2e")?;
         let (pledgor, instrument) = (contract.pledgor, contract.instrument);
@@ -83,7 +78,7 @@ impl Model {
         if !self.plants(Planted::PaidBankReleases) {
             self.check_bank_is_creditor(id)?;
         }
-        let contract = self.seen_in(id, version, &self.releasable())?;
+        let contract = self.seen_in(id, version, &RELEASABLE)?;
         self.refuse_stay(contract)?;
         let tonnes = part.map_or(contract.tonnes, |part| part.0.into());
         if tonnes <= 0 {
@@ -97,7 +92,7 @@ impl Model {
                 return refuse(Reason::PriceStale, "pledge_id");
             };
             let mut terms = contract.terms.clone();
-            if self.has_sixteenth_rules() && !RUNNING.contains(&contract.state) {
+            if !RUNNING.contains(&contract.state) {
                 terms.principal = Fen(fits(contract.due()));
             }
             if !covered(&terms, contract.tonnes - tonnes, close) {
@@ -114,7 +109,7 @@ impl Model {
         version: u32,
         document: &str,
     ) -> Outcome {
-        let contract = self.seen_before(id, version, &self.releasable())?;
+        let contract = self.seen_before(id, version, &RELEASABLE)?;
         self.refuse_stay(contract)?;
         check_text(document, 200, "document")?;
         let tonnes = contract.tonnes;
@@ -146,7 +141,7 @@ impl Model {
         version: u32,
         offer: &SubstitutionOffer,
     ) -> Outcome {
-        self.only_pledgor(actor, self.contract(id)?.pledgor)?;
+        only_pledgor(actor, self.contract(id)?.pledgor)?;
         let contract = self.seen_in(id, version, &RUNNING)?;
         if contract.other.is_some() {
             return refuse(Reason::SubstitutionOpen, "pledge_id");
@@ -249,10 +244,7 @@ impl Model {
         let called = contract.cure_deadline.map(|deadline| deadline.0);
         let (_, priced) = self.last_close(contract.instrument);
         let confirmed = [DayState::Confirmed, DayState::Delivered, DayState::Final];
-        let doubtful = priced.is_some_and(|date| match self.has_rules_v9() {
-            true => !confirmed.contains(&self.days[&date].state),
-            false => self.in_dispute(date),
-        });
+        let doubtful = priced.is_some_and(|date| !confirmed.contains(&self.days[&date].state));
         let called = called.filter(|_| !doubtful);
         let curable = called.into_iter().chain([matured]).all(|ends| self.now.0 < ends);
         if curable && !self.plants(Planted::DefaultBeforeCure) {
@@ -267,10 +259,7 @@ impl Model {
     }
 
     pub(super) fn enforce(&mut self, id: PledgeId, version: u32, document: &str) -> Outcome {
-        let contract = match self.has_eighth_rules() {
-            true => self.seen_before(id, version, &[PledgeState::Defaulted])?,
-            false => self.seen_in(id, version, &[PledgeState::Defaulted])?,
-        };
+        let contract = self.seen_before(id, version, &[PledgeState::Defaulted])?;
         self.refuse_stay(contract)?;
         check_text(document, 200, "document")?;
         self.change(id).state = PledgeState::Enforcing;

@@ -8,7 +8,7 @@ use registry_ledger::{
     Receipt, Substitution,
 };
 
-use super::actors::institution;
+use super::actors::{acts_for, institution};
 use super::calendar::{DAY_MS, beijing_day, day_number};
 use super::positions::{Position, fits};
 use super::registration::check_positive;
@@ -106,6 +106,10 @@ fn check_time(ms: i64, most_ms: i64, field: &str) -> Result<(), Refused> {
     if ms > most_ms { refuse(Reason::OutOfRange, field) } else { Ok(()) }
 }
 
+pub(super) fn only_pledgor(actor: &str, pledgor: AccountId) -> Result<(), Refused> {
+    if acts_for(actor, pledgor) { Ok(()) } else { refuse(Reason::NotCounterparty, "pledge_id") }
+}
+
 impl Model {
     pub(super) fn decide_pledge(&mut self, actor: &str, command: &PledgeCommand) -> Outcome {
         match command {
@@ -149,14 +153,6 @@ impl Model {
                 self.pay_claim(actor, *pledge, *version, *amount)
             }
             PledgeCommand::TakeProceeds { bank, amount } => self.take_proceeds(*bank, *amount),
-        }
-    }
-
-    pub(super) fn only_pledgor(&self, actor: &str, pledgor: AccountId) -> Result<(), Refused> {
-        if self.acts_for(actor, pledgor) {
-            Ok(())
-        } else {
-            refuse(Reason::NotCounterparty, "pledge_id")
         }
     }
 
@@ -274,9 +270,8 @@ impl Model {
 
     pub(super) fn in_dispute(&self, date: Date) -> bool {
         let Some(day) = self.days.get(&date) else { return false };
-        // Since the fourth version of the rules, a dispute is one while the day is suspended.
+        // A dispute continues while the day is suspended.
         let behind = day.suspended_from == Some(DayState::Disputed)
-            && self.later_rules >= 3
             && !self.plants(Planted::DisputeSuspendedToo);
         day.state == DayState::Disputed || behind
     }
@@ -337,7 +332,7 @@ impl Model {
     fn propose_pledge(&mut self, actor: &str, offer: &PledgeOffer) -> Outcome {
         let PledgeOffer { pledgor, pledgee, instrument, quantity, from, .. } = *offer;
         self.check_open(pledgor, "pledgor_account")?;
-        self.only_pledgor(actor, pledgor)?;
+        only_pledgor(actor, pledgor)?;
         self.check_may_give_collateral(pledgor, "pledgor_account")?;
         if !self.banks.contains_key(&pledgee) {
             return refuse(Reason::UnknownBank, "pledgee_bank");
@@ -376,21 +371,17 @@ impl Model {
         self.step(id)
     }
 
-    /// Since the fourth version of the rules: no pledge begins after its loan was due.
+    /// No pledge begins after its loan was due.
     pub(super) fn refuse_overdue(&self, contract: &Contract) -> Result<(), Refused> {
         let overdue = beijing_day(self.now) > day_number(contract.terms.maturity);
-        if overdue && self.later_rules >= 3 && !self.plants(Planted::OverdueLoanPledged) {
+        if overdue && !self.plants(Planted::OverdueLoanPledged) {
             return refuse(Reason::OutOfRange, "maturity_date");
         }
         Ok(())
     }
 
-    /// Since the ninth version of the rules: none begins at a close in dispute, or too late for
-    /// its vintage.
+    /// No pledge begins at a close in dispute, or too late for its vintage.
     pub(super) fn refuse_doubtful(&self, contract: &Contract) -> Result<(), Refused> {
-        if !self.has_rules_v9() {
-            return Ok(());
-        }
         // What waiting does not mend is told first.
         self.check_usable(contract.instrument, contract.terms.maturity, "pledge_id")?;
         if self.last_close(contract.instrument).1.is_some_and(|date| self.in_dispute(date)) {
@@ -424,10 +415,10 @@ impl Model {
         actor: &str,
         contract: &Contract,
     ) -> Result<(), Refused> {
-        if self.has_twelfth_rules() && super::actors::is_officer(actor) {
+        if super::actors::is_officer(actor) {
             return Ok(());
         }
-        self.only_pledgor(actor, contract.pledgor).or_else(|_| only(actor, &pledgee_of(contract)))
+        only_pledgor(actor, contract.pledgor).or_else(|_| only(actor, &pledgee_of(contract)))
     }
 
     /// An offer ends: its tonnes go where they came from.
@@ -488,15 +479,6 @@ impl Model {
             }
             _ => {}
         }
-    }
-
-    /// Checks every contract after a manifest. Under `strict` that waits for the final day.
-    pub(super) fn watch_all(&mut self) {
-        if self.is_strict() || self.plants(Planted::MarginCallMissed) {
-            return;
-        }
-        let all: Vec<_> = self.pledges.contracts.iter().map(|contract| contract.id).collect();
-        all.into_iter().for_each(|id| self.watch(id));
     }
 
     pub(super) fn set_usable_until(

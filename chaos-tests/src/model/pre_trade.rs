@@ -44,10 +44,6 @@ impl Reservable {
 }
 
 impl Model {
-    pub(super) fn has_fourteenth_rules(&self) -> bool {
-        self.later_rules >= 13
-    }
-
     pub(super) fn reserved(&self, account: AccountId, what: Reservable) -> i128 {
         let own = self.reservations.iter().filter(|it| (it.0, it.1) == (account, what));
         own.map(|it| it.2).sum()
@@ -114,9 +110,6 @@ impl Model {
     }
 
     pub(super) fn decide_pre_trade(&mut self, command: &PreTradeCommand) -> Outcome {
-        if !self.has_fourteenth_rules() {
-            return refuse(Reason::RulesVersion, "rules_version");
-        }
         match *command {
             PreTradeCommand::Reserve { date, account, asset } => self.reserve(date, account, asset),
             PreTradeCommand::Release { date, scope } => self.release_reserved(date, scope),

@@ -20,10 +20,6 @@ pub(super) struct ProofBook {
 }
 
 impl Model {
-    pub(super) fn has_eleventh_rules(&self) -> bool {
-        self.later_rules >= 10
-    }
-
     /// Returns the issuing body that the latest policy names, or an empty text.
     #[must_use]
     pub fn issuer_name(&self) -> String {
@@ -65,15 +61,11 @@ impl Model {
         };
         let role = entry.actor.split('/').next().unwrap_or_default();
         binds
-            && self.has_no_modes()
             && ["registry", "exchange", "bank", "firm"].contains(&role)
             && !self.keys_of(&entry.actor).is_empty()
     }
 
     pub(super) fn decide_proof(&mut self, actor: &str, command: &ProofCommand) -> Outcome {
-        if !self.has_eleventh_rules() {
-            return refuse(Reason::RulesVersion, "rules_version");
-        }
         match command {
             ProofCommand::SetPolicy { text, .. } => {
                 check_text(&text.replace(['\n', '\t'], " "), 16_384, "policy")?;
@@ -121,9 +113,6 @@ impl Model {
                     false => refuse(Reason::UnknownPledge, "pledge_id"),
                 }
             }
-            CertificateSubject::DatedPledge { .. } if !self.has_sixteenth_rules() => {
-                refuse(Reason::RulesVersion, "rules_version")
-            }
             CertificateSubject::DatedPledge { pledge, activated_at } => {
                 self.check_certifiable(actor, &CertificateSubject::Pledge(*pledge))?;
                 match (self.contract(*pledge)?.activated_at, activated_at) {
@@ -159,9 +148,7 @@ impl Model {
                     .map(|it| (it.state, it.quantity.0))
                 {
                     None => refuse(Reason::UnknownSurrender, "surrender_id"),
-                    Some((_, 0)) if self.has_sixteenth_rules() => {
-                        refuse(Reason::NotSurrendered, "surrender_id")
-                    }
+                    Some((_, 0)) => refuse(Reason::NotSurrendered, "surrender_id"),
                     Some((SurrenderState::Approved, _)) => Ok(()),
                     Some(_) if self.plants(Planted::ApplicationCertified) => Ok(()),
                     Some(_) => refuse(Reason::NotSurrendered, "surrender_id"),

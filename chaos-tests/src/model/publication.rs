@@ -55,7 +55,6 @@ fn shortfall(line: &Obligation) -> i64 {
 
 impl Model {
     pub(super) fn set_earlier_totals(&mut self, totals: &EarlierTotals) -> Outcome {
-        self.check_rules_v9()?;
         self.check_instrument(totals.instrument, "instrument")?;
         if self.days.keys().next().is_some_and(|first| *first <= totals.through) {
             return refuse(Reason::OutOfRange, "through_date");
@@ -128,7 +127,7 @@ impl Model {
     }
 
     fn status(&self, line: &Obligation) -> ObligationStatus {
-        match (shortfall(line) == 0, self.missed_deadline(line.account, line.year)) {
+        match (shortfall(line) == 0, self.was_ever_behind(line.account, line.year)) {
             (true, false) => ObligationStatus::Met,
             (true, true) => ObligationStatus::MetLate,
             (false, false) => ObligationStatus::Open,

@@ -67,9 +67,6 @@ impl Model {
         uscc: Option<&str>,
         document: &str,
     ) -> Outcome {
-        if self.later_rules < 5 {
-            return refuse(Reason::RulesVersion, "rules_version");
-        }
         self.check_open(account, "account_id")?;
         if let Some(name) = name {
             check_text(name, 200, "name")?;
@@ -117,7 +114,6 @@ impl Model {
             return refuse(Reason::OutOfRange, "accounts");
         }
         if let Some(index) = books.iter().position(|it| !it.cash.is_empty())
-            && self.has_strict_thirteenth_rules()
             && !self.plants(Planted::ImportBringsMoney)
         {
             *self = before;
@@ -263,7 +259,7 @@ impl Model {
         if self.instruments.contains_key(&instrument) {
             return refuse(Reason::InstrumentExists, "instrument");
         }
-        if self.has_rules_v9() && instrument.to_string() == "CEA-2019" {
+        if instrument.to_string() == "CEA-2019" {
             return refuse(Reason::NotIssuedHere, "instrument");
         }
         self.instruments.insert(instrument, reference_price);

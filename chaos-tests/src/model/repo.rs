@@ -90,9 +90,9 @@ impl Model {
         Ok(Receipt::Repo(Box::new(repo)))
     }
 
-    /// Under `strict`, both prices lie in today's block band around the credit price.
+    /// Both prices lie in today's block band around the credit price.
     fn check_repo_band(&self, terms: &RepoTerms) -> Result<(), Refused> {
-        if !self.is_strict() || self.plants(Planted::RepoAtAnyPrice) {
+        if self.plants(Planted::RepoAtAnyPrice) {
             return Ok(());
         }
         let (low, high) = self.repo_band(terms.instrument);
@@ -118,7 +118,7 @@ impl Model {
 
     fn check_returns_usable(&self, terms: &RepoTerms) -> Result<(), Refused> {
         let last = self.pledges.usable_until.get(&terms.instrument);
-        if self.has_rules_v9() && last.is_some_and(|last| terms.return_date > *last) {
+        if last.is_some_and(|last| terms.return_date > *last) {
             return refuse(Reason::VintageExpiring, "return_date");
         }
         Ok(())
@@ -168,8 +168,8 @@ impl Model {
         self.check_return_date(&repo.terms)?;
         let due_ms = beijing_midnight_ms(repo.terms.return_date);
         let fell_due = repo.proposed_at.0 < due_ms && due_ms <= self.now.0;
-        // Since the fourth version of the rules: nobody earns by coming too late to lend.
-        if fell_due && self.later_rules >= 3 && !self.plants(Planted::RepoOpenedWhenDue) {
+        // Nobody earns by coming too late to lend.
+        if fell_due && !self.plants(Planted::RepoOpenedWhenDue) {
             return refuse(Reason::ReturnDatePassed, "return_date");
         }
         self.check_repos_on()?;
@@ -245,7 +245,7 @@ impl Model {
         self.positions.post_goods(taker, code, Position::Trading, tonnes);
         self.positions.post_cash(taker, taker_bank, -fen);
         self.positions.post_cash(giver, giver_bank, fen);
-        if self.has_twelfth_rules() && !self.plants(Planted::RepoLegNotInstructed) {
+        if !self.plants(Planted::RepoLegNotInstructed) {
             self.instruct_sides(&[
                 (Party::Account(taker), taker_bank, -fen),
                 (Party::Account(giver), giver_bank, fen),

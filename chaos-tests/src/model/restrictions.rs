@@ -70,7 +70,7 @@ impl Model {
         field: &str,
     ) -> Result<(), Refused> {
         self.refuse_frozen(account, field)?;
-        if !self.has_twelfth_rules() || self.plants(Planted::RestrictedOfferAccepted) {
+        if self.plants(Planted::RestrictedOfferAccepted) {
             return Ok(());
         }
         self.check_allowed(account, Act::GiveUnits, field)?;
@@ -80,7 +80,7 @@ impl Model {
 
     /// Rejects the opening of a repo whose seller may not promise the interest.
     pub(super) fn check_may_pay_interest(&self, terms: &RepoTerms) -> Result<(), Refused> {
-        if self.has_twelfth_rules() && terms.return_price > terms.opening_price {
+        if terms.return_price > terms.opening_price {
             return self.check_allowed(terms.seller, Act::PayOut, "repo_id");
         }
         Ok(())
@@ -89,13 +89,7 @@ impl Model {
     /// Whether a default may take an account's registered allowances for a seller.
     pub(super) fn may_cover(&self, giver: AccountId, seller: AccountId) -> bool {
         let act = if giver == seller { Act::MoveToTrading } else { Act::GiveUnits };
-        if giver == seller
-            && !self.has_sixteenth_rules()
-            && self.check_no_recall(seller, "").is_err()
-        {
-            return false;
-        }
-        !self.has_twelfth_rules() || self.check_allowed(giver, act, "").is_ok()
+        self.check_allowed(giver, act, "").is_ok()
     }
 
     /// A deed, by one person or by two.

@@ -38,7 +38,6 @@ impl Model {
     }
 
     pub(super) fn decide_roster(&mut self, actor: &str, command: &RosterCommand) -> Outcome {
-        self.check_sixteenth_rules()?;
         match command {
             RosterCommand::Suspend { identity, reason } => self.suspend(actor, identity, reason)?,
             RosterCommand::Reinstate { identity, document } => {
@@ -69,8 +68,8 @@ impl Model {
         if !(is_officer(actor) || (is_colleague && (role == "firm" || person.is_some()))) {
             return refuse(Reason::NotColleague, "identity");
         }
-        if role == "firm" && self.kind_of(AccountId(number)).is_none() {
-            return refuse(Reason::UnknownAccount, "identity");
+        if role == "firm" {
+            self.check_open(AccountId(number), "identity")?;
         }
         check_text(reason, 200, "reason")?;
         self.check_not_suspended(identity, "identity")?;

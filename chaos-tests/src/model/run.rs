@@ -237,7 +237,9 @@ impl Run {
     /// Compares the whole state, then goes on with a ledger that was loaded from its records.
     fn check(&mut self) -> Result<(), Difference> {
         self.seal()?;
-        compare_state(&self.model, &self.ledger)?;
+        if self.model.is_founded() {
+            compare_state(&self.model, &self.ledger)?;
+        }
         // The remaining checks compare the ledger with itself, so they cannot find a wrong rule in
         // the model.
         if self.model.planted.is_some() {

@@ -1,12 +1,13 @@
 //! Search consents, verification codes, and the banks that may search or read a pledge.
 
 use registry_ledger::{
-    AccountId, BankId, DisclosureCommand, Ledger, MarketReceipt, ParameterName, PledgeId, Reason,
+    AccountId, BankId, DisclosureCommand, Ledger, MarketReceipt, PledgeId, Reason,
 };
 
 use super::actors::institution;
 use super::calendar::{beijing_day, day_number};
 use super::compare::{Difference, same};
+use super::pledges::only_pledgor;
 use super::{Model, Outcome, Refused, refuse};
 
 fn bank_of(actor: &str) -> Option<BankId> {
@@ -19,7 +20,6 @@ impl Model {
         actor: &str,
         command: &DisclosureCommand,
     ) -> Outcome {
-        self.check_sixteenth_rules()?;
         match *command {
             DisclosureCommand::SetSearchConsent { account, bank, until } => {
                 self.check_consent(account, bank, until)?;
@@ -32,7 +32,7 @@ impl Model {
             DisclosureCommand::IssueVerificationCode { pledge } => {
                 let contract = self.contract(pledge)?;
                 if bank_of(actor) != Some(contract.pledgee) {
-                    self.only_pledgor(actor, contract.pledgor)?;
+                    only_pledgor(actor, contract.pledgor)?;
                 }
                 Ok(MarketReceipt::Recorded { event: 0 }.into())
             }
@@ -40,7 +40,6 @@ impl Model {
     }
 
     pub(super) fn search(&mut self, actor: &str, account: AccountId) -> Result<(), Refused> {
-        self.check_sixteenth_rules()?;
         match bank_of(actor) {
             Some(bank) if self.may_search(bank, account) => {
                 let consent = self.search_consents.entry((account, bank)).or_default();
@@ -57,7 +56,7 @@ impl Model {
     pub(super) fn check_pledge_reader(&self, actor: &str, id: PledgeId) -> Result<(), Refused> {
         let contract = self.contract(id)?;
         let is_stranger = |bank| bank != contract.pledgee;
-        if self.is_on(ParameterName::PrivatePledges) && bank_of(actor).is_some_and(is_stranger) {
+        if bank_of(actor).is_some_and(is_stranger) {
             return refuse(Reason::NoConsent, "pledge_id");
         }
         Ok(())

@@ -70,7 +70,7 @@ pub(super) fn trades_sha256(date: Date, trades: &[&Trade]) -> [u8; 32] {
 impl Model {
     pub(super) fn submit_trades(&mut self, chunk: &Chunk) -> Outcome {
         let day = self.live_day(chunk.date, "chunk.date")?;
-        let is_repaired = day.state == DayState::Disputed && self.has_sixteenth_rules();
+        let is_repaired = day.state == DayState::Disputed;
         if day.state != DayState::Open && !is_repaired {
             return refuse(Reason::DayClosed, "chunk.date");
         }
@@ -226,7 +226,6 @@ impl Model {
         day.board = Some(board);
         day.state = DayState::Closed;
         day.dispute_reason = String::new();
-        self.watch_all();
         self.day_receipt(date)
     }
 

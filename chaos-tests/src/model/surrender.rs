@@ -44,9 +44,6 @@ impl Model {
 
     /// The first and the last vintage that a year takes today.
     fn vintages(&self, year: ComplianceYear) -> (u32, u32) {
-        if !self.has_seventh_rules() {
-            return if year.year() <= 2024 { (2019, 2024) } else { (2025, 2099) };
-        }
         let name = if self.is_late(year) { Name::ArrearsVintages } else { Name::Vintages };
         written::vintages(&self.parameter_today(name, Scope::Year(year)))
     }
@@ -66,8 +63,7 @@ impl Model {
         if !self.year_takes(year, instrument) && !self.plants(Planted::OldVintageSurrendered) {
             return refuse(Reason::VintageNotAllowed, "instrument");
         }
-        let arrears = self.has_seventh_rules() && self.is_late(year);
-        if arrears && vintage(instrument).is_some() {
+        if self.is_late(year) && vintage(instrument).is_some() {
             return Ok(());
         }
         self.check_not_over(instrument, "instrument")
@@ -101,22 +97,6 @@ impl Model {
             allowances: one.allowances,
             reductions: Quantity(one.reductions.0 + other.reductions.0),
         }
-    }
-
-    /// Before version 12 of the rules: whether the deadline is over, and less than the obligation
-    /// was applied for by then and not declined.
-    pub(super) fn missed_deadline(&self, account: AccountId, year: ComplianceYear) -> bool {
-        if self.has_twelfth_rules() {
-            return self.was_ever_behind(account, year);
-        }
-        let deadline = day_number(self.surrender_deadline(year));
-        let in_time = self.surrenders().iter().filter(|it| {
-            (it.account, it.year) == (account, year)
-                && COUNTED.contains(&it.state)
-                && beijing_day(it.applied_at) <= deadline
-        });
-        let in_time = sum(in_time.map(|entry| &entry.quantity));
-        self.is_late(year) && self.owed(account, year).is_ok_and(|owed| in_time < owed)
     }
 
     /// A firm's obligation of a year.
@@ -215,9 +195,7 @@ impl Model {
     /// Purchases can be surrendered once no day accepts trades.
     pub(super) fn may_surrender_purchases(&self) -> bool {
         let is_open = |day: &super::Day| day.suspended_from.unwrap_or(day.state) == DayState::Open;
-        self.has_twelfth_rules()
-            && !self.days.values().any(is_open)
-            && !self.plants(Planted::PurchasesNotSurrendered)
+        !self.days.values().any(is_open) && !self.plants(Planted::PurchasesNotSurrendered)
     }
 
     /// An application that this province has to decide.
@@ -271,7 +249,7 @@ impl Model {
         };
         self.post(source(&entry), entry.instrument, Position::PendingOut, -tonnes);
         self.post(back_to, entry.instrument, Position::Registered, tonnes);
-        if self.has_thirteenth_rules() && helper_of(&entry).is_some() {
+        if helper_of(&entry).is_some() {
             self.controls.refused_help.push(number);
         }
         self.close_surrender(number, SurrenderState::Declined, reason);
@@ -328,17 +306,16 @@ pub(super) fn compare_surrenders(model: &Model, ledger: &Ledger) -> Result<(), D
 
 fn compare_standing(model: &Model, ledger: &Ledger, line: &Obligation) -> Result<(), Difference> {
     let wanted = (line.account, line.year, SurrenderState::Approved);
-    let least = i64::from(model.has_sixteenth_rules());
     let approved = || {
         let all = model.surrenders().iter();
-        all.filter(|it| (it.account, it.year, it.state) == wanted && it.quantity.0 >= least)
+        all.filter(|it| (it.account, it.year, it.state) == wanted && it.quantity.0 > 0)
     };
     let mut by_instrument = BTreeMap::<InstrumentCode, Quantity>::new();
     for entry in approved() {
         by_instrument.entry(entry.instrument).or_default().0 += entry.quantity.0;
     }
     let deadline = day_number(model.surrender_deadline(line.year));
-    let is_punctual = model.has_twelfth_rules() && !model.missed_deadline(line.account, line.year);
+    let is_punctual = !model.was_ever_behind(line.account, line.year);
     let in_time =
         approved().filter(|entry| is_punctual || beijing_day(entry.applied_at) <= deadline);
     let open = sum(approved().map(|entry| &entry.quantity)) < i128::from(line.verified.0);

@@ -29,16 +29,14 @@ impl Model {
         }
         let moved = self.to_be_moved(from, part)?;
         check_text(document, 200, "document")?;
-        if self.has_eighth_rules() {
-            check_province(self.deciding_province(cause, from, to), succession.province)?;
-            self.check_liable(cause, [from, to], succession)?;
-        }
+        check_province(self.deciding_province(cause, from, to), succession.province)?;
+        self.check_liable(cause, [from, to], succession)?;
         for (instrument, quantity) in &moved {
             let tonnes = i128::from(quantity.0);
             self.post(from, *instrument, Position::Registered, -tonnes);
             self.post(to, *instrument, Position::Registered, tonnes);
         }
-        if self.has_eighth_rules() && cause != TransferCause::Court {
+        if cause != TransferCause::Court {
             let number = self.reorganisations.len() as u64 + 1;
             let (document, registered_at) = (document.clone(), self.now);
             let entry =
@@ -65,8 +63,8 @@ impl Model {
         if moved.is_empty() { refuse(Reason::InsufficientHolding, GIVER) } else { Ok(moved) }
     }
 
-    /// The province of an emitter that merges or divides. Under the extra controls, it also decides
-    /// on a successor outside the province.
+    /// The province of an emitter that merges or divides. It also decides on a successor outside
+    /// the province.
     pub(super) fn deciding_province(
         &self,
         cause: TransferCause,
@@ -75,7 +73,6 @@ impl Model {
     ) -> Option<ProvinceCode> {
         let reorganises = matches!(cause, TransferCause::Merger | TransferCause::Division)
             || (cause == TransferCause::Succession
-                && self.has_extra_controls()
                 && self.province_of(giver) != self.province_of(receiver));
         self.firm_province(giver).ok().filter(|_| reorganises)
     }

@@ -5,11 +5,12 @@ use registry_ledger::{
     PledgeCommand, PledgeOffer, PledgeTerms, Price, Reason, UndertakingTerms,
 };
 
-use super::actors::institution;
+use super::actors::{acts_for, institution};
 use super::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, day_number};
 use super::compare::{Difference, same};
 use super::compliance::vintage;
 use super::controls::recorded;
+use super::pledges::only_pledgor;
 use super::registration::check_positive;
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
 
@@ -23,7 +24,7 @@ pub(super) struct Undertaking {
     pub(super) attempt_at: Option<LedgerTime>,
     /// The failed attempts since the last allocation.
     failures: u32,
-    /// The number of allocations that preceded the undertaking, or 0 before version 16 of the rules.
+    /// The number of allocations that preceded the undertaking.
     preceding: u64,
 }
 
@@ -46,7 +47,7 @@ impl Model {
         account: AccountId,
         terms: &UndertakingTerms,
     ) -> Outcome {
-        self.only_pledgor(actor, account)?;
+        only_pledgor(actor, account)?;
         self.firm_province(account)?;
         self.check_undertaking(terms).map_err(|(why, field)| (why, format!("terms.{field}")))?;
         if self.final_allocation(account, terms.instrument).is_some() {
@@ -57,8 +58,7 @@ impl Model {
         }
         let attempt_at = self.plants(Planted::UndertakingDueImmediately).then_some(self.now);
         let terms = terms.clone();
-        let preceding =
-            if self.has_sixteenth_rules() { self.compliance.allocations.len() as u64 } else { 0 };
+        let preceding = self.compliance.allocations.len() as u64;
         self.undertakings.push(Undertaking {
             id: 0,
             account,
@@ -99,7 +99,7 @@ impl Model {
     pub(super) fn end_undertaking(&mut self, actor: &str, account: AccountId, id: u64) -> Outcome {
         let found = self.undertakings.iter().position(|it| {
             (it.account, it.id) == (account, id)
-                && (self.acts_for(actor, account) || institution(actor) == it.bank_actor())
+                && (acts_for(actor, account) || institution(actor) == it.bank_actor())
         });
         let Some(index) = found else {
             return refuse(Reason::UnknownUndertaking, "undertaking_id");

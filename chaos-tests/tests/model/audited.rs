@@ -10,9 +10,9 @@ use registry_chaos_tests::model::{Model, Workload};
 use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay, What};
 use registry_client::proto;
 use registry_ledger::{
-    Approval, CarryOverCommand, ClusterCommand, Command, ControlsCommand, Date, Entry, FileCommand,
-    InclusiveCommand, Ledger, PledgeCommand, ProofCommand, REVERSALS_ARE_COMPLETE, Receipt,
-    TradeKind, TradeRecord,
+    Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, FileCommand,
+    InclusiveCommand, Ledger, PledgeCommand, ProofCommand, RULES_KNOWN, Receipt, TradeKind,
+    TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -22,6 +22,8 @@ use crate::signing;
 /// Markets, and commands in each.
 const MARKETS: u64 = 40;
 const COMMANDS: u64 = 2_000;
+/// The officer who approves the registration of keys, and who never signs.
+const KEY_OFFICER: &str = "registry/officer-7";
 
 /// Takes effect by an approval alone.
 fn needs_checker(command: &Command) -> bool {
@@ -69,8 +71,10 @@ struct Audited {
     model: Model,
     ledger: Ledger,
     auditor: Auditor,
-    /// Who has a key; none in a market where nobody signs.
-    signers: Option<BTreeSet<String>>,
+    /// Whether every request is signed, if it can be.
+    signs_everything: bool,
+    /// The actors whose real keys are registered.
+    signers: BTreeSet<String>,
     /// The operations that were signed and done.
     signed: BTreeSet<u32>,
     /// Whether a signed deed came after its pledge had changed: before the request, and by it.
@@ -85,7 +89,8 @@ impl Audited {
             model,
             ledger,
             auditor,
-            signers: None,
+            signs_everything: false,
+            signers: BTreeSet::new(),
             signed: BTreeSet::new(),
             changed_first: [false; 2],
         }
@@ -94,33 +99,30 @@ impl Audited {
     fn play_market(&mut self, mut workload: Workload) {
         for _ in 0..COMMANDS {
             let entry = workload.next_entry(&self.model);
-            if !self.lacks_booking_details(&entry.command) {
-                self.play(with_encoded_file_approval(entry, &workload));
-            }
+            self.play(with_encoded_file_approval(entry, &workload));
         }
         assert_eq!(self.auditor.root(), self.ledger.journal().root(), "{}", replay(self.seed));
     }
 
-    /// A node adds the details to every reversal that was proposed under version 16 of the rules.
-    fn lacks_booking_details(&self, command: &Command) -> bool {
-        let Command::Controls(ControlsCommand::Reverse { details, .. }) = command else {
-            return false;
-        };
-        details.date.is_none() && self.ledger.rules_version() >= REVERSALS_ARE_COMPLETE
-    }
-
-    /// Who has no key gets one first. The naive model is not told of signatures.
+    /// Returns the entry with a real signature, because the auditor would refuse the workload's
+    /// placeholder. An actor without a real key gets that key first.
     fn signed(&mut self, entry: &Entry) -> Option<Entry> {
-        self.ledger.require_proofs().ok()?;
+        let has_placeholder = entry.request.as_ref().is_some_and(|it| it.signed.is_some());
+        let wants_signature =
+            has_placeholder || self.signs_everything || self.signers.contains(&entry.actor);
+        if !wants_signature
+            || entry.actor == KEY_OFFICER
+            || self.ledger.rules_version() < RULES_KNOWN
+        {
+            return None;
+        }
         signing::on_the_wire(&entry.command)?;
-        let mut signers = self.signers.take()?;
-        if !signers.contains(&entry.actor) {
+        if self.signers.insert(entry.actor.clone()) {
             let (holder, key) = (entry.actor.clone(), signing::key_of(&entry.actor).public().0);
             let register = ProofCommand::RegisterKey { holder, key, document: "d".to_owned() };
-            self.play(Entry { command: Command::Proof(register), ..entry.clone() });
-            signers.insert(entry.actor.clone());
+            let (actor, command) = (KEY_OFFICER.to_owned(), Command::Proof(register));
+            self.play(Entry { actor, command, ..entry.clone() });
         }
-        self.signers = Some(signers);
         let new_id = format!("signed-{}", self.auditor.event_count());
         let mut entry = entry.clone();
         // A default holds whatever has changed since its bank looked.
@@ -164,7 +166,7 @@ impl Audited {
         let is_of_earlier_version = matches!(signed.as_ref().unwrap_or(entry).command,
             Command::Pledge(PledgeCommand::Default { pledge, version, .. })
                 if self.ledger.pledge(pledge).is_some_and(|now| now.version > version));
-        self.model.apply(entry);
+        self.model.apply(signed.as_ref().unwrap_or(entry));
         let outcome = self.ledger.apply(signed.as_ref().unwrap_or(entry)).outcome;
         self.model.learn_numbers(&self.ledger);
         self.ledger.seal();
@@ -286,7 +288,7 @@ fn whatever_the_ledger_takes_with_a_signature_is_what_the_auditor_finds_signed()
     let (mut signed, mut changed_first) = (BTreeSet::new(), [false; 2]);
     let signable = BTreeSet::from([19, 20, 41, 51, 54, 56, 58]);
     play_seeds(|seed| {
-        let mut audited = Audited { signers: Some(BTreeSet::new()), ..Audited::new(seed) };
+        let mut audited = Audited { signs_everything: true, ..Audited::new(seed) };
         audited.play_market(Workload::new(seed));
         signed.extend(audited.signed);
         changed_first = [0, 1].map(|how| changed_first[how] || audited.changed_first[how]);

@@ -1,5 +1,5 @@
 //! Random markets with installations, declarations, factors and measures. The module `markets`
-//! requires the other commands of rules 14 and 15, which the default workload sends.
+//! requires the other commands about emissions, which the default workload sends.
 
 use registry_chaos_tests::model::{Failure, Model, Planted, Run, Workload, without_sentence};
 use registry_ledger::{
@@ -59,12 +59,8 @@ fn a_few_markets_record_the_emission_figures_that_the_naive_model_expects() {
 /// The upgrade test sends these commands for an account that does not exist.
 #[test]
 fn a_few_emission_commands_are_refused_as_the_model_expects() {
-    let mut runs = (1..100).map(|seed| {
-        let mut run = Run::new(seed, Model::new(), u64::MAX);
-        run.play(500).unwrap_or_else(|failure| panic!("{failure}"));
-        run
-    });
-    let run = runs.find(|run| run.state().1.rules_version() >= 16).unwrap();
+    let mut run = Run::new(1, Model::new(), u64::MAX);
+    run.play(500).unwrap_or_else(|failure| panic!("{failure}"));
     let (mut model, mut ledger) = (run.state().0.clone(), run.state().1.clone());
 
     let (account, year) = (NOBODY, ComplianceYear::from_year(2025).unwrap());

@@ -13,7 +13,6 @@ mod emission_commands;
 mod history;
 mod markets;
 mod mixed_allocations;
-mod no_modes;
 mod pre_trade_feed;
 mod roster;
 mod searches;

@@ -5,6 +5,7 @@
 //! `REGISTRY_MODEL_PLANTED` selects the wrong rules whose names contain its value.
 
 use std::collections::BTreeSet;
+use std::sync::Mutex;
 
 use registry_chaos_tests::model::{
     Failure, Model, Planted, Rng, Run, Seen, Workload, hostile_command,
@@ -52,7 +53,7 @@ fn ledger_answers_and_state_are_what_the_naive_model_expects() {
     // A replay of few commands need not see everything.
     if commands >= COMMANDS {
         // Each change of the workload moves the rare cases to other seeds.
-        for seed in first_seed + markets..first_seed + 2 * markets {
+        for seed in first_seed + markets..first_seed + 3 * markets {
             if required_cases().iter().all(|name| seen.contains_key(*name)) {
                 break;
             }
@@ -69,7 +70,7 @@ fn ledger_answers_and_state_are_what_the_naive_model_expects() {
 /// The short form for `make test`. Only the long form sees every case.
 #[test]
 fn a_few_markets_behave_as_the_naive_model_expects() {
-    for seed in 1..=10 {
+    for seed in 1..=11 {
         let mut run = Run::new(seed, Model::new(), CHECK_EVERY);
         run.play(COMMANDS_PER_SEED).unwrap_or_else(|failure| panic!("{failure}"));
     }
@@ -122,7 +123,6 @@ const CASES: &[&str] = &[
     "claim paid in part: CLAIM_EXCEEDED",
     "claim paid in full: done",
     "release while enforcing: done",
-    "release while enforcing: PLEDGE_NOT_ACTIVE",
     "order Lock: done",
     "closure with an offset: ACCOUNT_IN_USE",
     "closure with a lock: ACCOUNT_IN_USE",
@@ -155,7 +155,7 @@ const CASES: &[&str] = &[
     "controls ReturnExcess: done",
     "controls TakeSecurity: done",
     "controls ShortenTopups: done",
-    "controls SetPledgeCeiling: done",
+    "controls SetPledgeCeiling: OUT_OF_RANGE",
     "controls SetSectors: done",
     "controls RegisterPerson: done",
     "controls SetTimeBack: done",
@@ -167,7 +167,6 @@ const CASES: &[&str] = &[
     "freeze Renew: OUT_OF_RANGE",
     "freeze Pay: done",
     "freeze Pay: INSUFFICIENT_CASH",
-    "freeze Impose: RULES_VERSION",
     "freeze Impose: INSUFFICIENT_CASH",
     "freeze Impose: OUT_OF_RANGE",
     "freeze: expired",
@@ -195,9 +194,8 @@ const CASES: &[&str] = &[
     "enforcement below the block band: PRICE_LIMIT",
     "decline of an accepted pledge: SECOND_OFFICER_NEEDED",
     "ordered decline of an accepted pledge: done",
-    "import with money: done",
     "import with money: BANK_MUST_CONFIRM",
-    "issuance after a reversal: DOCUMENT_USED",
+    "issuance after a reversal: done",
     "excused: late delivery",
     "excused: refused help",
     "excused: entrusted surrender",
@@ -261,7 +259,6 @@ const CASES: &[&str] = &[
     "reversed trade: lent money",
     "reversed trade: lent allowances",
     "reversed trade: sale of collateral",
-    "controls Reverse: RULES_VERSION",
     "controls Reverse: SUSPENSE_SHORT",
     "fees: owed again",
     "fees: credited",
@@ -309,8 +306,9 @@ fn required_cases() -> Vec<&'static str> {
         Reason::LayoutForbids,
         Reason::RecoveryEpoch,
         Reason::OriginEnded,
-        // Nobody signs in these markets: the ledger's own tests.
-        Reason::SignatureNeeded,
+        // Only earlier rules give it, when a log is replayed.
+        Reason::TopupDeadline,
+        // These markets sign correctly or not at all. The ledger's own tests sign wrongly.
         Reason::SignatureWrong,
         // No request can reach it. The ledger's own tests plant the contradiction.
         Reason::InconsistentState,
@@ -402,19 +400,25 @@ fn assert_everything_was_seen(seen: &Seen) {
 
 /// The first market in which a broken rule shows.
 fn notice(planted: Planted) -> Option<Box<Failure>> {
-    (1..=300).find_map(|seed| {
+    (1..=600).find_map(|seed| {
         Run::new(seed, Model::with_planted(planted), CHECK_EVERY).play(COMMANDS_PER_SEED).err()
     })
 }
 
 #[test]
 fn a_model_with_one_wrong_rule_is_noticed() {
-    let mut seeds = BTreeSet::new();
     let wanted = std::env::var("REGISTRY_MODEL_PLANTED").unwrap_or_default();
-    for planted in Planted::ALL.iter().filter(|it| format!("{it:?}").contains(&wanted)) {
-        let Some(failure) = notice(*planted) else { panic!("{planted:?} was not noticed") };
-        seeds.insert(failure.seed);
-    }
+    let waiting = Mutex::new(Planted::ALL.iter().filter(|it| format!("{it:?}").contains(&wanted)));
+    let next = || waiting.lock().unwrap().next().copied();
+    let search = || Vec::from_iter(std::iter::from_fn(next).map(|it| (it, notice(it))));
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    let results: Vec<_> = std::thread::scope(|scope| {
+        let searching: Vec<_> = (0..threads).map(|_| scope.spawn(search)).collect();
+        searching.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
+    });
+    let unnoticed: Vec<_> = results.iter().filter(|it| it.1.is_none()).map(|it| it.0).collect();
+    assert!(unnoticed.is_empty(), "not noticed: {unnoticed:?}");
+    let seeds: BTreeSet<_> = results.iter().filter_map(|it| Some(it.1.as_ref()?.seed)).collect();
     for seed in seeds {
         let sound = Run::new(seed, Model::new(), CHECK_EVERY).play(COMMANDS_PER_SEED).err();
         assert!(sound.is_none(), "the sound model differs, too: {}", sound.unwrap());

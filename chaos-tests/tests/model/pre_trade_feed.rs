@@ -1,4 +1,4 @@
-//! The pre-trade feed in random markets, under every version of the rules and with every command.
+//! The pre-trade feed in random markets with every command.
 //!
 //! Commands are applied between any two of the feed's locks of the ledger, and the feed is often
 //! resumed from its last position. Every update is compared with the ledger's state at its event.

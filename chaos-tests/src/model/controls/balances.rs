@@ -8,11 +8,9 @@ use crate::model::{Model, Outcome, Planted, refuse};
 impl Model {
     /// Records the current balances as those at the end of a day.
     pub(in crate::model) fn note_balances(&mut self, day: i64) {
-        if self.has_twelfth_rules() {
-            let balances =
-                self.banks.keys().map(|bank| (*bank, self.instructed_balance(*bank))).collect();
-            self.controls.balances.push((day, balances));
-        }
+        let balances =
+            self.banks.keys().map(|bank| (*bank, self.instructed_balance(*bank))).collect();
+        self.controls.balances.push((day, balances));
     }
 
     /// Makes a booking, and counts it in the balances from the bank's own date on.
@@ -22,7 +20,6 @@ impl Model {
         at_bank: &BankEntry,
         booking: &Command,
     ) -> Outcome {
-        self.check_sixteenth_rules()?;
         let (bank, day, today) = (at_bank.bank, day_number(at_bank.date), beijing_day(self.now));
         if day > today {
             return refuse(Reason::FutureDay, "bank_entry.date");

@@ -4,7 +4,7 @@ use registry_ledger::{BankId, Command, PledgeCommand, PledgeProductCommand as Pr
 
 use super::recorded;
 use crate::model::actors::institution;
-use crate::model::{Model, Outcome, Refused, check_text, refuse};
+use crate::model::{Model, Outcome, Planted, Refused, check_text, refuse};
 
 pub(in crate::model) fn risks_collateral(command: &Command) -> bool {
     if let Command::PledgeProduct(step) = command {
@@ -23,7 +23,9 @@ pub(in crate::model) fn risks_collateral(command: &Command) -> bool {
 impl Model {
     pub(super) fn check_lone_banker(&self, actor: &str, command: &Command) -> Result<(), Refused> {
         let needs_two = self.controls.second_person.get(institution(actor)) == Some(&true)
-            || (self.has_no_modes() && actor.starts_with("bank/") && institution(actor) != actor);
+            || (actor.starts_with("bank/")
+                && institution(actor) != actor
+                && !self.plants(Planted::BankClerkActsAlone));
         if needs_two && matches!(command, Command::PledgeProduct(Product::EndUndertaking { .. })) {
             return refuse(Reason::SecondPersonNeeded, "undertaking_id");
         }
@@ -34,9 +36,6 @@ impl Model {
     }
 
     pub(super) fn execute_bank_order(&mut self, checker: &str, command: &Command) -> Outcome {
-        if !self.has_sixteenth_rules() {
-            return refuse(Reason::RulesVersion, "rules_version");
-        }
         if !risks_collateral(command) {
             return refuse(Reason::Malformed, "order");
         }
@@ -44,9 +43,6 @@ impl Model {
     }
 
     pub(super) fn set_second_person(&mut self, bank: BankId, on: bool, document: &str) -> Outcome {
-        if !self.has_sixteenth_rules() {
-            return refuse(Reason::RulesVersion, "rules_version");
-        }
         if !self.banks.contains_key(&bank) {
             return refuse(Reason::UnknownBank, "bank_id");
         }

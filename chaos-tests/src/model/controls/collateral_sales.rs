@@ -32,11 +32,9 @@ impl Model {
         share: i128,
         released: i128,
     ) {
-        if self.has_sixteenth_rules() {
-            let (trade, insurer) = (*trade, self.paying_insurer(pledge));
-            let sale = CollateralSale { trade, pledge, share, insurer, released };
-            self.controls.collateral_sales.push(sale);
-        }
+        let (trade, insurer) = (*trade, self.paying_insurer(pledge));
+        let sale = CollateralSale { trade, pledge, share, insurer, released };
+        self.controls.collateral_sales.push(sale);
     }
 
     pub(super) fn check_sale_reversible(&self, sale: &CollateralSale) -> Result<(), Refused> {

@@ -7,27 +7,19 @@ use crate::model::positions::fits;
 use crate::model::{Model, Planted, written};
 
 impl Model {
-    /// Returns `None` before version 16 of the rules.
-    pub(super) fn delivered_price(&self, of: InstrumentCode) -> Option<Price> {
-        if !self.has_sixteenth_rules() || self.plants(Planted::CreditAtClosingPrice) {
-            return None;
-        }
-        Some(match (self.controls.delivered_prices.get(&of), self.days.values().next_back()) {
+    /// The delivered price. The close takes its place until a day is final.
+    pub(in crate::model) fn credit_price(&self, of: InstrumentCode) -> Price {
+        let delivered = self.controls.delivered_prices.get(&of);
+        let delivered = delivered.filter(|_| !self.plants(Planted::CreditAtClosingPrice));
+        match (delivered, self.days.values().next_back()) {
             (Some(price), _) => *price,
             (None, Some(day)) if day.state != DayState::Final => self.close_before(of, day.date),
             (None, _) => self.last_close(of).0,
-        })
-    }
-
-    /// The delivered price, or the last close under earlier rules.
-    pub(in crate::model) fn credit_price(&self, of: InstrumentCode) -> Price {
-        self.delivered_price(of).unwrap_or_else(|| self.last_close(of).0)
+        }
     }
 
     pub(in crate::model) fn set_delivered_price(&mut self, of: InstrumentCode, price: Price) {
-        if self.has_sixteenth_rules() {
-            self.controls.delivered_prices.insert(of, price);
-        }
+        self.controls.delivered_prices.insert(of, price);
     }
 
     /// Averages the delivered listed trades of a day that is about to become final.
@@ -38,13 +30,10 @@ impl Model {
             trades.retain(|trade| (trade.instrument, trade.kind) == (code, TradeKind::Listed));
             let sum = volume(&trades);
             let least = self.parameter_today(ParameterName::MarginVolume, Scope::Instrument(code));
-            if self.has_extra_controls() && sum.quantity.0 < written::tonnes(&least) {
-                self.set_delivered_price(code, self.credit_price(code));
-                continue;
-            }
-            let price = match (i128::from(sum.quantity.0), i128::from(sum.amount.0)) {
-                (0, _) => self.credit_price(code),
-                (tonnes, fen) => Price(fits((2 * fen + tonnes) / (2 * tonnes))),
+            let (tonnes, fen) = (i128::from(sum.quantity.0), i128::from(sum.amount.0));
+            let price = match sum.quantity.0 < written::tonnes(&least).max(1) {
+                true => self.credit_price(code),
+                false => Price(fits((2 * fen + tonnes) / (2 * tonnes))),
             };
             self.set_delivered_price(code, price);
         }

@@ -1,4 +1,4 @@
-//! Under `strict`, one document supports one issuance or allocation.
+//! One document supports one issuance or allocation.
 
 use registry_ledger::{AccountId, AllocationKind, Giver, InstrumentCode, Reason, Reversible};
 
@@ -29,18 +29,17 @@ impl Model {
                 && it.quantity.0 > 0
                 && is_same_document(document, reference)
         });
-        self.refuse_used(is_used && self.has_sixteenth_rules())
+        self.refuse_used(is_used)
     }
 
     fn refuse_used(&self, is_used: bool) -> Result<(), Refused> {
-        if is_used && self.is_strict() && !self.plants(Planted::DocumentUsedTwice) {
+        if is_used && !self.plants(Planted::DocumentUsedTwice) {
             return refuse(Reason::DocumentUsed, "document");
         }
         Ok(())
     }
 
-    /// Whether each issuance that decides about a document is reversed, the newest first. An
-    /// issuance before version 13 of the rules hides all earlier issuances.
+    /// Whether each issuance under a document is reversed, the newest first.
     pub(in crate::model) fn reversals_under(
         &self,
         to: AccountId,
@@ -52,14 +51,7 @@ impl Model {
                 if (account, instrument) == (to, of))
                 && it.document.as_ref().is_some_and(|earlier| is_same_document(earlier, document))
         });
-        let mut reversals = Vec::new();
-        for issuance in issuances {
-            reversals.push(issuance.is_reversed);
-            if !issuance.keeps_earlier_use || self.plants(Planted::ReversalFreesSharedDocument) {
-                break;
-            }
-        }
-        reversals
+        issuances.map(|it| it.is_reversed).collect()
     }
 
     pub(in crate::model) fn check_issuance_is_new(

@@ -16,10 +16,8 @@ pub(super) struct Loans {
 
 impl Model {
     pub(in crate::model) fn note_loans(&mut self, trade: &Trade, tonnes: i128, fen: i128) {
-        if self.has_sixteenth_rules() {
-            self.controls.allowance_loans.extend((tonnes > 0).then_some((*trade, tonnes)));
-            self.controls.money_loans.extend((fen > 0).then_some((*trade, fen)));
-        }
+        self.controls.allowance_loans.extend((tonnes > 0).then_some((*trade, tonnes)));
+        self.controls.money_loans.extend((fen > 0).then_some((*trade, fen)));
     }
 
     pub(in crate::model) fn forget_repaid_loans(&mut self) {

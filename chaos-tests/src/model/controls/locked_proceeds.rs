@@ -1,4 +1,4 @@
-//! Under `strict`, the proceeds of allowances that the reserve lent secure the seller's debt.
+//! The proceeds of allowances that the reserve lent secure the seller's debt.
 
 use registry_ledger::{
     AccountId, BankId, Fen, InstrumentCode, LockedProceeds, ParameterName as Name, Reason, Scope,
@@ -27,10 +27,7 @@ pub(in crate::model) struct ProceedsLock {
 impl Model {
     /// Locks what the seller has just received for `lent` tonnes of a trade.
     pub(in crate::model) fn lock_proceeds(&mut self, trade: &Trade, lent: i128) {
-        if lent == 0
-            || !self.has_strict_thirteenth_rules()
-            || self.plants(Planted::ProceedsStayFree)
-        {
+        if lent == 0 || self.plants(Planted::ProceedsStayFree) {
             return;
         }
         let Trade { seller: account, seller_bank: bank, instrument, price, .. } = *trade;
@@ -101,7 +98,6 @@ impl Model {
         bank: BankId,
         document: &str,
     ) -> Outcome {
-        self.check_thirteenth_rules()?;
         check_text(document, 200, "document")?;
         let Some(locked) = self.locked_proceeds(account, instrument, bank) else {
             return refuse(Reason::UnknownClaim, "account_id");

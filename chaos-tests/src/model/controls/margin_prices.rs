@@ -1,4 +1,4 @@
-//! The prices against which pledges are checked under `strict`.
+//! The prices against which pledges are checked.
 
 use registry_ledger::{Date, ParameterName, PledgeState, Price, Scope, TradeKind};
 
@@ -10,9 +10,6 @@ use crate::model::{Model, Planted, written};
 impl Model {
     /// Averages a final day's delivered listed trades, and checks the pledges against the result.
     pub(in crate::model) fn set_margin_prices(&mut self, date: Date) {
-        if !self.is_strict() {
-            return;
-        }
         for code in self.days[&date].instruments.clone() {
             let delivered = self.days[&date].deals.iter().filter(|deal| {
                 deal.was_delivered()
@@ -28,6 +25,9 @@ impl Model {
             let (tonnes, fen) = (sum.quantity.0, sum.amount.0);
             let price = Price(fen / tonnes + i64::from(fen % tonnes >= tonnes - fen % tonnes));
             self.controls.margin_prices.push((code, date, price));
+            if self.plants(Planted::MarginCallMissed) {
+                continue;
+            }
             let pledged = self.pledges.contracts.iter().filter(|it| it.instrument == code);
             for id in pledged.map(|it| it.id).collect::<Vec<_>>() {
                 self.watch_at(id, price);
@@ -39,9 +39,6 @@ impl Model {
     /// recent price.
     pub(in crate::model) fn price_to_watch(&self, contract: &Contract) -> Option<Price> {
         let close = self.last_close(contract.instrument).0;
-        if !self.is_strict() {
-            return Some(close);
-        }
         let latest = self.controls.margin_prices.iter().rfind(|it| it.0 == contract.instrument);
         if contract.state == PledgeState::MarginCall {
             return Some(latest.map_or(close, |(.., price)| *price));

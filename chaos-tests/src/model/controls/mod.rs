@@ -1,4 +1,4 @@
-//! The financial controls of versions 12 and 13 of the rules, one topic in each file.
+//! The financial controls, one topic in each file.
 
 mod allowance_reversals;
 mod balances;
@@ -26,19 +26,18 @@ mod trade_reversals;
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, BankId, ControlsCommand, Date, Fen, InstrumentCode, Ledger, MarketReceipt,
-    ParameterName, PledgeId, Price, Quantity, Reason, Scope, Sector, Trade, TradeNumber,
+    AccountId, BankId, ControlsCommand, Date, Fen, InstrumentCode, Ledger, MarketReceipt, PledgeId,
+    Price, Quantity, Sector, Trade, TradeNumber,
 };
 
-use super::calendar::beijing_day;
 use super::compare::{Difference, same};
-use super::{Model, Outcome, Refused, refuse};
+use super::{Model, Outcome};
 
 pub(super) use bank_orders::risks_collateral;
 pub(super) use documents::is_same_document;
 use locked_proceeds::ProceedsLock;
 pub(super) use procedure::{bank_of_receipt, needs_second_officer};
-pub(super) use reversals::{Booking, needs_details};
+pub(super) use reversals::Booking;
 use security::Collateral;
 
 /// Everything that the financial controls have recorded.
@@ -50,7 +49,7 @@ pub(super) struct ControlsBook {
     pub(super) allowance_bookings: Vec<Booking>,
     /// The numbers of the reversed allocations and recalls, and of their negative entries.
     cancelled_allocations: Vec<u64>,
-    /// The part of a pending recall that each recall has collected since version 16 of the rules.
+    /// The part of a pending recall that each recall has collected.
     collected_recalls: BTreeMap<u64, Quantity>,
     /// The number of events in the ledger's journal after the last command.
     events: u64,
@@ -73,7 +72,7 @@ pub(super) struct ControlsBook {
     /// The tonnes that are still to be recalled. A claim that has ended is zero.
     pub(super) recalls: BTreeMap<(AccountId, InstrumentCode), Quantity>,
     pub(super) proceeds: Vec<ProceedsLock>,
-    /// The helpers' surrenders that a province has declined since version 13 of the rules.
+    /// The helpers' surrenders that a province has declined.
     pub(super) refused_help: Vec<u64>,
     /// Whether a bank requires a second person, by the name of its shared identity.
     second_person: BTreeMap<String, bool>,
@@ -85,32 +84,11 @@ pub(super) fn recorded() -> Outcome {
 }
 
 impl Model {
-    pub(super) fn is_strict(&self) -> bool {
-        self.was_strict_on(beijing_day(self.now))
-    }
-
-    pub(super) fn has_extra_controls(&self) -> bool {
-        self.is_strict() && self.is_on(ParameterName::ExtraControls)
-    }
-
-    fn was_strict_on(&self, day: i64) -> bool {
-        self.parameter(ParameterName::Controls, Scope::All, day) == "strict"
-    }
-
-    pub(super) fn check_twelfth_rules(&self) -> Result<(), Refused> {
-        if self.has_twelfth_rules() {
-            Ok(())
-        } else {
-            refuse(Reason::RulesVersion, "rules_version")
-        }
-    }
-
     pub(super) fn decide_controls(&mut self, actor: &str, command: &ControlsCommand) -> Outcome {
-        self.check_twelfth_rules()?;
         match command {
             ControlsCommand::Order(command) => self.execute_officers_order(actor, command),
-            ControlsCommand::Reverse { event, original, details, document } => {
-                self.reverse(*event, *original, details.date.is_some(), document)
+            ControlsCommand::Reverse { event, original, document, .. } => {
+                self.reverse(*event, *original, document)
             }
             ControlsCommand::ReverseTrade { date, number, document } => {
                 self.reverse_trade(*date, *number, document)
@@ -133,9 +111,7 @@ impl Model {
             ControlsCommand::ShortenTopups { date, deadline, document } => {
                 self.shorten_topups(*date, *deadline, document)
             }
-            ControlsCommand::SetPledgeCeiling { pledge, ceiling, document } => {
-                self.set_ceiling(*pledge, *ceiling, document)
-            }
+            ControlsCommand::SetPledgeCeiling { pledge, .. } => self.refuse_new_ceiling(*pledge),
             ControlsCommand::SetSectors { account, sectors, document } => {
                 self.set_sectors(*account, sectors, document)
             }
@@ -153,9 +129,8 @@ impl Model {
     }
 }
 
-/// Compares the mode, and each account's sectors, security, pending recalls and locked proceeds.
+/// Compares each account's sectors, security, pending recalls and locked proceeds.
 pub(super) fn compare_controls(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
-    same(|| "strict controls".to_owned(), &model.is_strict(), &ledger.is_strict())?;
     for account in (1..=model.last_account().0).map(AccountId) {
         let found = ledger.sectors_of(account).to_vec();
         same(|| format!("sectors of {}", account.0), &model.sectors_of(account), &found)?;

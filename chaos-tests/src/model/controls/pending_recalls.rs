@@ -54,7 +54,7 @@ impl Model {
             };
             self.positions.goods(account, of, Position::Registered) + change >= i128::from(owed.0)
         };
-        if self.has_sixteenth_rules() && self.pending_recalls(account).into_iter().all(is_covered) {
+        if self.pending_recalls(account).into_iter().all(is_covered) {
             return Ok(());
         }
         self.check_no_recall(account, field)
@@ -96,8 +96,8 @@ impl Model {
 
     /// Returns the most that a recall can take.
     pub(in crate::model) fn recallable(&self, account: AccountId, of: InstrumentCode) -> i128 {
-        let reaches_trading = self.has_sixteenth_rules() && self.is_frozen(account);
-        let tradable = if reaches_trading { self.uncommitted_tonnes(account, of) } else { 0 };
+        let tradable =
+            if self.is_frozen(account) { self.uncommitted_tonnes(account, of) } else { 0 };
         self.positions.goods(account, of, Position::Registered) + tradable
     }
 
@@ -108,7 +108,6 @@ impl Model {
         quantity: Quantity,
         document: &str,
     ) -> Outcome {
-        self.check_thirteenth_rules()?;
         self.check_open(account, "account_id")?;
         if self.province_of(account).is_none() {
             return refuse(Reason::ProvinceMissing, "account_id");
@@ -147,7 +146,7 @@ impl Model {
         }
     }
 
-    /// Under the extra controls, moves allowances that no order or trade needs to `registered`,
+    /// Moves allowances that no order or trade needs to `registered`,
     /// until it has this quantity. Returns whether any allowances moved.
     fn fill_registered(
         &mut self,
@@ -155,7 +154,7 @@ impl Model {
         of: InstrumentCode,
         quantity: Quantity,
     ) -> bool {
-        if !self.has_extra_controls() || self.plants(Planted::RecallLeavesAllowancesTradable) {
+        if self.plants(Planted::RecallLeavesAllowancesTradable) {
             return false;
         }
         let mut has_moved = false;
@@ -179,11 +178,7 @@ impl Model {
         field: &str,
     ) -> Result<(), Refused> {
         let debit = part.map(|(of, quantity)| (FreePosition::Registered, of, quantity));
-        if self.has_extra_controls() {
-            self.check_recall_stays(account, debit, field)
-        } else {
-            Ok(())
-        }
+        self.check_recall_stays(account, debit, field)
     }
 
     /// The recall's entry must be the next allocation.
@@ -197,10 +192,8 @@ impl Model {
         if let Some(claim) = claim.filter(|claim| claim.0 > 0) {
             let collected = Quantity(claim.0.min(recalled.0));
             claim.0 -= collected.0;
-            if self.has_sixteenth_rules() {
-                let number = self.compliance.allocations.len() as u64 + 1;
-                self.controls.collected_recalls.insert(number, collected);
-            }
+            let number = self.compliance.allocations.len() as u64 + 1;
+            self.controls.collected_recalls.insert(number, collected);
             self.note("pending recall: reduced by a recall");
         }
     }

@@ -9,7 +9,7 @@ impl Model {
     /// `begins` is the number of the row's first day.
     pub(in crate::model) fn is_implausible(&self, setting: &Setting, begins: i64) -> bool {
         let Scope::Year(year) = setting.scope() else { return false };
-        if !self.has_twelfth_rules() || self.plants(Planted::ImplausibleValueAccepted) {
+        if self.plants(Planted::ImplausibleValueAccepted) {
             return false;
         }
         // Dates in this format compare as texts.
@@ -18,16 +18,14 @@ impl Model {
         match setting.name() {
             Name::CarryOverSalesFrom => value > then(Name::CarryOverCutOff),
             Name::CarryOverCutOff => {
-                value < then(Name::CarryOverSalesFrom)
-                    || (self.has_sixteenth_rules() && value > then(Name::CarryOverDeadline))
+                value < then(Name::CarryOverSalesFrom) || value > then(Name::CarryOverDeadline)
             }
             Name::CarryOverDeadline => value < then(Name::CarryOverCutOff),
             Name::SurrenderDeadline => {
                 let is_past = day_number(Date::parse(&value).expect("a date")) < begins;
                 let moves_into_past = is_past && value < then(Name::SurrenderDeadline);
                 let has_firms = self.emissions().iter().any(|entry| entry.year == year);
-                value < format!("{}-01-01", year.year() + 1)
-                    || (moves_into_past && has_firms && self.is_strict())
+                value < format!("{}-01-01", year.year() + 1) || (moves_into_past && has_firms)
             }
             Name::ClosedDays => self.misses_closed_day(year, &value, begins),
             _ => false,

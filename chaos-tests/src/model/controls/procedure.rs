@@ -1,11 +1,11 @@
-//! Who may give a command under `strict`.
+//! Who may give a command.
 
 use registry_ledger::{
     BankId, CarryOverCommand, Command, ComplianceCommand, PledgeCommand, PledgeState, Reason,
 };
 
 use super::recorded;
-use crate::model::actors::{institution, is_officer};
+use crate::model::actors::{acts_for, institution, is_officer};
 use crate::model::calendar::{DAY_MS, date_of, day_number};
 use crate::model::deeds::{Deed, DeedKind};
 use crate::model::{Model, Outcome, Planted, Refused, refuse};
@@ -28,19 +28,17 @@ pub(in crate::model) fn bank_of_receipt(command: &Command) -> Option<BankId> {
     }
 }
 
-/// Whether `strict` forbids one officer to give a command.
+/// Whether one officer may not give a command alone.
 pub(in crate::model) fn needs_second_officer(model: &Model, command: &Command) -> bool {
     match without_reference(command) {
         Command::OpenDay { date, topup_window_ms } => {
             let next = model.days.keys().next_back().map_or(i64::MAX, |last| day_number(*last) + 1);
             let mut skipped = (next..day_number(*date)).filter_map(date_of);
-            *topup_window_ms > DAY_MS
-                || (*topup_window_ms < 1_800_000 && model.has_extra_controls())
+            !(1_800_000..=DAY_MS).contains(topup_window_ms)
                 || skipped.any(|date| model.is_trading_day(date))
         }
         Command::Pledge(PledgeCommand::Decline { pledge, .. }) => {
-            model.has_thirteenth_rules()
-                && model.contract(*pledge).is_ok_and(|it| it.state == PledgeState::Accepted)
+            model.contract(*pledge).is_ok_and(|it| it.state == PledgeState::Accepted)
         }
         Command::OpenBank { .. }
         | Command::RegisterInstrument { .. }
@@ -64,9 +62,6 @@ impl Model {
         command: &Command,
     ) -> Result<(), Refused> {
         self.check_lone_banker(actor, command)?;
-        if !self.is_strict() {
-            return Ok(());
-        }
         if is_officer(actor)
             && needs_second_officer(self, command)
             && !self.plants(Planted::OfficerActsAlone)
@@ -89,22 +84,21 @@ impl Model {
         Ok(())
     }
 
-    /// Whether `strict` forbids this person to commit an account alone.
+    /// Whether this person may not commit an account alone, whatever its limits leave.
     pub(in crate::model) fn needs_second_person(&self, actor: &str, deed: &Deed) -> bool {
         let is_bounded =
             deed.kind == DeedKind::Surrender || self.own_limits(deed.account).is_some();
-        self.is_strict()
-            && !(is_bounded && self.acts_for(actor, deed.account))
-            && !self.plants(Planted::RepresentativeActsAlone)
+        let is_representative =
+            acts_for(actor, deed.account) || self.plants(Planted::OfficerActsForFirmAlone);
+        !(is_bounded && is_representative)
     }
 
     pub(super) fn execute_officers_order(&mut self, checker: &str, command: &Command) -> Outcome {
         // Officers can order these commands even in a state in which one officer would be enough.
-        let can_always_be_ordered = match command {
-            Command::OpenDay { .. } => true,
-            Command::Pledge(PledgeCommand::Decline { .. }) => self.has_thirteenth_rules(),
-            _ => false,
-        };
+        let can_always_be_ordered = matches!(
+            command,
+            Command::OpenDay { .. } | Command::Pledge(PledgeCommand::Decline { .. })
+        );
         if !can_always_be_ordered && !needs_second_officer(self, command) {
             return refuse(Reason::Malformed, "order");
         }

@@ -23,13 +23,9 @@ impl Model {
             self.emissions().iter().filter(|it| (it.account, it.year) == (account, year)).collect();
         let due_days: Vec<i64> = emissions
             .iter()
-            .map(|entry| {
-                let day = beijing_day(entry.recorded_at);
-                let is_new_demand = entry.corrects.is_some() || self.was_strict_on(day);
-                match is_new_demand && !self.plants(Planted::CorrectionWithoutGrace) {
-                    true => self.last_day_of_grace(day).max(deadline),
-                    false => deadline,
-                }
+            .map(|entry| match self.plants(Planted::CorrectionWithoutGrace) {
+                true => deadline,
+                false => self.last_day_of_grace(beijing_day(entry.recorded_at)).max(deadline),
             })
             .collect();
         let own = self.applications(account, year);
@@ -74,8 +70,7 @@ impl Model {
         let tonnes: i128 = late.clone().map(|it| i128::from(it.quantity.0)).sum();
         let last =
             late.filter(|it| it.quantity.0 > 0).map(|it| beijing_day(it.decided_at)).max()?;
-        (self.has_sixteenth_rules() && tonnes > 0)
-            .then(|| (due..self.last_day_of_grace(last), tonnes))
+        (tonnes > 0).then(|| (due..self.last_day_of_grace(last), tonnes))
     }
 
     /// The surrenders that count for a firm's punctuality, each with the time from which it counts.
@@ -88,7 +83,7 @@ impl Model {
             is_given || is_refused_help || helper_of(it).is_none()
         };
         let mut own: Vec<_> = own.filter(counts).cloned().collect();
-        if self.has_thirteenth_rules() && !self.plants(Planted::EntrustedSurrenderIsLate) {
+        if !self.plants(Planted::EntrustedSurrenderIsLate) {
             for entry in
                 own.iter_mut().filter(|it| matches!(it.giver, Some(Giver::Province { .. })))
             {
@@ -102,7 +97,7 @@ impl Model {
     pub(in crate::model) fn day_of_late_delivery(&self, date: Date) -> Option<i64> {
         let (traded, today) = (day_number(date), beijing_day(self.now));
         let is_late = traded < today && today <= self.last_day_of_grace(traded);
-        (self.has_thirteenth_rules() && is_late).then_some(today)
+        is_late.then_some(today)
     }
 
     /// A held trade of this day has a new status. If it is settled, the day's delivery ends now.
@@ -143,8 +138,7 @@ impl Model {
         let Some(last) = self.days.values().next_back() else { return false };
         let (state, traded) = (last.suspended_from.unwrap_or(last.state), day_number(last.date));
         let has_held = last.deals.iter().any(|it| matches!(it.status, TradeStatus::Held(_)));
-        self.has_thirteenth_rules()
-            && (has_held || ![DayState::Delivered, DayState::Final].contains(&state))
+        (has_held || ![DayState::Delivered, DayState::Final].contains(&state))
             && traded <= due_day
             && beijing_day(self.now) <= self.last_day_of_grace(traded)
     }
@@ -153,10 +147,9 @@ impl Model {
     fn is_opening_awaited(&self, due_day: i64) -> bool {
         let Some(last) = self.days.keys().next_back() else { return false };
         let mut later = (day_number(*last) + 1..=due_day).filter_map(date_of);
-        self.has_sixteenth_rules()
-            && later.find(|date| self.is_trading_day(*date)).is_some_and(|next| {
-                beijing_day(self.now) <= self.last_day_of_grace(day_number(next))
-            })
+        later
+            .find(|date| self.is_trading_day(*date))
+            .is_some_and(|next| beijing_day(self.now) <= self.last_day_of_grace(day_number(next)))
     }
 
     fn last_day_of_grace(&self, day: i64) -> i64 {

@@ -21,10 +21,8 @@ pub(in crate::model) struct Booking {
     /// The events that the same command wrote after this one.
     events_after: u64,
     pub(in crate::model) figures: Reversible,
-    /// The document of an issuance since version 12 of the rules.
+    /// The document of an issuance.
     pub(in crate::model) document: Option<String>,
-    /// Whether a reversal leaves the document to an earlier issuance, as it does since version 13.
-    pub(super) keeps_earlier_use: bool,
     pub(in crate::model) details: BookingDetails,
     pub(in crate::model) is_reversed: bool,
 }
@@ -55,14 +53,6 @@ impl Booking {
     }
 }
 
-/// Whether a booking can be reversed only from version 16 of the rules on.
-pub(in crate::model) fn needs_details(figures: Reversible) -> bool {
-    !matches!(
-        figures,
-        Reversible::Deposit { .. } | Reversible::Fee { .. } | Reversible::Issuance { .. }
-    )
-}
-
 impl Model {
     fn booking_list(&mut self, figures: Reversible) -> &mut Vec<Booking> {
         match figures {
@@ -88,8 +78,8 @@ impl Model {
             event: None,
             events_after: 0,
             figures,
-            document: document.filter(|_| self.has_twelfth_rules()).map(str::to_owned),
-            keeps_earlier_use: self.has_thirteenth_rules(),
+            document: document.map(str::to_owned),
+
             details: BookingDetails {
                 date: date_of(beijing_day(self.now)),
                 ..BookingDetails::default()
@@ -123,16 +113,7 @@ impl Model {
     }
 
     /// The figures come from the model's own list. A node refuses a command with other figures.
-    pub(super) fn reverse(
-        &mut self,
-        event: u64,
-        stated: Reversible,
-        has_details: bool,
-        document: &str,
-    ) -> Outcome {
-        if has_details || needs_details(stated) {
-            self.check_sixteenth_rules()?;
-        }
+    pub(super) fn reverse(&mut self, event: u64, stated: Reversible, document: &str) -> Outcome {
         check_text(document, 200, "document")?;
         let Some(place) = self.booking_list(stated).iter().position(|it| it.event == Some(event))
         else {
@@ -144,7 +125,7 @@ impl Model {
         }
         let before: Vec<_> = self.banks.keys().map(|bank| (*bank, self.must_hold(*bank))).collect();
         self.undo_booking(&booking)?;
-        if let Some(date) = booking.details.date.filter(|_| has_details) {
+        if let Some(date) = booking.details.date {
             let is_repaid_today = matches!(
                 booking.figures,
                 Reversible::Payout { control: CashControl::Proceeds, .. }

@@ -80,7 +80,7 @@ impl Model {
         bases.into_iter().map(tonnes).sum()
     }
 
-    /// Under `strict`, the earlier vintages that a firm held by repo at the end of a period.
+    /// The earlier vintages that a firm held by repo at the end of a period.
     pub(in crate::model) fn held_by_repo(
         &self,
         firm: AccountId,
@@ -89,7 +89,7 @@ impl Model {
     ) -> i128 {
         let (first, last) = (day_number(first), day_number(last));
         let mut tonnes = 0;
-        for repo in self.repos.iter().filter(|it| it.terms.buyer == firm && self.is_strict()) {
+        for repo in self.repos.iter().filter(|it| it.terms.buyer == firm) {
             let Some(opened) = repo.opened_at.map(beijing_day) else { continue };
             let has_ended = repo.closed_at.is_some_and(|at| beijing_day(at) <= last);
             let was_never_returned = repo.state == RepoState::Failed && opened >= first;

@@ -1,4 +1,4 @@
-//! Under `strict`, the reserve's credit has bounds, and the purchase secures it.
+//! The reserve's credit has bounds, and the purchase secures it.
 
 use registry_ledger::{
     AccountId, BankId, Date, InstrumentCode, ParameterName as Name, Quantity, Reason, Scope,
@@ -27,14 +27,12 @@ impl Model {
         tonnes: i128,
         fen: i128,
     ) -> bool {
-        if !self.is_strict() || self.plants(Planted::CoverWithoutBounds) {
+        if self.plants(Planted::CoverWithoutBounds) {
             return true;
         }
         let limit = written::count(&self.parameter_today(Name::CoverLimit, Scope::All));
         let left = |account| i128::from(limit) * 100 - self.whole_debt(account);
-        let price = self
-            .delivered_price(trade.instrument)
-            .unwrap_or_else(|| self.close_before(trade.instrument, date));
+        let price = self.credit_price(trade.instrument);
         let band =
             self.parameter(Name::BlockBand, Scope::Instrument(trade.instrument), day_number(date));
         let (low, high) = self.around(price, &band);
@@ -56,8 +54,7 @@ impl Model {
         account: AccountId,
         field: &str,
     ) -> Result<(), Refused> {
-        if self.is_strict() && self.owes_reserve(account) && !self.plants(Planted::DebtorGivesAway)
-        {
+        if self.owes_reserve(account) && !self.plants(Planted::DebtorGivesAway) {
             return refuse(Reason::ReserveOwed, field);
         }
         Ok(())
@@ -65,7 +62,7 @@ impl Model {
 
     /// Locks what the buyer has just received with the reserve's money.
     pub(in crate::model) fn secure(&mut self, trade: &Trade) {
-        if !self.is_strict() || self.plants(Planted::CoverWithoutSecurity) {
+        if self.plants(Planted::CoverWithoutSecurity) {
             return;
         }
         let days = written::count(&self.parameter_today(Name::RepaymentDays, Scope::All));

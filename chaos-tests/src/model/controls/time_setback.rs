@@ -9,12 +9,7 @@ use crate::model::{Model, Outcome, Planted, check_text, refuse, written};
 const MINUTE_MS: i128 = 60_000;
 
 impl Model {
-    pub(in crate::model) fn has_sixteenth_rules(&self) -> bool {
-        self.later_rules >= 15
-    }
-
     pub(super) fn set_time_back(&mut self, stated: LedgerTime, document: &str) -> Outcome {
-        self.check_sixteenth_rules()?;
         check_text(document, 200, "document")?;
         let [old, new, stated] = [self.now, self.leaders_time, stated].map(|it| i128::from(it.0));
         if new < stated - 5 * MINUTE_MS || new > stated + 60 * MINUTE_MS || old <= new + MINUTE_MS {
@@ -26,7 +21,6 @@ impl Model {
         }
         self.now = self.leaders_time;
         self.last_jump = None;
-        self.no_modes_from = self.no_modes_from.map(|first| first.min(today));
         self.controls.balances.retain(|(day, _)| *day < today);
         self.carrying.forget_from(today);
         self.redate_deeds();

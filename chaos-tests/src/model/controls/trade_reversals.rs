@@ -47,7 +47,6 @@ impl Model {
         number: TradeNumber,
         document: &str,
     ) -> Outcome {
-        self.check_thirteenth_rules()?;
         check_text(document, 200, "document")?;
         let trade = self.contested_trade(date, number)?;
         let Trade { buyer, seller, buyer_bank, seller_bank, instrument, .. } = trade;
@@ -125,7 +124,7 @@ impl Model {
         let before = [trade.buyer, trade.seller].map(|party| (party, fee(self, party)));
         self.controls.reversed_trades.push((date, trade.number));
         for (party, charged) in before {
-            if self.has_sixteenth_rules() && self.fees_paid_through.get(&party) >= Some(&date) {
+            if self.fees_paid_through.get(&party) >= Some(&date) {
                 self.adjust_fees(party, fee(self, party) - charged);
             }
         }

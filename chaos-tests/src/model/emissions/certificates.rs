@@ -42,7 +42,6 @@ impl Model {
     }
 
     fn check_intensity_reader(&self, actor: &str, firm: AccountId) -> Result<(), Refused> {
-        self.check_fifteenth_rules()?;
         let has_consent = self.plant_figures.consents.iter().any(|((of, bank), until)| {
             (*of == firm && !self.is_closed(firm))
                 && institution(actor) == format!("bank/{}", bank.0)

@@ -131,11 +131,7 @@ impl Model {
         let sum: i128 = whole.map(|it| millionths(it.activity.emissions)).sum();
         let total = self.counting(firm, year).map_or(sum, |it| i128::from(it.verified.0) * MILLION);
         let tolerance = all.len() as i128 * MILLION + total / 100_000;
-        if self.has_sixteenth_rules() && (sum - total).abs() > tolerance {
-            &[]
-        } else {
-            all.as_slice()
-        }
+        if (sum - total).abs() > tolerance { &[] } else { all.as_slice() }
     }
 
     /// Checks a row's verified figures, and sorts them by installation.

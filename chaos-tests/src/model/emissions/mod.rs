@@ -40,7 +40,6 @@ fn millionths(figure: Figure) -> i128 {
 
 impl Model {
     pub(super) fn decide_emissions(&mut self, command: &EmissionsCommand) -> Outcome {
-        self.check_fifteenth_rules()?;
         match *command {
             EmissionsCommand::Declare { account, year, file_sha256, ref months } => {
                 self.declare_months(account, year, file_sha256, months)

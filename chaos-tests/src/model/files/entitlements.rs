@@ -34,7 +34,7 @@ impl Model {
     /// Makes sure that the firm's next allowances count in full.
     pub(in crate::model) fn forget_excess_recalls(&mut self, firm: AccountId, of: InstrumentCode) {
         let excess = self.still_to_recall(firm, of) - self.net_of_recalls(firm, of);
-        if self.has_sixteenth_rules() && excess > self.uncounted_recalls(firm, of) {
+        if excess > self.uncounted_recalls(firm, of) {
             self.files.uncounted.push((firm, of, excess));
             self.cap_uncounted_recalls(firm, of);
         }
@@ -56,7 +56,6 @@ impl Model {
         lines: &[CarriedSteps],
         document: &str,
     ) -> Outcome {
-        self.check_sixteenth_rules()?;
         let is_repeated = |line: &CarriedSteps| {
             let key = (line.account, line.instrument);
             lines.iter().filter(|it| (it.account, it.instrument) == key).count() > 1
@@ -115,7 +114,7 @@ impl Model {
         tonnes: i128,
         is_advance: bool,
     ) -> Result<(), Refused> {
-        let due = self.final_allocation(firm, of).filter(|_| self.has_sixteenth_rules());
+        let due = self.final_allocation(firm, of);
         if due.is_some_and(|due| is_advance || self.given(firm, of) + tonnes > due) {
             return refuse(Reason::AlreadyAllocated, "quantity_tco2e");
         }
@@ -168,8 +167,7 @@ impl Model {
         withheld: i128,
     ) {
         let Some(year) = vintage(of).and_then(ComplianceYear::from_year) else { return };
-        if self.has_sixteenth_rules()
-            && [from, to].map(|it| self.kind_of(it)) == [Some(AccountKind::Emitter); 2]
+        if [from, to].map(|it| self.kind_of(it)) == [Some(AccountKind::Emitter); 2]
             && self.final_allocation(from, of).is_none()
             && self.owed(from, year).unwrap_or(0) == 0
         {

@@ -61,19 +61,7 @@ pub(super) fn vintage_of(year: ComplianceYear) -> InstrumentCode {
 }
 
 impl Model {
-    pub(super) fn has_fifteenth_rules(&self) -> bool {
-        self.later_rules >= 14
-    }
-
-    pub(super) fn check_fifteenth_rules(&self) -> Result<(), Refused> {
-        match self.has_fifteenth_rules() {
-            true => Ok(()),
-            false => refuse(Reason::RulesVersion, "rules_version"),
-        }
-    }
-
     pub(super) fn decide_file(&mut self, command: &FileCommand) -> Outcome {
-        self.check_fifteenth_rules()?;
         match command {
             FileCommand::Begin(header) => self.begin_file(header)?,
             FileCommand::Upload { province, file, part, rows } => {

@@ -23,17 +23,13 @@ impl Model {
         subject: (AccountId, ComplianceYear),
         by_file: Option<u64>,
     ) {
-        if self.has_sixteenth_rules() {
-            let existing_files = self.files.files.iter().map(|it| it.id).collect();
-            self.files.corrections.push(Correction { subject, by_file, existing_files });
-        }
+        let existing_files = self.files.files.iter().map(|it| it.id).collect();
+        self.files.corrections.push(Correction { subject, by_file, existing_files });
     }
 
     pub(super) fn book_row_of(&mut self, file: &File, row: &FirmRow) -> RowOutcome {
         let header = &file.header;
-        if self.has_sixteenth_rules()
-            && let Some(reason) = self.conflict_with_newer_file(file, row)
-        {
+        if let Some(reason) = self.conflict_with_newer_file(file, row) {
             return Err(reason.code().to_owned());
         }
         let mut ids = (1..).map(AccountId).zip(&self.accounts);

@@ -1,8 +1,7 @@
 //! The additional commands of [`Workload::with_allowance_reversals`].
 
-use registry_ledger::{ControlsCommand, ParameterName, Quantity, Trade};
+use registry_ledger::{ControlsCommand, Quantity, Trade};
 
-use super::parameters::switch;
 use super::{Asked, Workload};
 use crate::model::Model;
 
@@ -26,14 +25,8 @@ impl Workload {
     }
 
     /// Claims a firm's free allowances and an undelivered purchase, which the next day's opening
-    /// must keep off the market. Switches the extra controls on first.
+    /// must keep off the market.
     fn recall_of_purchase(&mut self, model: &Model) -> Option<Asked> {
-        if !model.is_on(ParameterName::ExtraControls) {
-            return Some((self.officer(), switch(ParameterName::ExtraControls, "on")));
-        }
-        if !model.is_strict() {
-            return Some((self.officer(), switch(ParameterName::Controls, "strict")));
-        }
         let mut purchases: Vec<Trade> = model.waiting_trades().copied().collect();
         purchases.retain(|it| model.province_of(it.buyer).is_some());
         let Trade { buyer: account, instrument, quantity: bought, .. } =

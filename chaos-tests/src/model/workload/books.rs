@@ -25,8 +25,9 @@ impl Workload {
                 books.holdings.insert(place as usize, holding);
             }
         }
+        // An import with money is refused.
         for bank in model.banks.keys().copied() {
-            if self.rng.chance(30) {
+            if self.rng.chance(2) {
                 let amount = Fen(self.rng.between(1, 1_000_000_000));
                 let place = self.rng.below(books.cash.len() as u64 + 1);
                 books.cash.insert(place as usize, (bank, amount));

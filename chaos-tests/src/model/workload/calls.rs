@@ -1,8 +1,11 @@
 //! Small choices that every part of the workload makes.
 
-use registry_ledger::{AccountId, BankId, Date, DayState, InstrumentCode, Trade, TradeStatus};
+use registry_ledger::{
+    AccountId, AccountKind, BankId, Command, Date, DayState, InstrumentCode, Quantity, Trade,
+    TradeStatus,
+};
 
-use super::Workload;
+use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::day::Day;
 use crate::model::registration::{USCC_ALPHABET, uscc_check_character};
@@ -80,6 +83,35 @@ impl Workload {
         hash.fill_with(|| self.rng.bits() as u8);
         hash
     }
+
+    /// Mostly all or a part; now and then a tonne too many, or none.
+    pub(super) fn up_to(&mut self, most: i64) -> Quantity {
+        Quantity(match self.rng.below(24) {
+            0 => self.rng.between(-1, 0),
+            1 | 2 => most.saturating_add(1),
+            3..10 => most,
+            _ => self.rng.between(1, (most / 2).max(1)),
+        })
+    }
+
+    /// Now and then a number that nothing has.
+    pub(super) fn or_unknown(&mut self, number: u64) -> u64 {
+        if self.rng.chance(4) { [0, u64::MAX][self.rng.below(2) as usize] } else { number }
+    }
+
+    /// Now and then any other account.
+    pub(super) fn or_stranger(&mut self, model: &Model, account: AccountId) -> AccountId {
+        self.some_account(model).filter(|_| self.rng.chance(5)).unwrap_or(account)
+    }
+
+    pub(super) fn some_emitter(&mut self, model: &Model) -> Option<AccountId> {
+        let assigned = self.some_account_of_kind(model, AccountKind::Emitter, true);
+        assigned.or_else(|| self.some_account_of_kind(model, AccountKind::Emitter, false))
+    }
+}
+
+pub(super) fn by_firm(account: AccountId, command: Command) -> Asked {
+    (format!("firm/{}", account.0), command)
 }
 
 /// The newest day.

@@ -2,12 +2,12 @@
 
 use registry_ledger::{
     CarryOverCommand as Asking, CarryOverFigures, CarryOverState, Command, DayState,
-    InstrumentCode, ParameterName as Name, Quantity, Sector,
+    ParameterName as Name, Quantity, Sector,
 };
 
+use super::calls::by_firm;
 use super::compliance::registered;
 use super::parameters::row;
-use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{beijing_day, date_of, day_number};
@@ -21,7 +21,6 @@ impl Workload {
             0..9 => self.apply_to_carry(model),
             9 | 10 => self.decline_to_carry(model),
             11..16 => self.process(model),
-            16 => return self.convert(model),
             _ => None,
         };
         asked.or_else(|| self.fix_limits(model))
@@ -117,15 +116,6 @@ impl Workload {
         }
         let left = model.left_of_limit(account, to).map_or(all, fits);
         let quantity = self.up_to(all.min(left).max(1));
-        Some(by_firm(account, Command::CarryOver(Asking::Apply { account, from, to, quantity })))
-    }
-
-    /// 2019 and 2020 are one instrument, for whoever holds it.
-    fn convert(&mut self, model: &Model) -> Option<Asked> {
-        let (from, to) = (InstrumentCode::parse("CEA-2019")?, InstrumentCode::parse("CEA-2020")?);
-        let mut some = (0..8).filter_map(|_| self.some_account(model));
-        let account = some.find(|account| registered(model, *account, from) > 0)?;
-        let quantity = self.up_to(registered(model, account, from));
         Some(by_firm(account, Command::CarryOver(Asking::Apply { account, from, to, quantity })))
     }
 

@@ -2,11 +2,10 @@
 
 use registry_ledger::{
     AccountId, BankEntry, BankId, BankReference, Command, Date, Fen, HeldReason, OpenWithdrawal,
-    ParameterName, TradeStatus,
+    TradeStatus,
 };
 
 use super::calls::last_day;
-use super::parameters::switch;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{beijing_day, date_of};
@@ -77,7 +76,7 @@ impl Workload {
             }
         };
         let payment = Command::Payment { reference, booking: Box::new(booking) };
-        if !(comes && model.has_sixteenth_rules() && self.rng.chance(50)) {
+        if !(comes && self.rng.chance(50)) {
             return payment;
         }
         let age_days = *self.rng.pick(&[-1, 0, 1, 1, 1, 2, 5, 366, 367]).expect("an age");
@@ -161,7 +160,7 @@ impl Workload {
         let yesterday = date_of(beijing_day(model.now) - 1)?;
         let as_of =
             if self.rng.chance(50) { yesterday.max(last.unwrap_or(yesterday)) } else { today };
-        let must = i64::try_from(model.must_hold(bank)).ok()?;
+        let must = i64::try_from(model.had_to_hold(bank, as_of)).ok()?;
         let balance = Fen(if self.rng.chance(70) { must } else { self.rng.between(0, i64::MAX) });
         Some((format!("bank/{}", bank.0), Command::ReportBalance { bank, as_of, balance }))
     }
@@ -295,17 +294,18 @@ impl Workload {
         (!for_cash).then(|| Command::UseReserve { date, number, document: "x".to_owned() })
     }
 
-    /// A bank reports its balance, or one fen less, while `short-bank-hold` is on.
+    /// A bank reports its balance, or one fen less, and corrects the report after a withdrawal.
     pub(super) fn withdrawal_at_short_bank(&mut self, model: &Model) -> Option<Asked> {
         let (account, bank, amount) = self.some_money(model)?;
         let as_of = self.day_from_today(model, 0)?;
         let expected = i64::try_from(model.had_to_hold(bank, as_of)).ok()?;
         let balance = Fen(expected - self.rng.between(0, 1));
+        let report =
+            |balance| (format!("bank/{}", bank.0), Command::ReportBalance { bank, as_of, balance });
         let calls = vec![
-            (self.officer(), switch(ParameterName::ShortBankHold, "on")),
-            (format!("bank/{}", bank.0), Command::ReportBalance { bank, as_of, balance }),
+            report(balance),
             (self.officer(), Command::RequestWithdrawal { account, bank, amount }),
-            (self.officer(), switch(ParameterName::ShortBankHold, "off")),
+            report(Fen(expected)),
         ];
         self.in_a_row(calls)
     }

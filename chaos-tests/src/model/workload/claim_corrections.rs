@@ -8,10 +8,10 @@ use crate::model::pledges::pledgee_of;
 use crate::model::positions::fits;
 
 impl Workload {
-    /// Returns a workload under the newest rules in which banks also correct their claims.
+    /// Returns a workload in which banks also correct their claims.
     #[must_use]
     pub fn with_claim_corrections(seed: u64) -> Self {
-        Self { claim_percent: Some(10), ..Self::with_newest_rules(seed) }
+        Self { claim_percent: Some(10), ..Self::with_all_topics(seed) }
     }
 
     /// Corrects a claim to an amount at or just above one of the rule's limits.
@@ -23,12 +23,11 @@ impl Workload {
             model.pledges.contracts.iter().filter(|it| it.recognised() && it.claim > 0).collect();
         let contract = *self.rng.pick(&claimed)?;
         let principal = contract.terms.principal.0;
-        let stated = model.controls.ceilings.get(&contract.id).map(|it| it.0);
         let limits: [i64; 4] = [
             fits(contract.claim - contract.due()),
             fits(contract.claim),
             (principal - 1) / 10,
-            stated.unwrap_or(principal.saturating_mul(2)),
+            model.controls.ceilings[&contract.id].0,
         ];
         let limit = *self.rng.pick(&limits)?;
         let claim = Fen(limit.saturating_add(self.rng.chance(50).into()));

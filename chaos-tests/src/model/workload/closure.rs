@@ -39,7 +39,7 @@ impl Workload {
         first.flatten().or_else(|| self.queued.pop())
     }
 
-    fn close(&mut self, model: &Model, account: AccountId) -> Asked {
+    pub(super) fn close(&mut self, model: &Model, account: AccountId) -> Asked {
         let successor = match self.rng.below(20) {
             0 => Some(account),
             1 => self.nobody(model),
@@ -53,17 +53,17 @@ impl Workload {
 
     /// Something other than tonnes, which most accounts have.
     fn hinder(&mut self, model: &Model, account: AccountId) -> Option<Asked> {
-        if model.has_sixteenth_rules() && self.rng.chance(20) {
+        if self.rng.chance(20) {
             return (0..20).find_map(|_| self.repo_offer_to(model, account));
         }
-        if model.has_thirteenth_rules() && self.rng.chance(20) {
+        if self.rng.chance(20) {
             let (province, document) = (self.some_province()?, self.document());
             let assignment = ComplianceCommand::AssignProvince { account, province, document };
             let claim = self.pending_recall(model, account)?;
             let calls = vec![(self.officer(), Command::Compliance(assignment)), claim];
             return self.in_a_row(calls);
         }
-        match self.rng.below(if model.has_rules_v9() { 12 } else { 9 }) {
+        match self.rng.below(12) {
             9.. if model.kind_of(account) == Some(AccountKind::Emitter) => {
                 self.new_item(model, account)
             }

@@ -1,6 +1,6 @@
 //! What maker and checker do.
 
-use registry_ledger::{Approval, ClusterCommand, Command, ProposalId};
+use registry_ledger::{Approval, ClusterCommand, Command, ProposalId, RULES_KNOWN};
 use sha2::{Digest as _, Sha256};
 
 use super::calls::last_day;
@@ -8,6 +8,10 @@ use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::DAY_MS;
 use crate::model::control::Waiting;
+
+fn activation(rules_version: u32) -> Command {
+    Command::Cluster(ClusterCommand::ActivateRules { rules_version, document: "notice".to_owned() })
+}
 
 impl Workload {
     /// Proposes something, or does something with what waits.
@@ -35,10 +39,10 @@ impl Workload {
             (1, Some(day)) => Command::ResumeDay(day.date),
             (2, _) => self.load_accounts(model),
             (3, Some(day)) => Command::ClearDay(day.date),
-            (9, _) if self.rng.chance(50) => self.activation(model),
+            (9, _) if self.rng.chance(20) => activation(RULES_KNOWN),
             (9, _) => self.account_change(model).unwrap_or(Command::ExpireDue),
             (8, _) if self.rng.chance(50) => {
-                self.seventh_rules_call(model).map_or(Command::ExpireDue, |(_, asked)| asked)
+                self.parameter_or_help_call(model).map_or(Command::ExpireDue, |(_, asked)| asked)
             }
             (7, _) if self.rng.chance(50) => {
                 let asked = self.own_money_call(model);
@@ -61,34 +65,23 @@ impl Workload {
         (officer, Command::Propose { content, time_to_live_ms })
     }
 
-    /// The next version of the rules; the last one again when all are in force.
-    pub(super) fn activation(&mut self, model: &Model) -> Command {
-        let rules_version = (model.later_rules + 2).min(self.last_rules);
-        // Never blank: a market that begins by later rules waits for this approval.
-        let document = format!("notice {}", self.text(190));
-        Command::Cluster(ClusterCommand::ActivateRules { rules_version, document })
-    }
-
-    /// Puts the rules by which the market begins in force, step by step; none when they are.
-    pub(super) fn first_rules(&mut self, model: &Model) -> Option<Asked> {
-        if model.later_rules + 1 >= self.first_rules {
-            return None;
-        }
-        if let Some(waiting) = model.waiting.first().filter(|open| open.expires_at > model.now) {
-            let checker = "registry/officer-2".to_owned();
-            let command = self.proposed.get(&waiting.content).cloned()?;
-            let approval = Approval {
-                proposal: waiting.id,
-                content_sha256: Sha256::digest(&waiting.content).into(),
-                content: Some((waiting.content.clone(), Box::new(command))),
-            };
-            return Some((checker, Command::Approve(approval)));
-        }
-        let activation = self.activation(model);
-        let content = format!("{activation:?}").into_bytes();
-        self.proposed.insert(content.clone(), activation);
-        let maker = "registry/officer-1".to_owned();
-        Some((maker, Command::Propose { content, time_to_live_ms: DAY_MS }))
+    /// Proposes or approves the next version of the rules. Nothing else happens in between,
+    /// because the model knows only the newest rules.
+    pub(super) fn founding_step(&mut self, model: &Model) -> Asked {
+        let Some(waiting) = model.waiting.first() else {
+            let command = activation(model.activations + 2);
+            let content = format!("{command:?}").into_bytes();
+            self.proposed.insert(content.clone(), command);
+            let propose = Command::Propose { content, time_to_live_ms: DAY_MS };
+            return ("registry/officer-1".to_owned(), propose);
+        };
+        let command = Box::new(self.proposed[&waiting.content].clone());
+        let approval = Approval {
+            proposal: waiting.id,
+            content_sha256: Sha256::digest(&waiting.content).into(),
+            content: Some((waiting.content.clone(), command)),
+        };
+        ("registry/officer-2".to_owned(), Command::Approve(approval))
     }
 
     /// Something about a pledge or a freeze, whether it needs a checker or not.

@@ -5,10 +5,9 @@ use registry_ledger::{
     FreePosition, LedgerTime, ParameterName as Name, Quantity, Reversible, Sector, SurrenderState,
 };
 
-use super::calls::last_day_in;
+use super::calls::{by_firm, last_day_in};
 use super::compliance::{registered, still_owed};
 use super::parameters::{COVER_LIMITS, switch};
-use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{DAY_MS, beijing_midnight_ms};
@@ -26,20 +25,14 @@ const IDENTITIES: [&str; 5] = [
 ];
 
 impl Workload {
-    /// Rare before version 12 of the rules, which refuses all of it.
-    pub(super) fn twelfth_rules_call(&mut self, model: &Model) -> Option<Asked> {
-        if !model.has_twelfth_rules() {
-            return if self.rng.below(1_000) == 0 { self.sectors(model) } else { None };
-        }
-        if let Some(asked) = self.switch_controls(model) {
-            return Some(asked);
-        }
+    pub(super) fn controls_call(&mut self, model: &Model) -> Option<Asked> {
         match self.rng.below(400) {
             0..7 => self.reversal(model),
             7..11 => self.excess(model),
             11..19 => self.secured_debt(model),
             19..23 => self.shortening(model),
-            23..25 => self.ceiling(model),
+            23 => self.ceiling(model),
+            24 => self.fixed_control(),
             25..28 => self.sectors(model),
             28..31 => self.person(model),
             31..33 => self.repeated_document(model),

@@ -21,9 +21,8 @@ impl Workload {
         }
     }
 
-    /// Terms are rare before version 13 of the rules, which rejects them.
     pub(super) fn freeze_terms(&mut self, model: &Model) -> FreezeTerms {
-        if !self.rng.chance(if model.has_thirteenth_rules() { 60 } else { 1 }) {
+        if self.rng.chance(40) {
             return FreezeTerms::default();
         }
         let expires_on = self.last_day_of_freeze(model).filter(|_| self.rng.chance(80));

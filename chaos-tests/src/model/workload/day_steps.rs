@@ -42,7 +42,7 @@ impl Workload {
             DayState::Confirmed => ("node/11".to_owned(), self.delivery_step(&day)),
             DayState::Delivered => self.delivered_step(model, &day),
             DayState::Final | DayState::Suspended => {
-                if let Some(objection) = self.late_objection(model, &day) {
+                if let Some(objection) = self.late_objection(&day) {
                     return (officer, objection);
                 }
                 let early = self.rng.chance(10).then(|| self.early_carry_over(model)).flatten();
@@ -52,7 +52,7 @@ impl Workload {
     }
 
     /// One to a final day, often of who has objected before, or its answer.
-    fn late_objection(&mut self, model: &Model, day: &Day) -> Option<Command> {
+    fn late_objection(&mut self, day: &Day) -> Option<Command> {
         let date = day.date;
         if let Some(account) = day.objections.first().copied() {
             let resolution = self.letter();
@@ -63,7 +63,7 @@ impl Workload {
             });
         }
         let account = day.objected.last().copied().or(day.counted().first().map(|it| it.seller))?;
-        let objects = model.has_rules_v9() && self.rng.chance(35);
+        let objects = self.rng.chance(35);
         objects.then(|| Command::RaiseObjection { date, account, text: self.letter() })
     }
 
@@ -80,7 +80,7 @@ impl Workload {
         };
         self.advance_to_morning(date);
         self.chunks_wanted = self.rng.below(16) as u32;
-        let topup_window_ms = match model.has_extra_controls() && self.rng.chance(40) {
+        let topup_window_ms = match self.rng.chance(40) {
             true => self.rng.between(1_799_999, 1_800_000),
             false => self.rng.between(1, 7 * DAY_MS),
         };
@@ -119,7 +119,7 @@ impl Workload {
         let date = day.date;
         let accepted = self.some_trade(day, |status| status == TradeStatus::Accepted);
         let manifest = Command::SubmitManifest { date, manifest: model.manifest(date) };
-        if model.has_sixteenth_rules() && self.rng.chance(30) {
+        if self.rng.chance(30) {
             let trades = self.chunk_trades(model, day);
             return Command::SubmitTrades(Chunk {
                 date,
@@ -194,10 +194,7 @@ impl Workload {
             let later = self.rng.between(1, 5_000);
             self.advance_to(deadline.0 + later);
         }
-        if over
-            && model.has_rules_v9()
-            && let Some(asked) = self.before_default(model, day)
-        {
+        if over && let Some(asked) = self.before_default(model, day) {
             return asked;
         }
         if over {

@@ -8,8 +8,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::{Asked, Workload};
 use crate::model::Model;
-use crate::model::actors::is_open_to_officers;
-use crate::model::deeds::{Deed, DeedKind};
+use crate::model::actors::{is_officer, is_open_to_officers};
+use crate::model::deeds::Deed;
 
 /// Maker and checker.
 type Two = [String; 2];
@@ -19,16 +19,10 @@ pub(super) fn officers() -> Two {
 }
 
 impl Workload {
-    /// A command in the hands of those whom the rules in force ask for.
+    /// A command in the hands of those whom the rules ask for.
     pub(super) fn handed_in(&mut self, model: &Model, (actor, command): Asked) -> Asked {
         if matches!(command, Command::Propose { .. } | Command::Approve(_)) {
             return (actor, command);
-        }
-        if !model.has_eighth_rules() {
-            // No leader would propose it, and only the rules of pledges look at who asks.
-            let too_early = self.representative(actor.clone(), 2);
-            let is_refused = matches!(command, Command::Pledge(_));
-            return (if is_refused { too_early } else { actor }, command);
         }
         if let Command::Compliance(transfer @ ComplianceCommand::Transfer { .. }) = command {
             return self.reorganise(model, transfer);
@@ -36,16 +30,21 @@ impl Workload {
         let Some(deed) = model.deed(&command) else {
             return (self.representative(actor, 40), command);
         };
+        let is_representative = model.own_limits(deed.account).is_some() && self.rng.chance(70);
+        let actor = if is_representative && is_officer(&actor) {
+            format!("firm/{}", deed.account.0)
+        } else {
+            actor
+        };
         let percent = match model.needs_second_person(&actor, &deed) {
-            true => 85,
+            true => 92,
+            false if model.own_limits(deed.account).is_none() => 85,
             false if model.is_beyond_limits(&deed) => 50,
             false => 6,
         };
         if self.rng.chance(percent) {
             return self.order(model, &deed, command);
         }
-        let by_holder = deed.kind == DeedKind::Cancellation && self.rng.chance(80);
-        let actor = if by_holder { format!("firm/{}", deed.account.0) } else { actor };
         (self.representative(actor, 40), command)
     }
 
@@ -71,7 +70,7 @@ impl Workload {
     }
 
     pub(super) fn order(&mut self, model: &Model, deed: &Deed, command: Command) -> Asked {
-        let other = self.rng.chance(3).then(|| self.some_account(model)).flatten();
+        let other = self.rng.chance(2).then(|| self.some_account(model)).flatten();
         let account = other.unwrap_or(deed.account);
         let two = self.pair(account, is_open_to_officers(&command));
         let order = HolderCommand::Order { account, command: Box::new(command) };
@@ -80,15 +79,15 @@ impl Workload {
 
     fn pair(&mut self, account: AccountId, open_to_officers: bool) -> Two {
         let of_firm = |suffix: &str| format!("firm/{}{suffix}", account.0);
-        match self.rng.below(24) {
+        match self.rng.below(60) {
             0 => [of_firm("-a"), self.officer()],
             1 => [self.officer(), of_firm("-a")],
             // Another firm, whose number begins with this one's.
             2 => [of_firm("-a"), of_firm("0-b")],
             3 => [of_firm("-a"), of_firm("-a")],
             4 => officers(),
-            5..11 if open_to_officers => officers(),
-            11..15 => [of_firm(""), of_firm("-b")],
+            5..20 if open_to_officers => officers(),
+            20..30 => [of_firm(""), of_firm("-b")],
             _ => [of_firm("-a"), of_firm("-b")],
         }
     }

@@ -5,9 +5,9 @@ use registry_ledger::{
     AccountId, AccountKind, Command, DayState, Fen, FreePosition, ParameterName as Name, Quantity,
 };
 
+use super::calls::by_firm;
 use super::compliance::registered;
 use super::parameters::switch;
-use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::day::{Day, amount};

@@ -8,9 +8,9 @@ use registry_ledger::{
     Signed,
 };
 
+use super::calls::by_firm;
 use super::deciders::officers;
 use super::files::firms_of;
-use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{beijing_day, date_of};
@@ -36,10 +36,10 @@ pub(super) fn sign(model: &Model, entry: &mut Entry) {
 }
 
 impl Workload {
-    /// Returns a workload under the newest rules in which firms also have installations.
+    /// Returns a workload in which firms also have installations.
     #[must_use]
     pub fn with_emissions(seed: u64) -> Self {
-        Self { has_installations: true, ..Self::with_newest_rules(seed) }
+        Self { has_installations: true, ..Self::with_all_topics(seed) }
     }
 
     pub(super) fn emissions_call(&mut self, model: &Model) -> Option<Asked> {

@@ -6,10 +6,10 @@ use super::{Asked, Workload};
 use crate::model::Model;
 
 impl Workload {
-    /// Returns a workload under the newest rules in which officers record earlier allocations.
+    /// Returns a workload in which officers record earlier allocations.
     #[must_use]
     pub fn with_carried_entitlements(seed: u64) -> Self {
-        Self { carried_percent: Some(4), ..Self::with_newest_rules(seed) }
+        Self { carried_percent: Some(4), ..Self::with_all_topics(seed) }
     }
 
     pub(super) fn carried_entitlement_call(&mut self, model: &Model) -> Option<Asked> {

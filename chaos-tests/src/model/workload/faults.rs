@@ -64,11 +64,10 @@ impl Workload {
         let state = model.days[&date].state;
         let command = self.any_day_command(model, date, number)?;
         let right: &[DayState] = match &command {
-            Command::SubmitTrades(_) if model.has_sixteenth_rules() => {
+            Command::SettleTrade { .. } => &[DayState::Open],
+            Command::SubmitTrades(_) | Command::SubmitManifest { .. } => {
                 &[DayState::Open, DayState::Disputed]
             }
-            Command::SubmitTrades(_) | Command::SettleTrade { .. } => &[DayState::Open],
-            Command::SubmitManifest { .. } => &[DayState::Open, DayState::Disputed],
             Command::ClearDay(_) => &[DayState::Closed],
             Command::ConfirmClearing { .. } => &[DayState::Cleared],
             Command::AmendTrade { .. } => &[DayState::Disputed],

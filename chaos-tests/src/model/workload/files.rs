@@ -45,13 +45,7 @@ pub(super) fn firms_of(model: &Model, province: ProvinceCode) -> Vec<AccountId> 
 }
 
 impl Workload {
-    /// These commands are rare before version 15, which rejects them.
-    pub(super) fn fifteenth_rules_call(&mut self, model: &Model) -> Option<Asked> {
-        if !model.has_fifteenth_rules() {
-            let province = ProvinceCode::from_code(42)?;
-            let discard = by_province(province, FileCommand::Discard { province, file: 1 });
-            return (model.has_fourteenth_rules() && self.rng.chance(1)).then_some(discard);
-        }
+    pub(super) fn file_or_product_call(&mut self, model: &Model) -> Option<Asked> {
         match self.rng.below(100) {
             0..11 => self.file_call(model),
             11 => self.undertaking_call(model),

@@ -13,13 +13,11 @@ use crate::model::Model;
 use crate::model::pledges::{Contract, pledgee_of, pledgor_of};
 
 impl Workload {
-    /// Now and then what came with the eighth version of the rules; seldom before, when all
-    /// of it is refused.
-    pub(super) fn eighth_rules_call(&mut self, model: &Model) -> Option<Asked> {
+    pub(super) fn holder_call(&mut self, model: &Model) -> Option<Asked> {
         if std::mem::take(&mut self.closing) {
             return self.close_idle(model, model.last_account());
         }
-        if self.rng.below(1_000) >= if model.has_eighth_rules() { 70 } else { 3 } {
+        if !self.rng.chance(7) {
             return None;
         }
         match self.rng.below(100) {
@@ -28,7 +26,7 @@ impl Workload {
             54..70 => self.closure_call(model),
             70..74 => Some(self.person_call(model)),
             74..81 => self.emitter_transfer(model),
-            81..86 if model.has_eighth_rules() => self.some_order(model),
+            81..86 => self.some_order(model),
             _ => self.claim_call(model),
         }
     }
@@ -70,7 +68,7 @@ impl Workload {
     }
 
     fn maybe_a_deed(&mut self, model: &Model) -> Option<Asked> {
-        let command = match self.rng.below(if model.has_rules_v9() { 14 } else { 12 }) {
+        let command = match self.rng.below(14) {
             12 => return self.apply_with_offset(model),
             13 => {
                 let house = self.some_house(model)?;
@@ -154,7 +152,7 @@ impl Workload {
     }
 
     /// Mostly the pledgor brings enough money to the pledgee, and first offers a fen too much.
-    fn claim_call(&mut self, model: &Model) -> Option<Asked> {
+    pub(super) fn claim_call(&mut self, model: &Model) -> Option<Asked> {
         let of: fn(&Contract) -> bool = if self.rng.chance(95) { is_in_default } else { |_| true };
         let contract = self.some_of_kind(model, of)?;
         let payment = self.claim_payment(&contract);

@@ -1,4 +1,4 @@
-//! The commands of the ninth version of the rules at the ends of every range.
+//! Offsets, carry-overs, locks, auctions and fees at the ends of every range.
 
 use registry_ledger::{
     AuctionNotice, AuctionSide, CarryOverCommand, CarryOverFigures, Command, Date, EarlierTotals,

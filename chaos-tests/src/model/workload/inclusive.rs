@@ -22,6 +22,19 @@ impl Workload {
         Command::Inclusive(InclusiveCommand::GrantQuota { platform, grams, document })
     }
 
+    /// A new platform opens two accounts with a quota of two kilograms, or of one gram less.
+    pub(super) fn small_platform(&mut self, model: &Model) -> Option<Asked> {
+        let platform = format!("small-{}", model.platform_names().len());
+        let (grams, document) = (Grams(self.rng.between(1_999, 2_000)), self.document());
+        let grant = InclusiveCommand::GrantQuota { platform: platform.clone(), grams, document };
+        let owners = [1, 2].map(|byte| OwnerId(std::array::from_fn(|_| byte))).to_vec();
+        let actor = format!("platform/{platform}");
+        let opening = InclusiveCommand::OpenAccounts { platform, owners };
+        let calls =
+            vec![(self.officer(), Command::Inclusive(grant)), (actor, Command::Inclusive(opening))];
+        self.in_a_row(calls)
+    }
+
     /// A valid command, if there is one now.
     pub(super) fn inclusive_call(&mut self, model: &Model) -> Option<Asked> {
         let platform = self.rng.pick(model.platform_names())?.clone();

@@ -2,7 +2,7 @@
 
 use registry_ledger::{AccountId, AccountKind, Command, LockCommand, LockState};
 
-use super::rules_v9::by_firm;
+use super::calls::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 

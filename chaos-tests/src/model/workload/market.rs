@@ -1,9 +1,11 @@
 //! What goes on whether or not a day is being settled.
 
 use registry_ledger::{
-    AccountKind, BankId, Command, Date, Fen, FreePosition, InstrumentCode, Price, Quantity,
+    AccountKind, BankId, Command, Date, Fen, FreePosition, InstrumentCode, ParameterName, Price,
+    Quantity,
 };
 
+use super::parameters::switch;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{DAY_MS, date_of};
@@ -22,6 +24,9 @@ impl Workload {
         {
             return (officer, self.register(model));
         }
+        if model.parameters.is_empty() && self.rng.chance(10) {
+            return (officer, switch(ParameterName::Repos, "on"));
+        }
         if banks < 3 || (roll < 4 && banks < BANKS.len()) {
             let bank = BankId(BANKS[banks]);
             return (officer, Command::OpenBank { bank, name: self.text(200) });
@@ -35,10 +40,8 @@ impl Workload {
             return (officer, Command::SetHolidays(self.holidays()));
         }
         let asked = match roll {
-            10 if model.later_rules >= 5 => {
-                self.account_change(model).map(|it| (self.officer(), it))
-            }
-            10..40 => self.deposit(model),
+            10 => self.account_change(model).map(|it| (self.officer(), it)),
+            11..40 => self.deposit(model),
             40..65 => self.issue(model),
             _ => self.move_holding(model),
         };
@@ -47,8 +50,8 @@ impl Workload {
 
     fn register(&mut self, model: &Model) -> Command {
         let mut codes = INSTRUMENTS.map(|text| InstrumentCode::parse(text).expect("a code"));
-        // Since the ninth version of the rules the third is refused, and so mostly comes last.
-        if model.has_rules_v9() && self.rng.chance(85) {
+        // The third is refused, and so mostly comes last.
+        if self.rng.chance(85) {
             codes[2..].rotate_left(1);
         }
         let mut new = codes.into_iter().filter(|code| !model.instruments.contains_key(code));

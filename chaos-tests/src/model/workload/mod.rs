@@ -23,9 +23,9 @@ mod delays;
 mod emissions;
 mod entitlements;
 mod entrusted;
-mod extra_controls;
 mod faults;
 mod files;
+mod focus;
 mod freezes;
 mod help;
 mod holders;
@@ -46,6 +46,7 @@ mod pledge_faults;
 mod pledge_products;
 mod pledges;
 mod pre_trade;
+mod procedure;
 mod proofs;
 mod publication;
 mod remedies;
@@ -53,10 +54,8 @@ mod repo;
 mod restrictions;
 mod reversals;
 mod roster;
-mod rules_v9;
 mod searches;
 mod staff;
-mod strict;
 mod time_setback;
 mod trade_faults;
 mod trades;
@@ -64,22 +63,33 @@ mod trades;
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, Command, Date, Entry, FirmRow, Genesis, LedgerTime, Member, RULES_KNOWN, Request,
+    AccountId, Command, Date, Entry, FirmRow, Genesis, LedgerTime, Member, Request,
 };
 use sha2::{Digest as _, Sha256};
 
 use super::calendar::{DAY_MS, beijing_midnight_ms};
 use super::{Model, Rng};
 
+use focus::FOCUSES;
 pub use hostile::hostile_command;
 
 /// Who asks, and what.
 type Asked = (String, Command);
 
-/// The last version of the rules under which officers could switch the controls off.
-const LAST_RULES_WITH_MODES: u32 = 16;
-/// The length of a market's life with modes, which leaves days, loans and pledges open.
-const REQUESTS_BEFORE_UPGRADE: u64 = 800;
+/// Sometimes chooses a command about one part of the registry.
+type Topic = fn(&mut Workload, &Model) -> Option<Asked>;
+
+const TOPICS: [Topic; 7] = [
+    Workload::holder_call,
+    Workload::side_business_call,
+    Workload::controls_call,
+    Workload::remedy_call,
+    Workload::pre_trade_call,
+    Workload::file_or_product_call,
+    Workload::reversal_call,
+];
+/// The requests that found the registry, and open and fund its first accounts.
+const SETUP_REQUESTS: u64 = 170;
 
 /// A seeded stream of log entries.
 #[derive(Clone, Debug)]
@@ -98,10 +108,9 @@ pub struct Workload {
     sent: Vec<Entry>,
     /// Until so many requests were made, expired answers may not be forgotten yet.
     forgetting_until: u64,
-    /// The version of the rules by which the market begins.
-    first_rules: u32,
-    /// The newest version of the rules that the workload activates.
-    last_rules: u32,
+    /// The topics that the market has beside its ordinary business.
+    topics: Vec<Topic>,
+    focus: Option<Topic>,
     reverses_allowances: bool,
     has_installations: bool,
     /// The share of banks' and provinces' commands that named staff send.
@@ -134,15 +143,9 @@ impl Workload {
     pub fn new(seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let clock_ms = 1_626_397_200_000 + DAY_MS * rng.between(0, 1_000);
-        let first_rules = match rng.below(12) {
-            0..3 => 1,
-            3 => 7,
-            4 | 5 => 8,
-            6 => 9,
-            7 => 12,
-            8 => 14,
-            _ => LAST_RULES_WITH_MODES,
-        };
+        // A market with fewer topics gets further with each of them, and settles more days.
+        let percent = [25, 60, 100][rng.below(3) as usize];
+        let topics = TOPICS.into_iter().filter(|_| rng.chance(percent)).collect();
         Self {
             rng,
             term: 1,
@@ -155,8 +158,8 @@ impl Workload {
             chunks_wanted: 3,
             sent: Vec::new(),
             forgetting_until: 0,
-            first_rules,
-            last_rules: LAST_RULES_WITH_MODES,
+            topics,
+            focus: Some(FOCUSES[(seed % FOCUSES.len() as u64) as usize]),
             reverses_allowances: false,
             has_installations: false,
             staff_percent: 0,
@@ -173,32 +176,24 @@ impl Workload {
         }
     }
 
-    /// Lets the workload reach the rules without modes. An even seed activates them before the first
-    /// booking, and an odd seed while the market runs.
+    /// Returns a workload that has every topic and no focus, whatever its seed.
     #[must_use]
-    pub fn ending_modes(self, seed: u64) -> Self {
-        let first_rules = if seed.is_multiple_of(2) { RULES_KNOWN } else { self.first_rules };
-        Self { first_rules, last_rules: RULES_KNOWN, ..self }
+    pub fn with_all_topics(seed: u64) -> Self {
+        Self { topics: TOPICS.to_vec(), focus: None, ..Self::new(seed) }
     }
 
-    /// Returns a workload that activates all versions with modes before its first booking.
-    #[must_use]
-    pub fn with_newest_rules(seed: u64) -> Self {
-        Self { first_rules: LAST_RULES_WITH_MODES, ..Self::new(seed) }
-    }
-
-    /// Returns a workload under the newest rules that also reverses allocations, recalls,
+    /// Returns a workload that also reverses allocations, recalls,
     /// surrenders and taken locks. The other workloads omit these reversals, because every
     /// additional random choice moves their rare cases to other seeds.
     #[must_use]
     pub fn with_allowance_reversals(seed: u64) -> Self {
-        Self { reverses_allowances: true, ..Self::with_newest_rules(seed) }
+        Self { reverses_allowances: true, ..Self::with_all_topics(seed) }
     }
 
-    /// Returns a workload under the newest rules in which banks also search for encumbrances.
+    /// Returns a workload in which banks also search for encumbrances.
     #[must_use]
     pub fn with_searches(seed: u64) -> Self {
-        Self { search_percent: 20, ..Self::with_newest_rules(seed) }
+        Self { search_percent: 20, ..Self::with_all_topics(seed) }
     }
 
     /// Lets bytes decide what comes next: [`Rng::steer`].
@@ -214,7 +209,7 @@ impl Workload {
 
     /// The next command, given how the market stands.
     pub fn next_entry(&mut self, model: &Model) -> Entry {
-        if !self.sent.is_empty() && self.rng.chance(7) {
+        if model.is_founded() && !self.sent.is_empty() && self.rng.chance(7) {
             return self.sent_again(model);
         }
         let (actor, command) = self.ask(model);
@@ -234,6 +229,16 @@ impl Workload {
     }
 
     fn ask(&mut self, model: &Model) -> Asked {
+        if !model.bootstrapped {
+            return if self.rng.chance(50) {
+                self.genesis()
+            } else {
+                (self.officer(), self.open_account())
+            };
+        }
+        if !model.is_founded() {
+            return self.founding_step(model);
+        }
         let asked = self.choose(model);
         let asked = self.under_controls(model, asked);
         let asked = self.handed_in(model, asked);
@@ -241,32 +246,13 @@ impl Workload {
     }
 
     fn choose(&mut self, model: &Model) -> Asked {
-        if !model.bootstrapped {
-            return if self.rng.chance(50) { self.genesis() } else { self.market_call(model) };
-        }
-        if model.days.is_empty()
-            && let Some(asked) = self.first_rules(model)
-        {
-            return asked;
-        }
-        if model.has_no_modes() && model.days.is_empty() && self.requests < 200 {
-            // Banks and instruments need a second officer, whose approval is in the queue.
-            return self.queued.pop().unwrap_or_else(|| self.market_call(model));
-        }
-        if model.days.is_empty() && self.requests < 120 {
-            return self.market_call(model);
-        }
         if let Some(asked) = self.queued.pop() {
             return asked;
         }
-        let is_upgrade_due = model.later_rules + 1 < self.last_rules
-            && self.last_rules > LAST_RULES_WITH_MODES
-            && self.requests > REQUESTS_BEFORE_UPGRADE;
-        if is_upgrade_due {
-            let activation = self.activation(model);
-            return self.by_two(model, deciders::officers(), activation);
+        if model.days.is_empty() && self.requests < SETUP_REQUESTS {
+            return self.market_call(model);
         }
-        if let Some(asked) = self.end_delay(model) {
+        if let Some(asked) = self.continue_delay(model) {
             return asked;
         }
         if let Some(asked) =
@@ -285,28 +271,13 @@ impl Workload {
         if let Some(asked) = self.search_call(model).or_else(|| self.roster_call(model)) {
             return asked;
         }
-        if let Some(asked) = self.eighth_rules_call(model) {
+        if let Some(asked) = self.focus_call(model) {
             return asked;
         }
-        if let Some(asked) = self.rules_v9_call(model) {
+        if let Some(asked) = self.topics.clone().into_iter().find_map(|topic| topic(self, model)) {
             return asked;
         }
-        if let Some(asked) = self.twelfth_rules_call(model) {
-            return asked;
-        }
-        if let Some(asked) = self.thirteenth_rules_call(model) {
-            return asked;
-        }
-        if let Some(asked) = self.pre_trade_call(model) {
-            return asked;
-        }
-        if let Some(asked) = self.fifteenth_rules_call(model) {
-            return asked;
-        }
-        if let Some(asked) = self.sixteenth_rules_call(model) {
-            return asked;
-        }
-        if self.rng.below(1_000) < if model.has_eleventh_rules() { 30 } else { 1 }
+        if self.rng.chance(3)
             && let Some(asked) = self.proof_call(model)
         {
             return asked;
@@ -314,7 +285,7 @@ impl Workload {
         self.ordinary_call(model)
     }
 
-    /// Chooses among the commands of the first seven versions of the rules.
+    /// Chooses among the commands that every market has.
     fn ordinary_call(&mut self, model: &Model) -> Asked {
         let roll = self.rng.below(114);
         let fault = match roll {
@@ -342,7 +313,7 @@ impl Workload {
                 Some(asked) => asked,
                 None => self.day_call(model),
             },
-            None if roll >= 107 => match self.seventh_rules_call(model) {
+            None if roll >= 107 => match self.parameter_or_help_call(model) {
                 Some(asked) => asked,
                 None => self.compliance_call(model).unwrap_or_else(|| self.day_call(model)),
             },
@@ -358,11 +329,7 @@ impl Workload {
         }
     }
 
-    /// What came with the seventh version of the rules; seldom before, when all of it is refused.
-    fn seventh_rules_call(&mut self, model: &Model) -> Option<Asked> {
-        if !model.has_seventh_rules() && self.rng.chance(92) {
-            return None;
-        }
+    fn parameter_or_help_call(&mut self, model: &Model) -> Option<Asked> {
         match self.rng.below(14) {
             0..4 => self.parameter_call(model),
             4..7 => self.entrust_call(model),
@@ -370,19 +337,19 @@ impl Workload {
         }
     }
 
-    /// These commands are rare before version 16, which rejects or ignores them.
-    fn sixteenth_rules_call(&mut self, model: &Model) -> Option<Asked> {
-        match self.rng.below(if model.has_sixteenth_rules() { 600 } else { 30_000 }) {
-            0..4 if model.has_sixteenth_rules() => self.time_setback(model),
-            4..10 => self.reversal_of_any_kind(model, &model.controls.bookings),
-            10..24 => self.order_call(model),
-            24..30 => self.extra_controls_call(model),
-            30..90 => self.contest_trade(model),
-            90..93 => self.late_trade_reversal(model),
-            93..96 => self.release_after_default(model),
-            96..106 => self.reserved_chunk(model),
-            106..108 => self.reversal_of_used_suspense(model),
-            108 => self.withdrawal_at_short_bank(model),
+    /// Offsets, carry-overs, locks, auctions, publication, fees and debts.
+    fn side_business_call(&mut self, model: &Model) -> Option<Asked> {
+        match self.rng.below(400) {
+            0..20 => self.offset_call(model),
+            20..34 => self.carry_over_call(model),
+            34..44 => self.lock_call(model),
+            44..58 => self.auction_call(model),
+            58..62 => self.previous_close(model),
+            62..66 => self.publication_call(model),
+            66..72 => self.own_money_call(model),
+            72..78 => self.debtor_call(model),
+            78..83 => self.take_what_is_owed(model),
+            83..87 => self.parameter_call(model),
             _ => None,
         }
     }

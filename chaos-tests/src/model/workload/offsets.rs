@@ -5,9 +5,9 @@ use registry_ledger::{
     ParameterName, Quantity, SurrenderState,
 };
 
+use super::calls::by_firm;
 use super::compliance::{reductions_left, still_owed};
 use super::parameters::{DATES, switch};
-use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::offsets::offset_of;

@@ -4,7 +4,7 @@ use registry_ledger::{Command, Date, InstrumentCode, ParameterName as Name, Scop
 
 use super::{Asked, Workload};
 use crate::model::calendar::{beijing_day, date_of};
-use crate::model::parameters::of_year;
+use crate::model::parameters::{FIXED, of_year};
 use crate::model::{Model, Rng};
 
 const HOURS: [&str; 4] =
@@ -37,8 +37,6 @@ impl Workload {
     pub(super) fn parameter_call(&mut self, model: &Model) -> Option<Asked> {
         let mut setting = if !model.is_on(Name::Repos) && self.rng.chance(60) {
             setting(Name::Repos, Scope::All, "on")
-        } else if model.is_on(Name::SecondPerson) && self.rng.chance(60) {
-            setting(Name::SecondPerson, Scope::All, "off")
         } else {
             self.some_setting(model)?
         };
@@ -61,17 +59,20 @@ impl Workload {
         Some((self.officer(), Command::SetParameter { setting, valid_from, document }))
     }
 
+    /// Confirms a control, or tries to switch it off.
+    pub(super) fn fixed_control(&mut self) -> Option<Asked> {
+        let name = *self.rng.pick(&FIXED)?;
+        let values = if name == Name::Controls { ["basic", "strict"] } else { ["off", "on"] };
+        let command = switch(name, self.rng.pick(&values)?);
+        Some((self.officer(), command))
+    }
+
     /// Often of a name that has a row, for which of two rows counts is a rule.
     fn some_setting(&mut self, model: &Model) -> Option<Setting> {
         let again = self.rng.pick(&model.parameters).filter(|_| self.rng.chance(30));
         let name = match again {
             Some(row) => row.setting.name(),
-            None if model.has_twelfth_rules() || self.rng.chance(10) => {
-                // The later parameters have their own workloads.
-                *self.rng.pick(&Name::ALL[..43])?
-            }
-            None if model.has_rules_v9() => *self.rng.pick(&Name::ALL[..34])?,
-            None => *self.rng.pick(&Name::ALL[..16])?,
+            None => *self.rng.pick(Name::ALL)?,
         };
         let for_all = self.rng.chance(50);
         let or_all = |scope| if for_all { Scope::All } else { scope };

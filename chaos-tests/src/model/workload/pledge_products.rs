@@ -6,8 +6,8 @@ use registry_ledger::{
     Restricted, UndertakingTerms,
 };
 
+use super::calls::by_firm;
 use super::files::{expire_due, firms_of};
-use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, date_of};
@@ -142,7 +142,7 @@ impl Workload {
             return None;
         };
         offer.terms.maturity = date_of(beijing_day(model.now) + 1)?;
-        offer.terms.cure_period_ms = if model.is_strict() { DAY_MS } else { 1 };
+        offer.terms.cure_period_ms = DAY_MS;
         offer.time_to_live_ms = DAY_MS;
         let (pledge, bank) = (PledgeId(model.pledges.contracts.len() as u64 + 1), offer.pledgee);
         let name = Product::NameInsurer { pledge, insurer, policy: self.document() };

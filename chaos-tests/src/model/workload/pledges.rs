@@ -90,15 +90,10 @@ impl Workload {
         };
         let pledgee = self.some_bank(model)?;
         let time_to_live_ms = self.time_to(30);
-        if model.is_strict() && self.rng.chance(90) {
+        if self.rng.chance(95) {
             terms.cure_period_ms = terms.cure_period_ms.max(DAY_MS);
         }
-        let percent = match model.is_strict() {
-            true => 93,
-            false if model.has_twelfth_rules() => 30,
-            false => 1,
-        };
-        let ceiling = self.rng.chance(percent).then(|| self.some_ceiling(terms.principal));
+        let ceiling = self.rng.chance(96).then(|| self.some_ceiling(terms.principal));
         let offer = PledgeOffer {
             pledgor,
             pledgee,

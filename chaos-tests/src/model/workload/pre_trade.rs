@@ -15,13 +15,14 @@ pub(super) fn by_exchange(command: PreTradeCommand) -> Asked {
 }
 
 impl Workload {
-    /// These commands are rare before version 14, which rejects them.
     pub(super) fn pre_trade_call(&mut self, model: &Model) -> Option<Asked> {
-        match self.rng.below(if model.has_fourteenth_rules() { 500 } else { 40_000 }) {
+        match self.rng.below(500) {
             0..8 => self.reservation(model),
             8..11 => self.reserved_trade(model),
             11..17 => self.outflow_near_reservation(model),
             17..22 => self.reservation_release(model),
+            22..33 => self.order_call(model),
+            33..41 => self.reserved_chunk(model),
             _ => None,
         }
     }

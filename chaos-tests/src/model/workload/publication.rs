@@ -2,7 +2,7 @@
 
 use registry_ledger::{Command, EarlierTotals, Fen, Quantity, Volume, Volumes};
 
-use super::rules_v9::by_firm;
+use super::calls::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{beijing_day, date_of, day_number};

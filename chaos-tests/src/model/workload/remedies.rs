@@ -1,17 +1,15 @@
-//! Reversed trades, pending recalls, locked proceeds, and the other controls of version 13 of the
-//! rules, together with the situations that they need.
+//! Reversed trades, pending recalls and locked proceeds, with the situations that they need.
 
 use registry_ledger::{
-    AccountId, Command, ComplianceCommand, ControlsCommand, DayState, Fen, FreePosition, FreezeId,
-    HeldReason, InstrumentCode, ParameterName as Name, PledgeCommand, PledgeState, Price, Quantity,
-    Reversible, TradeKind, TradeNumber, TradeStatus,
+    AccountId, CarryOverCommand, Command, ComplianceCommand, ControlsCommand, DayState, Fen,
+    FreePosition, FreezeId, HeldReason, InstrumentCode, ParameterName as Name, PledgeCommand,
+    PledgeState, Price, Quantity, Reversible, TradeKind, TradeNumber, TradeStatus,
 };
 
-use super::calls::last_day_in;
-use super::compliance::registered;
+use super::calls::{by_firm, last_day_in};
+
 use super::parameters::switch;
 use super::pledges::trade_of;
-use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{DAY_MS, beijing_midnight_ms};
@@ -20,27 +18,22 @@ use crate::model::pledges::{Contract, pledgee_of};
 use crate::model::positions::fits;
 
 impl Workload {
-    /// These commands are rare before version 13, which rejects or ignores them.
-    pub(super) fn thirteenth_rules_call(&mut self, model: &Model) -> Option<Asked> {
-        let bound = match (model.has_thirteenth_rules(), model.has_twelfth_rules()) {
-            (true, _) => 500,
-            (false, true) => 4_000,
-            (false, false) => 40_000,
-        };
-        match self.rng.below(bound) {
+    pub(super) fn remedy_call(&mut self, model: &Model) -> Option<Asked> {
+        match self.rng.below(500) {
             0..14 => self.court_terms_call(model),
             14..19 => self.trade_reversal(model),
             19..21 => self.new_pending_recall(model),
             21..29 => self.during_pending_recall(model),
-            29..39 if model.is_strict() => self.lend_to_seller(model),
+            29..39 => self.lend_to_seller(model),
             39..45 => self.during_locked_proceeds(model),
             45..52 => self.decline_accepted_pledge(model),
             52..55 => self.recall_during_offer(model),
             55..57 => self.repeated_issuance(model),
-            // Under `strict`, new emissions have days of grace of their own.
-            57..69 if model.has_twelfth_rules() && !model.is_strict() => self.begin_delay(model),
-            69 => Some((self.officer(), self.load_accounts(model))),
-            70..100 if model.has_twelfth_rules() => self.cheap_enforcement(model),
+            57..59 => self.begin_delay(model),
+            59 | 60 => self.recall_of_tradable_allowances(model),
+            61 | 62 => self.small_platform(model),
+            63 => Some((self.officer(), self.load_accounts(model))),
+            64..94 => self.cheap_enforcement(model),
             _ => None,
         }
     }
@@ -99,8 +92,22 @@ impl Workload {
         self.pending_recall(model, account)
     }
 
+    /// Claims more than a firm has in `registered`. The firm then applies for a carry-over.
+    fn recall_of_tradable_allowances(&mut self, model: &Model) -> Option<Asked> {
+        let (account, instrument) = (self.some_emitter(model)?, self.some_instrument(model)?);
+        let held = model.positions.holding(account, instrument);
+        let more = self.up_to(held.trading.0 + held.pending_in.0);
+        let (quantity, document) =
+            (Quantity(held.registered.0.checked_add(more.0)?), self.document());
+        let claim = ControlsCommand::SetPendingRecall { account, instrument, quantity, document };
+        let (from, to) = (instrument, self.some_instrument(model)?);
+        let application = CarryOverCommand::Apply { account, from, to, quantity: Quantity(1) };
+        let calls = vec![self.decided(claim), by_firm(account, Command::CarryOver(application))];
+        self.in_a_row(calls)
+    }
+
     /// A claim arises between the offer of a pledge and its next step.
-    fn recall_during_offer(&mut self, model: &Model) -> Option<Asked> {
+    pub(super) fn recall_during_offer(&mut self, model: &Model) -> Option<Asked> {
         let mut offers = self.open_contracts(model);
         offers.retain(|it| it.offered() && model.province_of(it.pledgor).is_some());
         let offer = self.rng.pick(&offers)?;
@@ -181,7 +188,7 @@ impl Workload {
 
     /// Sells collateral at the lowest price of the block band, or one fen below it. A listed trade
     /// can have such a price only if the listed band is wider, so that band is widened first.
-    fn cheap_enforcement(&mut self, model: &Model) -> Option<Asked> {
+    pub(super) fn cheap_enforcement(&mut self, model: &Model) -> Option<Asked> {
         let day = last_day_in(model, &[DayState::Open])?;
         let is_in_default =
             |it: &Contract| [PledgeState::Defaulted, PledgeState::Enforcing].contains(&it.state);
@@ -215,26 +222,14 @@ impl Workload {
         self.in_a_row(calls)
     }
 
-    /// Under `basic`, issues twice under one document. Under `strict`, reverses such a repetition
-    /// and issues under the document again.
+    /// Reverses an issuance, and issues under its document again.
     fn repeated_issuance(&mut self, model: &Model) -> Option<Asked> {
-        if !model.is_strict() {
-            let (account, instrument) = (self.some_account(model)?, self.some_instrument(model)?);
-            let issuance = self.issuance(account, instrument, Quantity(1));
-            return self.in_a_row(vec![issuance; 2]);
-        }
-        let pairs = model.controls.bookings.windows(2).filter(|pair| {
-            pair[1].document.is_some()
-                && pair[0].document == pair[1].document
-                && !pair[1].is_reversed
-        });
-        let booking = &self.rng.pick(&pairs.collect::<Vec<_>>())?[1];
-        let (event, original) = (booking.event?, booking.figures);
-        let Reversible::Issuance { account, instrument, quantity } = original else { return None };
-        if registered(model, account, instrument) < quantity.0 {
-            return Some(self.issuance(account, instrument, quantity));
-        }
-        let reversal = self.reversal_command(model, event, booking);
+        let mut all = model.controls.bookings.iter();
+        let booking = all.rfind(|it| it.document.is_some() && !it.is_reversed)?;
+        let Reversible::Issuance { account, instrument, quantity } = booking.figures else {
+            return None;
+        };
+        let reversal = self.reversal_command(booking.event?, booking);
         let document = booking.document.clone()?;
         let again = (self.officer(), Command::Issue { account, instrument, quantity, document });
         let calls = vec![self.decided(reversal), again];

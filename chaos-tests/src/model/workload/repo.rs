@@ -81,7 +81,7 @@ impl Workload {
         let return_date = date_of(beijing_day(model.now) + days)?;
         let passed = (model.now.0 - beijing_midnight_ms(return_date)).max(0);
         let hour = DAY_MS / 24;
-        let (low, high) = if model.is_strict() { model.repo_band(instrument) } else { (1, 5_000) };
+        let (low, high) = model.repo_band(instrument);
         let [opening_price, return_price] = [(); 2].map(|()| match self.rng.below(40) {
             0 => Price((low - 1).max(1)),
             1 => Price(high + 1),

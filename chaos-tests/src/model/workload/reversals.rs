@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use registry_ledger::{BookingDetails, Command, ControlsCommand, DayState, Fen, Reversible, Trade};
+use registry_ledger::{Command, ControlsCommand, DayState, Fen, Reversible, Trade};
 
 use super::calls::last_day;
 use super::{Asked, Workload};
 use crate::model::Model;
-use crate::model::controls::{Booking, needs_details};
+use crate::model::controls::Booking;
 use crate::model::day::Day;
 
 /// A day's sales of collateral and trades with loans, unless they are reversed.
@@ -20,12 +20,24 @@ fn financed_trades(model: &Model, day: &Day) -> Vec<Trade> {
 }
 
 impl Workload {
-    /// Usually reverses a recent booking of a kind that the rules in force can reverse.
+    pub(super) fn reversal_call(&mut self, model: &Model) -> Option<Asked> {
+        match self.rng.below(600) {
+            0..4 => self.time_setback(model),
+            4..12 => self.reversal_of_any_kind(model, &model.controls.bookings),
+            12..72 => self.contest_trade(model),
+            72..75 => self.late_trade_reversal(model),
+            75..78 => self.release_after_default(model),
+            78..80 => self.reversal_of_used_suspense(model),
+            80 => self.withdrawal_at_short_bank(model),
+            _ => None,
+        }
+    }
+
+    /// Usually reverses a recent booking.
     pub(super) fn reversal(&mut self, model: &Model) -> Option<Asked> {
-        let mut all: Vec<_> = model.controls.bookings.iter().collect();
-        all.retain(|it| model.has_sixteenth_rules() || !needs_details(it.figures));
+        let all = &model.controls.bookings;
         let recent = &all[all.len().saturating_sub(if self.rng.chance(80) { 8 } else { 999 })..];
-        let booking = *self.rng.pick(recent)?;
+        let booking = self.rng.pick(recent)?;
         self.reverse_and_repeat(model, booking)
     }
 
@@ -41,27 +53,16 @@ impl Workload {
         self.reverse_and_repeat(model, booking)
     }
 
-    /// Uses the true figures, because a node compares them with its journal. The details are
-    /// sometimes missing, as in an approval that arrived just before version 16 was activated.
-    pub(super) fn reversal_command(
-        &mut self,
-        model: &Model,
-        event: u64,
-        booking: &Booking,
-    ) -> ControlsCommand {
-        let original = booking.figures;
-
-        let has_details =
-            model.has_sixteenth_rules() && (needs_details(original) || self.rng.chance(95));
-        let details =
-            Box::new(if has_details { booking.details.clone() } else { BookingDetails::default() });
+    /// Uses the true figures and details, because a node takes them from its journal.
+    pub(super) fn reversal_command(&mut self, event: u64, booking: &Booking) -> ControlsCommand {
+        let (original, details) = (booking.figures, Box::new(booking.details.clone()));
         ControlsCommand::Reverse { event, original, details, document: self.document() }
     }
 
     /// Reverses a booking. The reversal or the booking is then often sent again.
     pub(super) fn reverse_and_repeat(&mut self, model: &Model, booking: &Booking) -> Option<Asked> {
         let event = self.or_unknown(booking.event?);
-        let reverse = self.reversal_command(model, event, booking);
+        let reverse = self.reversal_command(event, booking);
         let mut calls = vec![self.decided(reverse.clone())];
         match (booking.figures, booking.details.reference.clone()) {
             _ if self.rng.chance(15) => calls.push(self.decided(reverse)),
@@ -123,7 +124,7 @@ impl Workload {
         let (bank, reference) = (paid.bank, paid.reference.clone());
         let mut all = model.controls.bookings.iter();
         let receipt = all.find(|it| it.details.reference.as_ref() == Some(&reference))?;
-        let reversal = self.reversal_command(model, receipt.event?, receipt);
+        let reversal = self.reversal_command(receipt.event?, receipt);
         let booking =
             Box::new(Command::ReturnSuspense { bank, amount: Fen(1), document: self.document() });
         let calls =

@@ -10,7 +10,7 @@ use super::{Asked, Workload};
 use crate::model::Model;
 
 impl Workload {
-    /// Returns a workload under the newest rules in which the participants' persons change.
+    /// Returns a workload in which the participants' persons change.
     #[must_use]
     pub fn with_roster(seed: u64) -> Self {
         Self { roster_percent: 8, ..Self::with_staff(seed) }

@@ -1,11 +1,9 @@
 //! Search consents, searches, verification codes and certificates of private pledges.
 
-use registry_ledger::{
-    CertificateSubject, Command, DisclosureCommand, ParameterName, ProofCommand,
-};
+use registry_ledger::{CertificateSubject, Command, DisclosureCommand, ProofCommand};
 
-use super::parameters::switch;
-use super::rules_v9::by_firm;
+use super::calls::by_firm;
+
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{beijing_day, date_of};
@@ -44,11 +42,7 @@ impl Workload {
                     Command::Disclosure(DisclosureCommand::IssueVerificationCode { pledge });
                 if self.rng.chance(50) { (banker, issue) } else { by_firm(account, issue) }
             }
-            16..19 => (banker, certify(CertificateSubject::Pledge(contract?.id))),
-            _ => {
-                let value = if self.rng.chance(70) { "on" } else { "off" };
-                (self.officer(), switch(ParameterName::PrivatePledges, value))
-            }
+            _ => (banker, certify(CertificateSubject::Pledge(contract?.id))),
         })
     }
 }

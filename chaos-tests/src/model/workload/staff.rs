@@ -7,10 +7,10 @@ use crate::model::Model;
 use crate::model::controls::risks_collateral;
 
 impl Workload {
-    /// Returns a workload under the newest rules in which banks and provinces have named staff.
+    /// Returns a workload in which banks and provinces have named staff.
     #[must_use]
     pub fn with_staff(seed: u64) -> Self {
-        Self { staff_percent: 90, ..Self::with_newest_rules(seed) }
+        Self { staff_percent: 90, ..Self::with_all_topics(seed) }
     }
 
     pub(super) fn hand_to_staff(&mut self, model: &Model, (actor, command): Asked) -> Asked {
@@ -19,8 +19,7 @@ impl Workload {
             command,
             Command::Approve(_) | Command::WithdrawProposal(_) | Command::Decline { .. }
         );
-        if self.staff_percent == 0 || !model.has_sixteenth_rules() || !is_institution || is_decided
-        {
+        if self.staff_percent == 0 || !is_institution || is_decided {
             return (actor, command);
         }
         let maker =

@@ -1,6 +1,5 @@
 //! Every command of random markets is treated as a mistake, and corrected as it declares.
 //!
-//! The markets use the newest rules, and switch between `basic` and `strict` controls.
 //! `REGISTRY_MODEL_SEED` and `REGISTRY_MODEL_MARKETS` choose the first seed and the number of markets.
 
 mod balance_sheet;
@@ -83,9 +82,7 @@ struct Coverage {
 impl Coverage {
     fn count(&mut self, mistake: &Mistake<'_>) {
         let correction = mistake.entry.command.correction();
-        let controls = if mistake.ledger.is_strict() { "strict" } else { "basic" };
-        let mut cases =
-            vec![variant(&correction), format!("{} under {controls}", variant(&correction))];
+        let mut cases = vec![variant(&correction)];
         if !matches!(correction, Correction::MovesNoValue | Correction::UndoneBy(_)) {
             let text = format!("{:?}", unwrapped(&mistake.entry.command));
             cases.push(text.split(' ').next().unwrap().replace('(', " "));
@@ -124,9 +121,14 @@ fn settled_trades(ledger: &Ledger) -> Vec<TradeNumber> {
     all.iter().flatten().filter(|it| it.status.is_settled()).map(|it| it.trade.number).collect()
 }
 
+/// The later seeds have a focus, so that they reach the rare cases.
+fn workload(seed: u64) -> Workload {
+    if seed <= MARKETS { Workload::with_all_topics(seed) } else { Workload::new(seed) }
+}
+
 fn play_market(seed: u64, coverage: &mut Coverage) {
     let (mut model, mut ledger) = (Model::new(), Ledger::new());
-    let (mut workload, mut sheet) = (Workload::with_newest_rules(seed), BalanceSheet::default());
+    let (mut workload, mut sheet) = (workload(seed), BalanceSheet::default());
     for number in 1..=COMMANDS {
         let entry = &workload.next_entry(&model);
         let (correction, mut settled) = (entry.command.correction(), Vec::new());
@@ -181,8 +183,7 @@ fn play_markets(seeds: std::ops::Range<u64>) -> Coverage {
 
 fn assert_each_kind_was_exercised(coverage: &Coverage) {
     for kind in ["MovesNoValue", "UndoneBy", "Reversal", "TradeReversal", "CounterEntry"] {
-        coverage.assert_checked(&format!("{kind} under basic"));
-        coverage.assert_checked(&format!("{kind} under strict"));
+        coverage.assert_checked(kind);
         let blocked = coverage.blocked.get(kind).copied().unwrap_or_default();
         assert!(blocked * 10 < coverage.checked[kind], "{kind} is often blocked: {coverage:#?}");
     }
@@ -192,18 +193,25 @@ fn assert_each_kind_was_exercised(coverage: &Coverage) {
 fn every_command_is_corrected_as_it_declares() {
     let first = number_from("REGISTRY_MODEL_SEED", 1);
     let markets = number_from("REGISTRY_MODEL_MARKETS", MARKETS);
-    let coverage = play_markets(first..first + markets);
+    let mut coverage = play_markets(first..first + markets);
     // A replay of a few markets need not see every case.
     if markets < MARKETS {
         return;
     }
+    let items =
+        ["OwedMoney", "OwedAllowances", "Security", "LockedProceeds", "Collateral", "Claim"];
+    let mut required = items.map(|item| format!("restored {item}")).to_vec();
+    required.extend(CORRECTED_OPERATIONS.map(str::to_owned));
+    // Each change of the workload moves the rare cases to other seeds.
+    for seed in first + markets..first + 5 * markets {
+        if required.iter().all(|case| coverage.checked.contains_key(case)) {
+            break;
+        }
+        play_market(seed, &mut coverage);
+    }
     eprintln!("{coverage:?}");
     assert_each_kind_was_exercised(&coverage);
-    CORRECTED_OPERATIONS.iter().for_each(|name| coverage.assert_checked(name));
-    for item in ["OwedMoney", "OwedAllowances", "Security", "LockedProceeds", "Collateral", "Claim"]
-    {
-        coverage.assert_checked(&format!("restored {item}"));
-    }
+    required.iter().for_each(|case| coverage.assert_checked(case));
 }
 
 /// The short form for `make test`.
@@ -212,8 +220,7 @@ fn a_few_markets_have_their_commands_corrected() {
     let mut coverage = play_markets(1..5);
     // Only transfers have a counter-entry. They are rare, so they may need further markets.
     for seed in 5..=MARKETS {
-        let is_checked = |case: &str| coverage.checked.contains_key(case);
-        if is_checked("CounterEntry under basic") && is_checked("CounterEntry under strict") {
+        if coverage.checked.contains_key("CounterEntry") {
             break;
         }
         play_market(seed, &mut coverage);

@@ -21,13 +21,12 @@ use crate::markets::number_from;
 const YEARS: u64 = 60;
 const STEPS_PER_YEAR: u64 = 200;
 /// The events and situations that must occur, in addition to the success of every step.
-const CASES: [&str; 9] = [
+const CASES: [&str; 8] = [
     "AllocationReversed",
     "SurrenderReversed",
     "DeductionWithheld",
     "PendingRecallSet",
     "EntitlementInherited",
-    "activation",
     "refused row",
     "blocked excess",
     "listed excess",
@@ -69,10 +68,6 @@ struct Year {
 impl Year {
     fn firm(&mut self, account: AccountId) -> &mut Firm {
         self.firms.get_mut(&account).unwrap()
-    }
-
-    fn has_entitlements(&self) -> bool {
-        self.registry.ledger.rules_version() >= 16
     }
 
     fn held(&self, account: AccountId) -> i64 {
@@ -123,12 +118,7 @@ impl Year {
     }
 
     fn play(&mut self) {
-        let activation = self.rng.below(STEPS_PER_YEAR);
-        for number in 0..STEPS_PER_YEAR {
-            if number == activation {
-                self.registry.activate(16).unwrap();
-                self.cases.insert("activation");
-            }
+        for _ in 0..STEPS_PER_YEAR {
             let ((name, step), account) = (*self.rng.pick(STEPS).unwrap(), self.any_firm());
             if step(self, account).is_some() {
                 self.cases.insert(name);
@@ -138,7 +128,7 @@ impl Year {
     }
 
     /// Checks the audit's list of excesses. The province then decides the missing final
-    /// allocations, and repeats those that corrections or the older rules have upset.
+    /// allocations, and repeats those that corrections have upset.
     fn finish(&mut self) {
         while !self.unapproved.is_empty() {
             self.approve_any_file();

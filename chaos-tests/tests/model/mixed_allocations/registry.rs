@@ -2,13 +2,14 @@
 
 use registry_client::journal::{Auditor, Event};
 use registry_ledger::{
-    Approval, ClusterCommand, Command, Entry, Genesis, Ledger, LedgerTime, Member, Receipt,
+    Approval, ClusterCommand, Command, ControlsCommand, Entry, Genesis, Ledger, LedgerTime, Member,
+    RULES_KNOWN, Receipt,
 };
 
 use crate::audited::file_approval_bytes;
 
-/// 2026-01-15.
-const START_MS: i64 = 1_768_435_200_000;
+/// 2027-01-15. A closure then needs the emissions of two years that the test does not allocate.
+const START_MS: i64 = 1_799_971_200_000;
 
 pub(super) struct Registry {
     pub(super) ledger: Ledger,
@@ -19,7 +20,6 @@ pub(super) struct Registry {
 }
 
 impl Registry {
-    /// Founds a registry under version 15 of the rules.
     pub(super) fn new() -> Self {
         let (ledger, auditor) = (Ledger::new(), Auditor::default());
         let mut registry = Self { ledger, auditor, events: Vec::new(), log_index: 0 };
@@ -28,15 +28,11 @@ impl Registry {
         let cities = vec![city("shanghai", 11), city("wuhan", 21)];
         let genesis = Genesis { cluster_id: "model".into(), layout: "dual-city".into(), cities };
         registry.send_as("operator/1", Command::Genesis(genesis)).unwrap();
-        for version in 2..=15 {
-            registry.activate(version).unwrap();
+        for rules_version in 2..=RULES_KNOWN {
+            let activation = ClusterCommand::ActivateRules { rules_version, document: "d".into() };
+            registry.decide(Command::Cluster(activation)).unwrap();
         }
         registry
-    }
-
-    pub(super) fn activate(&mut self, rules_version: u32) -> Option<()> {
-        let document = self.document();
-        self.decide(Command::Cluster(ClusterCommand::ActivateRules { rules_version, document }))
     }
 
     /// Returns a reference that no earlier command has used.
@@ -70,6 +66,11 @@ impl Registry {
     /// One officer sends a command. Returns `None` if the ledger rejects it.
     pub(super) fn send(&mut self, command: Command) -> Option<()> {
         self.send_as("registry/officer-1", command).map(drop)
+    }
+
+    /// Two officers order a command that one officer may not send.
+    pub(super) fn order(&mut self, command: Command) -> Option<()> {
+        self.decide(Command::Controls(ControlsCommand::Order(Box::new(command))))
     }
 
     pub(super) fn decide(&mut self, command: Command) -> Option<()> {

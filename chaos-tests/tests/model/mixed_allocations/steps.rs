@@ -57,7 +57,7 @@ impl Year {
     pub(super) fn new(seed: u64) -> Self {
         let (mut registry, instrument) = (Registry::new(), vintage());
         registry
-            .send(Command::RegisterInstrument { instrument, reference_price: Price(8_000) })
+            .order(Command::RegisterInstrument { instrument, reference_price: Price(8_000) })
             .unwrap();
         for (account, province) in [1, 2].map(AccountId).into_iter().zip(provinces()) {
             let (uscc, name) = (credit_code(account.0.into()), format!("Province {}", account.0));
@@ -66,7 +66,7 @@ impl Year {
                 .unwrap();
             let document = registry.document();
             let assignment = ComplianceCommand::AssignProvince { account, province, document };
-            registry.send(Command::Compliance(assignment)).unwrap();
+            registry.order(Command::Compliance(assignment)).unwrap();
             let (quantity, document) = (Quantity(1_000_000), registry.document());
             registry.decide(Command::Issue { account, instrument, quantity, document }).unwrap();
         }
@@ -123,9 +123,7 @@ impl Year {
         }];
         let command =
             ControlsCommand::CarryEntitlements { lines, document: self.registry.document() };
-        let outcome = self.registry.decide(Command::Controls(command));
-        assert_eq!(outcome.is_some(), self.has_entitlements(), "carried steps of {account:?}");
-        outcome?;
+        self.registry.decide(Command::Controls(command)).unwrap();
         let firm = self.firm(account);
         firm.elsewhere += given;
         firm.withheld += withheld;
@@ -201,7 +199,7 @@ impl Year {
         let newer = self.upload(account, ComplianceStep::FinalAllocation, right);
         let corrected = newer.and_then(|file| self.approve(file));
         self.approve(older);
-        corrected.filter(|()| self.has_entitlements())?;
+        corrected?;
         assert_eq!(self.allocated(account), right, "{account:?} after an older file");
         Some(())
     }
@@ -229,7 +227,7 @@ impl Year {
                 document,
             },
         }));
-        if self.has_entitlements() && self.firm(account).due.is_some_and(|due| after > due) {
+        if self.firm(account).due.is_some_and(|due| after > due) {
             assert_eq!(outcome, None, "{account:?} was given more than is due");
             self.cases.insert("blocked excess");
         }
@@ -252,9 +250,6 @@ impl Year {
     }
 
     fn reverse(&mut self, account: AccountId) -> Option<()> {
-        if !self.has_entitlements() {
-            return None;
-        }
         let booking = self.firm(account).bookings.pop()?;
         let original = Reversible::of(&booking)?;
         if matches!(&original, Reversible::Allowances(it)
@@ -272,7 +267,7 @@ impl Year {
         let (year, verified, report_sha256) = (compliance_year(), self.quantity(1_000)?, [3; 32]);
         let command =
             ComplianceCommand::RecordEmissions { by: None, account, year, verified, report_sha256 };
-        self.registry.send(Command::Compliance(command))
+        self.registry.order(Command::Compliance(command))
     }
 
     fn correct_emissions(&mut self, account: AccountId) -> Option<()> {
@@ -292,7 +287,8 @@ impl Year {
         self.carry(from);
         let (to, held, province) = (self.any_firm(), self.held(from), self.province(from));
         let is_whole = matches!(cause, TransferCause::Merger | TransferCause::Succession);
-        let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division);
+        let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division)
+            || (cause == TransferCause::Succession && self.province(to) != province);
         let part = if is_whole { None } else { Some((vintage(), self.quantity(held)?)) };
         let liable = (cause != TransferCause::Court).then_some(to);
         let succession = Succession { province: is_reviewed.then_some(province), liable };
@@ -322,7 +318,7 @@ impl Year {
     /// The advance for a plant counts for the firm that will report the plant's emissions.
     fn pass_plant(&mut self, from: AccountId, to: AccountId, part: Option<i64>) {
         let sender = &self.firms[&from];
-        if !self.has_entitlements() || sender.emissions.is_some() || sender.due.is_some() {
+        if sender.emissions.is_some() || sender.due.is_some() {
             return;
         }
         let kept = self.kept(from);
@@ -335,6 +331,19 @@ impl Year {
 
     fn close(&mut self, account: AccountId) -> Option<()> {
         self.carry(account);
+        self.observe(account);
+        for year in [2026, 2027].into_iter().filter_map(ComplianceYear::from_year) {
+            let (verified, report_sha256) = (Quantity(0), [3; 32]);
+            let command = ComplianceCommand::RecordEmissions {
+                by: None,
+                account,
+                year,
+                verified,
+                report_sha256,
+            };
+            self.registry.order(Command::Compliance(command));
+        }
+        self.registry.events.clear();
         let (heir, document) = (self.any_firm(), self.registry.document());
         let closure = HolderCommand::Close { account, successor: Some(heir), document };
         self.registry.decide(Command::Holder(closure))?;
@@ -345,7 +354,7 @@ impl Year {
     fn assign(&mut self, account: AccountId) -> Option<()> {
         let (province, document) = (*self.rng.pick(&provinces())?, self.registry.document());
         let assignment = ComplianceCommand::AssignProvince { account, province, document };
-        self.registry.send(Command::Compliance(assignment))
+        self.registry.order(Command::Compliance(assignment))
     }
 
     fn rename(&mut self, account: AccountId) -> Option<()> {

@@ -1,27 +1,19 @@
-//! Switches between `basic` and `strict`, and hands commands to those whom `strict` demands.
+//! Hands commands to the banks and officers that the financial controls demand.
 
-use registry_ledger::{BankReference, Command, ControlsCommand, ParameterName as Name};
+use registry_ledger::{BankReference, Command, ControlsCommand};
 
 use super::deciders::officers;
-use super::parameters::switch;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::actors::is_officer;
 use crate::model::controls::{bank_of_receipt, needs_second_officer};
 
 impl Workload {
-    /// A period of either mode lasts several hundred commands, so that defaults and pledges run
-    /// their course in it, and some of them cross a switch.
-    pub(super) fn switch_controls(&mut self, model: &Model) -> Option<Asked> {
-        let (value, per_mille) = if model.is_strict() { ("basic", 1) } else { ("strict", 3) };
-        (self.rng.below(1_000) < per_mille).then(|| (self.officer(), switch(Name::Controls, value)))
-    }
-
     /// Mostly lets the bank book a receipt, and two officers order what one may not do.
     pub(super) fn under_controls(&mut self, model: &Model, (actor, command): Asked) -> Asked {
         // Officers rarely decline a pledge, so they try that alone more often.
-        let percent = if matches!(command, Command::Pledge(_)) { 40 } else { 88 };
-        if !self.rng.chance(if model.is_strict() { percent } else { 2 }) {
+        let percent = if matches!(command, Command::Pledge(_)) { 40 } else { 95 };
+        if !self.rng.chance(percent) {
             return (actor, command);
         }
         if is_officer(&actor) && needs_second_officer(model, &command) {
