@@ -38,7 +38,7 @@ fn play(replay: &mut Replay, entry: &Entry) {
 
 /// Plays a random market until its first pledge is offered. Returns that entry and the pledgor.
 fn first_offer(seed: u64) -> Option<(Replay, Entry, AccountId)> {
-    let (mut replay, mut workload) = (Replay::default(), Workload::with_newest_rules(seed));
+    let (mut replay, mut workload) = (Replay::default(), Workload::with_all_topics(seed));
     for _ in 0..2_000 {
         let entry = workload.next_entry(&replay.model);
         play(&mut replay, &entry);
@@ -90,7 +90,7 @@ fn a_search_that_precedes_an_acknowledged_pledge_in_the_log_is_a_finding() {
 
 /// Plays a random market in which every undertaking names `vintage`, until the ledger accepts one.
 fn first_undertaking(seed: u64, vintage: InstrumentCode) -> Option<(Replay, AccountId)> {
-    let (mut replay, mut workload) = (Replay::default(), Workload::with_newest_rules(seed));
+    let (mut replay, mut workload) = (Replay::default(), Workload::with_all_topics(seed));
     for _ in 0..2_000 {
         let (mut entry, mut firm) = (workload.next_entry(&replay.model), None);
         if let Command::PledgeProduct(PledgeProductCommand::MakeUndertaking { account, terms }) =
