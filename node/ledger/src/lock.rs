@@ -24,7 +24,6 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::records::{RecordKey, Table, tables};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
 use crate::types::{AccountId, AccountKind, InstrumentCode, LedgerTime, Quantity};
 use crate::validation::text;
 
@@ -205,7 +204,6 @@ impl Ledger {
         &mut self,
         command: &LockCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(RULES_V9)?;
         let lock = match command {
             LockCommand::Offer { account, house, instrument, quantity, reference } => {
                 self.offer_lock(*account, *house, *instrument, *quantity, reference)?

@@ -103,10 +103,6 @@ pub(crate) const PAYMENTS_HAVE_REFERENCES: u32 = 5;
 /// that activates the version.
 pub(crate) const SALTED_EVENTS: u32 = 5;
 
-/// Since version 6, an account's name and credit code can be changed. The command did not exist
-/// under earlier versions.
-pub(crate) const ACCOUNT_IDENTITY_CAN_CHANGE: u32 = 6;
-
 /// Version 7 introduced dated parameters and the rules that use them:
 ///
 /// - Parameters name the vintages that can be surrendered for a year.
@@ -258,10 +254,6 @@ pub(crate) const MESSAGES_HAVE_IDS: u32 = 16;
 /// omitted could never settle.
 pub(crate) const DISPUTED_DAYS_ACCEPT_TRADES: u32 = 16;
 
-/// Since version 16, a payment can state the date on which its bank booked it, and then counts in
-/// the bank's balance from that date.
-pub(crate) const PAYMENTS_HAVE_BANK_DATES: u32 = 16;
-
 /// Since version 16, the parameter `short-bank-hold` exists.
 pub(crate) const SHORT_BANKS_HOLD_WITHDRAWALS: u32 = 16;
 
@@ -283,9 +275,6 @@ pub const REVERSALS_ARE_COMPLETE: u32 = 16;
 /// Since version 16, payment instructions follow the postings, and a payment between banks counts in
 /// their balances only once it is in their instructions.
 pub(crate) const INSTRUCTIONS_FOLLOW_POSTINGS: u32 = 16;
-
-/// Since version 16, a reservation can name its order.
-pub(crate) const RESERVATIONS_HAVE_ORDERS: u32 = 16;
 
 /// Since version 16, failed trades do not move the price that limits repos and the reserve's loans.
 pub(crate) const CREDIT_USES_DELIVERED_PRICES: u32 = 16;
@@ -337,15 +326,9 @@ pub const NAMED_STAFF: u32 = 16;
 /// Since version 16, a bank can search a firm's encumbrances, and pledges have verification codes.
 pub(crate) const ENCUMBRANCES_CAN_BE_SEARCHED: u32 = 16;
 
-/// Since version 16, a pledge's certificate can state the effective time and the issuing body.
-pub(crate) const PLEDGE_CERTIFICATES_ARE_DATED: u32 = 16;
-
 /// Since version 16, each firm has a stored entitlement to each vintage. Before, single commands
 /// ignored a final allocation, and an imported or inherited advance was paid again.
 pub(crate) const ENTITLEMENTS_ARE_STORED: u32 = 16;
-
-/// Since version 16, a pledgee can correct its claim.
-pub(crate) const CLAIMS_CAN_BE_CORRECTED: u32 = 16;
 
 /// Since version 16, an older compliance file cannot undo a newer decision, and nothing is computed
 /// from figures that a correction has superseded.
@@ -381,22 +364,6 @@ pub(crate) const JUMPS_DELAY_EXPIRY: u32 = 16;
 pub const SAFE_BY_DEFAULT: u32 = 17;
 
 impl Ledger {
-    /// Checks that version 7 of the rules, which introduced dated parameters, is in force.
-    ///
-    /// # Errors
-    /// `RULES_VERSION`.
-    pub fn require_dated_parameters(&self) -> Result<(), Rejection> {
-        self.require_rules(DATED_PARAMETERS)
-    }
-
-    pub(crate) fn require_rules(&self, version: u32) -> Result<(), Rejection> {
-        if self.rules_version() >= version {
-            return Ok(());
-        }
-        let message = messages::later_rules_needed(version);
-        Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
-    }
-
     /// Returns whether `strict` controls are in force and the rules version is at least `version`.
     pub(crate) fn is_strict_since(&self, version: u32) -> bool {
         self.rules_version() >= version && self.is_strict()

@@ -10,7 +10,6 @@ use crate::entry::Entry;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::PAYMENTS_HAVE_BANK_DATES;
 use crate::types::{BankId, Date, Fen};
 use crate::validation::text;
 
@@ -38,7 +37,6 @@ impl Ledger {
         booking: &Command,
     ) -> Result<Receipt, Rejection> {
         const DATE: &str = "bank_entry.date";
-        self.require_rules(PAYMENTS_HAVE_BANK_DATES)?;
         let BankEntry { bank, date, account } = at_bank.clone();
         let age_days = day_number(self.today()).saturating_sub(day_number(date));
         if age_days < 0 {

@@ -12,7 +12,6 @@ use crate::outflow::Purpose;
 use crate::parameters::Percent;
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
 use crate::settlement::price::divide_half_up;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
 use crate::validation::text;
@@ -47,7 +46,6 @@ impl Ledger {
         through: Date,
     ) -> Result<Receipt, Rejection> {
         const THROUGH: &str = "through_date";
-        self.require_rules(RULES_V9)?;
         let before = self.known_balances(account, "account_id")?.cash(bank);
         self.known_bank(bank, "bank_id")?;
         self.known_day(through)
@@ -141,7 +139,6 @@ impl Ledger {
         amount: Fen,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(RULES_V9)?;
         let mut controls = self.known_bank(bank, "bank_id")?.own.control_accounts;
         positive_amount(amount)?;
         text::check_line(document, "document")?;

@@ -127,7 +127,6 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         const ACCOUNT: &str = "account_id";
-        self.require_rules(SELLERS_GIVE_SECURITY)?;
         text::check_line(document, "document")?;
         let Some(&locked) = self.cash.locked_proceeds.get(&(account, instrument, bank)) else {
             let message = messages::no_locked_proceeds(account.0, instrument, bank.0);

@@ -16,7 +16,6 @@ use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -27,7 +26,6 @@ impl Ledger {
         &mut self,
         command: &CarryOverCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(RULES_V9)?;
         match command {
             CarryOverCommand::FixLimits { to, cut_off, firms, document } => {
                 self.fix_carry_over_limits(*to, *cut_off, firms, document)

@@ -29,7 +29,6 @@ impl Ledger {
         withheld: Quantity,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_dated_parameters()?;
         self.check_own_firm(province, account)?;
         let own = self.own_account(province)?;
         self.check_outflow(Outflow::new(own, Purpose::Allocation), "province")?;

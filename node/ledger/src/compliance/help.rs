@@ -39,7 +39,6 @@ impl Ledger {
         instrument: InstrumentCode,
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
-        self.require_dated_parameters()?;
         let province = self.province_of_firm(account, "account_id")?;
         self.check_helper(account, helper)?;
         self.known_instrument(instrument, "instrument")?;
@@ -155,7 +154,6 @@ impl Ledger {
     /// Returns a request for help that the helper has not answered yet. If `party` is neither the
     /// firm nor the helper, the request is reported as unknown.
     fn asked_help(&self, party: AccountId, number: u64) -> Result<Surrender, Rejection> {
-        self.require_dated_parameters()?;
         let is_of_party = |found: &Surrender| {
             found.helper().is_some_and(|of| [of, found.account].contains(&party))
         };

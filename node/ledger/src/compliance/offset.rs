@@ -17,7 +17,7 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{OFFSET_REFERENCES_ARE_COMPARED, RULES_V9};
+use crate::rules::OFFSET_REFERENCES_ARE_COMPARED;
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::uscc;
 use crate::validation::text;
@@ -29,7 +29,6 @@ impl Ledger {
         &mut self,
         command: &OffsetCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(RULES_V9)?;
         match command {
             OffsetCommand::Receive(item) => self.receive_offset(item),
             OffsetCommand::Surrender { account, year, offset, quantity } => {

@@ -10,7 +10,7 @@ use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{RECALLS_CAN_BE_PENDING, REVERSALS_ARE_COMPLETE};
+use crate::rules::REVERSALS_ARE_COMPLETE;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -42,7 +42,6 @@ impl Ledger {
         quantity: Quantity,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(RECALLS_CAN_BE_PENDING)?;
         self.known_balances(account, "account_id")?;
         self.known_province_of(account, "account_id")?;
         self.known_instrument(instrument, "instrument")?;

@@ -9,7 +9,7 @@ use crate::ledger::Ledger;
 use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{NAMED_STAFF, SAFE_BY_DEFAULT};
+use crate::rules::SAFE_BY_DEFAULT;
 use crate::types::BankId;
 use crate::validation::text;
 
@@ -83,7 +83,6 @@ impl Ledger {
         entry: &Entry,
         command: &Command,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(NAMED_STAFF)?;
         if !can_be_ordered(command) {
             return Err(Rejection::new(Reason::Malformed, "order", messages::not_an_order()));
         }
@@ -96,7 +95,6 @@ impl Ledger {
         required: bool,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(NAMED_STAFF)?;
         self.known_bank(bank, "bank_id")?;
         text::check_line(document, "document")?;
 

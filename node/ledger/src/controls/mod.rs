@@ -32,7 +32,6 @@ use crate::market_receipt::MarketReceipt;
 use crate::outflow::Purpose;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
-use crate::rules::FINANCIAL_CONTROLS;
 use crate::types::{
     AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity, TradeNumber,
 };
@@ -158,7 +157,6 @@ impl Ledger {
         entry: &Entry,
         command: &ControlsCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(FINANCIAL_CONTROLS)?;
         match command {
             ControlsCommand::Order(command) => self.execute_officers_order(entry, command),
             ControlsCommand::Reverse { event, original, details, document } => {

@@ -15,7 +15,6 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REVERSALS_ARE_COMPLETE;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -44,13 +43,6 @@ impl Ledger {
         details: &BookingDetails,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        let is_of_earlier_rules = matches!(
-            original,
-            Reversible::Deposit { .. } | Reversible::Fee { .. } | Reversible::Issuance { .. }
-        );
-        if !is_of_earlier_rules || *details != BookingDetails::default() {
-            self.require_rules(REVERSALS_ARE_COMPLETE)?;
-        }
         text::check_line(document, "document")?;
         if !(1..self.next_event()).contains(&event) {
             let message = messages::unknown_event(event);

@@ -13,7 +13,6 @@ use crate::journal::Event;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::TIME_CAN_BE_SET_BACK;
 use crate::types::LedgerTime;
 use crate::validation::text;
 
@@ -31,7 +30,6 @@ impl Ledger {
         stated: LedgerTime,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(TIME_CAN_BE_SET_BACK)?;
         text::check_line(document, "document")?;
         self.check_setback(to, stated)?;
 

@@ -17,7 +17,7 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoPayment;
-use crate::rules::{REVERSALS_ARE_COMPLETE, TRADES_CAN_BE_REVERSED};
+use crate::rules::REVERSALS_ARE_COMPLETE;
 use crate::types::{AccountId, Date, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
 use crate::validation::text;
 
@@ -58,7 +58,6 @@ impl Ledger {
         number: TradeNumber,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(TRADES_CAN_BE_REVERSED)?;
         text::check_line(document, "document")?;
         let trade = self.reversible_trade(date, number)?;
         let Trade { buyer, seller, buyer_bank, seller_bank, instrument, quantity, .. } = trade;

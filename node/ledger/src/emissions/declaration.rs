@@ -101,7 +101,6 @@ impl Ledger {
         months: &[MonthFigures],
         today: Date,
     ) -> Result<Vec<Declaration>, Rejection> {
-        self.require_year_from_files()?;
         self.known_account(account, "account_id")?;
         let recorded = self.declarations(account, year);
         let last = recorded.last().map_or(0, |it| it.number);

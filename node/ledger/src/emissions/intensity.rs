@@ -101,7 +101,6 @@ impl Ledger {
         actor: &str,
         account: AccountId,
     ) -> Result<(), Rejection> {
-        self.require_year_from_files()?;
         let Some(bank) = institution(actor).strip_prefix("bank/") else { return Ok(()) };
         let until = bank
             .parse()

@@ -28,7 +28,6 @@ use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
-use crate::rules::YEAR_FROM_FILES;
 use crate::types::{AccountId, BankId, Date};
 pub use declaration::{
     DECLARATIONS_PER_REQUEST_LIMIT, DECLARATIONS_PER_YEAR_LIMIT, Declaration, MonthFigures,
@@ -90,17 +89,10 @@ impl EmissionsCommand {
 }
 
 impl Ledger {
-    /// # Errors
-    /// Rejects with `RULES_VERSION` if the rules in force are older than version 15.
-    pub fn require_year_from_files(&self) -> Result<(), Rejection> {
-        self.require_rules(YEAR_FROM_FILES)
-    }
-
     pub(crate) fn execute_emissions_command(
         &mut self,
         command: &EmissionsCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_year_from_files()?;
         match command {
             EmissionsCommand::Declare { account, year, file_sha256, months } => {
                 self.declare(*account, *year, file_sha256, months)

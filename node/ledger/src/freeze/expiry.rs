@@ -9,7 +9,6 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::{Removable, Table};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FREEZES_HAVE_TERMS;
 use crate::types::{AccountId, Date, FreezeId, LedgerTime};
 use crate::validation::text;
 
@@ -83,7 +82,6 @@ impl Ledger {
         expires_on: Date,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(FREEZES_HAVE_TERMS)?;
         let account = self.active_freeze(id)?.account;
         self.check_expiry(expires_on)?;
         text::check_line(document, "document")?;

@@ -12,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{BANKS_LEARN_OF_FREEZES, FREEZES_HAVE_TERMS};
+use crate::rules::BANKS_LEARN_OF_FREEZES;
 use crate::types::{AccountId, BankId, Fen, FreezeId};
 use crate::validation::text;
 
@@ -66,7 +66,6 @@ impl Ledger {
         payee: &str,
         (document, document_sha256): (&str, [u8; 32]),
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(FREEZES_HAVE_TERMS)?;
         let (target, frozen) = (self.active_freeze(id)?.target, self.frozen_money(id));
         positive_amount(amount)?;
         let (FreezeTarget::Money { account, bank, .. }, true) = (target, amount <= frozen) else {

@@ -12,7 +12,7 @@ use crate::outflow::Purpose;
 use crate::pledge::{PledgeRef, PledgeState};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{FREEZES_HAVE_TERMS, FREEZES_QUEUE_BEFORE_STAYING};
+use crate::rules::FREEZES_QUEUE_BEFORE_STAYING;
 use crate::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
 use crate::validation::text;
 
@@ -127,9 +127,6 @@ impl Ledger {
         court: &str,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        if terms != FreezeTerms::default() || matches!(target, FreezeTarget::Money { .. }) {
-            self.require_rules(FREEZES_HAVE_TERMS)?;
-        }
         let (account, plan) = self.plan_freeze(target, terms.queues)?;
         terms.expires_on.map_or(Ok(()), |expires_on| self.check_expiry(expires_on))?;
         text::check_line(court, "court")?;

@@ -9,7 +9,6 @@ use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
 use crate::records::{Marked, Opens};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ACCOUNT_IDENTITY_CAN_CHANGE;
 use crate::types::{AccountId, AccountKind, FreePosition, InstrumentCode, Quantity};
 use crate::uscc;
 use crate::validation::text;
@@ -132,10 +131,6 @@ impl Ledger {
         uscc: Option<&str>,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        if self.rules_version() < ACCOUNT_IDENTITY_CAN_CHANGE {
-            let message = messages::rename_needs_later_rules();
-            return Err(Rejection::new(Reason::RulesVersion, "rules_version", message));
-        }
         let known = self.account_at(id).ok_or_else(|| unknown_account(id, "account_id"))?;
         self.require_open(id, "account_id")?;
         let mut account = known.clone();

@@ -7,7 +7,6 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
 use crate::types::{AccountId, BankId, Date};
 
 /// Maximum duration of a consent: three years.
@@ -20,7 +19,6 @@ impl Ledger {
         bank: BankId,
         until: Option<Date>,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(RULES_V9)?;
         self.check_consent(account, bank, until)?;
 
         match until {

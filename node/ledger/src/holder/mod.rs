@@ -26,7 +26,6 @@ use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
-use crate::rules::ACCOUNT_LIFECYCLE;
 use crate::types::AccountId;
 pub use reorganisation::{Reorganisation, Succession};
 pub(crate) use representatives::{firm_of, is_of_another_firm, is_of_firm, is_officer};
@@ -109,7 +108,6 @@ impl Ledger {
         entry: &Entry,
         command: &HolderCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(ACCOUNT_LIFECYCLE)?;
         match command {
             HolderCommand::Restrict { account, by, scope, reason, document } => {
                 self.restrict(*account, *by, *scope, reason, document)

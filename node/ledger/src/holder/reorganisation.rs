@@ -54,9 +54,6 @@ impl Ledger {
         [from, to]: [AccountId; 2],
         succession: Succession,
     ) -> Result<(), Rejection> {
-        if succession != Succession::default() {
-            self.require_rules(ACCOUNT_LIFECYCLE)?;
-        }
         if self.rules_version() < ACCOUNT_LIFECYCLE {
             return Ok(());
         }
@@ -103,7 +100,6 @@ impl Ledger {
         } else {
             None
         };
-        let named = named.filter(|_| self.rules_version() >= ACCOUNT_LIFECYCLE);
         let Some(province) = named.filter(|code| institution(maker) != format!("province/{code}"))
         else {
             return Ok(());

@@ -125,7 +125,6 @@ impl Ledger {
         valid_from: Option<Date>,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(setting.name.since())?;
         if let Scope::Instrument(instrument) = setting.scope {
             self.known_instrument(instrument, "instrument")?;
         }

@@ -9,7 +9,6 @@ use crate::pledge::command::PledgeOffer;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FINANCIAL_CONTROLS;
 use crate::types::{Fen, PledgeId};
 use crate::validation::text;
 
@@ -27,7 +26,6 @@ impl Ledger {
 
     pub(super) fn check_offered_ceiling(&self, offer: &PledgeOffer) -> Result<(), Rejection> {
         if let Some(ceiling) = offer.ceiling {
-            self.require_rules(FINANCIAL_CONTROLS)?;
             check_ceiling(ceiling, offer.terms.principal)?;
         }
         if !self.is_strict() {

@@ -5,7 +5,6 @@ use super::{Pledge, PledgeEvent, PledgeState, messages};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::CLAIMS_CAN_BE_CORRECTED;
 use crate::types::{Fen, PledgeId};
 
 impl Ledger {
@@ -22,7 +21,6 @@ impl Ledger {
         claim: Fen,
         evidence_sha256: [u8; 32],
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(CLAIMS_CAN_BE_CORRECTED)?;
         require_pledgee(actor, &*self.known_pledge(id)?)?;
         self.require_claim_with_pledgee(id)?;
         // An older version is accepted, so that the pledgor cannot delay this by paying one fen.

@@ -9,7 +9,6 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ENCUMBRANCES_CAN_BE_SEARCHED;
 use crate::types::{AccountId, BankId, Date, LedgerTime, PledgeId};
 
 /// A command that lets a bank read a firm's encumbrances or a pledge.
@@ -50,18 +49,11 @@ pub struct SearchConsent {
 stored_struct!(SearchConsent: until, searches, last_search);
 
 impl Ledger {
-    /// # Errors
-    /// Rejects with `RULES_VERSION` if the rules in force are older than version 16.
-    pub fn require_searches(&self) -> Result<(), Rejection> {
-        self.require_rules(ENCUMBRANCES_CAN_BE_SEARCHED)
-    }
-
     pub(crate) fn execute_disclosure_command(
         &mut self,
         actor: &str,
         command: &DisclosureCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_searches()?;
         match *command {
             DisclosureCommand::SetSearchConsent { account, bank, until } => {
                 self.set_search_consent(account, bank, until)
@@ -150,7 +142,6 @@ impl Ledger {
         id: PledgeId,
         code: VerificationCode,
     ) -> Result<(), Rejection> {
-        self.require_searches()?;
         if self.pledge.verification_codes.get(&id) == Some(&code.0) {
             return Ok(());
         }

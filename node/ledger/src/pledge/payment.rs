@@ -9,7 +9,6 @@ use crate::pledge::check::require_no_stay;
 use crate::pledge::state::PledgeState;
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ENFORCEMENT_CAN_END;
 use crate::types::{Fen, PledgeId, Quantity};
 
 impl Ledger {
@@ -22,7 +21,6 @@ impl Ledger {
         version: u32,
         amount: Fen,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(ENFORCEMENT_CAN_END)?;
         self.require_pledgor(actor, &*self.known_pledge(id)?)?;
         // Accept the command even if the pledge has changed since `version`. A sale of collateral
         // in the meantime must not prevent the pledgor from paying.

@@ -81,7 +81,6 @@ impl Ledger {
         command: &PledgeProductCommand,
     ) -> Result<Receipt, Rejection> {
         use PledgeProductCommand as Command;
-        self.require_year_from_files()?;
         match command {
             Command::MakeUndertaking { account, terms } => {
                 self.make_undertaking(actor, *account, terms)

@@ -10,7 +10,6 @@ use crate::encoding::stored::{Stored, stored_struct};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::requests::is_request_id;
-use crate::rules::RESERVATIONS_HAVE_ORDERS;
 use crate::types::{AccountId, Date};
 
 /// Maximum number of one account's orders that have a reservation at the same time.
@@ -113,7 +112,6 @@ impl Ledger {
     }
 
     fn order_key(&self, order: &str) -> Result<[u8; 32], Rejection> {
-        self.require_rules(RESERVATIONS_HAVE_ORDERS)?;
         if !is_request_id(order) {
             return Err(Rejection::new(Reason::Malformed, ORDER, messages::invalid_order_id()));
         }

@@ -21,7 +21,6 @@ use crate::outflow::{Outflow, Purpose};
 use crate::parameters::Percent;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ORDERS_CAN_RESERVE;
 use crate::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Quantity, Trade};
 
 /// Maximum number of accounts in one `ReservationsEnded` event.
@@ -36,7 +35,6 @@ impl Ledger {
         &mut self,
         command: &PreTradeCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(ORDERS_CAN_RESERVE)?;
         match *command {
             PreTradeCommand::Reserve { date, account, asset } => {
                 self.reserve(date, account, asset)?;

@@ -19,7 +19,7 @@ use crate::market_receipt::MarketReceipt;
 use crate::pledge::{Pledge, PledgeRef};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{CERTIFICATES_ARE_REUSED_PER_CALLER, PLEDGE_CERTIFICATES_ARE_DATED};
+use crate::rules::CERTIFICATES_ARE_REUSED_PER_CALLER;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
 /// If an actor requests an identical certificate again within this time, it gets the existing one
@@ -235,7 +235,6 @@ impl Ledger {
         id: PledgeId,
         activated_at: Option<LedgerTime>,
     ) -> Result<EventKind, Rejection> {
-        self.require_rules(PLEDGE_CERTIFICATES_ARE_DATED)?;
         let pledge = self.pledge_to_certify(actor, id)?;
         // The activation can be committed after the leader has read the journal.
         if activated_at.is_some() != (pledge.activated_log_index > 0) {

@@ -106,7 +106,6 @@ impl Ledger {
         actor: &str,
         account: AccountId,
     ) -> Result<EventKind, Rejection> {
-        self.require_searches()?;
         let bank = bank_of(actor);
         bank.map_or(Ok(()), |bank| self.require_search_consent(bank, account))?;
         let report = Box::new(self.encumbrance_report(account)?);

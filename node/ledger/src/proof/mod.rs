@@ -23,7 +23,6 @@ use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
-use crate::rules::PROOFS;
 use crate::types::Date;
 pub(crate) use certificate::LastCertificate;
 pub use certificate::{CertificateSubject, Movement, StatementFigures};
@@ -81,18 +80,11 @@ impl ProofCommand {
 }
 
 impl Ledger {
-    /// # Errors
-    /// Rejects with `RULES_VERSION` if the rules in force are older than version 11.
-    pub fn require_proofs(&self) -> Result<(), Rejection> {
-        self.require_rules(PROOFS)
-    }
-
     pub(crate) fn execute_proof_command(
         &mut self,
         entry: &Entry,
         command: &ProofCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_proofs()?;
         match command {
             ProofCommand::SetPolicy { origin, text } => self.set_policy(origin, text),
             ProofCommand::HandOver { policy_event, checkpoint } => {

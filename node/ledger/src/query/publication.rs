@@ -12,7 +12,6 @@ use crate::market_receipt::MarketReceipt;
 use crate::parameters::{Percent, Weights};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
 use crate::settlement::price::divide_half_up;
 use crate::types::{Date, DayState, Fen, InstrumentCode, Price, Quantity};
@@ -128,7 +127,6 @@ impl Ledger {
         &mut self,
         totals: &EarlierTotals,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(RULES_V9)?;
         self.known_instrument(totals.instrument, "instrument")?;
         let first = self.all_days().keys().next().copied().unwrap_or(self.today());
         if totals.through >= first {

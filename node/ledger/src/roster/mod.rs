@@ -137,7 +137,6 @@ impl Ledger {
         actor: &str,
         command: &RosterCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(PERSONS_ARE_LISTED)?;
         match command {
             RosterCommand::Suspend { identity, reason } => self.suspend(actor, identity, reason),
             RosterCommand::Reinstate { identity, document } => self.reinstate(identity, document),

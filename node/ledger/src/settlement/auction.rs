@@ -17,7 +17,7 @@ use crate::parameters::Hours;
 use crate::query::views::TradeRecord;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{EACH_AUCTION_HAS_ALLOWANCES, RULES_V9};
+use crate::rules::EACH_AUCTION_HAS_ALLOWANCES;
 use crate::types::{
     AccountId, AccountKind, Date, DayState, InstrumentCode, Price, Quantity, Trade, TradeKind,
     TradeNumber,
@@ -89,7 +89,6 @@ impl Ledger {
         notice: &AuctionNotice,
         province: Option<ProvinceCode>,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(RULES_V9)?;
         let inside = |refused: Rejection| refused.inside("notice");
         let number = self.check_notice(notice).map_err(inside)?;
         let postings = self.check_applicant(notice, province).map_err(inside)?;

@@ -15,7 +15,6 @@ use crate::outflow::{Outflow, Purpose};
 use crate::parameters::{CoverTerms, Source};
 use crate::receipt::{Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
 use crate::types::{
     AccountId, Date, Fen, HeldReason, InstrumentCode, Quantity, Trade, TradeStatus,
 };
@@ -224,7 +223,6 @@ impl Ledger {
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
         const ACCOUNT: &str = "account_id";
-        self.require_rules(RULES_V9)?;
         self.registered(account, instrument, quantity)?;
         self.check_outflow(Outflow::new(account, Purpose::ReserveRepayment), ACCOUNT)?;
         let before = self.owed_tonnes(account, instrument);

@@ -6,7 +6,6 @@ use crate::calendar::day_after;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
 use crate::types::{Date, InstrumentCode, Price};
 use crate::validation::text;
 
@@ -19,7 +18,6 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         const FIELD: &str = "instrument";
-        self.require_rules(RULES_V9)?;
         let day = self.day_for_trades(date)?;
         self.known_instrument(instrument, FIELD)?;
         if price.0 <= 0 {

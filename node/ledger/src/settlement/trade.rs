@@ -11,7 +11,6 @@ use crate::message::Message;
 use crate::outflow::{Outflow, Purpose};
 use crate::parameters::TradingTerms;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
 use crate::types::{InstrumentCode, Price, Quantity, Trade, TradeKind};
 
@@ -226,7 +225,7 @@ impl<'a> TradeCheck<'a> {
         let (ledger, date) = (self.ledger, self.day.date);
         let refuse =
             |reason, name, message| Err(Rejection::new(reason, place.field(name), message));
-        ledger.require_rules(RULES_V9)?;
+        ledger.require_auctions()?;
         if trade.amount().is_none() {
             return Err(overflow(&place.field("quantity_tco2e")));
         }

@@ -8,7 +8,6 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ENTITLEMENTS_ARE_STORED;
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -37,7 +36,6 @@ impl Ledger {
         lines: &[CarriedSteps],
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(ENTITLEMENTS_ARE_STORED)?;
         let keys: BTreeSet<_> = lines.iter().map(|it| (it.account, it.instrument)).collect();
         if keys.len() != lines.len() || !(1..=LINES_LIMIT).contains(&lines.len()) {
             let message = messages::carried_lines_invalid(LINES_LIMIT);

@@ -36,7 +36,6 @@ impl Ledger {
         actor: &str,
         command: &FileCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_year_from_files()?;
         match command {
             FileCommand::Begin(header) => self.begin_file(actor, header),
             FileCommand::Upload { province, file, part, rows } => {

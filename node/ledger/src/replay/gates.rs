@@ -1,0 +1,47 @@
+//! Rejects what did not exist yet under the rules in force.
+//!
+//! Released leaders kept such commands out of the log, so the ledger needs almost no gates.
+
+use crate::ledger::Ledger;
+use crate::message::Message;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::{DATED_PARAMETERS, ENCUMBRANCES_CAN_BE_SEARCHED, PROOFS, RULES_V9, messages};
+
+// No log can produce this message, but a released message stays declared.
+const _: fn() -> Message = crate::holder::messages::rename_needs_later_rules;
+
+impl Ledger {
+    /// Rejects an auction trade before version 9 of the rules.
+    ///
+    /// An old log can contain such a trade. The leader stopped scanning a chunk at unknown protobuf
+    /// groups that were nested too deeply for it, and the chunk's decoder accepts one more level.
+    pub(crate) fn require_auctions(&self) -> Result<(), Rejection> {
+        self.require_rules(RULES_V9)
+    }
+
+    /// # Errors
+    /// Rejects with `RULES_VERSION` before version 7 of the rules.
+    pub fn require_dated_parameters(&self) -> Result<(), Rejection> {
+        self.require_rules(DATED_PARAMETERS)
+    }
+
+    /// # Errors
+    /// Rejects with `RULES_VERSION` before version 11 of the rules.
+    pub fn require_proofs(&self) -> Result<(), Rejection> {
+        self.require_rules(PROOFS)
+    }
+
+    /// # Errors
+    /// Rejects with `RULES_VERSION` before version 16 of the rules.
+    pub fn require_searches(&self) -> Result<(), Rejection> {
+        self.require_rules(ENCUMBRANCES_CAN_BE_SEARCHED)
+    }
+
+    fn require_rules(&self, version: u32) -> Result<(), Rejection> {
+        if self.rules_version() >= version {
+            return Ok(());
+        }
+        let message = messages::later_rules_needed(version);
+        Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
+    }
+}
