@@ -15,7 +15,7 @@ use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FAULTS_ARE_REPORTED;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// The first fault of each kind since the ledger was loaded. Faults are not stored on disk, and
@@ -42,9 +42,9 @@ impl Ledger {
     /// Reports a fault that was found in the middle of a change.
     #[cold]
     pub(crate) fn report_corruption(&mut self, what: Message) {
-        let fault = match self.rules_version() >= FAULTS_ARE_REPORTED {
-            true => &mut self.faults.corruption,
-            false => &mut self.faults.inconsistency,
+        let fault = match self.replays(OldRule::FaultsAreIgnored) {
+            true => &mut self.faults.inconsistency,
+            false => &mut self.faults.corruption,
         };
         fault.get_or_insert(what);
     }
@@ -104,7 +104,7 @@ impl Ledger {
         holds: bool,
         otherwise: impl FnOnce() -> Message,
     ) -> Result<(), Rejection> {
-        if holds || self.rules_version() < FAULTS_ARE_REPORTED {
+        if holds || self.replays(OldRule::FaultsAreIgnored) {
             return Ok(());
         }
         Err(Rejection::new(Reason::InconsistentState, "", otherwise()))

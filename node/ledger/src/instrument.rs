@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::calendar::{beijing_day_number, day_number};
 use crate::claims::{ClaimCheck, Claimant};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
@@ -11,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::tables;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
 use crate::validation::text;
 
@@ -108,7 +109,7 @@ impl Ledger {
                 messages::already_registered(instrument),
             ));
         }
-        if instrument.vintage() == Some(2019) && self.rules_version() >= RULES_V9 {
+        if instrument.vintage() == Some(2019) && !self.replays(OldRule::Vintage2019IsAllowed) {
             let message = messages::vintage_2019();
             return Err(Rejection::new(Reason::NotIssuedHere, "instrument", message));
         }
@@ -184,6 +185,25 @@ impl Ledger {
     /// Returns the last day on which an instrument can be used for obligations, if it has one.
     pub(crate) fn usable_until(&self, instrument: InstrumentCode) -> Option<Date> {
         self.instrument.usable_until.get(&instrument).copied()
+    }
+
+    /// Rejects an instrument whose last usable day has ended in Beijing.
+    pub(crate) fn check_still_usable(
+        &self,
+        instrument: InstrumentCode,
+        field: &str,
+    ) -> Result<(), Rejection> {
+        if self.replays(OldRule::UseAfterLastDay) {
+            return Ok(());
+        }
+        let today = beijing_day_number(self.now());
+        match self.usable_until(instrument).filter(|until| day_number(*until) < today) {
+            None => Ok(()),
+            Some(until) => {
+                let message = crate::rules::messages::vintage_expired(instrument, until);
+                Err(Rejection::new(Reason::VintageExpiring, field, message))
+            }
+        }
     }
 
     /// Changes the totals or the last close of a registered instrument.

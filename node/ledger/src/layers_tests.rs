@@ -19,8 +19,8 @@ const COMBINING: &str = "claims command entry eviction facts faults fork history
 /// Each topic, with the other topics that it may use besides the foundation.
 const TOPICS: &[(&str, &str)] = &[
     ("balances", "compliance query settlement"),
-    ("cash", "compliance controls freeze repo settlement"),
-    ("cluster", "cash compliance proof"),
+    ("cash", "compliance controls freeze settlement"),
+    ("cluster", "compliance proof"),
     ("compliance", "controls emissions freeze lock pledge proof query repo settlement"),
     ("controls", "cash compliance freeze inclusive lock pledge query repo settlement"),
     ("emissions", "compliance controls proof"),
@@ -30,7 +30,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("instrument", "controls settlement"),
     ("lock", "compliance controls"),
     ("parameters", "compliance settlement"),
-    ("pledge", "cash compliance controls emissions freeze settlement"),
+    ("pledge", "cash compliance controls freeze settlement"),
     ("pre_trade", "cash freeze settlement"),
     ("proof", "compliance emissions freeze lock pledge query repo"),
     ("query", "cash compliance settlement"),
@@ -123,7 +123,9 @@ fn no_topic_names_the_records_of_another_topic() {
     let modules = modules();
     let mut own_uses = 0;
     for (topic, _) in TOPICS {
-        for (module, code) in modules.iter().filter(|(module, _)| *module != "records") {
+        // `records` handles every kind of record, and `replay` migrates records.
+        let is_checked = |module: &str| !["records", "replay"].contains(&module);
+        for (module, code) in modules.iter().filter(|(module, _)| is_checked(module)) {
             let imports = code.split(&format!("crate::{topic}::")).skip(1).collect::<Vec<_>>();
             let names_record = |import: &&str| {
                 let names = import.split([';', '(']).next().unwrap();

@@ -25,6 +25,7 @@ use crate::query::QueryTables;
 use crate::receipt::{Answer, Receipt};
 use crate::records::{Digests, Recorded};
 use crate::rejection::Rejection;
+use crate::replay::ReplayTables;
 use crate::repo::RepoTables;
 use crate::requests::index::RequestKey;
 use crate::requests::{Answers, record};
@@ -98,6 +99,7 @@ topics! {
     proof: ProofTables,
     query: QueryTables,
     roster: RosterTables,
+    replay: ReplayTables,
 }
 
 impl Ledger {

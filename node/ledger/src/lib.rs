@@ -15,6 +15,8 @@
 //! - `records` and `encoding` define how state is stored and compared.
 //! - `eviction` keeps finished records out of memory.
 //! - `invariants` checks the properties that must always hold.
+//! - `replay` has the behaviour of earlier rules. On a first reading, take every call of
+//!   `Ledger::replays` as false.
 
 #![deny(clippy::float_arithmetic, clippy::arithmetic_side_effects, clippy::wildcard_enum_match_arm)]
 #![cfg_attr(
@@ -188,6 +190,11 @@ pub use query::views::{
 pub use receipt::{Answer, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult};
 pub use records::{Changes, Loader, Sealed, is_dense, templates};
 pub use rejection::{Reason, Rejection};
+pub use replay::versions::{
+    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS,
+    FREEZES_HAVE_TERMS, NAMED_STAFF, ORDERS_CAN_RESERVE, PERSONS_ARE_LISTED, PROOFS,
+    REVERSALS_ARE_COMPLETE, RULES_V9, TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
+};
 pub use repo::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,
@@ -197,12 +204,7 @@ pub use roster::{
     Applicant, Application, ApprovedKey, NewPerson, ROSTER_LIMIT, RosterCommand, RosterEntry,
     Suspension, participant_of,
 };
-pub use rules::{
-    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZES_HAVE_TERMS, NAMED_STAFF, ORDERS_CAN_RESERVE, PERSONS_ARE_LISTED, PROOFS,
-    REVERSALS_ARE_COMPLETE, RULES_KNOWN, RULES_V9, SAFE_BY_DEFAULT, TIME_CAN_BE_SET_BACK,
-    YEAR_FROM_FILES,
-};
+pub use rules::{FIRST_RULES, RULES_KNOWN, SAFE_BY_DEFAULT};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayVersion, EvictedDay, FetchedDay};
 pub use settlement::limits::{

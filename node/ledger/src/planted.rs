@@ -12,7 +12,7 @@ use std::sync::OnceLock;
 use crate::command::Command;
 use crate::compliance::ComplianceCommand;
 use crate::outflow::Purpose;
-use crate::rules::FINANCIAL_CONTROLS;
+use crate::replay::OldRule;
 
 macro_rules! bugs {
     ($($(#[$doc:meta])+ $bug:ident = $name:literal,)+) => {
@@ -284,13 +284,12 @@ pub(crate) fn is_disabled(fix: Fix) -> bool {
     DISABLED.get() == Some(fix)
 }
 
-/// Returns whether a test has disabled the outflow table's entry with this purpose, rules version
-/// and `only_strict` flag.
-pub(crate) fn disables_cell(purpose: Purpose, since: u32, only_strict: bool) -> bool {
+/// Returns whether a test has disabled the cell of the outflow table that an old rule lacked.
+pub(crate) fn disables_cell(purpose: Purpose, rule: OldRule) -> bool {
     if purpose == Purpose::ImmediateTrade {
         return is_disabled(Fix::ImmediateTradeLeavesOwedAssets);
     }
-    if only_strict {
+    if rule == OldRule::DebtorsDispose {
         let is_step = [Purpose::PledgeAcceptance, Purpose::LockAcceptance].contains(&purpose);
         return is_disabled(if is_step { Fix::DebtBindsOffers } else { Fix::DebtBindsAssets });
     }
@@ -302,7 +301,7 @@ pub(crate) fn disables_cell(purpose: Purpose, since: u32, only_strict: bool) -> 
         (Purpose::LockAcceptance, Fix::LockRespectsRestriction),
         (Purpose::OrdinarySale, Fix::ProvinceSellsByAuction),
     ];
-    since == FINANCIAL_CONTROLS && cells.iter().any(|(of, fix)| *of == purpose && is_disabled(*fix))
+    cells.iter().any(|(of, fix)| *of == purpose && is_disabled(*fix))
 }
 
 /// Returns whether a test has disabled the extra approval that `strict` controls require for this

@@ -6,7 +6,7 @@ use crate::collections::dense_set::DenseSet;
 use crate::invariants::{BrokenInvariant, InvariantReport, count, ensure};
 use crate::ledger::Ledger;
 use crate::query::totals::PositionTotals;
-use crate::rules::FINANCIAL_CONTROLS;
+use crate::replay::OldRule;
 
 impl Ledger {
     /// Checks that issued = held + retired for each instrument, and that no position is negative.
@@ -30,7 +30,9 @@ impl Ledger {
             // Under version 10 of the rules, the account's balances may have changed again. From
             // version 12, its pending allowances may have been surrendered or locked as security.
             let is_indexed = match pending_in.contains(number) {
-                true => stored.has_pending_in() || self.rules_version() >= FINANCIAL_CONTROLS,
+                true => {
+                    stored.has_pending_in() || !self.replays(OldRule::PurchasesCannotBeSurrendered)
+                }
                 false => !stored.needs_release_on_opening(),
             };
             ensure(is_indexed, || format!("pending_in of account {number} is not indexed"))?;

@@ -25,7 +25,7 @@ use crate::holder::account::place;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::{Marked, Opens};
-use crate::rules::COMPACT_RECORD_UPDATES;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, InstrumentCode, Quantity};
 
 /// The stored form of an account's holdings and cash. Most accounts hold one instrument and use one
@@ -162,7 +162,8 @@ impl Ledger {
     ///
     /// Every trade calls this twice, so it avoids the `Table` trait, which may copy the value.
     pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {
-        let (days, says_day) = (self.days_opened(), self.rules_version() >= COMPACT_RECORD_UPDATES);
+        let (days, says_day) =
+            (self.days_opened(), !self.replays(OldRule::OpeningRewritesBalances));
         if place(id).is_none_or(|at| at >= self.balances.accounts.len()) {
             self.report_missing(id);
         }
@@ -178,7 +179,7 @@ impl Ledger {
     /// Adds `buyer` to the accounts whose pending allowances are released when the next day opens.
     /// Only rules before version 10 need that list.
     pub(crate) fn note_pending_in(&mut self, buyer: AccountId) {
-        if self.rules_version() < COMPACT_RECORD_UPDATES {
+        if self.replays(OldRule::OpeningRewritesBalances) {
             self.balances.pending_in.push(buyer);
         }
     }

@@ -11,7 +11,7 @@ use super::fee::fee_on;
 use super::record;
 use crate::invariants::{BrokenInvariant, ensure};
 use crate::ledger::Ledger;
-use crate::rules::FEES_ARE_ACCRUED;
+use crate::replay::OldRule;
 use crate::settlement::day::Day;
 use crate::types::{AccountId, Date, Fen};
 
@@ -22,7 +22,7 @@ const ACCRUED_TRADES_LIMIT: u64 = 250_000;
 impl Ledger {
     /// Accrues the fees of the days up to `last`, which has just been finalized.
     pub(crate) fn accrue_trading_fees(&mut self, last: Date) {
-        if self.rules_version() < FEES_ARE_ACCRUED {
+        if self.replays(OldRule::FeesAreNotAccrued) {
             return;
         }
         let due: Vec<Date> =

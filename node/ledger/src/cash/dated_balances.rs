@@ -4,7 +4,7 @@
 use super::record;
 use crate::calendar::{beijing_day_number, day_number};
 use crate::ledger::Ledger;
-use crate::rules::BALANCES_HAVE_DATES;
+use crate::replay::OldRule;
 use crate::types::{BankId, Date, Fen};
 
 impl Ledger {
@@ -14,7 +14,7 @@ impl Ledger {
         let today = u32::try_from(beijing_day_number(self.now())).unwrap_or(u32::MAX);
         let is_noted =
             self.cash.opening_balances.last_key_value().is_some_and(|(day, _)| *day == today);
-        if !is_noted && self.rules_version() >= BALANCES_HAVE_DATES {
+        if !is_noted && !self.replays(OldRule::UndatedBankBalances) {
             let balances =
                 self.cash.banks.iter().map(|(id, _)| (id, self.instructed_balance(id))).collect();
             self.put(record::OpeningBalances(today), balances);

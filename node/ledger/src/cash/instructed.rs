@@ -10,7 +10,7 @@ use crate::cash::record;
 use crate::encoding::stored::stored_struct;
 use crate::journal::{CashControl, CashEvent, EventKind, Posting};
 use crate::ledger::Ledger;
-use crate::rules::INSTRUCTIONS_FOLLOW_POSTINGS;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, Date, DayState, Fen, Trade};
 
 /// The account number of the payment line for a bank's control accounts. No holder has it.
@@ -44,7 +44,7 @@ impl Ledger {
     /// Adds an event's postings to the payment instructions, if they belong there.
     pub(crate) fn instruct_postings(&mut self, what: &EventKind, postings: &[Posting]) {
         if postings.is_empty()
-            || self.rules_version() < INSTRUCTIONS_FOLLOW_POSTINGS
+            || self.replays(OldRule::InstructionsIgnorePostings)
             || !postings.iter().all(is_instructed)
         {
             return;
@@ -106,7 +106,7 @@ impl Ledger {
     #[must_use]
     pub fn uninstructed_interbank(&self, bank: BankId) -> Fen {
         let known = self.cash.banks.get(bank);
-        let known = known.filter(|_| self.rules_version() >= INSTRUCTIONS_FOLLOW_POSTINGS);
+        let known = known.filter(|_| !self.replays(OldRule::InstructionsIgnorePostings));
         let instructed = self.cash.instructed_interbank.get(&bank).map_or(0, |sum| sum.0);
         Fen(known.map_or(0, |it| it.books.interbank.0.saturating_sub(instructed)))
     }
@@ -128,22 +128,13 @@ impl Ledger {
     }
 
     fn instruct_interbank(&mut self, bank: BankId, mut amount: Fen) {
-        if amount.0 != 0 && self.rules_version() >= INSTRUCTIONS_FOLLOW_POSTINGS {
+        if amount.0 != 0 && !self.replays(OldRule::InstructionsIgnorePostings) {
             self.note_opening_balances();
             add(
                 &mut amount,
                 self.cash.instructed_interbank.get(&bank).copied().unwrap_or_default(),
             );
             self.put(record::InstructedInterbank(bank), amount);
-        }
-    }
-
-    /// Counts all payments between banks under earlier rules as instructed, so that activating
-    /// version 16 changes no bank's balance.
-    pub(crate) fn adopt_interbank_positions(&mut self) {
-        let positions = self.cash.banks.iter().map(|(id, bank)| (id, bank.books.interbank));
-        for (bank, position) in positions.filter(|(_, it)| it.0 != 0).collect::<Vec<_>>() {
-            self.put(record::InstructedInterbank(bank), position);
         }
     }
 }

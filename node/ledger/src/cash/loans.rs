@@ -4,7 +4,7 @@
 use crate::cash::record;
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
-use crate::rules::REVERSALS_ARE_COMPLETE;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
 
 /// The reserve's loan to one party of a trade: money to the buyer, or allowances to the seller.
@@ -49,13 +49,13 @@ impl Ledger {
     }
 
     fn note_loan(&mut self, key: record::Loan, loan: Loan) {
-        if loan.lent > 0 && self.rules_version() >= REVERSALS_ARE_COMPLETE {
+        if loan.lent > 0 && !self.replays(OldRule::IncompleteReversals) {
             self.put(key, loan);
         }
     }
 
     pub(super) fn mark_loan_secured(&mut self, debtor: AccountId, date: Date, trade: &Trade) {
-        if self.rules_version() >= REVERSALS_ARE_COMPLETE {
+        if !self.replays(OldRule::IncompleteReversals) {
             self.change(record::Loan(debtor, date, trade.number.0), |loan| loan.is_secured = true);
         }
     }

@@ -14,7 +14,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::SELLERS_GIVE_SECURITY;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
 use crate::validation::text;
 
@@ -58,7 +58,7 @@ impl Ledger {
         if crate::planted::is_disabled(crate::planted::Fix::ProceedsAreLocked) {
             return false;
         }
-        self.is_strict_since(SELLERS_GIVE_SECURITY)
+        !self.replays(OldRule::SellersGiveNoSecurity)
     }
 
     /// Locks the money that the seller of a trade has just received for the `lent` allowances,

@@ -12,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::KeyPart;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::PAYMENTS_HAVE_REFERENCES;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, Fen, LedgerTime};
 use crate::validation::text;
 
@@ -132,7 +132,7 @@ impl Ledger {
         reference: &BankReference,
         booking: &Command,
     ) -> Result<Receipt, Rejection> {
-        if self.rules_version() < PAYMENTS_HAVE_REFERENCES {
+        if self.replays(OldRule::BankReferencesAreIgnored) {
             return self.execute_command(entry, booking);
         }
         #[expect(

@@ -5,7 +5,7 @@ use crate::calendar::beijing_midnight;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::BALANCES_HAVE_DATES;
+use crate::replay::OldRule;
 use crate::types::{BankId, Date, Fen};
 
 impl Ledger {
@@ -50,7 +50,7 @@ impl Ledger {
 
         let reported = ReportedBalance { as_of, balance, reported_at: self.now() };
         self.change(record::ControlAccounts(id), |own| own.reported = Some(reported));
-        if self.rules_version() >= BALANCES_HAVE_DATES {
+        if !self.replays(OldRule::UndatedBankBalances) {
             self.put(record::Reporter(id), actor.to_owned());
         }
         self.record(CashEvent::BalanceReported { bank: id, as_of, balance }, Vec::new());

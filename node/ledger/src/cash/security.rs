@@ -12,6 +12,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade};
 use crate::validation::text;
 
@@ -73,7 +74,7 @@ impl Ledger {
         credit: Credit,
     ) -> Result<(), Rejection> {
         const FIELD: &str = "trade_number";
-        if !self.is_strict() {
+        if self.replays(OldRule::UnsecuredLoans) {
             return Ok(());
         }
         let published = self.previous_close_on(date, trade.instrument)?;
@@ -122,7 +123,7 @@ impl Ledger {
 
     /// Locks the allowances of a trade that the reserve has just paid for.
     pub(super) fn secure_cover(&mut self, date: Date, trade: &Trade) {
-        if !self.is_strict() {
+        if self.replays(OldRule::UnsecuredLoans) {
             return;
         }
         #[cfg(feature = "planted")]

@@ -11,9 +11,7 @@ use crate::cluster::voters::{VoterSets, sorted};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{
-    CITY_OUT_PROMOTES_LEARNERS, INSTRUCTIONS_FOLLOW_POSTINGS, REJOINING_CITY_CAN_LEAVE,
-};
+use crate::replay::{self, OldRule};
 use crate::validation::text;
 
 /// Maximum length of a node's name, in bytes.
@@ -103,17 +101,13 @@ impl Ledger {
             self.void_policies();
         }
         if after.rules_version != self.rules_version() {
-            self.keep_delays(after.rules_version);
+            self.keep_delays_under(after.rules_version);
         }
         let recovery_epoch = after.recovery_epoch;
         let marked = self.mark(record::Topology());
         *self.cluster.topology.open(&marked) = Some(Arc::new(after));
-        if let ClusterCommand::ActivateRules {
-            rules_version: INSTRUCTIONS_FOLLOW_POSTINGS, ..
-        } = command
-        {
-            self.adopt_interbank_positions();
-            self.adopt_entitlements();
+        if let ClusterCommand::ActivateRules { rules_version, .. } = command {
+            self.migrate_to(*rules_version);
         }
         self.fix_controls_from_today();
         let ChangeDescription { change, node_id, city, note } = told;
@@ -125,7 +119,7 @@ impl Ledger {
     fn leave(&self, now: &Topology, city: &str, document: &str) -> TopologyUpdate {
         require_main_city(now, city)?;
         text::check_line(document, "document")?;
-        let takes_back = now.rules_version >= REJOINING_CITY_CAN_LEAVE && now.is_returning(city);
+        let takes_back = now.is_returning(city) && !self.replays(OldRule::ReturningCityCannotLeave);
         if !takes_back {
             settled(now)?;
             if let Some(one) = &now.one_city {
@@ -323,8 +317,8 @@ fn add_learner(now: &Topology, node: &NodeDescription) -> TopologyUpdate {
 fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> TopologyUpdate {
     const FIELD: &str = "replaces_node_id";
     let node = present(now, node_id, "node_id")?;
-    let promotes_while_out = now.rules_version >= CITY_OUT_PROMOTES_LEARNERS;
-    if promotes_while_out && now.is_returning(&node.city) {
+    let needs_city_in = OldRule::NoPromotionWhileCityIsOut.is_part_of(now.rules_version);
+    if !needs_city_in && now.is_returning(&node.city) {
         let message = messages::city_returning(&node.city);
         return Err(Rejection::new(Reason::CityOut, "node_id", message));
     }
@@ -333,10 +327,8 @@ fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> TopologyUpdat
         let message = messages::already_voter(node_id);
         return Err(Rejection::new(Reason::NodeIdUsed, "node_id", message));
     }
-    let is_out = now.one_city.as_ref().is_some_and(|one| one.city_out == node.city);
-    if is_out && !promotes_while_out {
-        let message = messages::seat_in_city_out(&node.city);
-        return Err(Rejection::new(Reason::CityOut, "node_id", message));
+    if needs_city_in {
+        replay::require_city_in_quorum(now, &node.city)?;
     }
     let mut after = now.clone();
     match replaces {

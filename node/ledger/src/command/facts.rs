@@ -6,6 +6,7 @@ use crate::correction::Correction;
 use crate::facts::{Commitment, Facts, Procedure};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
+use crate::replay::OldRule;
 use crate::settlement::shorten::TOPUP_NOTICE_MS;
 
 impl Command {
@@ -63,7 +64,8 @@ impl Command {
             Self::OpenDay { date, topup_window_ms }
                 if *topup_window_ms > SOLO_TOPUP_WINDOW_LIMIT_MS
                     || ledger.skips_a_day(*date)
-                    || (*topup_window_ms < TOPUP_NOTICE_MS && ledger.has_extra_controls()) =>
+                    || (*topup_window_ms < TOPUP_NOTICE_MS
+                        && !ledger.replays(OldRule::ShortWindowsNeedOneOfficer)) =>
             {
                 Facts::SECOND_OFFICER
             }

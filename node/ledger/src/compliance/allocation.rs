@@ -9,7 +9,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{DATED_PARAMETERS, RECALLS_REACH_FROZEN_ACCOUNTS};
+use crate::replay::OldRule;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -35,7 +35,8 @@ impl Ledger {
         text::check_line(document, "document")?;
         self.check_new_allocation(account, instrument, kind, document)?;
         self.check_entitled(account, instrument, kind, quantity)?;
-        if kind == AllocationKind::PreAllocation && self.rules_version() >= DATED_PARAMETERS {
+        if kind == AllocationKind::PreAllocation && !self.replays(OldRule::UnlimitedPreAllocations)
+        {
             self.check_pre_allocation(account, instrument, quantity)?;
         }
         let less = Holding { registered: minus(gives.registered, quantity)?, ..gives };
@@ -70,7 +71,7 @@ impl Ledger {
     /// tradable allowances that no trade and no order needs.
     pub(super) fn recallable(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
         let registered = self.holding_of(account, instrument).registered;
-        if self.rules_version() < RECALLS_REACH_FROZEN_ACCOUNTS || !self.is_frozen(account) {
+        if self.replays(OldRule::RecallsTakeOnlyRegistered) || !self.is_frozen(account) {
             return registered;
         }
         Quantity(registered.0.saturating_add(self.uncommitted_allowances(account, instrument).0))

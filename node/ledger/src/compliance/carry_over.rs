@@ -16,7 +16,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{CARRY_OVER_EXCLUDES_OPENABLE_DAYS, RULES_V9};
+use crate::replay::OldRule;
 use crate::settlement::day::state_name;
 use crate::types::{AccountId, Date, DayState, InstrumentCode, Quantity};
 use crate::validation::text;
@@ -60,7 +60,7 @@ impl Ledger {
                 messages::carry_over_exceeds_net_sales(account.0, all.0, to, net_sold, limit);
             return Err(Rejection::new(Reason::CarryOverLimit, QUANTITY, message));
         }
-        if self.rules_version() >= RULES_V9 {
+        if !self.replays(OldRule::CarryOverIgnoresFixedLimits) {
             self.require_may_carry_over(account, vintage)?;
             if let Some(fixed) = self.compliance.carry_over_limits.get(&(account, to)) {
                 Self::check_within_carry_over_limit(
@@ -129,7 +129,7 @@ impl Ledger {
             let message = messages::day_not_final(date, state);
             return refuse(Reason::PreviousDayUnresolved, message);
         }
-        if self.rules_version() >= CARRY_OVER_EXCLUDES_OPENABLE_DAYS
+        if !self.replays(OldRule::CarryOverCountsOpenableDays)
             && let Some(date) = self.openable_day(from, to)
         {
             let message = messages::day_can_be_opened(date);

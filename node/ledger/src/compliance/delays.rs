@@ -9,7 +9,7 @@ use super::record;
 use crate::calendar::{beijing_midnight, day_after};
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
-use crate::rules::{REPORTS_ARE_DATED, UNOPENED_DAYS_ARE_AWAITED};
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, DayState, Trade};
 
 /// The facts about settlement at one moment that decide whether a firm is late.
@@ -43,7 +43,7 @@ impl Ledger {
                 matches!(day.underlying_state(), DayState::Delivered | DayState::Final);
             awaited.extend((!is_delivered || day.held > 0).then_some(date));
             // The ledger cannot know who has bought on a trading day that is not opened yet.
-            if rules_version >= UNOPENED_DAYS_ARE_AWAITED {
+            if !self.replays(OldRule::UnopenedDaysAreNotAwaited) {
                 awaited.extend(self.openable_day(day_after(date), Date::last_of_year(2199)));
             }
         }
@@ -62,12 +62,17 @@ impl Ledger {
         i64::try_from(sold.saturating_neg()).unwrap_or(0)
     }
 
+    /// Stores the delays before they change.
+    pub(crate) fn keep_delays(&mut self) {
+        self.keep_delays_under(self.rules_version());
+    }
+
     /// Stores the delays before a change, after which `rules_version` is in force.
-    pub(crate) fn keep_delays(&mut self, rules_version: u32) {
+    pub(crate) fn keep_delays_under(&mut self, rules_version: u32) {
         let Some(first) = self.compliance.books.emissions.get(1) else { return };
         let today = self.today();
         // Without earlier emissions, no report about an ended date has an obligation.
-        if rules_version >= REPORTS_ARE_DATED
+        if !OldRule::UndatedReports.is_part_of(rules_version)
             && first.recorded_at < beijing_midnight(today)
             && !self.compliance.former_delays.contains_key(&today)
         {
@@ -79,7 +84,7 @@ impl Ledger {
     pub(crate) fn keep_delays_of_held_trade(&mut self, date: Date, place: u32) {
         let day = self.all_days().get(&date).filter(|day| day.held > 0);
         let Some(trade) = day.and_then(|day| day.slot(place)).map(|it| it.trade) else { return };
-        self.keep_delays(self.rules_version());
+        self.keep_delays();
         // During the grace period, the held trade has excused every firm in any case.
         if self.today() > self.end_of_grace(date) {
             self.keep_purchases(date, &trade);
@@ -91,7 +96,7 @@ impl Ledger {
         if !self.compliance.late_deliveries.contains_key(&traded_on) {
             return;
         }
-        self.keep_delays(self.rules_version());
+        self.keep_delays();
         let today = self.today();
         if self.compliance.former_delays.contains_key(&today) {
             let purchases = [trade.buyer, trade.seller]

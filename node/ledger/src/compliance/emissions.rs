@@ -7,7 +7,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{CORRECTIONS_FOLLOW_THE_FIRM, SAFE_BY_DEFAULT};
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, Quantity};
 use crate::validation::text;
 
@@ -25,7 +25,7 @@ impl Ledger {
             self.check_own_firm(by, account)?;
         }
         check_verified(verified)?;
-        if self.rules_version() >= SAFE_BY_DEFAULT {
+        if !self.replays(OldRule::FutureEmissions) {
             self.check_year_has_begun(year)?;
         }
         if let Some(line) = self.compliance.books.years.get(&(year, account)) {
@@ -65,7 +65,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::UnknownEmissions, FIELD, message));
         };
         let (account, year) = (before.account, before.year);
-        let follows = self.rules_version() >= CORRECTIONS_FOLLOW_THE_FIRM;
+        let follows = !self.replays(OldRule::CorrectionsKeepProvince);
         let province = self.province_of(account).filter(|_| follows).unwrap_or(before.province);
         let newest =
             self.compliance.books.years.get(&(year, account)).map_or(0, |line| line.emissions);

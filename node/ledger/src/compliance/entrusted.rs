@@ -15,7 +15,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ENTITLEMENTS_ARE_STORED;
+use crate::replay::OldRule;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -118,7 +118,7 @@ impl Ledger {
         instrument: InstrumentCode,
         document: &str,
     ) -> Result<(), Rejection> {
-        if !self.is_strict_since(ENTITLEMENTS_ARE_STORED) {
+        if self.replays(OldRule::EntrustmentsReuseDocuments) {
             return Ok(());
         }
         let own = EntryFilter { account: Some(account), province: None };

@@ -17,7 +17,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::CLOSURE_DECLINES_OFFERS;
+use crate::replay::OldRule;
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -127,7 +127,7 @@ impl Ledger {
         self.surrenders_waiting(account, usize::MAX).iter().any(|it| {
             it.state != SurrenderState::Asked
                 || it.account == account
-                || self.rules_version() < CLOSURE_DECLINES_OFFERS
+                || self.replays(OldRule::OffersBlockClosure)
         })
     }
 

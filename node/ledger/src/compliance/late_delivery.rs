@@ -8,7 +8,7 @@ use super::delays::Delays;
 use super::{AllocationKind, ComplianceYear, record};
 use crate::calendar::{beijing_date, beijing_day_end};
 use crate::ledger::Ledger;
-use crate::rules::{DELAYS_ARE_EXCUSED, LATE_ALLOCATIONS_ARE_EXCUSED};
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date};
 
 /// Allowances that a firm received only after a surrender deadline.
@@ -37,7 +37,7 @@ impl Ledger {
         if crate::planted::is_disabled(crate::planted::Fix::DelaysAreExcused) {
             return false;
         }
-        self.rules_version() >= DELAYS_ARE_EXCUSED
+        !self.replays(OldRule::DelaysAreNotExcused)
     }
 
     /// Returns whether any trades made on or before `due` are still undelivered or held. Until
@@ -78,7 +78,7 @@ impl Ledger {
         due: Date,
         today: Date,
     ) -> Option<LateArrival> {
-        if self.rules_version() < LATE_ALLOCATIONS_ARE_EXCUSED {
+        if self.replays(OldRule::LateAllocationsAreNotExcused) {
             return None;
         }
         let mut late = self.compliance.books.allocations.of_year(account, Some(year));

@@ -58,7 +58,7 @@ use crate::journal::{GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REVERSALS_ARE_COMPLETE;
+use crate::replay::OldRule;
 use crate::types::{AccountId, InstrumentCode, LedgerTime, Quantity};
 use book::Book;
 pub use carry_over_limit::CarryOverStanding;
@@ -244,6 +244,10 @@ impl Ledger {
         Ok(holding)
     }
 
+    pub(crate) fn compliance_books(&self) -> &Compliance {
+        &self.compliance.books
+    }
+
     /// Checks that a reversal can take `quantity` from an account's registered position. A reversal
     /// has no quantity to lower, so a shortage has its own message.
     pub(crate) fn check_registered_for_reversal(
@@ -256,7 +260,7 @@ impl Ledger {
             return Ok(());
         };
         if rejection.reason == Reason::InsufficientHolding
-            && self.rules_version() >= REVERSALS_ARE_COMPLETE
+            && !self.replays(OldRule::IncompleteReversals)
         {
             let free = self.known_balances(account, "account_id")?.holding(instrument).registered;
             rejection.message = messages::reversal_short(account.0, free.0, instrument, quantity.0);

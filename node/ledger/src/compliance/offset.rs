@@ -17,7 +17,7 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::OFFSET_REFERENCES_ARE_COMPARED;
+use crate::replay::OldRule;
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::uscc;
 use crate::validation::text;
@@ -50,7 +50,7 @@ impl Ledger {
                 .books
                 .offsets_by_comparable_reference
                 .get(&text::comparable(&item.reference));
-            similar.filter(|_| self.rules_version() >= OFFSET_REFERENCES_ARE_COMPARED)
+            similar.filter(|_| !self.replays(OldRule::OffsetReferencesAreExact))
         });
         if let Some(known) = known.and_then(|number| self.compliance.books.offsets.get(*number)) {
             if known.item == *item {

@@ -10,7 +10,7 @@ use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REVERSALS_ARE_COMPLETE;
+use crate::replay::OldRule;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -89,7 +89,7 @@ impl Ledger {
         instrument: InstrumentCode,
         recall: Quantity,
     ) -> Vec<Posting> {
-        if !self.has_extra_controls() {
+        if self.replays(OldRule::RecallsLeaveTrading) {
             return Vec::new();
         }
         let held = self.holding_of(account, instrument);
@@ -119,7 +119,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let collected = self.pending_recall(account, instrument).min(quantity);
         let receipt = self.recall(account, instrument, quantity, document)?;
-        if collected.0 > 0 && self.rules_version() >= REVERSALS_ARE_COMPLETE {
+        if collected.0 > 0 && !self.replays(OldRule::IncompleteReversals) {
             self.put(record::CollectedRecall(self.compliance.books.allocations.last()), collected);
         }
         Ok(receipt)

@@ -5,7 +5,7 @@ use crate::holder::account::Account;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REPORTS_ARE_DATED;
+use crate::replay::OldRule;
 use crate::types::{AccountId, AccountKind};
 use crate::validation::text;
 
@@ -38,7 +38,7 @@ impl Ledger {
         }
 
         if let Some(former) = self.province_of(account).filter(|former| *former != province)
-            && self.rules_version() >= REPORTS_ARE_DATED
+            && !self.replays(OldRule::UndatedReports)
         {
             self.put(record::FormerProvince(account, former.code().into()), self.next_event());
         }

@@ -16,7 +16,7 @@ use super::{ComplianceYear, Obligation, Surrender, SurrenderState, record};
 use crate::calendar::{beijing_date, beijing_day_end, days_after};
 use crate::ledger::Ledger;
 use crate::parameters::SurrenderTerms;
-use crate::rules::REPORTS_ARE_DATED;
+use crate::replay::OldRule;
 use crate::settlement::day::Day;
 use crate::settlement::day_store::EvictedDay;
 use crate::types::{AccountId, Date, LedgerTime};
@@ -53,7 +53,7 @@ impl Ledger {
     pub fn surrender_terms_of(&self, line: &Obligation, today: Date) -> SurrenderTerms {
         let mut terms = self.surrender_terms_on(line.year, today);
         if terms.is_late
-            && self.rules_version() >= REPORTS_ARE_DATED
+            && !self.replays(OldRule::UndatedReports)
             && line.shortfall().0 > 0
             && !self.has_missed(line, today)
         {
@@ -128,10 +128,8 @@ impl Ledger {
         let dues = entries.filter(|it| it.recorded_at < end).map(|entry| {
             lowest = lowest.min(entry.verified.0);
             let recorded_on = self.date_of(entry.recorded_at);
-            // Under `basic` controls, the first entry of a firm's emissions for a year gets no
-            // grace period, even if it is recorded after the deadline. The reason is that overdue
-            // obligations of earlier years are imported in this way.
-            let has_grace = entry.corrects.is_some() || self.is_strict_on(recorded_on);
+            let has_grace =
+                entry.corrects.is_some() || !self.gave_first_entries_no_grace(recorded_on);
             let due = if has_grace { self.end_of_grace(recorded_on) } else { deadline };
             (due.max(deadline), lowest)
         });

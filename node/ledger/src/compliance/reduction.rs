@@ -6,7 +6,7 @@
 use super::{ComplianceYear, Surrender, SurrenderState, negative, record};
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
-use crate::rules::REVERSALS_ARE_COMPLETE;
+use crate::replay::OldRule;
 use crate::types::{LedgerTime, Quantity};
 
 /// A quantity that counted as surrendered from its approval until a correction.
@@ -26,7 +26,7 @@ impl Ledger {
     pub(super) fn reduce_surrender(&mut self, reduced: Surrender, quantity: Quantity) {
         let number = reduced.number;
         let approved = self.compliance.books.surrenders.get(number);
-        if self.rules_version() >= REVERSALS_ARE_COMPLETE
+        if !self.replays(OldRule::IncompleteReversals)
             && let Some(Surrender { decided_at: Some(approved_at), quantity: before, .. }) =
                 approved
         {

@@ -9,7 +9,7 @@ use super::{
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
 use crate::rejection::Rejection;
-use crate::rules::REPORTS_ARE_DATED;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// Identifies a firm in a list.
@@ -152,7 +152,7 @@ impl Ledger {
             left_of(figures.obligation.unwrap_or_default(), figures.surrendered.total());
         if self.surrender_terms_on(year, date).is_late {
             figures.arrears = figures.shortfall;
-            if self.delays_on(date).rules_version >= REPORTS_ARE_DATED {
+            if !OldRule::UndatedReports.is_part_of(self.delays_on(date).rules_version) {
                 figures.arrears.0 =
                     figures.arrears.0.min(self.missed_tonnes((account, year), date));
             }

@@ -7,7 +7,7 @@ use super::{ComplianceYear, Obligation, ProvinceCode, Surrender, SurrenderState,
 use crate::calendar::beijing_day_end;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{FIRMS_STAY_PUNCTUAL, REVERSALS_ARE_COMPLETE};
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// An obligation with the surrenders that count towards it.
@@ -47,33 +47,25 @@ impl Ledger {
 
     /// Returns whether the firm has missed the surrender deadline, which means that its
     /// applications up to the deadline add up to less than its obligation. Declined applications do
-    /// not count.
-    ///
-    /// Since version 12 of the rules, grace periods can extend the deadline.
+    /// not count, and grace periods can extend the deadline.
     pub(super) fn has_missed(&self, line: &Obligation, today: Date) -> bool {
         let terms = self.surrender_terms_on(line.year, today);
         if !terms.is_late {
             return false;
         }
-        let has_grace = self.rules_version() >= FIRMS_STAY_PUNCTUAL;
+        let has_grace = !self.replays(OldRule::NoGracePeriods);
         #[cfg(feature = "planted")]
         let has_grace =
             has_grace && !crate::planted::is_disabled(crate::planted::Fix::GraceAfterCorrection);
-        if has_grace {
-            return self.missed_tonnes((line.account, line.year), today) > 0;
+        if !has_grace {
+            return self.has_missed_without_grace(line, terms.deadline);
         }
-        let own = self.compliance.books.surrenders.of_year(line.account, Some(line.year));
-        let in_time = own.into_iter().filter(|it| {
-            (it.account, it.year) == (line.account, line.year)
-                && it.applied_at < beijing_day_end(terms.deadline)
-                && !matches!(it.state, SurrenderState::Declined | SurrenderState::Asked)
-        });
-        in_time.fold(0_i64, |sum, it| sum.saturating_add(it.quantity.0)) < line.verified.0
+        self.missed_tonnes((line.account, line.year), today) > 0
     }
 
     /// Returns whether certificates ignore a surrender, because corrections have left nothing of it.
     pub(crate) fn is_emptied(&self, surrender: &Surrender) -> bool {
-        surrender.quantity.0 == 0 && self.rules_version() >= REVERSALS_ARE_COMPLETE
+        surrender.quantity.0 == 0 && !self.replays(OldRule::IncompleteReversals)
     }
 
     /// # Errors
@@ -87,8 +79,8 @@ impl Ledger {
         let obligation = self.obligation(account, year, asked_by)?;
         let deadline = beijing_day_end(self.surrender_terms(year).deadline);
         let mut surrendered: BTreeMap<_, i64> = BTreeMap::new();
-        let is_punctual = self.rules_version() >= FIRMS_STAY_PUNCTUAL
-            && !self.has_missed(&obligation, self.today());
+        let is_punctual =
+            !self.replays(OldRule::NoGracePeriods) && !self.has_missed(&obligation, self.today());
         let (mut in_time, mut last_approved_at) = (0_i64, None);
         for entry in self.compliance.books.surrenders.of_year(account, Some(year)) {
             if (entry.account, entry.year, entry.state) != (account, year, SurrenderState::Approved)

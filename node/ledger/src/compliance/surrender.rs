@@ -12,7 +12,7 @@ use crate::outflow::{Outflow, Purpose};
 use crate::parameters::{Percent, Vintages};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{DATED_PARAMETERS, FIRMS_STAY_PUNCTUAL};
+use crate::replay::OldRule;
 use crate::types::{AccountId, DayState, InstrumentCode, Quantity};
 use crate::validation::text;
 
@@ -74,7 +74,7 @@ impl Ledger {
         let missing = Quantity(quantity.0.saturating_sub(held.registered.0).max(0));
         let last = self.all_days().last_key_value();
         let is_closed = last.is_some_and(|(_, day)| day.underlying_state() != DayState::Open);
-        let may_use = is_closed && self.rules_version() >= FIRMS_STAY_PUNCTUAL;
+        let may_use = is_closed && !self.replays(OldRule::PurchasesCannotBeSurrendered);
         #[cfg(feature = "planted")]
         let may_use =
             may_use && !crate::planted::is_disabled(crate::planted::Fix::PurchasesCanBeSurrendered);
@@ -206,17 +206,18 @@ impl Ledger {
         let Some(vintage) = instrument.vintage() else {
             return self.check_still_usable(instrument, FIELD);
         };
-        let (terms, by_parameter) =
-            (self.surrender_terms(year), self.rules_version() >= DATED_PARAMETERS);
+        if self.replays(OldRule::FixedVintages) {
+            return self.check_fixed_vintage(year, instrument, FIELD);
+        }
+        let terms = self.surrender_terms(year);
         let Vintages(first, last) = terms.vintages;
-        let message = match (terms.vintages.contains(vintage), by_parameter, terms.is_late) {
-            (true, true, true) => return Ok(()),
-            (true, ..) => return self.check_still_usable(instrument, FIELD),
-            (false, true, true) => messages::vintage_not_for_arrears(instrument, year, first, last),
-            (false, true, false) => {
+        let message = match (terms.vintages.contains(vintage), terms.is_late) {
+            (true, true) => return Ok(()),
+            (true, false) => return self.check_still_usable(instrument, FIELD),
+            (false, true) => messages::vintage_not_for_arrears(instrument, year, first, last),
+            (false, false) => {
                 messages::vintage_not_for_obligation(instrument, year, first, last, terms.deadline)
             }
-            (false, false, _) => messages::vintage_of_other_period(instrument, year),
         };
         Err(Rejection::new(Reason::VintageNotAllowed, FIELD, message))
     }

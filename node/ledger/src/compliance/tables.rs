@@ -47,12 +47,6 @@ tables! {
     Entitlement(account: AccountId, instrument: InstrumentCode)
         in entitlements: BTreeMap<(AccountId, InstrumentCode), Entitlement>;
     ImportedHoldings(block: u32) in imported_holdings: BTreeMap<u32, Vec<ImportedHolding>>;
-    /// The withheld part of an entitlement, under version 15 of the rules only.
-    Withheld(account: AccountId, instrument: InstrumentCode)
-        in withheld: BTreeMap<(AccountId, InstrumentCode), Quantity>;
-    /// The due quantity of an entitlement, under version 15 of the rules only.
-    FinalAllocation(account: AccountId, instrument: InstrumentCode)
-        in final_allocations: BTreeMap<(AccountId, InstrumentCode), Quantity>;
     /// The entry of verified emissions for which a notice or a certificate was last issued.
     IssuedDocument(account: AccountId, year: u32, step: u32)
         in issued_documents: Archive<record::IssuedDocument, u64>;

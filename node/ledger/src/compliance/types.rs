@@ -2,7 +2,6 @@
 
 use crate::encoding::stored::{stored_enum, stored_numbers};
 use crate::message::{Argument, kinds};
-use crate::parameters::Vintages;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// Administrative division code of a province, two digits (GB/T 2260), e.g. 42 Hubei.
@@ -57,12 +56,6 @@ impl ComplianceYear {
     pub fn vintage(self) -> InstrumentCode {
         // Every compliance year is a valid vintage.
         InstrumentCode::parse(&format!("CEA-{self}")).unwrap_or(InstrumentCode::CCER)
-    }
-
-    /// Returns the vintages that can be surrendered for this compliance year under rules older than
-    /// version 7.
-    pub(crate) fn era(self) -> Vintages {
-        if self.0 < 2025 { Vintages(2019, 2024) } else { Vintages(2025, 2099) }
     }
 }
 
@@ -244,7 +237,7 @@ impl Surrender {
     }
 
     /// Returns whether a province made the surrender with allowances that it withheld from the firm.
-    pub(super) fn is_entrusted(&self) -> bool {
+    pub(crate) fn is_entrusted(&self) -> bool {
         matches!(self.giver, Some(Giver::Province { .. }))
     }
 

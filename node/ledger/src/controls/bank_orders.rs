@@ -9,7 +9,7 @@ use crate::ledger::Ledger;
 use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::SAFE_BY_DEFAULT;
+use crate::replay::OldRule;
 use crate::types::BankId;
 use crate::validation::text;
 
@@ -64,7 +64,7 @@ impl Ledger {
         if can_be_ordered(command)
             && let Some(bank) = bank_of(actor)
             && (self.bank_requires_second_person(bank)
-                || (is_staff_member(actor) && self.rules_version() >= SAFE_BY_DEFAULT))
+                || (is_staff_member(actor) && !self.replays(OldRule::StaffActAlone)))
         {
             let message = messages::two_staff_members_needed(bank.0);
             let ends_undertaking = matches!(

@@ -20,7 +20,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::Table as _;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ACCOUNT_LIFECYCLE, PER_MAKER_PROPOSAL_LIMITS, PERSONS_ARE_LISTED};
+use crate::replay::OldRule;
 use crate::types::{LedgerTime, ProposalId};
 use crate::validation::{span, text};
 
@@ -94,7 +94,7 @@ impl Ledger {
             let message = messages::proposals_too_large(bytes, OPEN_PROPOSALS_BYTES_LIMIT);
             return Err(Rejection::new(Reason::TooManyProposals, FIELD, message));
         }
-        if self.rules_version() >= PER_MAKER_PROPOSAL_LIMITS {
+        if !self.replays(OldRule::NoLimitPerMaker) {
             self.check_makers_share(maker, content.len(), FIELD)?;
         }
         let number =
@@ -114,7 +114,7 @@ impl Ledger {
         };
         self.put(record::Proposal(id), proposal);
         if let Some(certificate) = entry.request.as_ref().and_then(|it| it.certificate.as_deref())
-            && self.rules_version() >= PERSONS_ARE_LISTED
+            && !self.replays(OldRule::PersonsAreUnlisted)
         {
             self.put(record::MakerCertificate(id), certificate.to_vec());
         }
@@ -233,7 +233,7 @@ impl Ledger {
         if proposal.maker != actor {
             // Do not name the maker to another firm. A firm could otherwise try proposal ids to
             // learn which firms are about to act.
-            let is_hidden = self.rules_version() >= ACCOUNT_LIFECYCLE
+            let is_hidden = !self.replays(OldRule::MakersAreRevealed)
                 && is_of_another_firm(actor, &proposal.maker);
             let message = if is_hidden {
                 messages::not_maker(actor)

@@ -11,7 +11,7 @@ use crate::calendar::DAY_MS;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::ledger::Ledger;
 use crate::records::{Removable, Table};
-use crate::rules::OUTCOMES_ARE_KEPT;
+use crate::replay::OldRule;
 use crate::types::{LedgerTime, ProposalId};
 
 /// An outcome is kept for at least this long, unless its maker has too many outcomes: 30 days.
@@ -86,7 +86,7 @@ impl Removable<record::Outcome> for Outcomes {
 impl Ledger {
     /// Stores the outcome of an open proposal that `actor` is closing with the event `what`.
     pub(super) fn keep_outcome(&mut self, id: ProposalId, actor: &str, what: &ControlsEvent) {
-        let is_kept = self.rules_version() >= OUTCOMES_ARE_KEPT;
+        let is_kept = !self.replays(OldRule::OutcomesAreDropped);
         let Some(Proposal { maker, proposed_at, content, .. }) =
             self.proposal(id).filter(|_| is_kept)
         else {

@@ -11,7 +11,7 @@ use crate::market_receipt::MarketReceipt;
 use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES;
+use crate::replay::OldRule;
 use crate::types::BankId;
 
 /// The longest top-up window with which one officer may open a day under `strict`: 24 hours.
@@ -29,7 +29,7 @@ impl Ledger {
         self.check_bank_may_act_alone(actor, command)?;
         let command = if let Command::Dated { booking, .. } = command { booking } else { command };
         let procedure = command.facts(self, actor).procedure;
-        if procedure == Procedure::OnePerson || !self.is_strict() {
+        if procedure == Procedure::OnePerson || self.replays(OldRule::OneOfficerSuffices) {
             return Ok(());
         }
         match procedure {
@@ -68,7 +68,7 @@ impl Ledger {
         // changed since the first officer proposed them.
         let depends_on_state = matches!(command, Command::OpenDay { .. })
             || (matches!(command, Command::Pledge(PledgeCommand::Decline { .. }))
-                && self.rules_version() >= TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES);
+                && !self.replays(OldRule::OneOfficerDeclinesPledges));
         if !depends_on_state
             && command.facts(self, &entry.actor).procedure != Procedure::SecondOfficer
         {

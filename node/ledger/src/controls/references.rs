@@ -6,7 +6,7 @@ use crate::collections::sha256::Sha256;
 use crate::compliance::AllocationKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{EVERY_ISSUANCE_USES_ITS_DOCUMENT, FINANCIAL_CONTROLS};
+use crate::replay::OldRule;
 use crate::types::{AccountId, InstrumentCode};
 use crate::validation::text::comparable;
 
@@ -39,7 +39,9 @@ impl Ledger {
             return Ok(());
         }
         let earlier = self.earlier_issuance(account, instrument, document);
-        let Some(event) = earlier.filter(|_| self.is_strict()) else { return Ok(()) };
+        let Some(event) = earlier.filter(|_| !self.replays(OldRule::DocumentsAreReusable)) else {
+            return Ok(());
+        };
         let message = messages::issuance_document_used(event, instrument, account.0);
         Err(Rejection::new(Reason::DocumentUsed, "document", message))
     }
@@ -52,12 +54,12 @@ impl Ledger {
         instrument: InstrumentCode,
         document: &str,
     ) {
-        if self.rules_version() < FINANCIAL_CONTROLS {
+        if self.replays(OldRule::IssuancesAreNotIndexed) {
             return;
         }
         let (key, event) = (issuance_key(account, instrument, document), self.next_event());
         if let Some(&earlier) = self.controls.issuances.get(&key)
-            && self.rules_version() >= EVERY_ISSUANCE_USES_ITS_DOCUMENT
+            && !self.replays(OldRule::OnlyLastIssuanceIsIndexed)
         {
             self.put(record::EarlierIssuance(event), earlier);
         }
@@ -86,7 +88,7 @@ impl Ledger {
         kind: AllocationKind,
         document: &str,
     ) -> Result<(), Rejection> {
-        if !self.is_strict() {
+        if self.replays(OldRule::DocumentsAreReusable) {
             return Ok(());
         }
         let document = comparable(document);

@@ -7,7 +7,7 @@ use super::record;
 use crate::calendar::DAY_MS;
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
-use crate::rules::JUMPS_DELAY_EXPIRY;
+use crate::replay::OldRule;
 use crate::types::LedgerTime;
 
 /// A longer step between two commands is a jump. No holiday of the market is this long.
@@ -29,7 +29,7 @@ impl Ledger {
     pub(crate) fn note_time_jump(&mut self, to: LedgerTime) {
         let from = self.now();
         if to.0.saturating_sub(from.0) > JUMP_THRESHOLD_MS
-            && self.rules_version() >= JUMPS_DELAY_EXPIRY
+            && !self.replays(OldRule::JumpsExpireResponses)
         {
             self.put(record::TimeJump(), TimeJump { from, to });
         }

@@ -16,8 +16,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::repo::RepoPayment;
-use crate::rules::REVERSALS_ARE_COMPLETE;
+use crate::replay::{OldRule, RepoPayment};
 use crate::types::{AccountId, Date, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
 use crate::validation::text;
 
@@ -91,7 +90,7 @@ impl Ledger {
         let what =
             ControlsEvent::TradeReversed { date, trade: number, document: document.to_owned() };
         let receipt = self.record_decision(what, postings);
-        if self.rules_version() >= REVERSALS_ARE_COMPLETE {
+        if !self.replays(OldRule::IncompleteReversals) {
             self.unwind_loans(date, &trade, loans, lender);
             if let Some(sale) = sale {
                 self.restore_pledge(date, &trade, sale);

@@ -6,7 +6,7 @@ use crate::compliance::{ComplianceYear, Sector};
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FIGURES_FOLLOW_THEIR_SOURCE;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Quantity};
 use crate::validation::text::{self, comparable};
 
@@ -189,7 +189,7 @@ impl Ledger {
         year: ComplianceYear,
     ) -> Vec<InstallationActivity> {
         let recorded = self.recorded_figures(account, year);
-        let is_superseded = self.rules_version() >= FIGURES_FOLLOW_THEIR_SOURCE
+        let is_superseded = !self.replays(OldRule::SupersededFiguresCount)
             && self
                 .verified_total(account, year)
                 .is_some_and(|total| !adds_up_to(&recorded, total));

@@ -6,7 +6,7 @@ use super::exemption::is_reason;
 use super::{Activity, Figure, InstallationActivity, InstallationClass, peak_factor};
 use crate::compliance::{ComplianceYear, Sector};
 use crate::ledger::Ledger;
-use crate::rules::EXEMPTIONS_NEED_A_REASON;
+use crate::replay::OldRule;
 use crate::types::Quantity;
 
 const SECTORS: [Sector; 4] = [Sector::Power, Sector::Steel, Sector::Cement, Sector::Aluminium];
@@ -70,7 +70,7 @@ impl Ledger {
         let names: BTreeSet<_> =
             of_classes.into_iter().flatten().chain([POWER_FLOOR, SLOPE, BOUND]).collect();
         let found = |name| Some((name, self.nearest_factor(name, year)?));
-        let needs_reason = self.rules_version() >= EXEMPTIONS_NEED_A_REASON;
+        let needs_reason = !self.replays(OldRule::ExemptionsNeedNoReason);
         AllocationPlan { factors: names.into_iter().filter_map(found).collect(), needs_reason }
     }
 }

@@ -12,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::BANKS_LEARN_OF_FREEZES;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, Fen, FreezeId};
 use crate::validation::text;
 
@@ -96,7 +96,7 @@ impl Ledger {
     /// Notifies banks that an account has just become frozen or unfrozen, by recording one event
     /// for each of its open withdrawals.
     pub(super) fn notify_banks(&mut self, account: AccountId, was_frozen: bool) {
-        if self.rules_version() < BANKS_LEARN_OF_FREEZES || self.is_frozen(account) == was_frozen {
+        if self.replays(OldRule::BanksMissFreezes) || self.is_frozen(account) == was_frozen {
             return;
         }
         let filter = WithdrawalFilter { bank: None, account: Some(account) };

@@ -12,7 +12,7 @@ use crate::outflow::Purpose;
 use crate::pledge::{PledgeRef, PledgeState};
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FREEZES_QUEUE_BEFORE_STAYING;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
 use crate::validation::text;
 
@@ -240,7 +240,7 @@ impl Ledger {
             }
         }
         plan.frozen = within_reach.min(quantity).0;
-        let queues_first = queues && self.rules_version() >= FREEZES_QUEUE_BEFORE_STAYING;
+        let queues_first = queues && !self.replays(OldRule::FreezesStayPledgesFirst);
         if queues_first {
             plan.queued = quantity.0.saturating_sub(plan.frozen).min(held.frozen.0);
             within_reach = more(within_reach, held.frozen);

@@ -8,6 +8,7 @@ use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::settlement::day::Slot;
 use crate::types::{AccountId, Date, DayState, TradeStatus};
 use crate::validation::text;
@@ -109,7 +110,7 @@ impl Ledger {
     /// Under `strict` controls, returns a message if the account may owe something that is not
     /// booked yet: trading fees, or allowances for emissions that are not yet verified.
     fn unbooked_debt(&self, account: AccountId) -> Option<Message> {
-        if !self.is_strict() {
+        if self.replays(OldRule::ClosureIgnoresUnbookedDebts) {
             return None;
         }
         #[cfg(feature = "planted")]

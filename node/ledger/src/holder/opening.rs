@@ -13,7 +13,7 @@ use crate::journal::{CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::IMPORTS_BRING_NO_MONEY;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::uscc;
 use crate::validation::text;
@@ -81,8 +81,7 @@ impl Ledger {
             return Ok(());
         }
         let with_money = books.iter().position(|books| !books.cash.is_empty());
-        let Some(index) = with_money.filter(|_| self.is_strict_since(IMPORTS_BRING_NO_MONEY))
-        else {
+        let Some(index) = with_money.filter(|_| !self.replays(OldRule::ImportsBringMoney)) else {
             return Ok(());
         };
         let message = messages::import_without_money();

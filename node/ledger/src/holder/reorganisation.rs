@@ -14,7 +14,7 @@ use crate::encoding::stored::stored_struct;
 use crate::holder::institution;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ACCOUNT_LIFECYCLE;
+use crate::replay::OldRule;
 use crate::types::{AccountId, AccountKind, LedgerTime};
 
 const HEIR: &str = "liable_account_id";
@@ -54,7 +54,7 @@ impl Ledger {
         [from, to]: [AccountId; 2],
         succession: Succession,
     ) -> Result<(), Rejection> {
-        if self.rules_version() < ACCOUNT_LIFECYCLE {
+        if self.replays(OldRule::UnreviewedReorganisations) {
             return Ok(());
         }
         match (self.deciding_province(cause, from, to), succession.province) {
@@ -117,7 +117,7 @@ impl Ledger {
         succession: Succession,
         document: &str,
     ) {
-        if self.rules_version() < ACCOUNT_LIFECYCLE || cause == TransferCause::Court {
+        if self.replays(OldRule::UnreviewedReorganisations) || cause == TransferCause::Court {
             return;
         }
         let last = self.holder.reorganisations.last_key_value().map_or(0, |(number, _)| *number);
@@ -147,7 +147,8 @@ impl Ledger {
         let is_reviewed = match cause {
             TransferCause::Merger | TransferCause::Division => true,
             TransferCause::Succession => {
-                self.has_extra_controls() && self.province_of(from) != self.province_of(to)
+                !self.replays(OldRule::UnreviewedSuccessions)
+                    && self.province_of(from) != self.province_of(to)
             }
             TransferCause::Court => false,
         };

@@ -14,7 +14,7 @@ use crate::facts::Commitment;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ACCOUNT_LIFECYCLE;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Fen, Quantity};
 use crate::validation::text;
 
@@ -84,7 +84,7 @@ impl Ledger {
         entry: &Entry,
         command: &Command,
     ) -> Result<Receipt, Rejection> {
-        if self.rules_version() < ACCOUNT_LIFECYCLE {
+        if self.replays(OldRule::NoDailyLimits) {
             return self.dispatch(entry, command);
         }
         let facts = command.facts(self, &entry.actor);
@@ -128,7 +128,7 @@ impl Ledger {
         }
         let has_limits = self.holder(account).is_some_and(|holder| holder.limits.is_some());
         let may_act_alone = is_of_firm(actor, account) && (has_limits || is_surrender(command));
-        if may_act_alone || !self.is_strict() {
+        if may_act_alone || self.replays(OldRule::OnePersonCommitsFirm) {
             return Ok(());
         }
         let message = messages::second_person_needed(account.0);

@@ -12,6 +12,7 @@ use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 
 /// Under the extra controls, a platform may open one account for each kilogram of its quota.
 const QUOTA_GRAMS_PER_ACCOUNT: i64 = 1_000;
@@ -27,8 +28,11 @@ impl Ledger {
         let count = check_count(owners.len(), FIELD)?;
         let last = self.inclusive.books.account_count();
         last.checked_add(count).ok_or_else(|| overflow(FIELD))?;
-        if let Some(view) =
-            self.inclusive.books.view(platform).filter(|_| self.has_extra_controls())
+        if let Some(view) = self
+            .inclusive
+            .books
+            .view(platform)
+            .filter(|_| !self.replays(OldRule::UnlimitedInclusiveAccounts))
         {
             let (limit, total) =
                 (view.quota.0 / QUOTA_GRAMS_PER_ACCOUNT, view.accounts.saturating_add(count));

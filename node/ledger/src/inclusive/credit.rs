@@ -11,7 +11,7 @@ use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::CREDIT_LINES_ARE_KEPT;
+use crate::replay::OldRule;
 
 /// A batch of credits for a platform's users. It also declares its own line count, total and hash,
 /// which the ledger verifies.
@@ -113,7 +113,7 @@ impl Ledger {
         batch: &CreditBatch,
         accounts: &[InclusiveAccountId],
     ) {
-        let is_kept = self.rules_version() >= CREDIT_LINES_ARE_KEPT;
+        let is_kept = !self.replays(OldRule::CreditLinesAreDropped);
         let number = u32::try_from(batch.number).ok().filter(|_| is_kept);
         let mut lines = Vec::with_capacity(number.map_or(0, |_| accounts.len()));
         for (&account, &CreditLine { grams, .. }) in accounts.iter().zip(&batch.lines) {

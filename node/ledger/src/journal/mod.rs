@@ -31,9 +31,9 @@ pub use crate::pre_trade::PreTradeEvent;
 pub use crate::proof::ProofEvent;
 pub use crate::query::QueryEvent;
 use crate::records::{FORMAT, Marked, Opens, Record, Recorded, record_keys};
+use crate::replay::OldRule;
 pub use crate::repo::RepoEvent;
 pub use crate::roster::RosterEvent;
-use crate::rules::SALTED_EVENTS;
 pub use crate::settlement::SettlementEvent;
 use crate::types::Date;
 pub(crate) use event::topic_events;
@@ -107,7 +107,7 @@ impl Ledger {
     fn record_kind(&mut self, what: EventKind, postings: Vec<Posting>) {
         self.instruct_postings(&what, &postings);
         let (now, ordinal) = (self.now(), self.next_event());
-        let is_salted = self.rules_version() >= SALTED_EVENTS;
+        let is_salted = !self.replays(OldRule::UnsaltedEvents);
         let journal = &mut self.journal;
         journal.open.push(Event {
             ordinal,

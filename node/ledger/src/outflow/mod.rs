@@ -13,7 +13,6 @@ mod table_tests;
 mod undelivered;
 
 use self::recall::RegisteredDebit;
-use self::table::{Condition, Stage};
 use crate::claims::Claim;
 use crate::compliance::TransferCause;
 use crate::facts::Facts;
@@ -21,7 +20,7 @@ use crate::ledger::Ledger;
 use crate::pre_trade::Asset;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Fen, FreePosition, InstrumentCode, Quantity};
-pub(crate) use table::Purpose;
+pub(crate) use table::{Cell, Condition, Purpose, Stage};
 
 /// Money or allowances that are about to leave an account, or to be encumbered.
 #[derive(Clone, Copy, Debug)]
@@ -174,18 +173,8 @@ impl Ledger {
     #[inline(always)]
     fn blocker_at(&self, stage: Stage, outflow: Outflow) -> Option<Blocker> {
         let Outflow { account, purpose, asset, .. } = outflow;
-        let rules_version = self.rules_version();
-        let row = purpose.row().iter();
-        #[cfg(feature = "planted")]
-        let row =
-            row.filter(|it| !crate::planted::disables_cell(purpose, it.since, it.only_strict));
-        let mut in_force = row.filter(|cell| {
-            cell.stage == stage
-                && cell.since <= rules_version
-                && (!cell.only_strict || self.is_strict())
-                && (!cell.only_extra || self.has_extra_controls())
-        });
-        in_force.find_map(|cell| match cell.condition {
+        let mut row = purpose.row().iter().filter(|cell| cell.stage == stage);
+        let blocker = |condition| match condition {
             Condition::Freeze => self.is_frozen(account).then_some(Blocker::Freeze),
             Condition::Restriction(scopes) => {
                 self.first_restriction(account, scopes).map(Blocker::Restriction)
@@ -203,6 +192,9 @@ impl Ledger {
             Condition::ProvincialAccount => {
                 self.is_provincial(account).then_some(Blocker::ProvincialAccount)
             }
+        };
+        row.find_map(|cell| {
+            blocker(cell.condition).filter(|_| !self.replays_without(purpose, *cell))
         })
     }
 }

@@ -4,7 +4,7 @@ use super::Outflow;
 use crate::claims::Claim;
 use crate::ledger::Ledger;
 use crate::pre_trade::Asset;
-use crate::rules::RECALLS_BLOCK_THEIR_QUANTITY;
+use crate::replay::OldRule;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
 /// The allowances that an outflow takes from the `registered` position.
@@ -21,7 +21,7 @@ impl Ledger {
     /// as the recall's cover.
     pub(super) fn impairs_recall(&self, outflow: Outflow) -> bool {
         let Outflow { account, asset, registered, .. } = outflow;
-        if self.rules_version() < RECALLS_BLOCK_THEIR_QUANTITY {
+        if self.replays(OldRule::RecallsBlockEverything) {
             return self.has_claim(account, Claim::PendingRecall);
         }
         self.pending_recalls_of(account).any(|(recalled, owed)| {

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use super::table::{Condition, Purpose};
 use crate::holder::Restricted;
-use crate::rules::RULES_KNOWN;
 
 const PAGES: [&str; 2] = ["docs/market/outflows.md", "docs/zh/market/outflows.md"];
 const HEADERS: [&str; 2] = [
@@ -97,12 +96,8 @@ fn table(language: usize) -> String {
     let mut lines = vec![HEADERS[language].to_owned(), "|---".repeat(COLUMNS.len() + 1) + "|"];
     for purpose in Purpose::ALL {
         let cells = COLUMNS.map(|column| {
-            let cell = purpose.row().iter().find(|cell| includes(cell.condition, column));
-            cell.map_or("–".to_owned(), |cell| match cell.only_strict {
-                true if cell.only_extra => format!("{}, `extra-controls`", cell.since),
-                true => format!("{}, `strict`", cell.since),
-                false => cell.since.to_string(),
-            })
+            let is_blocked = purpose.row().iter().any(|cell| includes(cell.condition, column));
+            if is_blocked { "✓" } else { "–" }
         });
         lines.push(format!("| {} | {} |", names(*purpose)[language], cells.join(" | ")));
     }
@@ -120,12 +115,5 @@ fn the_documented_table_is_the_gates_table() {
         } else {
             assert_eq!(documented, table(language), "{page} is out of date");
         }
-    }
-}
-
-#[test]
-fn every_cell_is_in_force_under_the_newest_rules() {
-    for purpose in Purpose::ALL {
-        assert!(purpose.row().iter().all(|cell| cell.since <= RULES_KNOWN), "{purpose:?}");
     }
 }

@@ -28,7 +28,6 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::Table;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::SAFE_BY_DEFAULT;
 use crate::settlement::limits::HOLIDAYS_LIMIT;
 use crate::types::{AccountId, AccountKind, Date, LedgerTime};
 use crate::validation::text;
@@ -171,20 +170,6 @@ impl Ledger {
         Err(Rejection::new(Reason::OutOfRange, "value", message))
     }
 
-    /// Returns the day from which the controls always apply.
-    pub(crate) fn first_safe_day(&self) -> Option<Date> {
-        self.parameters.rules_starts.get(&SAFE_BY_DEFAULT).copied()
-    }
-
-    /// Makes the controls apply from today at the latest. A setback of time calls this too, because
-    /// it would otherwise return to a day without them.
-    pub(crate) fn fix_controls_from_today(&mut self) {
-        let today = self.today();
-        if self.rules_version() >= SAFE_BY_DEFAULT && self.had_optional_controls(today) {
-            self.put(record::RulesStart(SAFE_BY_DEFAULT), today);
-        }
-    }
-
     /// Checks that the reserve's account is an institution's. The reserve lends this account's
     /// holdings, so it must not belong to an emitter or a province.
     fn check_reserve_account(&self, setting: &Setting) -> Result<(), Rejection> {
@@ -204,15 +189,12 @@ impl Ledger {
     /// value may already have been used.
     fn beginning(&self, setting: &Setting, asked: Option<Date>) -> Result<Date, Rejection> {
         let (name, today) = (setting.name, self.today());
-        // Relaxing the controls takes effect tomorrow at the earliest. Otherwise two officers could
-        // switch them off, act, and switch them on again before anybody had read the day's
-        // exceptions report.
-        let relaxes = setting.value == Value::Controls(Controls::Basic) && self.is_strict();
         let first_free = match name.dated() {
             Dated::ByTradeDate => {
                 self.all_days().last_key_value().map(|(last, _)| day_after(*last))
             }
-            Dated::ByToday => Some(if relaxes { day_after(today) } else { today }),
+            Dated::ByToday if self.relaxes_controls(setting) => Some(day_after(today)),
+            Dated::ByToday => Some(today),
         };
         match (asked, first_free) {
             (Some(asked), Some(first)) if asked < first => {
@@ -256,6 +238,11 @@ impl Ledger {
         of(scope).or_else(|| of(Scope::All))
     }
 
+    /// Returns whether the parameter `controls` was ever set.
+    pub(crate) fn has_controls_row(&self) -> bool {
+        self.parameters.rows.has_controls
+    }
+
     /// Returns the value in force on a day.
     #[must_use]
     pub fn parameter(&self, name: ParameterName, scope: Scope, on: Date) -> Value {
@@ -276,7 +263,7 @@ impl Ledger {
                 messages::too_many_dates(dates.len(), HOLIDAYS_LIMIT),
             ));
         }
-        self.keep_delays(self.rules_version());
+        self.keep_delays();
         self.put(record::Holidays(), dates.iter().copied().collect());
         let dates = self.parameters.holidays.iter().copied().collect();
         self.record(ParametersEvent::HolidaysSet { dates }, Vec::new());

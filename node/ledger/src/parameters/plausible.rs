@@ -6,13 +6,12 @@ use crate::compliance::ComplianceYear;
 use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{CUT_OFF_PRECEDES_DEADLINE, PARAMETERS_ARE_PLAUSIBLE};
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date};
 
 impl Ledger {
     pub(super) fn check_plausible(&self, setting: &Setting, from: Date) -> Result<(), Rejection> {
-        let year =
-            setting.scope.year().filter(|_| self.rules_version() >= PARAMETERS_ARE_PLAUSIBLE);
+        let year = setting.scope.year().filter(|_| !self.replays(OldRule::ImplausibleDates));
         let problem = match (year, &setting.value) {
             (Some(year), Value::Day(date)) => self.date_problem(setting.name, year, *date, from),
             (Some(year), Value::Days(days)) => self.closed_days_problem(year, days, from),
@@ -38,7 +37,7 @@ impl Ledger {
         }
         if name == Name::CarryOverCutOff {
             let (later, limit) = (Name::CarryOverDeadline, other(Name::CarryOverDeadline));
-            let is_late = date > limit && self.rules_version() >= CUT_OFF_PRECEDES_DEADLINE;
+            let is_late = date > limit && !self.replays(OldRule::CutOffAfterDeadline);
             let too_late = is_late.then(|| messages::date_too_late(name, later, limit));
             return not_before(Name::CarryOverSalesFrom).or(too_late);
         }
@@ -56,7 +55,7 @@ impl Ledger {
         }
         let is_retroactive = date < from && date < self.surrender_terms_on(year, from).deadline;
         let has_firms = || !self.obligations_after(year, None, false, AccountId(0), 1).is_empty();
-        (is_retroactive && self.is_strict() && has_firms())
+        (is_retroactive && !self.replays(OldRule::RetroactiveDeadlines) && has_firms())
             .then(|| messages::deadline_in_past(year))
     }
 

@@ -10,9 +10,6 @@ use super::lists::{Source, Sources, Weights};
 use super::value::{Controls, Form, Hours, Percent, Value, Vintages, YearDays};
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_numbers;
-use crate::rules::{
-    ACCOUNT_LIFECYCLE, DATED_PARAMETERS, FINANCIAL_CONTROLS, RULES_V9, SHORT_BANKS_HOLD_WITHDRAWALS,
-};
 use crate::types::{Date, InstrumentCode, Quantity};
 
 /// The instrument or year to which a row applies.
@@ -259,18 +256,6 @@ parameters! {
 }
 
 impl ParameterName {
-    /// Returns the rules version that introduced this parameter.
-    #[must_use]
-    pub fn since(self) -> u32 {
-        match self as u8 {
-            ..=14 => DATED_PARAMETERS,
-            15 | 16 => ACCOUNT_LIFECYCLE,
-            17..=34 => RULES_V9,
-            35..=40 => FINANCIAL_CONTROLS,
-            _ => SHORT_BANKS_HOLD_WITHDRAWALS,
-        }
-    }
-
     /// Returns whether the parameter names a control that always has its default value.
     #[must_use]
     pub fn is_fixed(self) -> bool {

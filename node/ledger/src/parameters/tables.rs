@@ -1,6 +1,6 @@
 //! The state of the topic `parameters`, and the records that store it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::Parameters;
 use crate::claims::{ClaimCheck, Claimant};
@@ -15,8 +15,6 @@ tables! {
     Holidays() in holidays: BTreeSet<Date>, unless default;
     /// A dated value of a parameter.
     Parameter(number: u64) in rows: Parameters;
-    /// The day on which a version of the rules took effect. Only version 17 has such a record.
-    RulesStart(version: u32) in rules_starts: BTreeMap<u32, Date>;
 }
 
 impl Claimant for ParametersTables {

@@ -1,14 +1,14 @@
 //! Typed lookups of the parameters, for use by the rules.
 
 use super::{
-    Controls, Hours, ParameterName as Name, Percent, Scope, Source, Sources, Value, Vintages,
-    Weights, YearDays, messages,
+    Hours, ParameterName as Name, Percent, Scope, Source, Sources, Value, Vintages, Weights,
+    YearDays, messages,
 };
 use crate::calendar::is_weekend;
 use crate::compliance::{ComplianceYear, Sector};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::DATED_PARAMETERS;
+use crate::replay::OldRule;
 use crate::settlement::price::limits;
 use crate::types::{AccountId, AccountKind, Date, Fen, InstrumentCode, Price, Quantity};
 
@@ -166,10 +166,11 @@ impl Ledger {
         let scope = Scope::Year(year);
         let deadline = self.date(Name::SurrenderDeadline, scope, today);
         let is_late = today > deadline;
-        let vintages = match (self.rules_version() >= DATED_PARAMETERS, is_late) {
-            (false, _) => year.era(),
-            (true, false) => self.vintages(Name::Vintages, scope, today),
-            (true, true) => self.vintages(Name::ArrearsVintages, scope, today),
+        let name = if is_late { Name::ArrearsVintages } else { Name::Vintages };
+        let vintages = if self.replays(OldRule::FixedVintages) {
+            year.fixed_vintages()
+        } else {
+            self.vintages(name, scope, today)
         };
         let ccer_share = self.percent(Name::CcerShare, scope, today);
         SurrenderTerms { deadline, is_late, vintages, ccer_share }
@@ -215,18 +216,6 @@ impl Ledger {
         })
     }
 
-    /// Returns whether `strict` controls are in force today, by ledger time.
-    #[must_use]
-    pub fn is_strict(&self) -> bool {
-        self.first_safe_day().is_some()
-            || (self.parameters.rows.has_controls && self.is_strict_on(self.today()))
-    }
-
-    #[must_use]
-    pub fn is_strict_on(&self, date: Date) -> bool {
-        self.parameter(Name::Controls, Scope::All, date) == Value::Controls(Controls::Strict)
-    }
-
     pub(crate) fn cover_limit(&self) -> Fen {
         Fen(i64::from(self.whole(Name::CoverLimit, Scope::All, self.today())).saturating_mul(100))
     }
@@ -247,11 +236,6 @@ impl Ledger {
     /// Returns whether the proceeds of reserved sales back purchases on a settlement day.
     pub(crate) fn counts_sale_proceeds(&self, date: Date) -> bool {
         self.switch(Name::SaleProceeds, Scope::All, date)
-    }
-
-    /// Returns whether the extra controls apply today. They extend `strict` controls.
-    pub(crate) fn has_extra_controls(&self) -> bool {
-        self.is_strict() && self.switch(Name::ExtraControls, Scope::All, self.today())
     }
 
     pub(crate) fn has_private_pledges(&self, today: Date) -> bool {

@@ -9,6 +9,7 @@ use crate::pledge::command::PledgeOffer;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::types::{Fen, PledgeId};
 use crate::validation::text;
 
@@ -28,7 +29,7 @@ impl Ledger {
         if let Some(ceiling) = offer.ceiling {
             check_ceiling(ceiling, offer.terms.principal)?;
         }
-        if !self.is_strict() {
+        if self.replays(OldRule::UnlimitedClaims) {
             return Ok(());
         }
         if offer.ceiling.is_none() {
@@ -49,7 +50,7 @@ impl Ledger {
         if crate::planted::is_disabled(crate::planted::Fix::ClaimHasCeiling) {
             return Ok(());
         }
-        if self.is_strict() || self.pledge_ceiling(pledge.id).is_some() {
+        if !self.replays(OldRule::UnlimitedClaims) || self.pledge_ceiling(pledge.id).is_some() {
             self.check_claim_ceiling(pledge, claim)?;
         }
         Ok(())

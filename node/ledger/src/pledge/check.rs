@@ -8,7 +8,7 @@ use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ACCOUNT_LIFECYCLE, OFFICERS_DECLINE_OFFERS};
+use crate::replay::OldRule;
 use crate::types::{AccountId, PledgeId};
 
 /// The name of the request field that most rejections of pledge commands report.
@@ -46,14 +46,14 @@ impl Ledger {
 
     /// Rejects a caller that may not decline an offer of collateral for this pledge.
     pub(super) fn require_decliner(&self, actor: &str, pledge: &Pledge) -> Result<(), Rejection> {
-        if is_officer(actor) && self.rules_version() >= OFFICERS_DECLINE_OFFERS {
+        if is_officer(actor) && !self.replays(OldRule::OfficersCannotDeclineOffers) {
             return Ok(());
         }
         self.require_pledgor(actor, pledge).or_else(|_| require_pledgee(actor, pledge))
     }
 
     pub(super) fn require_firm(&self, actor: &str, account: AccountId) -> Result<(), Rejection> {
-        if self.rules_version() >= ACCOUNT_LIFECYCLE && is_of_firm(actor, account) {
+        if !self.replays(OldRule::NoRepresentatives) && is_of_firm(actor, account) {
             return Ok(());
         }
         require_party(actor, "firm", account.0)

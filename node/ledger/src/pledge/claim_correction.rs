@@ -5,6 +5,7 @@ use super::{Pledge, PledgeEvent, PledgeState, messages};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::types::{Fen, PledgeId};
 
 impl Ledger {
@@ -56,7 +57,10 @@ impl Ledger {
     /// until two officers have reviewed that claim and allowed enforcement.
     pub(super) fn check_claim_may_be_paid_off(&self, pledge: &Pledge) -> Result<(), Rejection> {
         let is_low = pledge.claim.0.saturating_mul(10) < pledge.terms.principal.0;
-        if is_low && pledge.state == PledgeState::Defaulted && self.has_extra_controls() {
+        if is_low
+            && pledge.state == PledgeState::Defaulted
+            && !self.replays(OldRule::LowClaimsArePaidOff)
+        {
             let message = messages::low_claim_unconfirmed(pledge.claim, pledge.terms.principal);
             return Err(Rejection::new(Reason::PledgeNotActive, FIELD, message));
         }

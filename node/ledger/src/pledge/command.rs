@@ -10,7 +10,7 @@ use crate::outflow::{Outflow, Purpose};
 use crate::pledge::state::PledgeTerms;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
-use crate::rules::TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES;
+use crate::replay::OldRule;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, PledgeId, Price, Quantity, Trade,
 };
@@ -154,7 +154,7 @@ impl PledgeCommand {
                 .requests(Outflow::of_collateral(pledgor, instrument, from, quantity))
         };
         let is_accepted = |id: &PledgeId| {
-            ledger.rules_version() >= TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES
+            !ledger.replays(OldRule::OneOfficerDeclinesPledges)
                 && ledger.pledge(*id).is_some_and(|it| it.state == PledgeState::Accepted)
         };
         match self {

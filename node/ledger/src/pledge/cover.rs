@@ -4,7 +4,7 @@ use crate::calendar::{beijing_day_number, day_number};
 use crate::instrument::Instrument;
 use crate::ledger::Ledger;
 use crate::pledge::state::{Pledge, PledgeTerms};
-use crate::rules::DISPUTE_OUTLIVES_SUSPENSION;
+use crate::replay::OldRule;
 use crate::types::{Date, DayState, Fen, PledgeId, Price, Quantity};
 
 /// Maximum age, in days, of a closing price that is used to value collateral.
@@ -116,9 +116,9 @@ impl Ledger {
 
     /// Returns whether a day's trades, and therefore its closes, are in dispute.
     pub(super) fn is_disputed(&self, date: Date) -> bool {
-        let outlives_suspension = self.rules_version() >= DISPUTE_OUTLIVES_SUSPENSION;
+        let is_hidden = self.replays(OldRule::SuspensionHidesDispute);
         self.all_days().get(&date).is_some_and(|day| {
-            let state = if outlives_suspension { day.underlying_state() } else { day.state };
+            let state = if is_hidden { day.state } else { day.underlying_state() };
             state == DayState::Disputed
         })
     }

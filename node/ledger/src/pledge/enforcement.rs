@@ -15,9 +15,7 @@ use crate::pledge::sale_reversal::CollateralSale;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{
-    ENFORCEMENT_CAN_END, ENFORCEMENT_HAS_LOWEST_PRICE, REVERSALS_ARE_COMPLETE, RULES_V9,
-};
+use crate::replay::OldRule;
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 use crate::validation::text;
 
@@ -56,7 +54,7 @@ impl Ledger {
         }
         if let Some(date) = closed.filter(|date| self.is_unconfirmed(*date))
             && self.now() < overdue(pledge)
-            && self.rules_version() >= RULES_V9
+            && !self.replays(OldRule::DefaultOnUnconfirmedClose)
         {
             let message = messages::close_not_confirmed(date);
             return Err(Rejection::new(Reason::CurePeriodOpen, FIELD, message));
@@ -83,10 +81,10 @@ impl Ledger {
         let needed = [PledgeState::Defaulted];
         // Accept the command even if the pledge has changed since `version`. Otherwise the pledgor
         // could delay enforcement indefinitely by paying one fen before each approval.
-        let pledge = if self.rules_version() >= ENFORCEMENT_CAN_END {
-            self.pledge_at_or_after_version(id, version, &needed)?
-        } else {
+        let pledge = if self.replays(OldRule::EnforcementNeedsExactVersion) {
             self.pledge_in(id, version, &needed)?
+        } else {
+            self.pledge_at_or_after_version(id, version, &needed)?
         };
         require_no_stay(&pledge)?;
         text::check_line(document, "document")?;
@@ -151,7 +149,7 @@ impl Ledger {
             postings,
         );
         self.forward_proceeds(of, share);
-        if self.rules_version() >= REVERSALS_ARE_COMPLETE {
+        if !self.replays(OldRule::IncompleteReversals) {
             let released = if done { left } else { Quantity(0) };
             let sale =
                 CollateralSale { pledge: id, share, insurer: self.claim_holder(id), released };
@@ -165,7 +163,7 @@ impl Ledger {
     /// An auction has no price band. Without a minimum, a buyer could get the whole collateral for
     /// almost nothing, and the pledgor would still owe the loan.
     fn check_lowest_price(&self, date: Date, trade: &Trade) -> Result<(), Rejection> {
-        if !self.is_strict_since(ENFORCEMENT_HAS_LOWEST_PRICE) {
+        if self.replays(OldRule::CollateralSellsAtAnyPrice) {
             return Ok(());
         }
         let close = self.previous_close_on(date, trade.instrument)?;

@@ -11,7 +11,7 @@ use crate::pledge::cover::{PRICE_LIFE_DAYS, covers_debt};
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ENFORCEMENT_CAN_END, REMAINDER_COVERS_CLAIM};
+use crate::replay::OldRule;
 use crate::types::{FreePosition, PledgeId, Quantity};
 use crate::validation::text;
 
@@ -126,10 +126,10 @@ impl Ledger {
     /// Returns the states in which collateral can be released.
     fn releasable(&self) -> &'static [PledgeState] {
         use PledgeState::{Active, Defaulted, Enforcing, MarginCall};
-        match self.rules_version() >= ENFORCEMENT_CAN_END {
-            true => &[Active, MarginCall, Defaulted, Enforcing],
-            false => &[Active, MarginCall, Defaulted],
+        if self.replays(OldRule::EnforcementIsFinal) {
+            return &[Active, MarginCall, Defaulted];
         }
+        &[Active, MarginCall, Defaulted, Enforcing]
     }
 
     /// Checks that the remaining collateral still covers the loan at a recent settled close.
@@ -140,7 +140,8 @@ impl Ledger {
             return Err(Rejection::new(Reason::PriceStale, FIELD, message));
         }
         let (price, unpaid) = (known.last_close, minus(pledge.claim, pledge.proceeds)?);
-        let (debt, message) = match unpaid.0 > 0 && self.rules_version() >= REMAINDER_COVERS_CLAIM {
+        let (debt, message) = match unpaid.0 > 0 && !self.replays(OldRule::RemainderCoversPrincipal)
+        {
             true => (unpaid, messages::remainder_below_claim(left.0, price, unpaid)),
             false => (pledge.terms.principal, messages::remainder_too_small(left.0, price)),
         };

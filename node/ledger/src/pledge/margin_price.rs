@@ -9,6 +9,7 @@ use super::state::{Pledge, PledgeState};
 use super::{PledgeEvent, record};
 use crate::calendar::days_after;
 use crate::ledger::Ledger;
+use crate::replay::OldRule;
 use crate::settlement::delivered_price::delivered_volumes;
 use crate::settlement::price::divide_half_up;
 use crate::types::{Date, InstrumentCode, Price};
@@ -22,7 +23,11 @@ impl Ledger {
     /// Computes the margin prices of a day that has just been finalized, and makes or ends margin
     /// calls on all pledges accordingly.
     pub(crate) fn watch_pledges_at_margin_prices(&mut self, date: Date) {
-        let Some(day) = self.all_days().get(&date).filter(|_| self.is_strict()) else { return };
+        let Some(day) =
+            self.all_days().get(&date).filter(|_| !self.replays(OldRule::MarginCallsUseClose))
+        else {
+            return;
+        };
         let prices = delivered_volumes(day).into_iter().filter_map(|(code, (tonnes, fen))| {
             let is_enough = tonnes >= self.margin_volume(code).0;
             Some((code, Price(divide_half_up(fen.into(), tonnes.into()).filter(|_| is_enough)?)))
@@ -48,7 +53,7 @@ impl Ledger {
     pub(super) fn watched_price(&self, pledge: &Pledge) -> Option<(Date, Price)> {
         let known = self.all_instruments().get(&pledge.instrument)?;
         let close = known.last_close_date.map(|date| (date, known.last_close));
-        if !self.is_strict() {
+        if self.replays(OldRule::MarginCallsUseClose) {
             return close;
         }
         let latest = self.pledge.margin_prices.get(&pledge.instrument).copied();

@@ -13,7 +13,7 @@ use crate::pledge::goods::Goods;
 use crate::pledge::state::{Pledge, PledgeRef, PledgeState, PledgeTerms};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{MATURITY_ENDS_OFFERS, RULES_V9};
+use crate::replay::OldRule;
 use crate::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity};
 use crate::validation::{span, text};
 
@@ -208,7 +208,7 @@ impl Ledger {
     pub(super) fn require_not_overdue(&self, pledge: &Pledge) -> Result<(), Rejection> {
         let maturity = pledge.terms.maturity;
         let overdue = day_number(maturity) < beijing_day_number(self.now());
-        if !overdue || self.rules_version() < MATURITY_ENDS_OFFERS {
+        if !overdue || self.replays(OldRule::PledgesOpenAfterMaturity) {
             return Ok(());
         }
         let message = messages::loan_matured(pledge.id.0, maturity);
@@ -219,7 +219,7 @@ impl Ledger {
     /// instrument's closing price is in dispute, or if the instrument's last usable day is before
     /// the loan's maturity.
     pub(super) fn require_sound_collateral(&self, pledge: &Pledge) -> Result<(), Rejection> {
-        if self.rules_version() < RULES_V9 {
+        if self.replays(OldRule::UnsoundCollateral) {
             return Ok(());
         }
         self.check_usable(pledge.instrument, pledge.terms.maturity, FIELD)?;

@@ -16,7 +16,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REVERSALS_ARE_COMPLETE;
+use crate::replay::OldRule;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
     Quantity,
@@ -168,10 +168,10 @@ impl Ledger {
         }
 
         let (id, due) = (self.next_event(), (terms.end(), 0));
-        let earlier_allocation = if self.rules_version() >= REVERSALS_ARE_COMPLETE {
-            self.latest_allocation(account, terms.instrument)
-        } else {
+        let earlier_allocation = if self.replays(OldRule::IncompleteReversals) {
             0
+        } else {
+            self.latest_allocation(account, terms.instrument)
         };
         let undertaking = Undertaking { terms: terms.clone(), due, earlier_allocation };
         self.put(record::Undertaking(account, id), undertaking);

@@ -25,7 +25,7 @@ use crate::history::Source;
 use crate::ledger::Ledger;
 use crate::parameters::Percent;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::AUTHORITIES_SELL_BY_AUCTION;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date};
 
 /// Maximum number of events that one step scans before it returns to its caller.
@@ -91,7 +91,7 @@ impl FeedPosition {
         Self {
             date: ledger.all_days().keys().next_back().copied(),
             trading_fee: ledger.current_trading_fee(),
-            restricts_provinces: ledger.rules_version() >= AUTHORITIES_SELL_BY_AUCTION,
+            restricts_provinces: !ledger.replays(OldRule::ProvincesSellFreely),
             is_snapshot: true,
             after_event: last,
             through_event: last,

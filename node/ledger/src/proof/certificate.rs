@@ -19,7 +19,7 @@ use crate::market_receipt::MarketReceipt;
 use crate::pledge::{Pledge, PledgeRef};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::CERTIFICATES_ARE_REUSED_PER_CALLER;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
 /// If an actor requests an identical certificate again within this time, it gets the existing one
@@ -178,7 +178,7 @@ impl Ledger {
         what: &EventKind,
     ) -> ((u32, u64), [u8; 32]) {
         let (mut key, mut compared) = (about.key(), what.clone());
-        if self.rules_version() >= CERTIFICATES_ARE_REUSED_PER_CALLER {
+        if !self.replays(OldRule::CertificatesAreSharedByCallers) {
             // A collision of two keys only causes a new event, because the contents then differ.
             let hash = Sha256::new_with_prefix(key.1.to_be_bytes()).chain_update(actor).finalize();
             key.1 = u64::from_be_bytes(hash.first_chunk().copied().unwrap_or_default());

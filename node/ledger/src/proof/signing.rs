@@ -13,7 +13,7 @@ use crate::ledger::Ledger;
 use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::SAFE_BY_DEFAULT;
+use crate::replay::OldRule;
 use crate::types::Date;
 use crate::validation::text;
 
@@ -226,7 +226,7 @@ impl Ledger {
         } else {
             None
         };
-        self.rules_version() >= SAFE_BY_DEFAULT
+        !self.replays(OldRule::KeysAreOptional)
             && revoked.is_none_or(|key| key.holder != actor)
             && self
                 .signing_keys_after(Some(actor), None)

@@ -80,7 +80,7 @@ kinds! {
     55 proof::Demand;
     56 cash::OpeningBalances;
     57 cash::Reporter;
-    58 repo::RepoPayment;
+    58 replay::RepoPayment;
     59 cash::Security;
     60 pledge::PledgeCeiling;
     61 pledge::MarginPrice;
@@ -107,8 +107,8 @@ kinds! {
     82 compliance::FilePart;
     83 compliance::ApplyingFile;
     84 compliance::Deduction;
-    85 compliance::Withheld;
-    86 compliance::FinalAllocation;
+    85 replay::Withheld;
+    86 replay::FinalAllocation;
     87 compliance::IssuedDocument;
     88 emissions::IntensityConsent;
     89 emissions::Measure;
@@ -148,7 +148,7 @@ kinds! {
     124 cash::FeesAccrued;
     125 inclusive::CreditedBatch;
     126 controls::TimeJump;
-    127 parameters::RulesStart;
+    127 replay::RulesStart;
 }
 
 /// Returns whether the key belongs to a kind of record that is numbered without gaps and never

@@ -8,7 +8,7 @@ use crate::encoding::stored::Stored;
 use crate::ledger::Ledger;
 use crate::message::{Argument, Form, Message, Template};
 use crate::rejection::Rejection;
-use crate::rules::MESSAGES_HAVE_IDS;
+use crate::replay::OldRule;
 
 /// Iterates over the templates of all messages that the ledger can store.
 pub fn templates() -> impl Iterator<Item = &'static Template> {
@@ -48,7 +48,7 @@ pub fn templates() -> impl Iterator<Item = &'static Template> {
 impl Ledger {
     /// Gives a rejection's message the form that the rules in force store.
     pub(crate) fn in_stored_form(&self, mut rejection: Rejection) -> Rejection {
-        if self.rules_version() < MESSAGES_HAVE_IDS {
+        if self.replays(OldRule::MessagesAreSentences) {
             rejection.message.freeze();
         }
         rejection

@@ -2,10 +2,12 @@
 //!
 //! Released leaders kept such commands out of the log, so the ledger needs almost no gates.
 
+use super::OldRule;
+use super::versions::{DATED_PARAMETERS, PROOFS, RULES_V9};
 use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{DATED_PARAMETERS, ENCUMBRANCES_CAN_BE_SEARCHED, PROOFS, RULES_V9, messages};
+use crate::rules::messages;
 
 // No log can produce this message, but a released message stays declared.
 const _: fn() -> Message = crate::holder::messages::rename_needs_later_rules;
@@ -16,7 +18,7 @@ impl Ledger {
     /// An old log can contain such a trade. The leader stopped scanning a chunk at unknown protobuf
     /// groups that were nested too deeply for it, and the chunk's decoder accepts one more level.
     pub(crate) fn require_auctions(&self) -> Result<(), Rejection> {
-        self.require_rules(RULES_V9)
+        if self.replays(OldRule::NoAuctions) { Err(later_rules_needed(RULES_V9)) } else { Ok(()) }
     }
 
     /// # Errors
@@ -34,14 +36,14 @@ impl Ledger {
     /// # Errors
     /// Rejects with `RULES_VERSION` before version 16 of the rules.
     pub fn require_searches(&self) -> Result<(), Rejection> {
-        self.require_rules(ENCUMBRANCES_CAN_BE_SEARCHED)
+        self.require_rules(16)
     }
 
     fn require_rules(&self, version: u32) -> Result<(), Rejection> {
-        if self.rules_version() >= version {
-            return Ok(());
-        }
-        let message = messages::later_rules_needed(version);
-        Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
+        if self.rules_version() < version { Err(later_rules_needed(version)) } else { Ok(()) }
     }
+}
+
+fn later_rules_needed(version: u32) -> Rejection {
+    Rejection::new(Reason::RulesVersion, "rules_version", messages::later_rules_needed(version))
 }

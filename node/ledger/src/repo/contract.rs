@@ -10,9 +10,7 @@ use crate::ledger::Ledger;
 use crate::outflow::Blocker;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{
-    CLOSURE_DECLINES_OFFERS, REPO_OPENS_BEFORE_ITS_RETURN, REPO_REJECTIONS_ARE_DISCREET, RULES_V9,
-};
+use crate::replay::OldRule;
 use crate::types::{AccountId, LedgerTime};
 use crate::validation::{span, text};
 
@@ -90,7 +88,7 @@ impl Ledger {
     /// Otherwise two accounts could give away allowances or money outside the exchange, through a
     /// mispriced repo that is never returned.
     fn check_repo_prices(&self, terms: &RepoTerms) -> Result<(), Rejection> {
-        if !self.is_strict() {
+        if self.replays(OldRule::RepoPricesAreFree) {
             return Ok(());
         }
         #[cfg(feature = "planted")]
@@ -114,7 +112,7 @@ impl Ledger {
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Rejection> {
         let until = self.usable_until(terms.instrument);
         if let Some(until) = until.filter(|until| *until < terms.return_date)
-            && self.rules_version() >= RULES_V9
+            && !self.replays(OldRule::ReposOutliveVintage)
         {
             let message = messages::vintage_expiring(terms.instrument, until);
             return Err(Rejection::new(Reason::VintageExpiring, "return_date", message));
@@ -133,7 +131,7 @@ impl Ledger {
     fn check_return_ahead(&self, repo: &Repo) -> Result<(), Rejection> {
         let due_at = repo.terms.due_at();
         let fell_due = repo.proposed_at < due_at && due_at <= self.now();
-        if !fell_due || self.rules_version() < REPO_OPENS_BEFORE_ITS_RETURN {
+        if !fell_due || self.replays(OldRule::ReposOpenAfterReturnDate) {
             return Ok(());
         }
         let message = messages::return_due_before_acceptance(repo.id.0, repo.terms.return_date);
@@ -192,7 +190,7 @@ impl Ledger {
         waiting.any(|repo| {
             repo.state == RepoState::Open
                 || repo.terms.seller == account
-                || self.rules_version() < CLOSURE_DECLINES_OFFERS
+                || self.replays(OldRule::OffersBlockClosure)
         })
     }
 
@@ -240,9 +238,7 @@ impl Ledger {
     ) -> Rejection {
         let terms = &repo.terms;
         let leg = if opening { terms.opening_leg() } else { terms.return_leg() };
-        // Newer versions of the rules leave balances out of the message, because the caller may be
-        // the other party.
-        let is_discreet = self.rules_version() >= REPO_REJECTIONS_ARE_DISCREET;
+        // The message has no balances, because the caller may be the other party.
         match short {
             RepoShortage::Frozen => {
                 let message = messages::account_frozen(leg.giver.0, leg.taker.0);
@@ -253,17 +249,11 @@ impl Ledger {
                 if held.is_some_and(|held| held.trading >= terms.quantity) {
                     return claimed(leg.giver, repo.id, self.leg_blockers(&leg)[0]);
                 }
-                if is_discreet {
-                    let message = messages::allowances_insufficient(leg.giver.0, repo.id.0);
-                    return Rejection::new(Reason::GoodsShort, "repo_id", message);
+                if self.replays(OldRule::RepoRejectionsShowBalances) {
+                    return repo
+                        .shortage_of_allowances(leg.giver, held.unwrap_or_default().trading);
                 }
-                let message = messages::allowances_short(
-                    leg.giver.0,
-                    held.unwrap_or_default().trading.0,
-                    terms.instrument,
-                    repo.id.0,
-                    terms.quantity.0,
-                );
+                let message = messages::allowances_insufficient(leg.giver.0, repo.id.0);
                 Rejection::new(Reason::GoodsShort, "repo_id", message)
             }
             RepoShortage::Cash => {
@@ -272,17 +262,11 @@ impl Ledger {
                 if cash.is_some_and(|cash| cash.available >= leg.amount) {
                     return claimed(leg.taker, repo.id, self.leg_blockers(&leg)[1]);
                 }
-                if is_discreet {
-                    let message = messages::money_insufficient(leg.taker.0, bank.0, repo.id.0);
-                    return Rejection::new(Reason::CashShort, "repo_id", message);
+                if self.replays(OldRule::RepoRejectionsShowBalances) {
+                    let available = cash.unwrap_or_default().available;
+                    return repo.shortage_of_money((leg.taker, bank), available, leg.amount);
                 }
-                let message = messages::money_short(
-                    leg.taker.0,
-                    cash.unwrap_or_default().available,
-                    bank.0,
-                    repo.id.0,
-                    leg.amount,
-                );
+                let message = messages::money_insufficient(leg.taker.0, bank.0, repo.id.0);
                 Rejection::new(Reason::CashShort, "repo_id", message)
             }
         }

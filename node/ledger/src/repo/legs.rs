@@ -1,11 +1,12 @@
 //! A repo's legs. Each is an atomic delivery versus payment: allowances move one way and money the
 //! other.
 
-use super::{RepoPayment, RepoShortage, RepoTerms};
+use super::{RepoShortage, RepoTerms};
 use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Blocker, Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding};
+use crate::replay::RepoPayment;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 
 /// One leg of a repo. The `giver` delivers allowances to the `taker`, and the `taker` pays `amount`

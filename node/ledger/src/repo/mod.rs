@@ -7,7 +7,6 @@ mod contract;
 mod events;
 mod legs;
 pub(crate) mod messages;
-mod payments;
 mod records;
 mod returning;
 mod state;
@@ -23,8 +22,8 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Date, Fen};
-pub(crate) use payments::RepoPayment;
 pub(crate) use state::Repos;
 pub use types::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
 
@@ -130,7 +129,7 @@ impl Ledger {
         from: Date,
         to: Date,
     ) -> i128 {
-        if !self.is_strict() {
+        if self.replays(OldRule::ReposCountForCarryOver) {
             return 0;
         }
         let (begin, end) = (beijing_midnight(from), beijing_day_end(to));

@@ -1,8 +1,6 @@
 //! The state of the topic `repo`, and the records that store it.
 
-use std::collections::BTreeMap;
-
-use super::{RepoId, RepoPayment, Repos};
+use super::{RepoId, Repos};
 use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::ledger::Ledger;
 use crate::records::tables;
@@ -11,9 +9,6 @@ tables! {
     RepoTables in repo;
 
     Repo(id: RepoId) in repos: Repos;
-    /// The payment for a repo leg. `day` counts settlement days from 1, and selects the day whose
-    /// payment instructions include this payment.
-    RepoPayment(day: u32, number: u32) in payments: BTreeMap<(u32, u32), RepoPayment>;
 }
 
 impl Claimant for RepoTables {

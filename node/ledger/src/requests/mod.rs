@@ -20,8 +20,8 @@ use crate::receipt::Answer;
 use crate::records::answer::{SHARED_FORMAT, StoredAnswer, head};
 use crate::records::{FORMAT, Marked, Opens, record_keys};
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::requests::index::RequestKey;
-use crate::rules::COMPACT_RECORD_UPDATES;
 use crate::types::LedgerTime;
 
 /// How long responses are stored, in ledger time: 30 days.
@@ -116,6 +116,12 @@ impl Ledger {
         }
     }
 
+    /// Returns the fingerprint under which a request's response is stored.
+    pub(crate) fn fingerprint_of(&self, request: &Request) -> [u8; 32] {
+        let by_value = !self.replays(OldRule::RetriesCompareByBytes);
+        *request.canonical.as_deref().filter(|_| by_value).unwrap_or(&request.fingerprint)
+    }
+
     pub(crate) fn remember(
         &mut self,
         key: RequestKey,
@@ -127,8 +133,8 @@ impl Ledger {
         let mut written = std::mem::take(&mut self.answers.open(&Marked::NOTHING).scratch);
         written.clear();
         StoredAnswer::write(&mut written, actor, id, fingerprint, answer);
-        let shares = self.rules_version() >= COMPACT_RECORD_UPDATES
-            && written.as_slice().len() < SHORT_BYTES;
+        let shares =
+            !self.replays(OldRule::OneRecordPerResponse) && written.as_slice().len() < SHORT_BYTES;
         let head = head(if shares { SHARED_FORMAT } else { FORMAT }, answer);
         let newest = self.answers.newest.as_slice();
         if !(shares && newest.len() < FULL_BYTES && newest.first_chunk() == Some(&head)) {

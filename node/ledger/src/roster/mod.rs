@@ -24,7 +24,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::Table as _;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::PERSONS_ARE_LISTED;
+use crate::replay::OldRule;
 use crate::types::{AccountId, BankId, LedgerTime};
 
 /// Maximum number of persons on one participant's roster.
@@ -164,7 +164,7 @@ impl Ledger {
     /// Adds the actor of a booking to the roster, unless that roster is full.
     pub(crate) fn list_actor(&mut self, actor: &str) {
         if let Some(key) = key_of(actor)
-            && self.rules_version() >= PERSONS_ARE_LISTED
+            && !self.replays(OldRule::PersonsAreUnlisted)
             && self.roster.persons.get(key).is_none()
             && let Ok(entry) = self.entry_of(key, actor, "")
         {

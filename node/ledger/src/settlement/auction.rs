@@ -17,7 +17,7 @@ use crate::parameters::Hours;
 use crate::query::views::TradeRecord;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::EACH_AUCTION_HAS_ALLOWANCES;
+use crate::replay::OldRule;
 use crate::types::{
     AccountId, AccountKind, Date, DayState, InstrumentCode, Price, Quantity, Trade, TradeKind,
     TradeNumber,
@@ -183,7 +183,7 @@ impl Ledger {
 
     /// Returns the tonnes that the applicant's other auctions of the instrument may still deliver.
     fn unsold_in_other_auctions(&self, notice: &AuctionNotice) -> i64 {
-        if self.rules_version() < EACH_AUCTION_HAS_ALLOWANCES {
+        if self.replays(OldRule::AuctionsShareAllowances) {
             return 0;
         }
         let latest = self.settlement.days.values().next_back();

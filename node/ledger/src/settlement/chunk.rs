@@ -15,7 +15,7 @@ use crate::holder::account::overflow;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::DISPUTED_DAYS_ACCEPT_TRADES;
+use crate::replay::OldRule;
 use crate::settlement::day::{Batch, ChunkMark, Day, Slot, Totals};
 use crate::settlement::limits::TRADES_PER_CHUNK_LIMIT;
 use crate::settlement::price::PriceLine;
@@ -86,7 +86,7 @@ impl Ledger {
     /// trade that it omitted.
     fn day_for_chunks(&self, date: Date) -> Result<&Day, Rejection> {
         let day = self.known_day(date)?;
-        if day.state == DayState::Disputed && self.rules_version() >= DISPUTED_DAYS_ACCEPT_TRADES {
+        if day.state == DayState::Disputed && !self.replays(OldRule::DisputedDaysRefuseTrades) {
             return Ok(day);
         }
         self.day_for_trades(date)

@@ -252,7 +252,7 @@ impl Day {
     }
 
     /// Returns a rejection that names the day's state and describes what the command needs.
-    pub(super) fn wrong_state<T>(&self, reason: Reason, needed: Message) -> Result<T, Rejection> {
+    pub(crate) fn wrong_state<T>(&self, reason: Reason, needed: Message) -> Result<T, Rejection> {
         let state = state_name(self.state);
         Err(Rejection::new(reason, "date", messages::wrong_state(self.date, state, needed)))
     }

@@ -9,13 +9,13 @@ use super::day::Day;
 use super::price::divide_half_up;
 use super::record;
 use crate::ledger::Ledger;
-use crate::rules::CREDIT_USES_DELIVERED_PRICES;
+use crate::replay::OldRule;
 use crate::types::{Date, DayState, InstrumentCode, Price, TradeKind, TradeStatus};
 
 impl Ledger {
     /// Returns an instrument's delivered price, or `None` if the published close applies.
     pub(crate) fn delivered_price(&self, instrument: InstrumentCode) -> Option<Price> {
-        if self.rules_version() < CREDIT_USES_DELIVERED_PRICES {
+        if self.replays(OldRule::CreditUsesPublishedClose) {
             return None;
         }
         self.settlement.delivered_prices.get(&instrument).copied().or_else(|| {
@@ -36,8 +36,8 @@ impl Ledger {
             self.settlement.days.get(&date).map(delivered_volumes).unwrap_or_default()
         {
             if let Some(before) = self.delivered_price(instrument) {
-                let counts =
-                    !self.has_extra_controls() || tonnes >= self.margin_volume(instrument).0;
+                let counts = self.replays(OldRule::ThinTradingMovesCredit)
+                    || tonnes >= self.margin_volume(instrument).0;
                 let price = divide_half_up(fen.into(), tonnes.into())
                     .filter(|_| counts)
                     .map_or(before, Price);

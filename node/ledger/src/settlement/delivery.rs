@@ -165,7 +165,7 @@ impl Ledger {
             return;
         }
         let last = day.last_sequence();
-        self.keep_delays(self.rules_version());
+        self.keep_delays();
         self.change(record::Day(date), |day| {
             day.cursor = day.cursor.max(end);
             if day.cursor == last {

@@ -7,7 +7,7 @@ use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::receipt::{Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
+use crate::replay::OldRule;
 use crate::settlement::day::Day;
 use crate::settlement::limits::HELD_TRADES_LIMIT;
 use crate::types::{Date, DayState, HeldReason, Trade, TradeNumber, TradeStatus};
@@ -22,13 +22,8 @@ impl Ledger {
         numbers: &[TradeNumber],
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Delivered)?;
-        let binding = day.topup_deadline.filter(|_| self.rules_version() < RULES_V9);
-        if let Some(deadline) = binding.filter(|deadline| self.now() > *deadline) {
-            return Err(Rejection::new(
-                Reason::TopupDeadline,
-                "date",
-                messages::topups_ended(date, deadline.0),
-            ));
+        if self.replays(OldRule::NoCoverOfDefaults) {
+            self.require_open_topup_window(date, day.topup_deadline)?;
         }
         let held = held_trades(day, numbers)?;
 
@@ -57,21 +52,14 @@ impl Ledger {
         }
         let held = held_trades(day, numbers)?;
 
-        if self.rules_version() >= RULES_V9 {
-            let held: Vec<_> = held.into_iter().map(|(place, trade, _)| (place, trade)).collect();
-            return Ok(Receipt::Trades(self.cover_or_fail(date, &held)));
+        if self.replays(OldRule::NoCoverOfDefaults) {
+            return Ok(Receipt::Trades(self.fail_without_cover(date, held)));
         }
-        let mut results = Vec::with_capacity(held.len());
-        for (place, trade, reason) in held {
-            let status = TradeStatus::Failed(reason);
-            self.set_status(date, place, status);
-            results.push(TradeResult { number: trade.number, status });
-        }
-        self.record_tried(date, &results);
-        Ok(Receipt::Trades(results))
+        let held: Vec<_> = held.into_iter().map(|(place, trade, _)| (place, trade)).collect();
+        Ok(Receipt::Trades(self.cover_or_fail(date, &held)))
     }
 
-    pub(super) fn record_tried(&mut self, date: Date, results: &[TradeResult]) {
+    pub(crate) fn record_tried(&mut self, date: Date, results: &[TradeResult]) {
         if results.is_empty() {
             return;
         }

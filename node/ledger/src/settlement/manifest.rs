@@ -9,6 +9,7 @@ use crate::formats::TradesHasher;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::settlement::day::Day;
 use crate::types::{Date, DayState};
 
@@ -53,7 +54,7 @@ impl Ledger {
             },
             Vec::new(),
         );
-        if !self.is_strict() {
+        if self.replays(OldRule::MarginCallsUseClose) {
             self.watch_pledges(date, &settled);
         }
         #[cfg(feature = "planted")]

@@ -5,7 +5,7 @@ use crate::calendar::{beijing_day_number, day_number, is_weekend};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::RULES_V9;
+use crate::replay::OldRule;
 use crate::settlement::day::{DayHead, state_name};
 use crate::settlement::limits::TOPUP_WINDOW_LIMIT_MS;
 use crate::settlement::price::PriceLine;
@@ -20,7 +20,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         self.check_opening(date, topup_window_ms)?;
 
-        self.keep_delays(self.rules_version());
+        self.keep_delays();
         self.put(record::Day(date), DayHead::new(topup_window_ms));
         let closes = self.all_instruments().iter().map(|(code, known)| (*code, known.last_close));
         for (code, close) in closes.collect::<Vec<_>>() {
@@ -33,7 +33,7 @@ impl Ledger {
     }
 
     pub(crate) fn new_price_line(&self, previous_close: Price) -> PriceLine {
-        PriceLine::opening(previous_close, self.rules_version() >= RULES_V9)
+        PriceLine::opening(previous_close, !self.replays(OldRule::OpeningPriceByArrival))
     }
 
     fn check_opening(&self, date: Date, topup_window_ms: i64) -> Result<(), Rejection> {

@@ -4,7 +4,7 @@ use super::{SettlementEvent, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{CLOSED_ACCOUNTS_CANNOT_OBJECT, RULES_V9};
+use crate::replay::OldRule;
 use crate::settlement::day::Day;
 use crate::settlement::limits::OBJECTIONS_LIMIT;
 use crate::types::{AccountId, Date, DayState};
@@ -38,14 +38,12 @@ impl Ledger {
         text: &str,
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?;
-        let until_next_opening = self.rules_version() >= RULES_V9;
-        let is_last = self.settlement.days.keys().next_back() == Some(&date);
-        if until_next_opening && !is_last {
+        let until_next_opening = !self.replays(OldRule::ObjectionsEndAtFinalization);
+        if !until_next_opening {
+            day.require_not_final()?;
+        } else if self.settlement.days.keys().next_back() != Some(&date) {
             let message = messages::objection_late(date);
             return Err(Rejection::new(Reason::ObjectionLate, "date", message));
-        }
-        if day.state == DayState::Final && !until_next_opening {
-            return day.wrong_state(Reason::ObjectionLate, messages::day_not_final());
         }
         require_statements(day)?;
         text::check_multiline(text, "text")?;
@@ -56,7 +54,7 @@ impl Ledger {
                 messages::no_trade_of_account(account.0, date),
             ));
         }
-        if self.rules_version() >= CLOSED_ACCOUNTS_CANNOT_OBJECT {
+        if !self.replays(OldRule::ClosedAccountsObject) {
             self.require_open(account, "account_id")?;
         }
         if open_objection(day, account).is_some() {

@@ -5,7 +5,7 @@ use super::{SettlementEvent, messages, record};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::TOPUP_WINDOW_RESTARTS_ON_RESUME;
+use crate::replay::OldRule;
 use crate::types::{Date, DayState};
 
 impl Ledger {
@@ -16,7 +16,7 @@ impl Ledger {
         }
 
         let now = self.now();
-        let topups_wait = self.rules_version() >= TOPUP_WINDOW_RESTARTS_ON_RESUME;
+        let topups_wait = !self.replays(OldRule::TopupsRunWhileSuspended);
 
         self.change(record::Day(date), |day| {
             if topups_wait && day.held > 0 {

@@ -7,6 +7,7 @@ use super::{Entitlement, difference};
 use crate::compliance::record;
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
+use crate::replay::OldRule;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
 const ACCOUNTS_PER_BLOCK: u32 = 256;
@@ -42,7 +43,7 @@ impl Ledger {
     /// Records the vintages that the emitters from account `first` onwards hold beyond their
     /// allocations.
     pub(crate) fn note_imported_holdings(&mut self, first: AccountId, is_estimated: bool) {
-        if !self.stores_entitlements() {
+        if self.replays(OldRule::EntitlementsAreComputed) {
             return;
         }
         for account in (first.0..=self.account_count()).map(AccountId) {

@@ -9,6 +9,7 @@ use crate::controls::AllowanceBooking;
 use crate::holder::Reorganisation;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
 impl Ledger {
@@ -111,7 +112,7 @@ impl Ledger {
     /// A firm that has its own emissions or final allocation for a year keeps that year's entitlement.
     fn is_inheritable(&self, account: AccountId, instrument: InstrumentCode) -> bool {
         let Some(year) = instrument.vintage_year() else { return false };
-        self.stores_entitlements()
+        !self.replays(OldRule::EntitlementsAreComputed)
             && self.is_emitter_account(account)
             && !self.has_final_allocation(account, instrument)
             && self.compliance.books.years.get(&(year, account)).is_none_or(|it| it.verified.0 == 0)

@@ -1,18 +1,16 @@
 //! A firm's entitlement to a vintage: how much is due, given, withheld and recalled.
 //!
-//! Every rule reads these figures through `Ledger::entitlement`. Since version 16 of the rules they
-//! are one stored record. Under earlier versions, `migration` computes them from the entries.
+//! Every rule reads these figures through `Ledger::entitlement`. They are one stored record.
 
 mod carried;
 mod imported;
 mod inheritance;
-mod migration;
 
 use super::{Allocation, AllocationKind, ComplianceYear, ProvinceCode, QUANTITY, messages, record};
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ENTITLEMENTS_ARE_STORED;
+use crate::replay::OldRule;
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 pub use carried::CarriedSteps;
 pub(crate) use imported::ImportedHolding;
@@ -80,12 +78,12 @@ impl Entitlement {
         difference(self.given(), self.recalled)
     }
 
-    pub(super) fn count_given(&mut self, quantity: Quantity) {
+    pub(crate) fn count_given(&mut self, quantity: Quantity) {
         self.booked.given = sum(self.booked.given, quantity);
     }
 
     /// Counts an allocation, a recall, or the negative entry that reverses either.
-    pub(super) fn count_entry(&mut self, entry: &Allocation) {
+    pub(crate) fn count_entry(&mut self, entry: &Allocation) {
         match entry.kind {
             AllocationKind::PreAllocation | AllocationKind::TrueUp => {
                 self.count_given(entry.quantity);
@@ -99,7 +97,7 @@ impl Ledger {
     /// Returns a firm's entitlement to a vintage.
     #[must_use]
     pub fn entitlement(&self, account: AccountId, instrument: InstrumentCode) -> Entitlement {
-        if !self.stores_entitlements() {
+        if self.replays(OldRule::EntitlementsAreComputed) {
             return self.entitlement_from_entries(account, instrument);
         }
         let stored = self.compliance.entitlements.get(&(account, instrument)).copied();
@@ -177,9 +175,11 @@ impl Ledger {
         account: AccountId,
         instrument: InstrumentCode,
     ) -> Quantity {
-        let key = (account, instrument);
-        let stored = self.compliance.entitlements.get(&key).map(|it| it.booked.withheld);
-        stored.or_else(|| self.compliance.withheld.get(&key).copied()).unwrap_or_default()
+        if self.replays(OldRule::EntitlementsAreComputed) {
+            return self.separate_withheld(account, instrument);
+        }
+        let stored = self.compliance.entitlements.get(&(account, instrument));
+        stored.map(|it| it.booked.withheld).unwrap_or_default()
     }
 
     /// Checks that a firm's final allocation leaves room for `quantity` more allowances.
@@ -210,11 +210,10 @@ impl Ledger {
         quantity: Quantity,
     ) {
         let total = sum(self.booked_withheld(account, instrument), quantity);
-        if self.stores_entitlements() {
-            self.change_entitlement(account, instrument, |it| it.booked.withheld = total);
-        } else {
-            self.put(record::Withheld(account, instrument), total);
+        if self.replays(OldRule::EntitlementsAreComputed) {
+            return self.set_separate_withheld(account, instrument, total);
         }
+        self.change_entitlement(account, instrument, |it| it.booked.withheld = total);
     }
 
     /// Records a file's final allocation. Its approval also accepts an unexplained holding.
@@ -224,31 +223,25 @@ impl Ledger {
         instrument: InstrumentCode,
         due: Quantity,
     ) {
-        if self.stores_entitlements() {
-            self.change_entitlement(account, instrument, |it| {
-                (it.finalized, it.unexplained) = (Some(due), Quantity(0));
-            });
-        } else {
-            self.put(record::FinalAllocation(account, instrument), due);
+        if self.replays(OldRule::EntitlementsAreComputed) {
+            return self.set_separate_final_allocation(account, instrument, due);
         }
+        self.change_entitlement(account, instrument, |it| {
+            (it.finalized, it.unexplained) = (Some(due), Quantity(0));
+        });
     }
 
-    /// Changes the stored record. It does nothing under rules that have no such record.
     pub(super) fn change_entitlement(
         &mut self,
         account: AccountId,
         instrument: InstrumentCode,
         change: impl FnOnce(&mut Entitlement),
     ) {
-        if self.stores_entitlements() {
+        if !self.replays(OldRule::EntitlementsAreComputed) {
             let mut entitlement = self.entitlement(account, instrument);
             change(&mut entitlement);
             self.put(record::Entitlement(account, instrument), entitlement);
         }
-    }
-
-    fn stores_entitlements(&self) -> bool {
-        self.rules_version() >= ENTITLEMENTS_ARE_STORED
     }
 
     fn is_emitter_account(&self, account: AccountId) -> bool {

@@ -10,7 +10,7 @@ use crate::compliance::{ComplianceYear, QUANTITY, messages, record};
 use crate::emissions::{AllocationPlan, Installation};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::FIGURES_FOLLOW_THEIR_SOURCE;
+use crate::replay::OldRule;
 use crate::types::AccountId;
 use crate::validation::text::comparable;
 
@@ -73,7 +73,7 @@ impl Ledger {
         plan: &AllocationPlan,
     ) -> Result<RowResult, Rejection> {
         let header = &file.header;
-        if self.rules_version() >= FIGURES_FOLLOW_THEIR_SOURCE {
+        if !self.replays(OldRule::SupersededFiguresCount) {
             self.check_newer_files(file, row)?;
         }
         let result = self.check_row(header, row, plan)?;
@@ -115,7 +115,7 @@ impl Ledger {
         row: &FirmRow,
         after: u64,
     ) -> Option<u64> {
-        if self.rules_version() < FIGURES_FOLLOW_THEIR_SOURCE {
+        if self.replays(OldRule::SupersededFiguresCount) {
             return None;
         }
         // A list of emitters may name only some of a firm's installations.
@@ -180,7 +180,7 @@ impl Ledger {
         year: ComplianceYear,
         decided: u64,
     ) {
-        if self.rules_version() >= FIGURES_FOLLOW_THEIR_SOURCE {
+        if !self.replays(OldRule::SupersededFiguresCount) {
             self.put(record::LastCorrection(account, year.into()), (decided, self.next_event()));
         }
     }

@@ -14,6 +14,7 @@ use crate::compliance::messages;
 use crate::emissions::{Activity, AllocationPlan, Figure, Installation, InstallationActivity};
 use crate::ledger::Ledger;
 use crate::message::Message;
+use crate::replay::OldRule;
 use crate::types::{AccountId, Quantity};
 use crate::validation::text::comparable;
 
@@ -357,7 +358,7 @@ impl Ledger {
         if let imported @ 1.. = entitlement.unexplained.0 {
             let message = messages::row_ignores_import(account.0, imported, vintage);
             // The firm may have bought the allowances, and then the row is right.
-            let stops = self.is_strict() && !entitlement.is_estimated;
+            let stops = !self.replays(OldRule::UnexplainedImportsPass) && !entitlement.is_estimated;
             review
                 .find(if stops { FindingKind::Implausible } else { FindingKind::Notice }, message);
         }

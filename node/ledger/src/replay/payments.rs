@@ -1,12 +1,11 @@
-//! Records the payments of repo legs, so that the banks' payment instructions include them. The
-//! refund of a reversed trade is recorded in the same way.
+//! Payment instructions before they followed the postings.
 //!
-//! From version 16 of the rules, the instructions follow the postings instead.
+//! Versions 12 to 15 of the rules stored the payment of each repo leg, and the refund of each
+//! reversed trade. The instructions of those days still include them.
 
-use super::record;
+use super::{OldRule, record};
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
-use crate::rules::{INSTRUCTIONS_FOLLOW_POSTINGS, REPO_LEGS_IN_PAYMENT_INSTRUCTIONS};
 use crate::types::{AccountId, BankId, Fen};
 
 /// The payment of one leg.
@@ -21,12 +20,13 @@ stored_struct!(RepoPayment: payer, payee, amount);
 
 impl Ledger {
     pub(crate) fn note_repo_payment(&mut self, payment: RepoPayment) {
-        let versions = REPO_LEGS_IN_PAYMENT_INSTRUCTIONS..INSTRUCTIONS_FOLLOW_POSTINGS;
-        if !versions.contains(&self.rules_version()) {
+        if self.replays(OldRule::InstructionsOmitRepos)
+            || !self.replays(OldRule::InstructionsIgnorePostings)
+        {
             return;
         }
         let day = self.next_instruction_day();
-        let last = self.repo.payments.range((day, 0)..).next_back();
+        let last = self.replay.repo_payments.range((day, 0)..).next_back();
         let number = last.map_or(0, |((_, number), _)| number.saturating_add(1));
         self.put(record::RepoPayment(day, number), payment);
     }
@@ -35,10 +35,19 @@ impl Ledger {
     /// received is positive, and money paid is negative.
     #[must_use]
     pub(crate) fn repo_sides(&self, day: u32, bank: BankId) -> Vec<(AccountId, Fen)> {
-        let payments = self.repo.payments.range((day, 0)..=(day, u32::MAX));
+        let payments = self.replay.repo_payments.range((day, 0)..=(day, u32::MAX));
         let sides = payments.flat_map(|(_, RepoPayment { payer, payee, amount })| {
             [(*payer, Fen(amount.0.saturating_neg())), (*payee, *amount)]
         });
         sides.filter(|((_, at), _)| *at == bank).map(|((account, _), net)| (account, net)).collect()
+    }
+
+    /// Counts all payments between banks under earlier rules as instructed, so that activating
+    /// version 16 changes no bank's balance.
+    pub(super) fn adopt_interbank_positions(&mut self) {
+        let positions = self.all_banks().iter().map(|(id, bank)| (id, bank.books.interbank));
+        for (bank, position) in positions.filter(|(_, it)| it.0 != 0).collect::<Vec<_>>() {
+            self.put(crate::cash::record::InstructedInterbank(bank), position);
+        }
     }
 }

@@ -3,22 +3,23 @@
 
 use std::collections::BTreeSet;
 
-use super::Entitlement;
-use crate::compliance::{EntryFilter, SurrenderState, record};
+use super::record;
+use crate::compliance::{Entitlement, EntryFilter, SurrenderState};
 use crate::ledger::Ledger;
-use crate::types::{AccountId, InstrumentCode};
+use crate::types::{AccountId, InstrumentCode, Quantity};
 
 impl Ledger {
-    pub(super) fn entitlement_from_entries(
+    pub(crate) fn entitlement_from_entries(
         &self,
         account: AccountId,
         instrument: InstrumentCode,
     ) -> Entitlement {
-        let finalized = self.compliance.final_allocations.get(&(account, instrument)).copied();
+        let finalized = self.replay.final_allocations.get(&(account, instrument)).copied();
         let mut entitlement = Entitlement { finalized, ..Entitlement::default() };
-        entitlement.booked.withheld = self.booked_withheld(account, instrument);
+        entitlement.booked.withheld = self.separate_withheld(account, instrument);
         let own = EntryFilter { account: Some(account), province: None };
-        for entry in self.compliance.books.allocations.of_year(account, instrument.vintage_year()) {
+        for entry in self.compliance_books().allocations.of_year(account, instrument.vintage_year())
+        {
             if entry.instrument == instrument {
                 entitlement.count_entry(&entry);
             }
@@ -32,19 +33,46 @@ impl Ledger {
         entitlement
     }
 
+    /// Returns the withheld quantity of a vintage, which version 15 stored in a separate record.
+    pub(crate) fn separate_withheld(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) -> Quantity {
+        self.replay.withheld.get(&(account, instrument)).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn set_separate_withheld(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        total: Quantity,
+    ) {
+        self.put(record::Withheld(account, instrument), total);
+    }
+
+    pub(crate) fn set_separate_final_allocation(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        due: Quantity,
+    ) {
+        self.put(record::FinalAllocation(account, instrument), due);
+    }
+
     /// Stores every entitlement, and removes the records that it replaces.
-    pub(crate) fn adopt_entitlements(&mut self) {
-        let books = &self.compliance.books;
+    pub(super) fn adopt_entitlements(&mut self) {
+        let books = self.compliance_books();
         let mut keys: BTreeSet<_> =
             books.allocations.iter().map(|it| (it.account, it.instrument)).collect();
         let entrusted = books.surrenders.iter().filter(|it| it.is_entrusted());
         keys.extend(entrusted.map(|it| (it.account, it.instrument)));
-        keys.extend(self.compliance.withheld.keys().copied());
-        keys.extend(self.compliance.final_allocations.keys().copied());
+        keys.extend(self.replay.withheld.keys().copied());
+        keys.extend(self.replay.final_allocations.keys().copied());
         for (account, instrument) in keys {
             let entitlement = self.entitlement_from_entries(account, instrument);
-            self.put(record::Entitlement(account, instrument), entitlement);
-            if self.compliance.withheld.contains_key(&(account, instrument)) {
+            self.put(crate::compliance::record::Entitlement(account, instrument), entitlement);
+            if self.replay.withheld.contains_key(&(account, instrument)) {
                 self.remove(record::Withheld(account, instrument));
             }
             if entitlement.finalized.is_some() {
