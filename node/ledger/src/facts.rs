@@ -23,12 +23,11 @@ pub(crate) enum Procedure {
     /// One person may submit the command within the account's daily limits. Above the limits, two
     /// representatives must order it.
     Limited(Commitment),
-    /// Under `strict` controls, a registry officer needs the approval of a second officer.
+    /// A registry officer needs the approval of a second officer.
     SecondOfficer,
-    /// Under `strict` controls, only this bank may book the incoming money, and it must give its
-    /// payment reference.
+    /// Only this bank may book the incoming money, and it must give its payment reference.
     Receipt(BankId),
-    /// Under `strict` controls, only this bank may report its balance.
+    /// Only this bank may report its balance.
     Report(BankId),
     /// The command takes effect only through an approved proposal.
     Checker,

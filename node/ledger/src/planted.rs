@@ -304,8 +304,7 @@ pub(crate) fn disables_cell(purpose: Purpose, rule: OldRule) -> bool {
     cells.iter().any(|(of, fix)| *of == purpose && is_disabled(*fix))
 }
 
-/// Returns whether a test has disabled the extra approval that `strict` controls require for this
-/// command.
+/// Returns whether a test has disabled the extra approval that this command needs.
 pub(crate) fn disables_procedure(command: &Command) -> bool {
     let is_emissions =
         matches!(command, Command::Compliance(ComplianceCommand::RecordEmissions { .. }));

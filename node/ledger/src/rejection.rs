@@ -442,10 +442,9 @@ reasons! {
     /// The signature does not match this request and this cluster.
     SignatureWrong = 287, "SIGNATURE_WRONG";
 
-    /// Under `strict` controls, this command needs a second officer's approval.
+    /// This command needs a second officer's approval.
     SecondOfficerNeeded = 290, "SECOND_OFFICER_NEEDED";
-    /// Under `strict` controls, only the bank itself may book the money that it receives and report
-    /// its balance.
+    /// Only the bank itself may book the money that it receives and report its balance.
     BankMustConfirm = 291, "BANK_MUST_CONFIRM";
     /// The reserve cannot cover the trade, because its price is outside the allowed band or the
     /// debt would exceed the limit.

@@ -1,7 +1,7 @@
 //! Locks the sale proceeds of a seller who borrowed allowances from the reserve to deliver a trade.
 //!
-//! This applies under `strict` controls. The money is security for the loan, and stays in the
-//! seller's `pending_out` position until the allowances are returned.
+//! The money is security for the loan, and stays in the seller's `pending_out` position until the
+//! allowances are returned.
 
 use super::{
     CashEvent, ControlAccounts, cash_debit_posting, into_control_account, messages, minus, plus,

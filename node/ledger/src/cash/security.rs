@@ -1,4 +1,4 @@
-//! Limits and security for loans from the reserve, under `strict` controls.
+//! Limits and security for loans from the reserve.
 //!
 //! When the reserve pays for a buyer, the purchased allowances stay in the buyer's `pledged`
 //! position until the buyer has repaid the debt.
@@ -65,8 +65,8 @@ impl Ledger {
         self.price_limits(instrument, date, price).block.unwrap_or((price, price))
     }
 
-    /// Checks a loan from the reserve under `strict` controls. Rejects it if the trade's price is
-    /// outside the price band for block trades, or if the borrower's debt would exceed the limit.
+    /// Checks a loan from the reserve. Rejects it if the trade's price is outside the price band
+    /// for block trades, or if the borrower's debt would exceed the limit.
     pub(crate) fn check_credit(
         &self,
         date: Date,

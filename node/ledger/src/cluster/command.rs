@@ -56,8 +56,8 @@ pub enum ClusterCommand {
     /// Promotes a learner to voter. The learner either fills a free voter slot in its city, or
     /// replaces a voter of that city. A replaced voter is retired.
     ///
-    /// Since version 3 of the rules, a learner can also be promoted while its city is out of the
-    /// quorum. It starts voting when the city has rejoined.
+    /// A learner can also be promoted while its city is out of the quorum. It starts voting when
+    /// the city has rejoined.
     PromoteToVoter {
         node_id: u64,
         /// The voter to replace, or `None` to fill a free voter slot.
@@ -77,8 +77,7 @@ pub enum ClusterCommand {
     /// Takes a city out of the quorum, after which commits are durable in only one city. Needs a
     /// checker.
     ///
-    /// Since version 3 of the rules, this command can also stop a city that is still rejoining the
-    /// quorum.
+    /// This command can also stop a city that is still rejoining the quorum.
     LeaveCity {
         /// The city that leaves the quorum.
         city: String,

@@ -53,9 +53,9 @@ impl Command {
                 Procedure::Limited(_) | Procedure::Checker | Procedure::OnePerson => {
                     Facts::ONE_PERSON
                 }
-                strict @ (Procedure::SecondOfficer
+                controlled @ (Procedure::SecondOfficer
                 | Procedure::Receipt(_)
-                | Procedure::Report(_)) => Facts::of(strict),
+                | Procedure::Report(_)) => Facts::of(controlled),
             },
             Self::Deposit { bank, .. }
             | Self::DepositToSuspense { bank, .. }

@@ -111,7 +111,7 @@ impl Ledger {
         Ok(withheld.min(owed))
     }
 
-    /// Under `strict`, rejects a document that has already supported an entrusted surrender.
+    /// Rejects a document that has already supported an entrusted surrender.
     fn check_new_entrustment(
         &self,
         account: AccountId,

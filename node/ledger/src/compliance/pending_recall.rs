@@ -64,8 +64,8 @@ impl Ledger {
         Ok(self.record_decision(what, postings))
     }
 
-    /// Under the extra controls, keeps the allowances that firms must return off the market. A day's
-    /// opening calls this function, because the previous day's purchases have just become tradable.
+    /// Keeps the allowances that firms must return off the market. A day's opening calls this
+    /// function, because the previous day's purchases have just become tradable.
     pub(crate) fn secure_pending_recalls(&mut self) {
         for ((account, instrument), owed) in self
             .compliance
@@ -81,8 +81,8 @@ impl Ledger {
         }
     }
 
-    /// Under the extra controls, returns the postings that fill the `registered` position up to the
-    /// quantity to recall, so that the firm cannot sell those allowances first.
+    /// Returns the postings that fill the `registered` position up to the quantity to recall, so
+    /// that the firm cannot sell those allowances first.
     fn withdrawn_from_trading(
         &self,
         account: AccountId,

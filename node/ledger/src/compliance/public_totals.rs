@@ -1,5 +1,4 @@
-//! Computes the compliance totals that are published under `strict` controls, without revealing any
-//! single firm's figures.
+//! Computes the published compliance totals, without revealing any single firm's figures.
 //!
 //! Totals are published as of a cut-off at the end of a day. The cut-off advances only when enough
 //! different firms have new entries. The difference between two published totals is therefore never

@@ -40,12 +40,12 @@ crate::messages! {
     same_person(maker: Text, checker: Text) =
         "{maker} and {checker} belong to one person; another person must approve this";
     second_officer_needed() =
-        "under strict controls one officer cannot do this alone; propose it as an order, for a \
+        "one officer cannot do this alone; propose it as an order, for a \
          second officer to approve";
     only_bank_books(bank: Integer) =
-        "under strict controls only bank {bank} books the money that it receives and reports its \
+        "only bank {bank} books the money that it receives and reports its \
          balance; ask the bank to do it";
-    reference_required() = "under strict controls every payment needs the bank's reference";
+    reference_required() = "every payment needs the bank's reference";
     not_an_order() =
         "this command cannot be proposed as an order of two officers; send it directly";
     issuance_document_used(event: Integer, instrument: Instrument, account: Integer) =

@@ -1,5 +1,5 @@
-//! Financial controls: the stricter procedures that the parameter `controls` switches on, and the
-//! corrections that two officers can make. `docs/controls.md` explains them to an auditor.
+//! Financial controls: the procedures that keep one person from acting alone, and the corrections
+//! that two officers can make. `docs/controls.md` explains them to an auditor.
 
 mod allowance_booking;
 mod bank_orders;
@@ -46,8 +46,8 @@ pub(crate) use trade_reversal::ReversedTrade;
 /// A command of the financial controls. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ControlsCommand {
-    /// Executes a command that, under `strict` controls, one officer may not submit alone. One
-    /// officer proposes this order and a second officer approves it.
+    /// Executes a command that one officer may not submit alone. One officer proposes this order
+    /// and a second officer approves it.
     Order(Box<Command>),
     /// Reverses an earlier event by booking the opposite postings.
     Reverse {

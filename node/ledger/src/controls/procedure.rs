@@ -1,4 +1,4 @@
-//! Enforces the procedures that `strict` controls require for some commands.
+//! Enforces the procedures that some commands require.
 
 use super::messages;
 use crate::calendar::DAY_MS;
@@ -14,13 +14,12 @@ use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
 use crate::types::BankId;
 
-/// The longest top-up window with which one officer may open a day under `strict`: 24 hours.
+/// The longest top-up window with which one officer may open a day: 24 hours.
 pub const SOLO_TOPUP_WINDOW_LIMIT_MS: i64 = DAY_MS;
 
 impl Ledger {
-    /// Rejects a directly submitted command if `strict` controls require a second officer's
-    /// approval, or require that the bank itself submit it. Also enforces a bank's own requirement
-    /// of a second person.
+    /// Rejects a directly submitted command if it needs a second officer's approval, or if the bank
+    /// itself must submit it. Also enforces a bank's own requirement of a second person.
     pub(crate) fn check_procedure(&self, actor: &str, command: &Command) -> Result<(), Rejection> {
         #[cfg(feature = "planted")]
         if crate::planted::disables_procedure(command) {

@@ -1,5 +1,5 @@
-//! Prevents double issuance and double allocation. Under `strict` controls, each document can be
-//! used only once for the same account and instrument.
+//! Prevents double issuance and double allocation. Each document can be used only once for the same
+//! account and instrument.
 
 use super::{messages, record};
 use crate::collections::sha256::Sha256;

@@ -209,8 +209,6 @@ impl Ledger {
     /// 2. Collateral on offer. The freeze ends those offers.
     /// 3. Allowances under other freezes. If `queues` is set, the freeze queues for them.
     /// 4. Active pledges. The freeze blocks their release and enforcement.
-    ///
-    /// Before version 16 of the rules, active pledges come before other freezes.
     fn plan_tonnes(
         &self,
         account: AccountId,

@@ -107,8 +107,8 @@ impl Ledger {
         Some(messages::trade_undelivered(id, date))
     }
 
-    /// Under `strict` controls, returns a message if the account may owe something that is not
-    /// booked yet: trading fees, or allowances for emissions that are not yet verified.
+    /// Returns a message if the account may owe something that is not booked yet: trading fees, or
+    /// allowances for emissions that are not yet verified.
     fn unbooked_debt(&self, account: AccountId) -> Option<Message> {
         if self.replays(OldRule::ClosureIgnoresUnbookedDebts) {
             return None;

@@ -51,7 +51,7 @@ crate::messages! {
         "account {account} has no current consent for bank {bank} to see its emissions; ask the \
          firm for its consent";
     import_without_money() =
-        "under strict controls an imported account cannot have a cash balance; import it without \
+        "an imported account cannot have a cash balance; import it without \
          money, and ask its bank to book the balance";
     no_accounts() = "no accounts were given";
     too_many_accounts(count: Integer, limit: Integer) =
@@ -81,7 +81,7 @@ crate::messages! {
         "one officer alone cannot cancel a firm's holdings; propose it as an order, for a second \
          officer to approve";
     second_person_needed(account: Integer) =
-        "under strict controls one person cannot commit account {account} to this; propose it as \
+        "one person cannot commit account {account} to this; propose it as \
          an order, for a second person to approve";
     order_of_other_account(account: Integer) = "the order does not concern account {account}";
     wrong_deciders(maker: Text, checker: Text, account: Integer) =

@@ -100,7 +100,7 @@ impl Ledger {
             let message = messages::second_officer_needed();
             return Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message));
         }
-        self.check_strict_second_person(&entry.actor, command, commitment.account)?;
+        self.check_second_person(&entry.actor, command, commitment.account)?;
         let used = self.usage_including(&commitment)?;
 
         let receipt = self.dispatch(entry, command)?;
@@ -111,12 +111,11 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// Under `strict` controls, rejects an operation that commits a firm's assets unless this
-    /// person may perform it alone.
+    /// Rejects an operation that commits a firm's assets unless this person may perform it alone.
     ///
     /// A registry officer never may. A firm's representative may if the firm has set daily limits,
     /// or if the operation is a surrender, which the province must still approve.
-    fn check_strict_second_person(
+    fn check_second_person(
         &self,
         actor: &str,
         command: &Command,

@@ -14,7 +14,7 @@ use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::replay::OldRule;
 
-/// Under the extra controls, a platform may open one account for each kilogram of its quota.
+/// A platform may open one account for each kilogram of its quota.
 const QUOTA_GRAMS_PER_ACCOUNT: i64 = 1_000;
 
 impl Ledger {

@@ -23,7 +23,7 @@ crate::messages! {
     due_before_year_ends(year: Integer) =
         "the emissions of {year} cannot be due before that year has ended";
     deadline_in_past(year: Integer) =
-        "under strict controls the deadline for {year} cannot move into the past";
+        "the deadline for {year} cannot move into the past";
     no_leap_day(year: Integer) = "{year} has no 29 February";
     holiday_before_row(date: Day, from: Day) =
         "{date} would stay a trading day, because the row begins on {from}; let the row begin on \

@@ -71,8 +71,7 @@ pub(crate) struct Parameters {
     /// Index of row numbers by parameter, scope and start date. If several rows share that key, it
     /// holds the row that was entered last.
     by_day: BTreeMap<(ParameterName, Scope, Date), u64>,
-    /// Whether the parameter `controls` was ever set. If not, `is_strict` can return false without
-    /// a lookup.
+    /// Whether the parameter `controls` was ever set. If not, replay needs no lookup of its value.
     has_controls: bool,
 }
 

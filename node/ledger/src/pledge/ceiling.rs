@@ -14,9 +14,8 @@ use crate::types::{Fen, PledgeId};
 use crate::validation::text;
 
 const CEILING: &str = "max_secured_yuan";
-/// Under `strict` controls, the shortest time that a new pledge may give the pledgor to meet a
-/// margin call: one day.
-const STRICT_CURE_PERIOD_MS: i64 = DAY_MS;
+/// The shortest time that a new pledge may give the pledgor to meet a margin call: one day.
+const SHORTEST_CURE_PERIOD_MS: i64 = DAY_MS;
 
 impl Ledger {
     /// Returns the maximum secured amount, if the pledge has one.
@@ -36,7 +35,7 @@ impl Ledger {
             let message = messages::ceiling_required();
             return Err(Rejection::new(Reason::FieldMissing, CEILING, message));
         }
-        if offer.terms.cure_period_ms < STRICT_CURE_PERIOD_MS {
+        if offer.terms.cure_period_ms < SHORTEST_CURE_PERIOD_MS {
             let message = messages::cure_period_required();
             return Err(Rejection::new(Reason::OutOfRange, "terms.cure_period_ms", message));
         }
@@ -44,7 +43,7 @@ impl Ledger {
     }
 
     /// Checks that a pledgee's claim does not exceed the pledge's maximum secured amount. If the
-    /// pledge has no maximum, `strict` controls cap the claim at twice the principal.
+    /// pledge has no maximum, the claim is capped at twice the principal.
     pub(super) fn check_claim(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
         #[cfg(feature = "planted")]
         if crate::planted::is_disabled(crate::planted::Fix::ClaimHasCeiling) {

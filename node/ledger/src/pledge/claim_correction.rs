@@ -46,15 +46,15 @@ impl Ledger {
         if claim == pledge.claim {
             return refuse(Reason::OutOfRange, messages::claim_unchanged(claim));
         }
-        // Even under basic controls, a bank must not outrun the pledgor's payments for ever.
+        // A bank must not outrun the pledgor's payments for ever.
         if claim > pledge.claim {
             self.check_claim_ceiling(pledge, claim)?;
         }
         Ok(())
     }
 
-    /// Under the extra controls, rejects the full payment of a claim below a tenth of the principal
-    /// until two officers have reviewed that claim and allowed enforcement.
+    /// Rejects the full payment of a claim below a tenth of the principal until two officers have
+    /// reviewed that claim and allowed enforcement.
     pub(super) fn check_claim_may_be_paid_off(&self, pledge: &Pledge) -> Result<(), Rejection> {
         let is_low = pledge.claim.0.saturating_mul(10) < pledge.terms.principal.0;
         if is_low

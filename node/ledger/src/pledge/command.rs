@@ -19,7 +19,7 @@ use crate::types::{
 ///
 /// Most commands state the version of the pledge that the caller last saw, and are rejected if the
 /// pledge has changed since then. `ReleaseByCourt`, `Default` and `PayClaim` succeed even if it has
-/// changed. Since version 8 of the rules, so does `Enforce`.
+/// changed. So does `Enforce`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PledgeCommand {
     /// The pledgor offers allowances as collateral. They are set aside from this moment.

@@ -158,7 +158,7 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// Under `strict`, checks the minimum price of a sale of collateral.
+    /// Checks the minimum price of a sale of collateral.
     ///
     /// An auction has no price band. Without a minimum, a buyer could get the whole collateral for
     /// almost nothing, and the pledgor would still owe the loan.

@@ -1,4 +1,4 @@
-//! The prices that trigger margin calls under `strict` controls.
+//! The prices that trigger margin calls.
 //!
 //! The published closing price also counts trades that later fail. A margin price is instead the
 //! average price of a day's delivered listed trades. A day has one only if that volume reaches the
@@ -46,10 +46,9 @@ impl Ledger {
     /// Returns the price, with its date, that decides whether a pledge that has just changed is
     /// under a margin call.
     ///
-    /// Under `strict` controls, a new margin call needs a recent margin price, but any available
-    /// price can end an existing call. Otherwise a pledgor could add enough collateral and still
-    /// default, for example if the call was made under `basic` controls and no margin price exists
-    /// yet.
+    /// A new margin call needs a recent margin price, but any available price can end an existing
+    /// call. Otherwise a pledgor could add enough collateral and still default, for example if the
+    /// call was made under earlier rules and no margin price exists yet.
     pub(super) fn watched_price(&self, pledge: &Pledge) -> Option<(Date, Price)> {
         let known = self.all_instruments().get(&pledge.instrument)?;
         let close = known.last_close_date.map(|date| (date, known.last_close));

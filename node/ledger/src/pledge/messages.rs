@@ -13,8 +13,8 @@ crate::messages! {
         "the last settled closing price of {instrument} is older than {days} days or is disputed";
     no_substitution(pledge: Integer) =
         "pledge {pledge} has no pending offer of substitute collateral";
-    ceiling_required() = "under strict controls a pledge must state its maximum secured amount";
-    cure_period_required() = "under strict controls the cure period must be at least one day";
+    ceiling_required() = "a pledge must state its maximum secured amount";
+    cure_period_required() = "the cure period must be at least one day";
     claim_exceeds_ceiling(pledge: Integer, ceiling: Yuan, claim: Yuan) =
         "pledge {pledge} secures at most {ceiling} yuan, and the claim is {claim} yuan";
     ceiling_exists(pledge: Integer) = "pledge {pledge} already has a maximum secured amount";
@@ -41,7 +41,7 @@ crate::messages! {
         "the closing price of {date} is not confirmed, or that day is suspended; wait until the \
          price is confirmed";
     sale_price_too_low(lowest: Yuan) =
-        "under strict controls collateral must be sold for at least {lowest} yuan per tonne";
+        "collateral must be sold for at least {lowest} yuan per tonne";
     proceeds_short(bank: Integer, proceeds: Yuan, amount: Yuan) =
         "bank {bank} has {proceeds} yuan of proceeds, but {amount} yuan were requested";
     of_other_account(pledge: Integer, account: Integer) =

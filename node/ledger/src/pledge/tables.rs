@@ -18,7 +18,7 @@ tables! {
     PledgeNumbers() in numbers: PledgeNumbers, unless default;
     /// A pledge's maximum secured amount.
     PledgeCeiling(id: PledgeId) in ceilings: BTreeMap<PledgeId, Fen>;
-    /// The latest price for margin calls under `strict`, with its day.
+    /// The latest price for margin calls, with its day.
     MarginPrice(instrument: InstrumentCode)
         in margin_prices: BTreeMap<InstrumentCode, (Date, Price)>;
     /// An open undertaking to pledge.

@@ -82,8 +82,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Under `strict` controls, checks that both prices of a repo are within the price band for
-    /// block trades.
+    /// Checks that both prices of a repo are within the price band for block trades.
     ///
     /// Otherwise two accounts could give away allowances or money outside the exchange, through a
     /// mispriced repo that is never returned.

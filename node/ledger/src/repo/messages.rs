@@ -10,7 +10,7 @@ crate::messages! {
     tenor_too_long(days: Integer, limit: Integer) =
         "the return is in {days} days, at most {limit} are allowed";
     price_outside_band(lowest: Yuan, highest: Yuan) =
-        "under strict controls the prices of a repo must be from {lowest} to {highest} yuan";
+        "the prices of a repo must be from {lowest} to {highest} yuan";
     vintage_expiring(instrument: Instrument, until: Day) =
         "{instrument} cannot be used after {until}; propose an earlier return";
     return_date_passed(return_date: Day) =

@@ -120,8 +120,7 @@ impl Ledger {
     /// Returns the tonnes that an account had bought through repos and not yet returned at the end
     /// of the day `to`. Only vintages earlier than `vintage` count.
     ///
-    /// A failed repo counts only if it opened on or after the day `from`. The result is always 0
-    /// unless `strict` controls are in force.
+    /// A failed repo counts only if it opened on or after the day `from`.
     pub(crate) fn bought_by_repo(
         &self,
         account: AccountId,

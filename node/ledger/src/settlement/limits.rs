@@ -12,6 +12,6 @@ pub const HELD_TRADES_LIMIT: usize = 1_000;
 pub const HOLIDAYS_LIMIT: usize = 400;
 /// Maximum length of the top-up window: seven days.
 pub const TOPUP_WINDOW_LIMIT_MS: i64 = 7 * DAY_MS;
-/// Maximum number of objections per account and day, since version 9 of the rules. It is low
-/// because an open objection prevents the next day from opening.
+/// Maximum number of objections per account and day. It is low because an open objection prevents
+/// the next day from opening.
 pub const OBJECTIONS_LIMIT: u32 = 3;

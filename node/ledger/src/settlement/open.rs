@@ -59,8 +59,7 @@ impl Ledger {
                     messages::previous_day_not_final(last, state, date),
                 );
             }
-            // Since version 9 of the rules, an objection can be raised even after the day is
-            // finalized.
+            // An objection can be raised even after the day is finalized.
             let open = previous.open_objections();
             if open > 0 {
                 let message = messages::previous_day_has_objections(last, open);
