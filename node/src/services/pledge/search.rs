@@ -97,7 +97,6 @@ fn consents_by_account(
     asked: &proto::ListSearchConsentsRequest,
     limit: usize,
 ) -> Result<Vec<Vec<proto::SearchConsent>>, Rejection> {
-    ledger.require_searches()?;
     let only = fields::any_account(asked.account_id, "account_id")?;
     let bank = (asked.bank_id != 0).then(|| fields::bank(asked.bank_id, "bank_id")).transpose()?;
     let text = (!asked.text.is_empty()).then(|| SearchText::parse(&asked.text)).transpose()?;

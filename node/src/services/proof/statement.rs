@@ -37,7 +37,6 @@ pub(super) async fn sum_up(
     asked: &proto::CertifyStatementRequest,
 ) -> Result<StatementFigures, Status> {
     let look = |ledger: &Ledger| {
-        ledger.require_proofs()?;
         ledger.signing_policy()?;
         let account = fields::account(asked.account_id, "account_id")?;
         ledger.account(account).ok_or_else(|| unknown_account(account))?;
