@@ -3,7 +3,7 @@
 //! Released leaders kept such commands out of the log, so the ledger needs almost no gates.
 
 use super::OldRule;
-use super::versions::{DATED_PARAMETERS, PROOFS, RULES_V9};
+use super::versions::{PROOFS, RULES_V9};
 use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::rejection::{Reason, Rejection};
@@ -22,25 +22,9 @@ impl Ledger {
     }
 
     /// # Errors
-    /// Rejects with `RULES_VERSION` before version 7 of the rules.
-    pub fn require_dated_parameters(&self) -> Result<(), Rejection> {
-        self.require_rules(DATED_PARAMETERS)
-    }
-
-    /// # Errors
     /// Rejects with `RULES_VERSION` before version 11 of the rules.
     pub fn require_proofs(&self) -> Result<(), Rejection> {
-        self.require_rules(PROOFS)
-    }
-
-    /// # Errors
-    /// Rejects with `RULES_VERSION` before version 16 of the rules.
-    pub fn require_searches(&self) -> Result<(), Rejection> {
-        self.require_rules(16)
-    }
-
-    fn require_rules(&self, version: u32) -> Result<(), Rejection> {
-        if self.rules_version() < version { Err(later_rules_needed(version)) } else { Ok(()) }
+        if self.rules_version() < PROOFS { Err(later_rules_needed(PROOFS)) } else { Ok(()) }
     }
 }
 
