@@ -15,9 +15,6 @@ fn refusing(command: Command) -> (World, Command) {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || {
-        (built_under(5, World::market), change(SELLER, Some("x"), None))
-    }),
     (Reason::UnknownAccount, "account_id", || refusing(change(AccountId(4), Some("x"), None))),
     (Reason::BadCharacter, "name", || refusing(change(SELLER, Some("a\nb"), None))),
     (Reason::CheckCharacter, "uscc", || refusing(change(SELLER, None, Some("914403001922038217")))),

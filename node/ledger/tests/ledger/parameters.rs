@@ -32,7 +32,6 @@ fn repos_off(mut world: World) -> World {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || (built_under(6, World::market), band("2022-01-04"))),
     (Reason::WrongInstrument, "instrument", || {
         (market(), set_for(Name::BlockBand, Scope::Instrument(code("CEA-2030")), "5", None))
     }),

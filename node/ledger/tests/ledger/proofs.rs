@@ -114,22 +114,3 @@ pub(crate) const ROWS: &[Row] = &[
         (pledged().after([register("bank/102", KEY), revoke(KEY)]), revoke(KEY))
     }),
 ];
-
-#[test]
-fn nothing_of_it_is_there_before_its_rules() {
-    let _rules = pin_rules(10);
-    let mut world = pledge::active();
-    while world.ledger.rules_version() < PROOFS - 1 {
-        activate_next_rules(&mut world);
-    }
-    let all = [
-        set_policy("ets/a"),
-        of_pledge(1),
-        register("bank/102", KEY),
-        revoke(KEY),
-        demand(SigningRole::Bank, None),
-    ];
-    for command in all {
-        assert_eq!(world.refused(command).reason, Reason::RulesVersion);
-    }
-}

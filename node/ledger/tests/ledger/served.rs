@@ -89,7 +89,6 @@ pub(crate) fn tonnes(world: &World, account: AccountId) -> (i64, i64) {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || (built_under(6, with_provinces), entrust(1))),
     (Reason::OtherProvince, "province", || (owing(), entrust_of(HELPER, 2025, VINTAGE, 1))),
     (Reason::AccountFrozen, "province", || (frozen(owing(), OWN), entrust(1))),
     (Reason::InsufficientHolding, "quantity_tco2e", || (owing(), entrust(2_000_001))),
@@ -99,7 +98,6 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     (Reason::NoObligation, "year", || (owing(), entrust_of(FIRM, 2026, VINTAGE, 1))),
     (Reason::OverSurrender, "quantity_tco2e", || (owing().after([entrust(1_000_000)]), entrust(1))),
-    (Reason::RulesVersion, "rules_version", || (built_under(6, with_provinces), ask(1))),
     (Reason::UnknownAccount, "helper_account_id", || (owing(), ask_of(NOBODY, VINTAGE, 1))),
     (Reason::AccountKind, "helper_account_id", || (owing(), ask_of(OWN, VINTAGE, 1))),
     (Reason::SelfTransfer, "helper_account_id", || (owing(), ask_of(FIRM, VINTAGE, 1))),

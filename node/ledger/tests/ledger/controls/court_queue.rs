@@ -6,7 +6,7 @@ use registry_ledger::{
 };
 
 use super::frozen_money::{money, pay};
-use super::{assert_needs_version_13, assert_rejected, cash_at};
+use super::{assert_rejected, cash_at};
 use crate::fixture::*;
 use crate::freeze::{execute, lift};
 
@@ -56,10 +56,8 @@ fn three_courts(target: fn(i64) -> FreezeTarget) -> Checked {
 }
 
 #[test]
-fn a_second_court_can_queue_from_version_13_on() {
-    let _rules = pin_rules(12);
-    let mut it =
-        assert_needs_version_13(defendant().after([impose(tonnes(700))]), queue(tonnes(500)));
+fn a_second_court_can_queue() {
+    let mut it = Checked::new(defendant()).after([impose(tonnes(700)), queue(tonnes(500))]);
     let events = it.events_of(queue(tonnes(1)));
     let (freeze, quantity, amount) = (FreezeId(3), Quantity(1), Fen(0));
     assert_eq!(

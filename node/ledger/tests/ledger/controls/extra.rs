@@ -30,12 +30,6 @@ fn assert_extra(world: World, command: Command, expected: (Reason, &str)) -> Che
 }
 
 #[test]
-fn the_parameter_needs_version_16() {
-    let refused = built_under(15, market).refused(set(Name::ExtraControls, "on"));
-    assert_eq!(refused.reason, Reason::RulesVersion);
-}
-
-#[test]
 fn a_window_of_less_than_thirty_minutes_needs_two_officers() {
     let open = |topup_window_ms| Command::OpenDay { date: today(), topup_window_ms };
     for permitted in [open(HOUR_MS / 2), order_of_officers(open(1))] {

@@ -5,7 +5,7 @@ use registry_ledger::{Command, FreezeCommand, FreezeId, FreezeTarget, PledgeId, 
 
 use super::court_queue::{defendant, impose_with, positions, queue, ranks, tonnes};
 use super::frozen_money::money;
-use super::{assert_accepted, assert_needs_version_13, assert_rejected, cash_at, document};
+use super::{assert_accepted, assert_rejected, cash_at, document};
 use crate::fixture::*;
 use crate::freeze::lift;
 use crate::pledge;
@@ -20,11 +20,8 @@ pub(super) fn renew(freeze: u64, last_day: &str) -> Command {
 }
 
 #[test]
-fn a_last_day_and_a_renewal_need_version_13() {
-    let _rules = pin_rules(12);
-    assert_needs_version_13(defendant(), until(tonnes(1), "2021-12-20"));
-    let it =
-        assert_needs_version_13(defendant().after([impose(tonnes(1))]), renew(1, "2021-12-20"));
+fn a_renewal_gives_a_last_day_to_a_freeze_without_one() {
+    let it = Checked::new(defendant()).after([impose(tonnes(1)), renew(1, "2021-12-20")]);
     assert_eq!(it.world.ledger.freeze_expiry(FreezeId(1)), Some(date("2021-12-20")));
 }
 

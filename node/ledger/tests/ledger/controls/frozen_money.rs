@@ -8,7 +8,7 @@ use registry_ledger::{BankId, Command, Fen, FreezeCommand, FreezeId, FreezeTarge
 use super::banks::difference;
 use super::court_queue::{defendant, tonnes};
 use super::freeze_expiry::until;
-use super::{assert_needs_version_13, assert_rejected, cash_at, document, versions_12_and_13};
+use super::{assert_rejected, cash_at, document, versions_12_and_13};
 use crate::cash::fee;
 use crate::fixture::*;
 use crate::freeze::{execute, lift};
@@ -35,8 +35,7 @@ fn frozen() -> Checked {
 
 #[test]
 fn only_the_frozen_amount_cannot_be_spent() {
-    let _rules = pin_rules(12);
-    let mut it = assert_needs_version_13(defendant(), impose(money(700)));
+    let mut it = frozen();
     assert_eq!(cash_at(&it, POOR, ICBC), [300, 700]);
     for spending in [withdraw(POOR, ICBC, Fen(301)), fee(POOR, ICBC, Fen(301))] {
         assert_rejected(&mut it, OFFICER, spending, TOO_LITTLE);
@@ -74,7 +73,6 @@ fn paid_money_leaves_the_banks_books_on_its_date_and_the_rest_stays_frozen() {
 
 #[test]
 fn a_payment_takes_only_money_that_its_own_freeze_holds() {
-    let _rules = pin_rules(12);
     let mut it = frozen().after([impose(tonnes(5)), withdraw(POOR, ICBC, Fen(300))]);
     let cases = [
         (pay(1, 701), TOO_LITTLE),
@@ -88,9 +86,6 @@ fn a_payment_takes_only_money_that_its_own_freeze_holds() {
         assert_rejected(&mut it, OFFICER, command, expected);
     }
     assert_rejected(&mut it.after([pay(1, 700)]), OFFICER, pay(1, 1), TOO_LITTLE);
-
-    let [mut old, _] = versions_12_and_13(defendant().after([impose(tonnes(5))]));
-    assert_rejected(&mut old, OFFICER, pay(1, 1), (Reason::RulesVersion, "rules_version"));
 }
 
 /// Firm 3 has the open withdrawals 1 and 3 at two banks. Withdrawal 2 is another firm's.

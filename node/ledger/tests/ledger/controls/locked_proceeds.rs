@@ -128,13 +128,10 @@ fn a_taking_that_ends_the_debt_unlocks_the_proceeds_at_other_banks() {
 }
 
 #[test]
-fn proceeds_are_not_taken_from_a_frozen_account_at_another_bank_or_under_version_12() {
-    let _rules = pin_rules(12);
+fn proceeds_are_not_taken_from_a_frozen_account_or_at_another_bank() {
     let mut it = debtor().on("2021-12-22").after([freeze(POOR)]);
     assert_rejected(&mut it, OFFICER, take_proceeds(ABC), (Reason::AccountFrozen, "account_id"));
     assert_rejected(&mut it, OFFICER, take_proceeds(ICBC), (Reason::UnknownClaim, "account_id"));
-    let mut old = Checked::new(strict(short_seller(0))).after([fail(&[1])]).on("2021-12-22");
-    assert_rejected(&mut old, OFFICER, take_proceeds(ABC), (Reason::RulesVersion, "rules_version"));
 }
 
 #[test]

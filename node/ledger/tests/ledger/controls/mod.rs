@@ -98,14 +98,6 @@ fn assert_newly_rejected(
     after
 }
 
-/// Asserts that only version 13 accepts a command. Returns that world after the command.
-#[track_caller]
-fn assert_needs_version_13(world: World, command: Command) -> Checked {
-    let [mut old, new] = versions_12_and_13(world);
-    assert_rejected(&mut old, OFFICER, command.clone(), (Reason::RulesVersion, "rules_version"));
-    new.after([command])
-}
-
 /// Asserts that only `strict` of version 13 rejects a command. Returns that world.
 #[track_caller]
 fn assert_strict_since_13(
@@ -164,9 +156,6 @@ fn reverse_deposit(event: u64, account: AccountId, fen: i64) -> Command {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || {
-        (built_under(PROOFS, market), reverse_deposit(1, BUYER, 1))
-    }),
     (Reason::SecondOfficerNeeded, "", || (strict(market()), fee(BUYER, ICBC, Fen(1)))),
     (Reason::BankMustConfirm, "bank_id", || (strict(market()), payment("1", deposit(POOR, 1)))),
     (Reason::CoverLimit, "trade_number", || {

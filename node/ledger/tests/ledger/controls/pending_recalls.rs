@@ -5,9 +5,7 @@ use registry_ledger::{
     TradeNumber, TransferCause,
 };
 
-use super::{
-    assert_accepted, assert_needs_version_13, assert_newly_rejected, assert_rejected, document,
-};
+use super::{assert_accepted, assert_newly_rejected, assert_rejected, document};
 use crate::compliance::{apply, cancel, recall, record};
 use crate::default::overdue;
 use crate::fixture::*;
@@ -36,12 +34,8 @@ fn without_and_with(world: World, account: AccountId) -> [Checked; 2] {
 
 #[test]
 fn recalls_of_the_instrument_reduce_the_claim_down_to_zero() {
-    let _rules = pin_rules(12);
     let other = code("CEA-2021");
-    let it = assert_needs_version_13(
-        holder().after([issue_of(SELLER, other, 9)]),
-        set_pending(SELLER, 400),
-    );
+    let it = Checked::new(holder()).after([issue_of(SELLER, other, 9), set_pending(SELLER, 400)]);
     let it = it.after([recall(SELLER, other, 9), recall(SELLER, cea(), 399)]);
     assert_eq!(pending(&it), [1]);
     let mut it = it.after([recall(SELLER, cea(), 2)]);

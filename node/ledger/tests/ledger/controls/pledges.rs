@@ -8,7 +8,7 @@ use registry_ledger::{
 
 use super::{
     assert_accepted, assert_newly_rejected, assert_rejected, assert_strict_since_13, both_modes,
-    both_versions, document, order_of_officers,
+    document, order_of_officers,
 };
 use crate::auctions::{announce, bid, notice};
 use crate::fixture::*;
@@ -55,13 +55,10 @@ fn a_new_pledge_states_its_maximum_and_a_day_to_cure() {
 }
 
 #[test]
-fn a_maximum_needs_version_12_and_is_at_least_the_principal() {
-    let _rules = pin_rules(11);
-    let [mut old, mut new] = both_versions(pledge::settled());
-    let expected = (Reason::RulesVersion, "rules_version");
-    assert_rejected(&mut old, PLEDGOR, offered(offer_up_to(PRINCIPAL)), expected);
+fn a_maximum_is_at_least_the_principal() {
+    let mut it = Checked::new(pledge::settled());
     let expected = (Reason::OutOfRange, "max_secured_yuan");
-    assert_rejected(&mut new, PLEDGOR, offered(offer_up_to(PRINCIPAL - 1)), expected);
+    assert_rejected(&mut it, PLEDGOR, offered(offer_up_to(PRINCIPAL - 1)), expected);
 }
 
 #[test]

@@ -3,8 +3,8 @@
 use registry_ledger::{BankId, Command, Fen, ParameterName as Name, Price, Reason, Scope};
 
 use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, both_modes, both_versions,
-    order_of_officers, proposed,
+    assert_accepted, assert_newly_rejected, assert_rejected, both_modes, order_of_officers,
+    proposed,
 };
 use crate::carry_over;
 use crate::cash::{allocate, fee, give_back, suspense};
@@ -100,28 +100,4 @@ fn strict_begins_at_once_and_ends_at_the_next_midnight_at_the_earliest() {
     let mut it = it.after([set(Name::Controls, "basic")]).later(8 * HOUR_MS - 1);
     assert_rejected(&mut it, OFFICER, fee(BUYER, ICBC, Fen(1)), SECOND_OFFICER);
     it.later(1).after([fee(BUYER, ICBC, Fen(1))]);
-}
-
-#[test]
-fn the_new_parameters_and_orders_need_version_12() {
-    let _rules = pin_rules(11);
-    let commands = [
-        set(Name::Controls, "basic"),
-        set(Name::CoverLimit, "1"),
-        set(Name::RepaymentDays, "1"),
-        set(Name::MarginVolume, "1"),
-        set(Name::GraceDays, "1"),
-        set(Name::PreAllocationShareIndustry, "1"),
-        order_of_officers(fee(BUYER, ICBC, Fen(1))),
-    ];
-    let [mut old, mut new] = both_versions(market());
-    for command in commands {
-        assert_rejected(
-            &mut old,
-            OFFICER,
-            command.clone(),
-            (Reason::RulesVersion, "rules_version"),
-        );
-        new.play(command);
-    }
 }

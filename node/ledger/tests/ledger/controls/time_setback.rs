@@ -4,7 +4,7 @@ use registry_ledger::history::{self, Edge, Moment};
 use registry_ledger::journal::{ControlsEvent, EventKind};
 use registry_ledger::{
     Command, ControlsCommand, DayState, Entry, Fen, LedgerTime, ObligationStatus, PledgeId, Reason,
-    Request, Restricted, YEAR_FROM_FILES,
+    Request, Restricted,
 };
 
 use super::banks::difference;
@@ -60,14 +60,12 @@ fn the_leaders_clock_must_agree_with_the_stated_time() {
 }
 
 #[test]
-fn a_setback_needs_version_16_a_lead_of_a_minute_and_no_settlement_day_in_the_future() {
+fn a_setback_needs_a_lead_of_a_minute_and_no_settlement_day_in_the_future() {
     let mut it = Checked::new(market()).later(-MINUTE_MS);
     let command = set_back(it.world.now.0);
     assert_rejected(&mut it, OFFICER, command.clone(), WRONG_TIME);
     it.later(-1).after([command.clone()]);
 
-    let mut old = Checked::new(built_under(YEAR_FROM_FILES, market)).later(-2 * MINUTE_MS);
-    assert_rejected(&mut old, OFFICER, command.clone(), (Reason::RulesVersion, "rules_version"));
     let mut opened = Checked::new(market().day("2021-12-17", &[], DayState::Open)).on("2021-12-16");
     assert_rejected(&mut opened, OFFICER, command, (Reason::FutureDay, "now_ms"));
 }

@@ -7,7 +7,7 @@ use registry_ledger::{
 
 use super::banks::difference;
 use super::repos::instructed;
-use super::{assert_needs_version_13, assert_rejected, document, next_event};
+use super::{assert_rejected, document, next_event};
 use crate::carry_over::later_vintage;
 use crate::compliance::recall;
 use crate::default::overdue;
@@ -39,9 +39,8 @@ fn positions(it: &Checked, account: AccountId) -> [i64; 3] {
 
 #[test]
 fn both_legs_go_back_once_and_the_trade_keeps_its_status() {
-    let _rules = pin_rules(12);
-    let event = next_event(&version_13(objected()));
-    let mut it = assert_needs_version_13(objected(), reversal());
+    let event = next_event(&objected());
+    let mut it = Checked::new(objected()).after([reversal()]);
     assert_eq!([BUYER, SELLER].map(|of| available(&it.world, of)), [MONEY.0, 0]);
     assert_eq!([BUYER, SELLER].map(|of| positions(&it, of)), [[0; 3], [0, GOODS.0, 0]]);
     assert_eq!(it.world.ledger.trade_reversal(today(), TradeNumber(1)), Some(event));

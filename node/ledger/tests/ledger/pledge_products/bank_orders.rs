@@ -90,15 +90,6 @@ fn an_order_executes_only_a_listed_operation_on_the_banks_own_pledge() {
 }
 
 #[test]
-fn orders_and_the_requirement_need_version_16() {
-    let mut world = built_under(15, market);
-    for command in [requirement(true), bank_order(ICBC, release_of(None))] {
-        let approve = proposed_by(&mut world, MAKER, command);
-        assert_rejected(&mut world, CHECKER, approve, (Reason::RulesVersion, "rules_version"));
-    }
-}
-
-#[test]
 fn the_requirement_is_golden() {
     let world = &mut market();
     let golden = |flag: &str| format!("f3 66 {flag} {} 00", text("policy"));

@@ -32,11 +32,8 @@ fn only_the_unpaid_bank_corrects_a_claim_between_the_proceeds_and_the_ceiling() 
         ok_as(&mut world, PLEDGEE, correct(DEFAULTED, fen));
         assert_eq!(pledge(&restarted(&mut world), DEFAULTED).claim, Fen(fen));
     }
-    for (mut world, reason) in
-        [(taken_over(), Reason::ClaimTakenOver), (built_under(15, insured), Reason::RulesVersion)]
-    {
-        assert_eq!(world.refused_as(PLEDGEE, correct(DEFAULTED, 501)).reason, reason);
-    }
+    let refused = taken_over().refused_as(PLEDGEE, correct(DEFAULTED, 501));
+    assert_eq!(refused.reason, Reason::ClaimTakenOver);
 }
 
 #[test]

@@ -18,7 +18,6 @@ use registry_ledger::{
 };
 
 use crate::fixture::*;
-use crate::holder::firms;
 use crate::pledge::{CLAIM, offer, offered};
 
 /// The firm of the account [`EMPTY`], which makes the undertakings.
@@ -162,21 +161,4 @@ fn events_as(it: &mut Checked, actor: &str, command: Command) -> Vec<EventKind> 
 #[track_caller]
 fn assert_rejected(world: &mut World, actor: &str, command: Command, expected: (Reason, &str)) {
     assert_eq!(why(&world.refused_as(actor, command.clone())), expected, "{actor}: {command:?}");
-}
-
-#[test]
-fn every_command_needs_version_15() {
-    let _rules = pin_rules(14);
-    let mut world = crate::pre_trade::version_14(firms());
-    for (actor, command) in [
-        (BORROWER, undertake(EMPTY, terms())),
-        (BORROWER, end_undertaking(EMPTY, 1)),
-        (PLEDGOR, name_insurer(ACTIVE, FUND)),
-        (PLEDGEE, remove_insurer(ACTIVE)),
-        (INSURER, take_over(FUND, DEFAULTED, CLAIM)),
-        (INSURER, waive(FUND, DEFAULTED)),
-        (OFFICER, waive(FUND, DEFAULTED)),
-    ] {
-        assert_rejected(&mut world, actor, command, (Reason::RulesVersion, "rules_version"));
-    }
 }

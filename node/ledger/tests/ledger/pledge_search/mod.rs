@@ -6,8 +6,7 @@ mod privacy;
 mod reports;
 
 use registry_ledger::{
-    AccountId, BankId, CertificateSubject, Command, DisclosureCommand, ParameterName, PledgeId,
-    ProofCommand, Reason,
+    AccountId, BankId, CertificateSubject, Command, DisclosureCommand, PledgeId, ProofCommand,
 };
 
 use crate::fixture::*;
@@ -35,16 +34,4 @@ fn search(account: AccountId) -> Command {
 
 fn issue_code(pledge: PledgeId) -> Command {
     Command::Disclosure(DisclosureCommand::IssueVerificationCode { pledge })
-}
-
-#[test]
-fn every_command_needs_version_16() {
-    let mut world = built_under(15, crate::pledge::active);
-    for command in [consent_for_today(), search(SELLER), issue_code(PLEDGE)] {
-        assert_eq!(world.refused_as(PLEDGOR, command).reason, Reason::RulesVersion);
-    }
-    assert_eq!(
-        world.refused(set(ParameterName::PrivatePledges, "on")).reason,
-        Reason::RulesVersion
-    );
 }

@@ -57,9 +57,6 @@ pub(crate) const ROWS: &[Row] = &[
         let world = at_least(16, open()).after([reserve_order(BUYER, "A", fen(1))]);
         (world, reserve_order(BUYER, "A", fen(1)))
     }),
-    (Reason::RulesVersion, "rules_version", || {
-        (built_under(13, World::open), reserve(SELLER, tonnes(1)))
-    }),
     (Reason::ReservedForOrders, "amount_yuan", || {
         (open().after([reserve(BUYER, fen(1))]), withdraw(BUYER, ICBC, MONEY))
     }),

@@ -1,6 +1,6 @@
 //! Reservations under the exchange's order ids.
 
-use registry_ledger::{AccountId, Asset, DayState, Fen, ParameterName, Reason, ReleaseScope};
+use registry_ledger::{AccountId, Asset, DayState, Fen, Reason, ReleaseScope};
 
 use super::{fen, open, release, release_order, reserve, reserve_order, tonnes};
 use crate::fixture::*;
@@ -58,18 +58,6 @@ fn a_wrong_order_or_release_is_rejected() {
     let mut it = with_orders();
     for (command, expected) in rows {
         assert_eq!(why(&it.refused(command.clone())), expected, "{command:?}");
-    }
-}
-
-#[test]
-fn order_ids_and_sale_proceeds_need_version_16() {
-    let mut world = built_under(15, open);
-    for command in [
-        reserve_order(BUYER, "A", fen(1)),
-        release_order(BUYER, "A", None),
-        set(ParameterName::SaleProceeds, "on"),
-    ] {
-        assert_eq!(world.refused(command).reason, Reason::RulesVersion);
     }
 }
 

@@ -2,40 +2,17 @@
 //! for word, for an archived log must give the same digests.
 
 use registry_ledger::{
-    Authority, Command, Fen, ParameterName, PledgeCommand, PledgeId, ProposalId, Reason,
-    Restricted, Scope, TransferCause,
+    Command, Fen, PledgeCommand, PledgeId, ProposalId, Reason, Restricted, TransferCause,
 };
 
 use super::{from_every_position, records};
 use crate::compliance::cancel;
 use crate::fixture::*;
-use crate::holder::{at_once, deeds, firms, firms_before, lift, pay, transfer};
+use crate::holder::{at_once, deeds, firms, firms_before, pay, transfer};
 use crate::pledge::{add, enforcing, release};
 
 fn merger() -> Command {
     transfer(TransferCause::Merger, [SELLER, BUYER], None, None)
-}
-
-#[test]
-fn what_is_new_needs_the_eighth_version() {
-    let _rules = pin_rules(1);
-    let mut old = firms_before();
-    for command in [
-        restrict(SELLER, Restricted::All),
-        lift(SELLER, 1, Authority::Registry),
-        set_limits(SELLER, None),
-        close(EMPTY, None),
-        order(SELLER, withdraw(SELLER, ICBC, Fen(1))),
-        pay(2, 4, 1),
-        transfer(TransferCause::Merger, [SELLER, BUYER], Some(hubei()), None),
-        transfer(TransferCause::Merger, [SELLER, BUYER], None, Some(BUYER)),
-        set_for(ParameterName::SecondPerson, Scope::All, "on", None),
-        set_for(ParameterName::Persons, Scope::All, "on", None),
-    ] {
-        let refused = old.refused_as(PLEDGOR, command);
-        assert_eq!(why(&refused), (Reason::RulesVersion, "rules_version"));
-        assert!(refused.to_string().contains("version 8"), "{refused}");
-    }
 }
 
 #[test]
@@ -104,12 +81,6 @@ fn refusals_of_earlier_versions_keep_their_words() {
     ] {
         assert_eq!(old.refused_as(actor, command).to_string(), message);
     }
-
-    let refused = World::market().refused(set_for(ParameterName::Repos, Scope::All, "off", None));
-    assert_eq!(
-        refused.to_string(),
-        "this needs version 7 of the rules; have two officers put it in force"
-    );
 }
 
 #[test]

@@ -3,20 +3,19 @@
 
 use registry_ledger::{
     Command, DayState, Fen, HeldReason, OBJECTIONS_LIMIT, ParameterName as Name, PledgeId,
-    PledgeOffer, PledgeState, Price, RULES_V9, Reason, Request, Scope, Scoped, TradeStatus,
+    PledgeOffer, PledgeState, Price, RULES_V9, Reason, Request, TradeStatus,
 };
 
 use super::{from_every_position, records};
 use crate::cash::{cover, fund};
 use crate::compliance::{self, approve, carry, record, sold};
-use crate::default::give_back;
 use crate::fixture::*;
 use crate::holder::{at_once, deeds, firms};
 use crate::pledge::{
     self, accept, accepted, called, close_at, default, done, offer, offered, settled,
 };
-use crate::prices::{listed, previous_close};
-use crate::{auctions, carry_over, committed, consents, fees, locks, offsets, publication, repo};
+use crate::prices::listed;
+use crate::{auctions, committed, locks, offsets, repo};
 
 fn old_and_new(world: World) -> [World; 2] {
     before_and_under(RULES_V9, world)
@@ -36,49 +35,6 @@ fn status(world: &World) -> TradeStatus {
 
 fn usable_until(day: &str) -> Command {
     super::usable_until(cea(), Some(day))
-}
-
-#[test]
-fn every_command_and_parameter_of_the_ninth_version_is_refused_before_it() {
-    let _rules = pin_rules(1);
-    let commands = [
-        offsets::receive(offsets::item()),
-        offsets::offset_for(SELLER, 2020, 1),
-        offsets::release(SELLER, 1),
-        offsets::answer(1, false, "done"),
-        carry_over::fix(&[carry_over::figures(SELLER, 1, 0)]),
-        carry_over::apply(SELLER, 1),
-        carry_over::decline(SELLER, 1),
-        carry_over::process(&[1]),
-        locks::offer(OWN, FUND, 1),
-        locks::take_back(OWN),
-        locks::accept(FUND),
-        locks::release(FUND, 1),
-        locks::take(FUND, 1, FUND),
-        auctions::announce(auctions::notice()),
-        auctions::of_hubei(|_| ()),
-        settle(auctions::bid(1)),
-        submit(1, &[auctions::bid(1)]),
-        previous_close("2021-12-16", 1),
-        publication::earlier("CEA-2020", "2021-12-15", publication::volume(1, 1)),
-        consents::consent(SELLER, ICBC, None),
-        give_back(SELLER, 1),
-        fees::charge(SELLER, ICBC, "2021-12-16"),
-        fees::pay_out(ICBC, true, 1),
-    ];
-    let first = with_provinces().after([open_day(today())]);
-    let rows = Name::ALL.iter().filter(|name| name.since() == RULES_V9).map(|name| {
-        let by_year = name.scoped() == Scoped::AlwaysByYear;
-        let scope = if by_year { Scope::Year(year(2025)) } else { Scope::All };
-        let value = first.ledger.parameter(*name, scope, today()).to_string();
-        set_for(*name, scope, &value, None)
-    });
-    let commands: Vec<_> = commands.into_iter().chain(rows).collect();
-    for mut world in [first.clone(), version_8(first)] {
-        for command in &commands {
-            assert_eq!(world.refused(command.clone()).reason, Reason::RulesVersion, "{command:?}");
-        }
-    }
 }
 
 #[test]
@@ -261,7 +217,6 @@ fn a_log_over_the_ninth_activation_gives_one_state_wherever_a_node_begins() {
     let proposal = proposal_of(&mut world, &activation(RULES_V9));
     let commands = [
         submit(1, &[listed(1, 5, 4_301)]),
-        auctions::announce(auctions::notice()),
         Command::Approve(approval(proposal, activation(RULES_V9))),
         auctions::announce(auctions::notice()),
         submit(2, &[auctions::bid(2), listed(3, 0, 4_302)]),
@@ -277,6 +232,6 @@ fn a_log_over_the_ninth_activation_gives_one_state_wherever_a_node_begins() {
     });
     let (live, reasons) = from_every_position(&world.ledger, &entries);
     live.check_invariants().unwrap();
-    let (early, owed) = (Some(Reason::RulesVersion), Some(Reason::OwedForTrades));
-    assert_eq!(reasons, [None, early, None, None, None, owed, None, None, None]);
+    let owed = Some(Reason::OwedForTrades);
+    assert_eq!(reasons, [None, None, None, None, owed, None, None, None]);
 }

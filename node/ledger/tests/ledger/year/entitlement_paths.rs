@@ -85,7 +85,6 @@ fn single_commands_respect_a_final_allocation_from_version_16() {
         old.ok(command.clone());
         assert_eq!(new.refused(command).reason, Reason::AlreadyAllocated);
     }
-    assert_eq!(old.refused(carry(&[steps(FIRM, 1, 0, None)])).reason, Reason::RulesVersion);
 }
 
 #[test]

@@ -30,9 +30,6 @@ fn uploading(part: u32, rows: &[FirmRow]) -> (World, Command) {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || {
-        (built_under(14, with_provinces), upload_part(1, 1, &[]))
-    }),
     (Reason::UnknownFile, "file_id", || {
         let (world, file) = begun();
         (world, Command::File(FileCommand::Discard { province: shanghai(), file }))

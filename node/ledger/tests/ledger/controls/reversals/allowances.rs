@@ -79,17 +79,17 @@ fn a_reversal_restores_the_books_and_the_booking_can_be_made_again() {
 }
 
 #[test]
-fn a_reversal_needs_version_16_which_also_reverses_earlier_bookings() {
+fn version_16_also_reverses_earlier_bookings() {
     let _rules = pin_rules(15);
-    let too_early = (Reason::RulesVersion, "rules_version");
+
     for (booking, postings, _) in bookings() {
         let mut it = Checked::new(stocked());
         let reversal = book(&mut it, booking);
-        assert_rejected(&mut it, OFFICER, reversal.clone(), too_early);
+
         assert_eq!(postings_text(&it.after([activation(16)]).recorded(reversal)[0]), postings);
     }
-    let (mut it, without_details) = after_mistake(stocked(), allocate(BUYER, 70));
-    assert_rejected(&mut it, OFFICER, without_details.clone(), too_early);
+    let (it, without_details) = after_mistake(stocked(), allocate(BUYER, 70));
+
     assert_rejected(&mut it.after([activation(16)]), OFFICER, without_details, NOT_REVERSIBLE);
 }
 

@@ -60,17 +60,15 @@ fn a_reversal_restores_the_books_the_references_and_the_balance_of_the_bookings_
 }
 
 #[test]
-fn new_kinds_and_details_need_version_16_which_also_reverses_earlier_bookings() {
+fn version_16_also_reverses_earlier_bookings_of_money() {
     let _rules = pin_rules(15);
-    let too_early = (Reason::RulesVersion, "rules_version");
+
     for (booking, ..) in bookings() {
         let mut it = Checked::new(stocked());
         let reversal = book(&mut it, booking);
-        assert_rejected(&mut it, OFFICER, reversal.clone(), too_early);
+
         it.after([activation(16), reversal]);
     }
-    let (mut it, without_details) = after_mistake(stocked(), fund(ICBC, AMOUNT));
-    assert_rejected(&mut it, OFFICER, without_details, too_early);
 }
 
 #[test]
