@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use registry_ledger::{
-    AccountId, AccountKind, BankId, Chunk, Command, Date, DayState, Entry, Fen, Genesis,
-    InstrumentCode, Ledger, LedgerTime, Loader, Manifest, OPENING_ACCOUNTS_LIMIT, OpeningBooks,
-    OpeningHolding, Price, Quantity, Receipt, Request, Trade, TradeKind, TradeNumber, calendar,
-    formats::TradesHasher, uscc,
+    AccountId, AccountKind, BankId, Chunk, ClusterCommand, Command, Date, DayState, Entry, Fen,
+    Genesis, InstrumentCode, Ledger, LedgerTime, Loader, Manifest, OPENING_ACCOUNTS_LIMIT,
+    OpeningBooks, OpeningHolding, Price, Quantity, RULES_KNOWN, Receipt, Request, Trade, TradeKind,
+    TradeNumber, calendar, formats::TradesHasher, uscc,
 };
 
 const CHUNK_TRADES: u64 = 4_096;
@@ -97,7 +97,13 @@ impl Market {
             let books = part.iter().copied().map(books).collect();
             market.apply(Command::LoadAccounts { books, document: "bench".to_owned() });
         }
-        market.apply(Command::OpenDay { date: date(), topup_window_ms: 1 });
+        // Only earlier rules let an import bring money, which saves a deposit for each account.
+        for rules_version in 2..=RULES_KNOWN {
+            let document = "bench".to_owned();
+            market
+                .apply(Command::Cluster(ClusterCommand::ActivateRules { rules_version, document }));
+        }
+        market.apply(Command::OpenDay { date: date(), topup_window_ms: 3_600_000 });
         market.ledger.take_changes();
         market
     }

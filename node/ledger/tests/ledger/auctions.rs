@@ -238,13 +238,11 @@ fn set_aside(it: &Checked) -> i64 {
 }
 
 #[test]
-fn each_auction_of_a_province_has_its_own_allowances_since_version_16() {
-    let tonnes = versions_15_and_16(market).map(|it| {
-        let it = it.after([of_hubei(|_| {}), next_of_hubei()]);
-        let replacement = of_hubei(|notice| notice.quantity = Quantity(260));
-        [set_aside(&it), set_aside(&it.after([replacement]))]
-    });
-    assert_eq!(tonnes, [[250, 260], [500, 510]]);
+fn each_auction_of_a_province_has_its_own_allowances() {
+    let it = Checked::new(market()).after([of_hubei(|_| {}), next_of_hubei()]);
+    let replacement = of_hubei(|notice| notice.quantity = Quantity(260));
+    let tonnes = [set_aside(&it), set_aside(&it.after([replacement]))];
+    assert_eq!(tonnes, [500, 510]);
 }
 
 #[test]

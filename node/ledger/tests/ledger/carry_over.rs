@@ -1,9 +1,9 @@
 //! Carry-over by application: limits, who is excluded, applications, and their processing.
 
 use registry_ledger::{
-    AccountId, CARRY_OVERS_PER_ORDER, CarryOverCommand, CarryOverFigures, CarryOverState, Command,
-    DayState, EntryFilter, FreezeTarget, InstrumentCode, MarketReceipt, Price, Quantity, Reason,
-    Sector, Trade, history,
+    AccountId, CARRY_OVERS_PER_ORDER, CarryOverCommand, CarryOverFigures, Command, DayState,
+    FreezeTarget, InstrumentCode, MarketReceipt, ParameterName, Quantity, Reason, Sector, Trade,
+    history,
 };
 
 use crate::compliance::{self, approve, cancel, carry, record};
@@ -40,7 +40,7 @@ pub(crate) fn fix(firms: &[CarryOverFigures]) -> Command {
     fix_into("CEA-2025", "2025-12-31", firms)
 }
 
-fn apply_of(account: AccountId, from: &str, to: &str, tonnes: i64) -> Command {
+pub(crate) fn apply_of(account: AccountId, from: &str, to: &str, tonnes: i64) -> Command {
     let (from, to, quantity) = (code(from), code(to), Quantity(tonnes));
     Command::CarryOver(CarryOverCommand::Apply { account, from, to, quantity })
 }
@@ -90,8 +90,9 @@ pub(crate) fn applied() -> World {
     fixed().after([apply(SELLER, 30_000)])
 }
 
+/// Records emissions, and lets their grace end.
 fn missed(world: World, of: u32) -> World {
-    world.after([record(SELLER, of, 1)])
+    world.after([record(SELLER, of, 1)]).on("2026-02-10")
 }
 
 /// Firm 1 applied for its surrender of 2024 in the last moment, and nobody has decided.
@@ -142,10 +143,6 @@ pub(crate) const ROWS: &[Row] = &[
         (missed(cut_off(), 2023), fix(&[of_seller()]))
     }),
     (Reason::DeadlineMissed, "account_id", || (missed(fixed(), 2024), apply(SELLER, 1))),
-    (Reason::DeadlineMissed, "application_ids[0]", || {
-        // Since version 12, a declined application gives the firm a grace period.
-        (built_under(11, just_in_time).after([compliance::decline(hubei(), 1)]), process(&[1]))
-    }),
     (Reason::DeadlineMissed, "to_instrument", || (fixed().on("2026-06-11"), apply(SELLER, 1))),
     (Reason::CarryOverLimit, "to_instrument", || (cut_off(), apply(SELLER, 1))),
     (Reason::CarryOverLimit, "quantity_tco2e", || (applied(), apply(SELLER, 10_002))),
@@ -262,25 +259,6 @@ fn only_a_firms_own_delay_in_the_years_that_count_excludes_it() {
 }
 
 #[test]
-fn any_holder_turns_2019_into_2020_at_once_and_without_a_limit() {
-    // Since version 9, CEA-2019 cannot be registered.
-    let _rules = pin_rules(8);
-    let (instrument, reference_price) = (code("CEA-2019"), Price(1));
-    let old = [
-        Command::RegisterInstrument { instrument, reference_price },
-        issue_of(FUND, instrument, 50_000),
-    ];
-    let mut it = Checked::new(version_9(with_provinces().after(old)));
-    assert_eq!(it.refused(apply_of(FUND, "CEA-2019", "CEA-2021", 1)).reason, Reason::AccountKind);
-    it.play(apply_of(FUND, "CEA-2019", "CEA-2020", 50_000));
-    let all = EntryFilter::default();
-    assert_eq!(it.world.ledger.applications_after(all, 0, 9)[0].state, CarryOverState::Done);
-    assert_eq!(it.world.ledger.carry_overs_after(all, 0, 9)[0].document, "CEA");
-    assert_eq!(holding(&it.world, FUND, cea()).registered, Quantity(50_000));
-    assert_eq!(holding(&it.world, FUND, instrument).total(), Some(Quantity(0)));
-}
-
-#[test]
 fn held_are_pledged_frozen_locked_and_repo_tonnes_at_the_cut_off_and_none_applied_for() {
     let held = |it: &Checked, account, cut_off| {
         history::held_for_carry_over(it, it.end(), account, later_vintage(), date(cut_off))
@@ -288,7 +266,7 @@ fn held_are_pledged_frozen_locked_and_repo_tonnes_at_the_cut_off_and_none_applie
             .0
     };
     // Firm 1 has pledged 2,000 t, and firm 2 has bought 100 t.
-    let (mut it, all) = (Checked::new(version_9(firms())), GOODS.0 - 100 + 10_000);
+    let (mut it, all) = (Checked::new(firms()), GOODS.0 - 100 + 10_000);
     let frozen = FreezeTarget::Tonnes { account: SELLER, instrument: cea(), quantity: Quantity(9) };
     let steps = [
         (impose(frozen), all),
@@ -314,4 +292,12 @@ fn held_are_pledged_frozen_locked_and_repo_tonnes_at_the_cut_off_and_none_applie
     assert_eq!(held(&it, SELLER, "2021-12-15"), 0, "before the registry began");
     let standing = it.world.ledger.carry_over_standing(BUYER, code("CEA-2021")).unwrap();
     assert_eq!(standing.net_sold, Quantity(-100), "a repo is no trade");
+}
+
+#[test]
+fn an_application_is_not_processed_for_a_firm_that_has_become_late() {
+    let mut world = just_in_time()
+        .after([set(ParameterName::GraceDays, "1"), compliance::decline(hubei(), 1)])
+        .on("2026-02-01");
+    assert_eq!(why(&world.refused(process(&[1]))), (Reason::DeadlineMissed, "application_ids[0]"));
 }

@@ -1,7 +1,6 @@
 //! Money outside trades: withdrawals, fees, suspense, the reserve, reports and
 //! payment instructions.
 
-use registry_ledger::journal::{CashEvent, EventKind, Subject};
 use registry_ledger::{
     AccountId, BankId, CashBalance, Command, ControlAccounts, DayState, Fen, Ledger,
     OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, PaymentLine, Reason, Receipt, ReportedBalance,
@@ -11,7 +10,7 @@ use registry_ledger::{
 use crate::fixture::*;
 
 /// The amount of one test trade.
-const PRICE: Fen = Fen(TRADE_FEN);
+pub(crate) const PRICE: Fen = Fen(TRADE_FEN);
 
 pub(crate) fn confirm(bank: BankId, withdrawal: u64) -> Command {
     Command::ConfirmWithdrawal { bank, withdrawal }
@@ -60,7 +59,7 @@ fn control_accounts(world: &World, bank: BankId) -> ControlAccounts {
 }
 
 /// Trade 1 is held for cash, trade 2 for goods, trade 3 delivered.
-fn held() -> World {
+pub(crate) fn held() -> World {
     World::with_trades(
         &[
             Trade { buyer: POOR, ..trade(1) },
@@ -187,16 +186,6 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     // Another bank's reserve does not help.
     (Reason::ReserveExhausted, "trade_number", || (held().after([fund(ABC, PRICE)]), cover(1))),
-    // The seller's tonnes went elsewhere while the trade was held.
-    (Reason::GoodsShort, "trade_number", || {
-        // Since version 9, the seller cannot move allowances that a held trade needs.
-        let mut world = built_under(8, funded);
-        let trading = world.ledger.account(SELLER).unwrap().holdings[0].1.trading;
-        let from = registry_ledger::FreePosition::Trading;
-        let instrument = cea();
-        world.ok(Command::MoveHolding { account: SELLER, instrument, from, quantity: trading });
-        (world, cover(1))
-    }),
     (Reason::TradeNotHeld, "trade_numbers[0]", || (funded().after([cover(1)]), retry(&[1]))),
     (Reason::UnknownAccount, "account_id", || (with_claim(), repay(NOBODY, ICBC, Fen(1)))),
     (Reason::UnknownBank, "bank_id", || (with_claim(), repay(POOR, NO_BANK, Fen(1)))),
@@ -295,7 +284,7 @@ fn the_reserve_pays_only_what_the_buyer_lacks_and_the_buyer_owes_it() {
     assert_eq!(control_accounts(&world, ICBC).reserve, Fen(600));
     assert_eq!(cash_balance(&world, POOR, ICBC).available, Fen(0));
     let poor = world.ledger.account(POOR).unwrap();
-    assert_eq!(poor.holdings[0].1.pending_in.0, 100);
+    assert_eq!(poor.holdings[0].1.pledged.0, 100, "the purchase secures the debt");
     let day = world.ledger.day(today()).unwrap();
     assert_eq!(day.delivered_count, before.delivered_count + 1);
     assert_eq!(day.held_count, before.held_count - 1);
@@ -341,16 +330,6 @@ fn a_report_stands_next_to_what_the_bank_must_hold() {
 
 #[test]
 fn payment_instructions_net_every_account_at_the_bank() {
-    let (seller, buyer) = ((SELLER, 430_600), (BUYER, -861_200));
-    assert_instructions(15, &[seller, buyer, (POOR, -430_600)], GOLDEN_PAYMENTS);
-    // Since version 16, the reserve pays for the covered trade instead of its buyer.
-    let reserve = (AccountId(0), -430_600);
-    assert_instructions(16, &[reserve, seller, buyer, (POOR, 0)], GOLDEN_PAYMENTS_OF_RESERVE);
-}
-
-/// Checks a day's instructions before and after the reserve has covered its held trade.
-fn assert_instructions(rules: u32, after_cover: &[(AccountId, i64)], sha256: &str) {
-    let _rules = pin_rules(rules);
     let mut world = World::with_trades(
         &[
             trade(1),
@@ -377,12 +356,14 @@ fn assert_instructions(rules: u32, after_cover: &[(AccountId, i64)], sha256: &st
     world.ok(fund(ICBC, PRICE));
     world.ok(cover(1 + 1));
     let found = asked(&world, ICBC).unwrap();
-    assert_eq!(found.lines, lines(after_cover));
+    // The reserve pays for the covered trade instead of its buyer.
+    let after_cover = [(AccountId(0), -430_600), (SELLER, 430_600), (BUYER, -861_200), (POOR, 0)];
+    assert_eq!(found.lines, lines(&after_cover));
     assert_eq!((found.interbank, found.held_trades), (found.net(), 0));
     let other = asked(&world, ABC).unwrap();
     assert_eq!(other.lines, lines(&[(SELLER, 861_200)]));
     assert_eq!(other.net().0 + found.net().0, 0, "banks pay each other");
-    assert_eq!(hex(&found.sha256), sha256);
+    assert_eq!(hex(&found.sha256), GOLDEN_PAYMENTS_OF_RESERVE);
 
     let refused = |world: &World, bank| asked(world, bank).unwrap_err().reason;
     assert_eq!(refused(&world, NO_BANK), Reason::UnknownBank);
@@ -392,7 +373,7 @@ fn assert_instructions(rules: u32, after_cover: &[(AccountId, i64)], sha256: &st
 }
 
 /// One of every event.
-fn lived_through() -> World {
+pub(crate) fn lived_through() -> World {
     let mut world = held();
     world.ok(withdraw(BUYER, ICBC, Fen(500)));
     world.ok(withdraw(BUYER, ICBC, Fen(300)));
@@ -419,85 +400,5 @@ fn postings_give_every_balance_and_control_account() {
     reloaded(&mut world);
 }
 
-#[test]
-fn events_are_golden_and_name_whom_they_are_about() {
-    let _rules = pin_rules(1);
-    let mut world = lived_through();
-    let events = take_events(&mut world.ledger);
-    let found: Vec<_> = bodies_of_kinds(&events, 60..75).into_iter().map(|it| it.1).collect();
-    assert_eq!(found, GOLDEN_EVENTS);
-    let about = |wanted: fn(&EventKind) -> bool| {
-        events.iter().find(|event| wanted(&event.what)).unwrap().subjects()
-    };
-    let used = about(|what| matches!(what, EventKind::Cash(CashEvent::ReserveUsed { .. })));
-    assert_eq!(used, [Subject::Account(POOR), Subject::Bank(ICBC), Subject::Day(today())]);
-    let reported = about(|what| matches!(what, EventKind::Cash(CashEvent::BalanceReported { .. })));
-    assert_eq!(reported, [Subject::Bank(ICBC)]);
-    let refused =
-        about(|what| matches!(what, EventKind::Cash(CashEvent::WithdrawalRejected { .. })));
-    assert_eq!(refused, [Subject::Account(BUYER), Subject::Bank(ICBC)]);
-    assert_truncated_events_fail(&events);
-}
-
-#[test]
-fn records_are_golden_and_come_back() {
-    let _rules = pin_rules(1);
-    let mut world = lived_through();
-    assert_eq!(checked_records(&mut world, 25..=27), GOLDEN_RECORDS);
-    // Trade 1 covered, trade 2 held for goods, trade 3 delivered.
-    let statuses = world.ledger.records().into_iter().find(|(key, _)| key[0] == 10);
-    assert_eq!(statuses.map(|(_, value)| value), Some(vec![1, 8, 3, 2]));
-    let mut without_bank = world.ledger.records();
-    without_bank.retain(|(key, _)| key[0] != 5);
-    assert!(Ledger::load(without_bank).unwrap_err().problem.contains("bank"));
-}
-
-#[test]
-fn receipts_are_golden() {
-    let _rules = pin_rules(1);
-    let mut world = held();
-    let mut answered = |command| stored_receipt(&mut world, command);
-    let found = [
-        answered(withdraw(BUYER, ICBC, Fen(500))),
-        answered(fund(ICBC, PRICE)),
-        answered(cover(1)),
-        answered(suspense(ICBC, Fen(900))),
-        answered(allocate(ICBC, POOR, Fen(900))),
-        answered(repay(POOR, ICBC, Fen(900))),
-        answered(report(ICBC, Fen(5))),
-    ];
-    assert_eq!(found, GOLDEN_RECEIPTS);
-}
-
-const GOLDEN_PAYMENTS: &str = "aac56b234239feecaab460c8fbd57f0345dc35eafc550b7decdc072f3ce69a2a";
 const GOLDEN_PAYMENTS_OF_RESERVE: &str =
     "d39028eb9215590000192055d9728464ce7ca0c3d7fc5bf18dad6f052934f536";
-const GOLDEN_EVENTS: [&str; 13] = [
-    "3c010203026601e70703026602e807",
-    "3c020203026601d70403026602d804",
-    "3c0302030266018f03030266029003",
-    "3d010203026602e707046606e807",
-    "3e020ce8b4a6e58fb7e69c89e8afaf0203026602d70403026601d804",
-    "3f08746172696666203302030266010d0466030e",
-    "40106e6f206163636f756e74206e616d6564020466058c010466018b01",
-    "41086c6574746572203702046605630303660164",
-    "42086c65747465722038020466051d0466061e",
-    "43066275646765740204660480a0b787e905046601ff9fb787e905",
-    "440134661001acc7340a6465636973696f6e203102046604abc73403036601acc734",
-    "45b4c63402030366017704660478",
-    "46660134661080a0b787e90500",
-];
-const GOLDEN_RECORDS: [&str; 3] = [
-    "190066 010eccd98287e9050a860803010134661080a0b787e90580c08aa4b85f",
-    "1a0000000000000003 010266900380c08aa4b85f",
-    "1b000000030066 01b4c634",
-];
-const GOLDEN_RECEIPTS: [&str; 7] = [
-    "19010266e80780c08aa4b85f000000174870540400000000000001f4",
-    "1a660090c8340000",
-    "1c0190c83490c834",
-    "1a660000880e00",
-    "04006600000000000003840000000000000000",
-    "1b660000000000000000000000000000000088ba34",
-    "1d66f8e58287e905013466100a80c08aa4b85f",
-];

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use registry_ledger::{
-    ClusterCommand, Command, Layout, NodeDescription, RULES_KNOWN, Reason, Receipt, Recovery,
-    Rejection, Standing, VoterSets,
+    ClusterCommand, Command, Layout, NodeDescription, Reason, Receipt, Recovery, Rejection,
+    Standing, VoterSets,
 };
 
 use crate::fixture::*;
@@ -67,18 +67,14 @@ const BOTH: &[&[u64]] = &[&[11, 12, 13], &[21, 22, 23]];
 
 #[test]
 fn a_founded_cluster_has_the_voters_of_its_genesis() {
-    // The first activation of rules writes the cluster's record.
-    for rules in [1, RULES_KNOWN] {
-        let _rules = pin_rules(rules);
-        let world = World::founded();
-        let founded = topology(&world);
-        assert_eq!(founded.layout, Layout::DualCity);
-        assert_eq!(founded.voters(), sets(BOTH));
-        assert_eq!(founded.recovery_city, "shanghai", "the first city of the genesis");
-        assert!(!founded.is_changing() && founded.allows(&sets(BOTH)));
-        assert!(!founded.allows(&sets(&[&[21, 22, 23]])), "a city dropped out");
-        assert_eq!(world.ledger.records().iter().any(|(key, _)| key[0] == 50), rules > 1);
-    }
+    let world = World::founded();
+    let founded = topology(&world);
+    assert_eq!(founded.layout, Layout::DualCity);
+    assert_eq!(founded.voters(), sets(BOTH));
+    assert_eq!(founded.recovery_city, "shanghai", "the first city of the genesis");
+    assert!(!founded.is_changing() && founded.allows(&sets(BOTH)));
+    assert!(!founded.allows(&sets(&[&[21, 22, 23]])), "a city dropped out");
+    assert!(has_record(&world, 50));
 }
 
 #[test]
@@ -280,51 +276,40 @@ fn every_refusal_changes_nothing() {
 
 #[test]
 fn while_one_change_is_under_way_no_other_begins() {
-    // Since version 3, a city that is out can promote a learner.
-    for rules in [2, RULES_KNOWN] {
-        let _rules = pin_rules(rules);
-        let mut world = World::founded();
-        for (node, city) in [(14, "shanghai"), (24, "wuhan")] {
-            asked(&mut world, add_learner(node, city)).unwrap();
-        }
-        asked(&mut world, promote(14, Some(11))).unwrap();
-        let refused = asked(&mut world, promote(24, Some(21))).unwrap_err();
-        assert_eq!(refused.reason, Reason::VotersChanging, "the other city at once");
-        let refused = decided(&mut world, leave("wuhan")).unwrap_err();
-        assert_eq!(refused.reason, Reason::VotersChanging);
-        confirm(&mut world).unwrap();
-        decided(&mut world, leave("wuhan")).unwrap();
-        confirm(&mut world).unwrap();
-        let refused = decided(&mut world, leave("shanghai")).unwrap_err();
-        assert_eq!(refused.reason, Reason::CityOut, "the last one");
-        let refused = asked(&mut world.clone(), promote(24, Some(21))).err();
-        assert_eq!(refused.map(|it| it.reason), (rules < 3).then_some(Reason::CityOut));
-        for city in ["wuhan", "shanghai"] {
-            let preferred = ClusterCommand::PreferCity { city: Some(city.to_owned()) };
-            assert_eq!(asked(&mut world, preferred).is_ok(), city == "shanghai", "{city}");
-            let (city, document) = (city.to_owned(), "d".to_owned());
-            let right = ClusterCommand::MoveRecoveryRight { city: city.clone(), document };
-            assert_eq!(decided(&mut world, right).is_ok(), city == "shanghai", "{city}");
-        }
+    let mut world = World::founded();
+    for (node, city) in [(14, "shanghai"), (24, "wuhan")] {
+        asked(&mut world, add_learner(node, city)).unwrap();
+    }
+    asked(&mut world, promote(14, Some(11))).unwrap();
+    let refused = asked(&mut world, promote(24, Some(21))).unwrap_err();
+    assert_eq!(refused.reason, Reason::VotersChanging, "the other city at once");
+    let refused = decided(&mut world, leave("wuhan")).unwrap_err();
+    assert_eq!(refused.reason, Reason::VotersChanging);
+    confirm(&mut world).unwrap();
+    decided(&mut world, leave("wuhan")).unwrap();
+    confirm(&mut world).unwrap();
+    let refused = decided(&mut world, leave("shanghai")).unwrap_err();
+    assert_eq!(refused.reason, Reason::CityOut, "the last one");
+    asked(&mut world.clone(), promote(24, Some(21))).unwrap();
+    for city in ["wuhan", "shanghai"] {
+        let preferred = ClusterCommand::PreferCity { city: Some(city.to_owned()) };
+        assert_eq!(asked(&mut world, preferred).is_ok(), city == "shanghai", "{city}");
+        let (city, document) = (city.to_owned(), "d".to_owned());
+        let right = ClusterCommand::MoveRecoveryRight { city: city.clone(), document };
+        assert_eq!(decided(&mut world, right).is_ok(), city == "shanghai", "{city}");
     }
 }
 
 #[test]
 fn the_record_comes_back_from_its_bytes() {
-    // The record includes the activation of the next version.
-    for rules in [1, RULES_KNOWN - 1] {
-        let _rules = pin_rules(rules);
-        let mut world = World::founded();
-        asked(&mut world, add_learner(14, "shanghai")).unwrap();
-        let (city, document) = ("wuhan".to_owned(), "d".to_owned());
-        let sealed = ClusterCommand::IssueOverride { city, secret_sha256: [9; 32], document };
-        decided(&mut world, sealed).unwrap();
-        let prefer = ClusterCommand::PreferCity { city: Some("wuhan".to_owned()) };
-        asked(&mut world, prefer).unwrap();
-        decided(&mut world, leave("shanghai")).unwrap();
-        let activation =
-            ClusterCommand::ActivateRules { rules_version: rules + 1, document: "d".to_owned() };
-        decided(&mut world, activation).unwrap();
-        assert_eq!(reloaded(&mut world).topology(), world.ledger.topology());
-    }
+    let mut world = World::founded();
+    asked(&mut world, add_learner(14, "shanghai")).unwrap();
+    let (city, document) = ("wuhan".to_owned(), "d".to_owned());
+    let sealed = ClusterCommand::IssueOverride { city, secret_sha256: [9; 32], document };
+    decided(&mut world, sealed).unwrap();
+    let prefer = ClusterCommand::PreferCity { city: Some("wuhan".to_owned()) };
+    asked(&mut world, prefer).unwrap();
+    decided(&mut world, leave("shanghai")).unwrap();
+
+    assert_eq!(reloaded(&mut world).topology(), world.ledger.topology());
 }

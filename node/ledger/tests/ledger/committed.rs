@@ -26,7 +26,7 @@ fn all_but_a_little() -> World {
     let sold = Trade { kind, quantity: Quantity(GOODS.0 - 199), ..trade_at_noon(1) };
     let bought =
         Trade { buyer: SELLER, seller: POOR, quantity: Quantity(2_309), ..trade_at_noon(2) };
-    version_9(firms()).after([first_chunk(&[sold, bought])])
+    firms().after([first_chunk(&[sold, bought])])
 }
 
 pub(crate) const ROWS: &[Row] = &[

@@ -1,9 +1,6 @@
 //! A year from allocation to surrender, carry-over, cancellation, and transfers
 //! without a trade.
 
-use std::collections::BTreeMap;
-
-use registry_ledger::journal::{ComplianceEvent, EventKind, Subject};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand, ComplianceReceipt,
     ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, ProvinceCode, Quantity,
@@ -11,6 +8,7 @@ use registry_ledger::{
 };
 
 use crate::fixture::*;
+use crate::freeze::freeze_account;
 
 pub(crate) fn allocate(account: AccountId, tonnes: i64) -> Command {
     pre_allocation(account, cea(), tonnes)
@@ -114,7 +112,7 @@ fn officers_transfer(
     to: AccountId,
     part: Option<(InstrumentCode, i64)>,
 ) -> Command {
-    if starting_rules() < 8 { transfer(from, to, part) } else { court_transfer(from, to, part) }
+    if is_replay() { transfer(from, to, part) } else { court_transfer(from, to, part) }
 }
 
 fn court_transfer(from: AccountId, to: AccountId, part: Option<(InstrumentCode, i64)>) -> Command {
@@ -284,7 +282,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::InsufficientHolding, "quantity_tco2e", || (due(), apply(SELLER, 2020, cea(), 2_001))),
     (Reason::VintageNotAllowed, "instrument", || (due(), apply(SELLER, 2020, code("CEA-2025"), 1))),
     (Reason::VintageNotAllowed, "instrument", || {
-        (due().after([record(SELLER, 2025, 1_000)]), apply(SELLER, 2025, cea(), 1))
+        (due().on("2026-06-01").after([record(SELLER, 2025, 1_000)]), apply(SELLER, 2025, cea(), 1))
     }),
     (Reason::OverSurrender, "quantity_tco2e", || (due(), apply(SELLER, 2020, cea(), 1_001))),
     (Reason::OverSurrender, "quantity_tco2e", || (applied(), apply(SELLER, 2020, cea(), 401))),
@@ -387,7 +385,7 @@ pub(crate) const ROWS: &[Row] = &[
 ];
 
 /// Firm 1 sold 100 t and has more registered than it may carry over.
-fn sold_much() -> World {
+pub(crate) fn sold_much() -> World {
     sold().after([allocate(SELLER, 20_000), issue_of(SELLER, code("CEA-2021"), 20_000)])
 }
 
@@ -430,20 +428,16 @@ fn a_province_allocates_and_takes_back_what_was_too_much() {
 
 #[test]
 fn a_freeze_stops_what_the_holder_wants_and_nothing_else() {
-    // Since version 8, a merger needs the decision of a province.
-    for rules in [7, FIXTURE_RULES] {
-        let _rules = pin_rules(rules);
-        let mut world = frozen();
-        world.ok(approve(hubei(), 1));
-        world.ok(recall(SELLER, cea(), 1));
-        world.ok(allocate(SELLER, 1));
-        // The frozen account may receive allowances.
-        world.ok(issue_of(POOR, cea(), 2));
-        world.ok(officers_transfer(POOR, SELLER, Some((cea(), 1))));
-        world.ok(court_transfer(SELLER, BUYER, Some((cea(), 1))));
-        assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(1));
-        world.ledger.check_invariants().unwrap();
-    }
+    let mut world = frozen();
+    world.ok(approve(hubei(), 1));
+    world.ok(recall(SELLER, cea(), 1));
+    world.ok(allocate(SELLER, 1));
+    // The frozen account may receive allowances.
+    world.ok(issue_of(POOR, cea(), 2));
+    world.ok(officers_transfer(POOR, SELLER, Some((cea(), 1))));
+    world.ok(court_transfer(SELLER, BUYER, Some((cea(), 1))));
+    assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(1));
+    world.ledger.check_invariants().unwrap();
 }
 
 #[test]
@@ -557,52 +551,44 @@ fn a_cancellation_is_for_good_and_listed() {
 
 #[test]
 fn a_transfer_moves_a_part_or_everything_registered() {
-    // Since version 8, the province decides on a merger: see `holder::reorganisation`.
-    for rules in [7, FIXTURE_RULES] {
-        let _rules = pin_rules(rules);
-        let mut world = due();
-        world.ok(officers_transfer(SELLER, BUYER, Some((cea(), 500))));
-        assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(500));
-        let trading = holding(&world, SELLER, cea()).trading;
-        let receipt = of_compliance(world.ok(officers_transfer(SELLER, BUYER, None)));
-        let ComplianceReceipt::Transferred { moved, .. } = receipt else { panic!() };
-        let expected = [(ccer(), 100), (cea(), 1_500), (code("CEA-2025"), 50)];
-        assert_eq!(moved, expected.map(|(instrument, tonnes)| (instrument, Quantity(tonnes))));
-        let rest = Holding { trading, ..Holding::default() };
-        assert_eq!(holding(&world, SELLER, cea()), rest);
-        assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(2_000));
-        world.ledger.check_invariants().unwrap();
-    }
+    let mut world = due();
+    world.ok(officers_transfer(SELLER, BUYER, Some((cea(), 500))));
+    assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(500));
+    let trading = holding(&world, SELLER, cea()).trading;
+    let receipt = of_compliance(world.ok(officers_transfer(SELLER, BUYER, None)));
+    let ComplianceReceipt::Transferred { moved, .. } = receipt else { panic!() };
+    let expected = [(ccer(), 100), (cea(), 1_500), (code("CEA-2025"), 50)];
+    assert_eq!(moved, expected.map(|(instrument, tonnes)| (instrument, Quantity(tonnes))));
+    let rest = Holding { trading, ..Holding::default() };
+    assert_eq!(holding(&world, SELLER, cea()), rest);
+    assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(2_000));
+    world.ledger.check_invariants().unwrap();
 }
 
 #[test]
 fn what_needs_a_checker_has_one() {
-    // Since version 8, two officers of the registry cannot decide on a merger.
-    for rules in [7, FIXTURE_RULES] {
-        let _rules = pin_rules(rules);
-        let two = [
-            allocate(SELLER, 1),
-            recall(OWN, cea(), 1),
-            correct(1, 5),
-            carry(SELLER, "CEA-2020", "CEA-2025", 1),
-            officers_transfer(SELLER, BUYER, None),
-        ];
-        let one = [
-            assign(SELLER, hubei()),
-            record(BUYER, 2020, 1),
-            apply(SELLER, 2020, cea(), 1),
-            approve(hubei(), 1),
-            decline(hubei(), 1),
-            cancel(SELLER, cea(), 1),
-        ];
-        for (commands, accepted) in [(&two[..], true), (&one[..], false)] {
-            for command in commands {
-                match controlled(&mut sold(), command.clone()) {
-                    Ok(_) => assert!(accepted, "{command:?}"),
-                    Err(refused) => {
-                        assert!(!accepted, "{command:?}: {refused:?}");
-                        assert_eq!(why(&refused), (Reason::Malformed, "content"));
-                    }
+    let two = [
+        allocate(SELLER, 1),
+        recall(OWN, cea(), 1),
+        correct(1, 5),
+        carry(SELLER, "CEA-2020", "CEA-2025", 1),
+        officers_transfer(SELLER, BUYER, None),
+    ];
+    let one = [
+        assign(SELLER, hubei()),
+        record(BUYER, 2020, 1),
+        apply(SELLER, 2020, cea(), 1),
+        approve(hubei(), 1),
+        decline(hubei(), 1),
+        cancel(SELLER, cea(), 1),
+    ];
+    for (commands, accepted) in [(&two[..], true), (&one[..], false)] {
+        for command in commands {
+            match controlled(&mut sold(), with_document("notice 8", command.clone())) {
+                Ok(_) => assert!(accepted, "{command:?}"),
+                Err(refused) => {
+                    assert!(!accepted, "{command:?}: {refused:?}");
+                    assert_eq!(why(&refused), (Reason::Malformed, "content"));
                 }
             }
         }
@@ -610,7 +596,7 @@ fn what_needs_a_checker_has_one() {
 }
 
 /// One of every event.
-fn lived_through() -> World {
+pub(crate) fn lived_through() -> World {
     let mut world = sold_much();
     world.ok(recall(SELLER, cea(), 5));
     world.ok(correct(1, 900));
@@ -620,113 +606,36 @@ fn lived_through() -> World {
     world.ok(decline(hubei(), 2));
     world.ok(apply(SELLER, 2020, ccer(), 40));
     world.ok(carry(SELLER, "CEA-2020", "CEA-2025", 10_000));
-    // Since version 8, one officer cannot cancel a firm's allowances.
-    let canceller = if starting_rules() < 8 { "registry/officer-1" } else { "firm/1" };
-    ok_as(&mut world, canceller, cancel(SELLER, cea(), 7));
+    world.ok(cancel(SELLER, cea(), 7));
     world.ok(officers_transfer(SELLER, BUYER, Some((cea(), 500))));
     world
 }
 
 #[test]
 fn postings_give_every_holding_and_control_account() {
-    for rules in [7, FIXTURE_RULES] {
-        let _rules = pin_rules(rules);
-        let mut replay = Replay::default();
-        let mut world = lived_through();
-        replay.follow(&mut world.ledger);
-        let loaded = reloaded(&mut world);
-        assert_eq!(loaded.instruments(), world.ledger.instruments());
-        let report =
-            |ledger: &Ledger| ledger.obligations_after(year(2020), None, false, AccountId(0), 9);
-        assert_eq!(report(&loaded), report(&world.ledger));
-        // The loaded ledger has the same remaining carry-over limit: 10,000 + 150 - 10,000.
-        let mut again = world.clone();
-        again.ledger = loaded;
-        let refused = again.refused(carry(SELLER, "CEA-2020", "CEA-2025", 151));
-        assert_eq!(refused.reason, Reason::CarryOverLimit);
-        again.ok(carry(SELLER, "CEA-2020", "CEA-2025", 150));
-    }
-}
-
-#[test]
-fn events_are_golden_and_name_whom_they_are_about() {
-    let _rules = pin_rules(1);
+    let mut replay = Replay::default();
     let mut world = lived_through();
-    let events = take_events(&mut world.ledger);
-    let last_of_kind = BTreeMap::from_iter(bodies_of_kinds(&events, 90..120));
-    assert_eq!(last_of_kind.into_values().collect::<Vec<_>>(), GOLDEN_EVENTS);
-    let about = |wanted: fn(&EventKind) -> bool| {
-        events.iter().find(|event| wanted(&event.what)).unwrap().subjects()
-    };
-    let assigned = about(|what| {
-        matches!(what, EventKind::Compliance(ComplianceEvent::ProvinceAssigned { .. }))
-    });
-    assert_eq!(assigned, [Subject::Account(OWN)]);
-    let allocated =
-        about(|what| matches!(what, EventKind::Compliance(ComplianceEvent::Allocated { .. })));
-    let goods = Subject::Instrument(cea());
-    assert_eq!(allocated, [Subject::Account(SELLER), Subject::Account(OWN), goods]);
-    let carried =
-        about(|what| matches!(what, EventKind::Compliance(ComplianceEvent::CarriedOver { .. })));
-    let minted = Subject::Instrument(code("CEA-2025"));
-    assert_eq!(carried, [Subject::Account(SELLER), goods, minted]);
-    assert_truncated_events_fail(&events);
+    replay.follow(&mut world.ledger);
+    let loaded = reloaded(&mut world);
+    assert_eq!(loaded.instruments(), world.ledger.instruments());
+    let report =
+        |ledger: &Ledger| ledger.obligations_after(year(2020), None, false, AccountId(0), 9);
+    assert_eq!(report(&loaded), report(&world.ledger));
+    // The loaded ledger has the same remaining carry-over limit: 10,000 + 150 - 10,000.
+    let mut again = world.clone();
+    again.ledger = loaded;
+    let refused = again.refused(carry(SELLER, "CEA-2020", "CEA-2025", 151));
+    assert_eq!(refused.reason, Reason::CarryOverLimit);
+    again.ok(carry(SELLER, "CEA-2020", "CEA-2025", 150));
 }
 
 #[test]
-fn records_are_golden_and_come_back() {
-    let _rules = pin_rules(1);
-    let mut world = lived_through();
-    let last_of_kind =
-        (30..=35).map(|kind| checked_records(&mut world, kind..=kind).pop().unwrap());
-    assert_eq!(last_of_kind.collect::<Vec<_>>(), GOLDEN_RECORDS);
+fn a_frozen_province_allocates_nothing() {
+    let mut world = sold();
+    freeze_account(&mut world, OWN);
 
-    let mut without_first = world.ledger.records();
-    without_first.retain(|(key, _)| key != &[31, 0, 0, 0, 0, 0, 0, 0, 1]);
-    assert!(Ledger::load(without_first).unwrap_err().problem.contains("follows entry"));
+    let refused = world.refused(allocate(SELLER, 10));
+    assert_eq!(why(&refused), (Reason::AccountFrozen, "province"));
+    // What it takes back is not its own.
+    world.ok(recall(SELLER, cea(), 10));
 }
-
-#[test]
-fn receipts_are_golden() {
-    let _rules = pin_rules(1);
-    let mut world = sold_much();
-    let mut answered = |command| stored_receipt(&mut world, command);
-    let found = [
-        answered(allocate(SELLER, 10)),
-        answered(correct(1, 900)),
-        answered(apply(SELLER, 2020, cea(), 600)),
-        answered(carry(SELLER, "CEA-2020", "CEA-2025", 10_000)),
-        answered(cancel(SELLER, cea(), 7)),
-        answered(transfer(SELLER, BUYER, Some((cea(), 500)))),
-    ];
-    assert_eq!(found, GOLDEN_RECEIPTS);
-}
-
-const GOLDEN_EVENTS: [&str; 10] = [
-    "5a031f0be98482e78eafe58f91203700",
-    "5b032a030be98482e78eafe58f9120370201014345412d323032300109024345412d323032300d0a",
-    "5c0101e40fd00f050505050505050505050505050505050505050505050505050505050505050500",
-    "5d020101880e06060606060606060606060606060606060606060606060606060606060606060be98482e78eafe58f91203700",
-    "5e032ae40f0201014343455200000000014f010143434552000000000650",
-    "5f010201014345412d3230323006af09024345412d323032300ab009",
-    "60020a77726f6e6720796561720201014343455200000000065901014343455200000000015a",
-    "61010134660101346610c8010be98482e78eafe58f9120370401014345412d32303230019f9c01024345412d323032300ca09c0101014345412d3230323501a09c01024345412d32303235019f9c01",
-    "620112e7acace4b99de5b18ae5869be8bf90e4bc9a14636172626f6e206e65757472616c206576656e740201014345412d32303230010d024345412d323032300b0e",
-    "63010be98482e78eafe58f91203708080808080808080808080808080808080808080808080808080808080808080201014345412d3230323001e70701024345412d3230323001e807",
-];
-const GOLDEN_RECORDS: [&str; 6] = [
-    "1e00000004 012a",
-    "1f0000000000000003 01032a014345412d32303230030a0be98482e78eafe58f91203782a4acfdb85f",
-    "200000000000000002 0102012ae40f880e060606060606060606060606060606060606060606060606060606060606060601010be98482e78eafe58f91203782a4acfdb85f",
-    "210000000000000003 0103012ae40f4343455200000000500182a4acfdb85f0000",
-    "220000000000000001 0101014345412d323032300e12e7acace4b99de5b18ae5869be8bf90e4bc9a14636172626f6e206e65757472616c206576656e7482a4acfdb85f",
-    "230000000000000001 0101014345412d323032304345412d32303235a09c010134660101346610c8010be98482e78eafe58f91203782a4acfdb85f",
-];
-const GOLDEN_RECEIPTS: [&str; 6] = [
-    "2801032a014345412d3230323001140be98482e78eafe58f91203782a4acfdb85ff4d702b8abe20400000000",
-    "280202012ae40f880e060606060606060606060606060606060606060606060606060606060606060601010be98482e78eafe58f91203782a4acfdb85f",
-    "280301012ae40f4345412d32303230b0090182a4acfdb85f0000c4ce02b8abe204000000b009",
-    "280501014345412d323032304345412d32303235a09c010134660101346610c8010be98482e78eafe58f91203782a4acfdb85fa4b201b8abe204000000b009849d010000000000",
-    "280401014345412d323032300e12e7acace4b99de5b18ae5869be8bf90e4bc9a14636172626f6e206e65757472616c206576656e7482a4acfdb85f96b201b8abe204000000b009",
-    "28060102014345412d32303230e807",
-];

@@ -1,15 +1,16 @@
 //! Maker-checker: what one proposes, another approves, byte for byte.
 
 use registry_ledger::{
-    Approval, Command, DayState, Digest, LedgerTime, PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS,
-    ProposalId, Quantity, Reason, Receipt, Rejection,
+    Approval, Command, DayState, Digest, LedgerTime, MAKERS_PROPOSALS_BYTES_LIMIT,
+    MAKERS_PROPOSALS_LIMIT, PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, ProposalId, Quantity,
+    Reason, Receipt, Rejection,
 };
 use sha2::{Digest as _, Sha256};
 
 use crate::fixture::*;
 
 fn hundred() -> Command {
-    issue(SELLER, Quantity(100))
+    with_document("notice 8", issue(SELLER, Quantity(100)))
 }
 
 fn with_proposal(approve: impl FnOnce(Approval) -> Command) -> (World, Command) {
@@ -173,4 +174,26 @@ fn a_proposal_is_in_the_state() {
     let mut world = World::market();
     let id = proposal_of(&mut world, &hundred());
     assert_eq!(reloaded(&mut world).proposal(id), world.ledger.proposal(id));
+}
+
+#[test]
+fn one_maker_leaves_room_for_the_proposals_of_others() {
+    let large = Command::Propose { content: vec![7; PROPOSAL_BYTES_LIMIT], time_to_live_ms: 1 };
+    let small = Command::Propose { content: vec![7], time_to_live_ms: 1 };
+    let fill = [
+        (large, MAKERS_PROPOSALS_BYTES_LIMIT / PROPOSAL_BYTES_LIMIT),
+        (small, MAKERS_PROPOSALS_LIMIT),
+    ];
+    for (proposal, most) in fill {
+        let mut world = World::market();
+        for _ in 0..most {
+            world.ok(proposal.clone());
+        }
+        assert_eq!(world.refused(proposal.clone()).reason, Reason::TooManyProposals);
+        let other = world.apply_as(CHECKER, propose(&issue(SELLER, Quantity(1))));
+        other.outcome.expect("there is room for others");
+        let last = world.ledger.proposals_after(ProposalId(0)).next().unwrap().id;
+        world.ok(Command::WithdrawProposal(last));
+        world.ok(proposal);
+    }
 }

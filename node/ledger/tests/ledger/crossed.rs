@@ -2,13 +2,14 @@
 //! one's step is under way.
 
 use registry_ledger::{
-    Command, DayState, LedgerTime, PledgeState, Price, Reason, SubstitutionOffer, calendar,
+    Command, DayState, LedgerTime, PledgeState, Price, Quantity, Reason, SubstitutionOffer, Trade,
+    calendar,
 };
 
 use crate::fixture::*;
 use crate::pledge::{
-    active, active_with, add, called, close_at, default, done, offer, offered, other_tonnes,
-    pledge, release, release_by_court, settled, substitute,
+    active, active_with, add, called, default, done, offer, offered, other_tonnes, pledge, release,
+    release_by_court, settled, substitute,
 };
 
 #[test]
@@ -35,7 +36,7 @@ fn other_tonnes_for_an_overdue_loan_must_still_be_usable_today() {
 fn a_loan_is_not_in_default_on_the_day_it_is_due() {
     let mut offer = offer();
     offer.terms.maturity = date("2021-12-17");
-    offer.terms.cure_period_ms = HOUR_MS;
+
     let mut world = active_with(offer);
     // Three o'clock in the night before the bank opens.
     world.now = LedgerTime(calendar::beijing_midnight(date("2021-12-17")).0 + 3 * HOUR_MS);
@@ -44,29 +45,10 @@ fn a_loan_is_not_in_default_on_the_day_it_is_due() {
 }
 
 #[test]
-fn a_call_at_a_disputed_close_ends_in_no_default() {
-    let mut offer = offer();
-    offer.terms.cure_period_ms = HOUR_MS;
-    let mut world = active_with(offer);
-    close_at(&mut world, 3_990);
-    assert_eq!(pledge(&world).state, PledgeState::MarginCall);
-    let day = date("2021-12-17");
-    world.advance(DayState::Disputed);
-    assert_eq!(world.ledger.day(day).unwrap().state, DayState::Disputed);
-    assert!(!world.ledger.daily_price(cea(), day).unwrap().settled, "no such close is settled");
-    // The price is being corrected while the time to cure runs out.
-    world.now.0 += 2 * HOUR_MS;
-    let version = pledge(&world).version;
-    let refused = world.refused_as(PLEDGEE, default(version));
-    assert_eq!(refused.reason, Reason::CurePeriodOpen);
-}
-
-#[test]
 fn a_contract_is_not_made_at_a_disputed_close() {
-    let mut world = settled();
-    close_at(&mut world, 4_700);
+    let rise = Trade { price: Price(4_700), ..trade(1) };
+    let mut world = settled().day("2021-12-17", &[rise], DayState::Disputed);
     let day = date("2021-12-17");
-    world.advance(DayState::Disputed);
     let mut offer = offer();
     offer.terms.reference_price = Price(4_700);
     offer.terms.reference_date = day;
@@ -87,7 +69,7 @@ fn a_court_s_release_is_carried_out_although_the_parties_go_on() {
 
 #[test]
 fn a_pledgor_cannot_put_a_default_off_by_changing_the_pledge() {
-    let mut world = called().until(DayState::Confirmed);
+    let mut world = called();
     world.now.0 += 4 * DAY_MS;
     let seen = pledge(&world).version;
     // One tonne, far from enough to cure, just before the bank's declaration.
@@ -95,4 +77,12 @@ fn a_pledgor_cannot_put_a_default_off_by_changing_the_pledge() {
     assert_eq!(pledge(&world).state, PledgeState::MarginCall);
     let answer = world.apply_as(PLEDGEE, default(seen));
     assert!(answer.outcome.is_ok(), "{:?}", answer.outcome);
+}
+
+#[test]
+fn a_disputed_close_makes_no_margin_call() {
+    let fall = Trade { price: Price(3_990), quantity: Quantity(1_000), ..trade(1) };
+    let mut world = active().day("2021-12-17", &[fall], DayState::Disputed).later(4 * DAY_MS);
+    assert_eq!(pledge(&world).state, PledgeState::Active);
+    assert_eq!(world.refused_as(PLEDGEE, default(3)).reason, Reason::CurePeriodOpen);
 }

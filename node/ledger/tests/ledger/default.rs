@@ -2,11 +2,12 @@
 
 use registry_ledger::journal::{CashEvent, EventKind, SettlementEvent};
 use registry_ledger::{
-    AccountId, Command, DayState, Fen, HeldReason, ParameterName as Name, Quantity, Reason,
+    AccountId, Command, DayState, Fen, HeldReason, ParameterName as Name, Price, Quantity, Reason,
     Receipt, Trade, TradeNumber, TradeStatus, history,
 };
 
-use crate::cash::{fee, fund, repay};
+use crate::cash::{cover, fee, fund, repay};
+use crate::controls::locked_proceeds::take_proceeds;
 use crate::fixture::*;
 
 const NO_TONNES: TradeStatus = TradeStatus::Failed(HeldReason::GoodsShort);
@@ -203,24 +204,35 @@ fn a_trade_that_lacks_both_draws_on_neither_unless_both_are_there() {
 fn trades_of_one_call_draw_in_the_order_named_and_events_tell_that_order() {
     let before = tonnes(0, 150).into_iter().chain(money(TRADE_FEN - 9, 9));
     let mut it = Checked::new(overdue(before, &[sale(1), sale(2), purchase(3), purchase(4)]));
-    let told = it.events_of(fail(&[2, 1, 4, 3])).into_iter().map(|what| match what {
-        EventKind::Settlement(SettlementEvent::TonnesCovered { trade, .. }) => {
-            format!("tonnes {}", trade.0)
-        }
-        EventKind::Settlement(SettlementEvent::ReserveToppedUp { trade, .. }) => {
-            format!("fees {}", trade.0)
-        }
-        EventKind::Cash(CashEvent::ReserveUsed { trade, document, .. }) => {
-            format!("{document} {}", trade.0)
-        }
-        EventKind::Settlement(SettlementEvent::HeldTradesTried { results, .. }) => {
-            let each = results.iter().map(|(number, status)| format!("{} {status:?}", number.0));
-            each.collect::<Vec<_>>().join(", ")
-        }
-        other => panic!("{other:?}"),
-    });
-    let tried = "2 Delivered, 1 Failed(GoodsShort), 4 Held(CashShort)";
-    let expected = ["tonnes 2", tried, "fees 4", "default 4", "3 Failed(CashShort)"];
+    let told = it.events_of(fail(&[2, 1, 4, 3]));
+    // The tests of the controls cover the security of the loans.
+    let told = told
+        .into_iter()
+        .filter(|what| {
+            !matches!(
+                what,
+                EventKind::Cash(CashEvent::CoverSecured { .. } | CashEvent::ProceedsLocked { .. })
+            )
+        })
+        .map(|what| match what {
+            EventKind::Settlement(SettlementEvent::TonnesCovered { trade, .. }) => {
+                format!("tonnes {}", trade.0)
+            }
+            EventKind::Settlement(SettlementEvent::ReserveToppedUp { trade, .. }) => {
+                format!("fees {}", trade.0)
+            }
+            EventKind::Cash(CashEvent::ReserveUsed { trade, document, .. }) => {
+                format!("{document} {}", trade.0)
+            }
+            EventKind::Settlement(SettlementEvent::HeldTradesTried { results, .. }) => {
+                let each =
+                    results.iter().map(|(number, status)| format!("{} {status:?}", number.0));
+                each.collect::<Vec<_>>().join(", ")
+            }
+            other => panic!("{other:?}"),
+        });
+    let tried = "1 Failed(GoodsShort), 4 Held(CashShort)";
+    let expected = ["tonnes 2", "2 Delivered", tried, "fees 4", "default 4", "3 Failed(CashShort)"];
     assert_eq!(told.collect::<Vec<_>>(), expected);
 
     let it = it.until(DayState::Final).day("2021-12-17", &[], DayState::Open);
@@ -251,7 +263,33 @@ fn who_has_repaid_withdraws_again() {
 #[test]
 fn an_account_that_has_nothing_but_a_debt_of_tonnes_is_not_closed() {
     let world = overdue(tonnes(0, 100), &[sale(1)]).after([fail(&[1])]).until(DayState::Final);
-    let refused = world.after([fee(POOR, ABC, Fen(TRADE_FEN))]).refused(close(POOR, None));
+    // The locked proceeds pay for only 91 t at this price, and a fee takes the remaining 29 yuan.
+    let rise = Trade { price: Price(4_700), quantity: Quantity(1_000), ..trade(1) };
+    let world = world.day("2021-12-17", &[rise], DayState::Final).on("2021-12-22");
+    let refused =
+        world.after([take_proceeds(ABC), fee(POOR, ABC, Fen(2_900))]).refused(close(POOR, None));
     assert_eq!(refused.reason, Reason::AccountInUse);
     assert!(refused.to_string().contains("owes the reserve"), "{refused}");
+}
+
+fn status(world: &World) -> TradeStatus {
+    world.ledger.trade(today(), trade(1).number).unwrap().status
+}
+
+#[test]
+fn a_held_trade_is_tried_again_or_covered_after_the_time_for_top_ups() {
+    let held = World::with_trades(&[purchase(1)], DayState::Delivered).later(WINDOW_MS + 1);
+    let retried = held.clone().after([deposit(POOR, TRADE_FEN), retry(&[1])]);
+    assert_eq!(status(&retried), TradeStatus::Delivered);
+
+    let funded = held.after([fund(ICBC, Fen(TRADE_FEN))]);
+    assert_eq!(status(&funded.clone().after([fail(&[1])])), TradeStatus::Covered);
+    let unmoved = World::with_trades(&[sale(1)], DayState::Delivered).later(WINDOW_MS + 1);
+    assert_eq!(
+        status(&unmoved.after([issue_of(POOR, cea(), 100), fail(&[1])])),
+        TradeStatus::Delivered
+    );
+
+    let mut owing = funded.after([cover(1), deposit(POOR, 1)]);
+    assert_eq!(owing.refused(withdraw(POOR, ICBC, Fen(1))).reason, Reason::ReserveOwed);
 }

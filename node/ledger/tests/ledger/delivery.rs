@@ -140,6 +140,10 @@ fn thousands_of_accounts_in_one_step_are_in_digest_and_changes_as_in_many() {
         .collect();
     let mut confirmed = World::market();
     confirmed.ok(load((4..4 + ACCOUNTS).map(books).collect()));
+    for number in 0..ACCOUNTS {
+        let booking = payment(&format!("P{number}"), deposit(account(number), TRADE_FEN));
+        confirmed.apply_as(PLEDGEE, booking).outcome.unwrap();
+    }
     confirmed.ok(open_day(today()));
     confirmed.stream(&trades);
     confirmed.advance(DayState::Confirmed);

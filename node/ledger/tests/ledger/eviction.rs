@@ -3,8 +3,8 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use registry_ledger::{
-    AccountId, Command, ControlsCommand, DayState, EntryFilter, Fen, InclusiveCommand, Ledger,
-    LedgerTime, ParameterName, PledgeCommand, PledgeFilter, PledgeId, Price, ProofCommand,
+    AccountId, BankId, Command, ControlsCommand, DayState, EntryFilter, Fen, InclusiveCommand,
+    Ledger, LedgerTime, ParameterName, PledgeCommand, PledgeFilter, PledgeId, ProofCommand,
     Quantity, Reason, RepoState, RepoTerms, Request, SurrenderState, VoucherFilter, VoucherStatus,
 };
 
@@ -18,6 +18,7 @@ use crate::pledge::{self, offer, offered};
 use crate::pledge_steps::pledging;
 use crate::repo;
 
+const THIRD_BANK: BankId = BankId(105);
 const FIRMS: u32 = 10;
 
 /// Replaces a world's ledger with a ledger that evicts to the returned disk.
@@ -45,11 +46,16 @@ fn market() -> World {
     for account in (1..=FIRMS).map(AccountId) {
         let province = if account.0 <= 5 { hubei() } else { shanghai() };
         let deposit = |bank| Command::Deposit { account, bank, amount: Fen(100_000_000) };
-        world = world.after([assign(account, province), deposit(ICBC), deposit(ABC)]);
+        world = world.after([
+            assign(account, province),
+            unlimited(account),
+            deposit(ICBC),
+            deposit(ABC),
+        ]);
         world = world.after([issue(account, Quantity(90_000)), to_trading(account, Quantity(500))]);
     }
     world = world.after(inclusive::two_platforms());
-    basic(world).after([set(ParameterName::MinimumGroup, "3")])
+    world.after([set(ParameterName::MinimumGroup, "3")])
 }
 
 /// Picks an existing number, usually a recent one, or the next number.
@@ -66,8 +72,9 @@ fn any_repo_or_voucher(ledger: &Ledger, random: &mut Random) -> Command {
     match random.below(8) {
         0 | 1 => {
             let (seller, buyer) = random.pick(&[(SELLER, BUYER), (BUYER, AccountId(5))]);
-            let return_price = Price(random.pick(&[4_100, 5_000_000]));
-            let terms = RepoTerms { seller, buyer, return_price, ..repo::terms() };
+            // At the third bank, the seller has only the opening amount, so the return fails.
+            let seller_bank = random.pick(&[ABC, THIRD_BANK]);
+            let terms = RepoTerms { seller, buyer, seller_bank, ..repo::terms() };
             repo::propose_for(terms, 5 * HOUR_MS)
         }
         2 => repo::accept(number, buyer),
@@ -117,7 +124,7 @@ fn any_command(world: &mut World, random: &mut Random) -> Option<(String, Comman
         34 => consent(firm, bank, random.pick(&[None, Some("2022-06-30")])),
         35 => withdraw(firm, bank, Fen(1)),
         36 => {
-            let (holder, key) = (format!("bank/{}", bank.0), [random.below(256) as u8; 32]);
+            let (holder, key) = (format!("bank/{}-li", bank.0), [random.below(256) as u8; 32]);
             Command::Proof(ProofCommand::RegisterKey { holder, key, document: "key".to_owned() })
         }
         37 => {
@@ -129,7 +136,7 @@ fn any_command(world: &mut World, random: &mut Random) -> Option<(String, Comman
             Command::ExpireDue
         }
     };
-    Some((OFFICER.to_owned(), command))
+    Some(world.in_due_form(command))
 }
 
 /// Plays random commands on a ledger that evicts and on a ledger that does not, and returns the
@@ -200,7 +207,8 @@ fn reached(ledger: &Ledger) -> Vec<String> {
 #[test]
 fn eviction_and_indexes_change_no_result_of_random_commands() {
     let only = std::env::var("REGISTRY_EVICTION_SEED").ok().map(|seed| seed.parse().unwrap());
-    let (world, mut states) = (market(), BTreeSet::new());
+    let world = market().after([Command::OpenBank { bank: THIRD_BANK, name: "B".to_owned() }]);
+    let mut states = BTreeSet::new();
     for seed in only.map_or(0..24, |seed| seed..seed + 1) {
         eprintln!(
             "replay: REGISTRY_EVICTION_SEED={seed} cargo test -p registry-ledger --test ledger eviction"
@@ -293,17 +301,14 @@ fn a_start_skips_finished_days_and_payments_once_they_have_summaries() {
     disk.evict(&mut world.ledger);
     let (started, skipped) = disk.start(&whole);
     // The finished day has one batch of trades and one page of statuses. The other records are the
-    // two payments and two instructed payments.
-    assert_eq!((skipped, started.entries_in_memory()), (2 + 4, 0));
+    // fixture's deposits, the two payments and two instructed payments.
+    assert_eq!((skipped, started.entries_in_memory()), (2 + 21 + 4, 0));
     assert_eq!(
         (started.state_digest(), started.records()),
         (whole.state_digest(), whole.records())
     );
     world.ledger = started;
-    assert_eq!(
-        world.apply_as(OFFICER, payment("A1")).outcome.unwrap_err().reason,
-        Reason::PaymentBooked
-    );
+    assert_eq!(world.attempt(payment("A1")).unwrap_err().reason, Reason::PaymentBooked);
 
     // An older release changes the records, and leaves the summaries as they are.
     let mut world = world.after([payment("A3")]);

@@ -4,7 +4,7 @@ use registry_ledger::{
     AuctionNotice, Command, ComplianceCommand, ComplianceReceipt, DayState, EntryFilter,
     FreePosition, FreezeTarget, InstrumentCode, Ledger, ObligationStatus, OffsetItem,
     ParameterName as Name, Price, Quantity, Reason, Scope, SurrenderState, Trade, TradeKind,
-    calendar, history,
+    history,
 };
 
 use crate::auctions::{announce, bid, notice};
@@ -85,8 +85,7 @@ fn example_3_7_auctions_of_any_size_are_outside_open_high_low_and_close() {
 #[test]
 fn example_5_2_a_pre_allocation_is_a_share_of_the_last_emissions_rounded_down() {
     // 70 % of 2,557 t are 1,789.9 t. Emissions of the vintage's own year do not count.
-    let mut world =
-        version_9(owing()).after([record(BUYER, 2019, 2_557), record(BUYER, 2020, 9_000)]);
+    let mut world = owing().after([record(BUYER, 2019, 2_557), record(BUYER, 2020, 9_000)]);
     world.ok(pre_allocate("CEA-2020", 1_000));
     assert_eq!(world.refused(pre_allocate("CEA-2020", 790)).reason, Reason::PreAllocationLimit);
     world.ok(pre_allocate("CEA-2020", 789));
@@ -117,45 +116,9 @@ fn example_5_4_a_deduction_is_withheld_by_recalls_and_its_rest_follows_from_them
 }
 
 #[test]
-fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrears() {
-    // Since version 9, CEA-2019 cannot be registered.
-    let _rules = pin_rules(8);
-    let rows = [
-        (2023, "2024-12-31", "2019 2023"),
-        (2024, "2025-12-31", "2019 2023 2024"),
-        (2023, "2025-01-01", "2019 2023 2024 2025 2026"),
-        (2024, "2026-01-01", "2019 2023 2024 2025 2026"),
-        (2025, "2026-12-31", "2025 2026"),
-        (2026, "2027-12-31", "2025 2026"),
-        (2025, "2027-01-01", "2025 2026 2027"),
-    ];
-    let vintages = ["2019", "2023", "2024", "2025", "2026", "2027"];
-    let mut ready = version_7(with_provinces());
-    for instrument in vintages.map(|vintage| code(&format!("CEA-{vintage}"))) {
-        if instrument != code(VINTAGE) {
-            ready.ok(Command::RegisterInstrument { instrument, reference_price: Price(1) });
-        }
-        ready.ok(issue_of(FIRM, instrument, 1));
-    }
-    let ready = at_least(FIXTURE_RULES, version_9(ready));
-    for (of, day, expected) in rows {
-        let mut world = ready.clone().after([record(FIRM, of, 100)]);
-        world.now = calendar::beijing_midnight(date(day));
-        // The last moment of a deadline, or the first after it.
-        world.now.0 += if day.ends_with("12-31") { 24 * HOUR_MS - 1 } else { 0 };
-        let taken = vintages.into_iter().filter(|vintage| {
-            let command = apply(FIRM, of, code(&format!("CEA-{vintage}")), 1);
-            let refused = world.apply_as("firm/1", command).outcome.err();
-            refused.inspect(|why| assert_eq!(why.reason, Reason::VintageNotAllowed)).is_none()
-        });
-        assert_eq!(taken.collect::<Vec<_>>().join(" "), expected, "{of} on {day}");
-    }
-}
-
-#[test]
 fn example_6_3_a_frozen_firm_gets_the_surplus_and_owes_the_gap() {
     for (withheld, surplus, gap) in [(1_200_000, 200_000, 0), (800_000, 0, 200_000)] {
-        let mut world = frozen(version_9(owing()), FIRM);
+        let mut world = frozen(owing(), FIRM);
         let done = of_compliance(world.ok(entrust(withheld)));
         let ComplianceReceipt::Entrusted { surrender, surplus: got, shortfall: owes } = done else {
             panic!("{done:?}");
@@ -177,7 +140,9 @@ fn example_6_3_a_frozen_firm_gets_the_surplus_and_owes_the_gap() {
 /// of the month, and the last before it.
 #[test]
 fn example_6_5_shortfall_and_the_average_of_the_month_before_give_the_fine() {
-    let world = market().after([record(POOR, 2025, 1_000), issue_of(POOR, later_vintage(), 1_000)]);
+    let world = market()
+        .on("2026-06-01")
+        .after([record(POOR, 2025, 1_000), issue_of(POOR, later_vintage(), 1_000)]);
     let world = open_at(world, "2026-10-30", cea(), 6_000).streamed(&[listed(1, 0, 6_000)]);
     let world = world
         .until(DayState::Final)
@@ -227,8 +192,7 @@ fn example_7_4_what_a_firm_held_bounds_what_its_net_sales_allow() {
 
 #[test]
 fn example_8_4_reductions_are_a_share_of_the_obligation_rounded_down() {
-    let mut world =
-        version_9(owing()).after([correct(1, 1_234_567), issue_of(FIRM, ccer(), 200_000)]);
+    let mut world = owing().after([correct(1, 1_234_567), issue_of(FIRM, ccer(), 200_000)]);
     for (share, limit) in [("5", 61_728), ("7.5", 92_592)] {
         let mut world = world.clone().after([set_for(Name::CcerShare, Scope::All, share, None)]);
         assert_eq!(world.refused(apply(FIRM, 2025, ccer(), limit + 1)).reason, Reason::CcerShare);

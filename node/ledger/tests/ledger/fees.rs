@@ -97,11 +97,11 @@ fn two_officers_pay_fees_and_reserve_out_of_the_market() {
 }
 
 /// Settles one trade on each of these days.
-fn trading_on<W: Plays>(world: W, days: &[&str]) -> W {
+pub(crate) fn trading_on<W: Plays>(world: W, days: &[&str]) -> W {
     days.iter().fold(world, |world, day| world.day(day, &[trade(1)], DayState::Final))
 }
 
-const LATER_DAYS: [&str; 4] = ["2021-12-17", "2021-12-20", "2021-12-21", "2021-12-22"];
+pub(crate) const LATER_DAYS: [&str; 4] = ["2021-12-17", "2021-12-20", "2021-12-21", "2021-12-22"];
 
 #[test]
 fn a_charge_reads_only_the_days_after_its_own_last_day() {
@@ -118,18 +118,4 @@ fn a_charge_reads_only_the_days_after_its_own_last_day() {
     // The 21st is read in two scans, one for its trades and one for their statuses.
     assert_eq!(fee_and_reads(charge(SELLER, ABC, "2021-12-20")), (3 * 1_077, 2));
     assert_eq!(fee_and_reads(charge(SELLER, ABC, "2021-12-22")), (2 * 1_077, 0));
-}
-
-#[test]
-fn the_days_from_before_accrual_are_charged_once() {
-    let old = || {
-        let world = trading_on(traded(DayState::Final), &LATER_DAYS[..2]);
-        world.after([charge(BUYER, ICBC, "2021-12-17")])
-    };
-    for it in versions_15_and_16(old) {
-        let mut it = trading_on(it, &LATER_DAYS[2..]);
-        assert_eq!(charged(&mut it, charge(SELLER, ABC, "2021-12-16")), 1_077);
-        assert_eq!(charged(&mut it, charge(BUYER, ICBC, "2021-12-22")), 3 * 1_077);
-        assert_eq!(charged(&mut it, charge(SELLER, ABC, "2021-12-22")), 4 * 1_077);
-    }
 }

@@ -1,11 +1,10 @@
-//! An account's life, version 8 of the rules: a market in which firm 1 can do every deed, and
+//! An account's life: a market in which firm 1 can do every deed, and
 //! the commands that the tests below share.
 
 mod closure;
-mod golden;
 mod limits;
 mod orders;
-mod persons;
+pub(crate) mod persons;
 mod reorganisation;
 mod restrictions;
 
@@ -20,14 +19,14 @@ use crate::fixture::*;
 use crate::pledge::{self, done, offer, offered};
 use crate::repo;
 
-/// Noon of [`monday`], under version 7 or later.
+/// Noon of [`monday`].
 ///
 /// Firm 1 of Hubei has tonnes and money, owes 1,000 t, has
 /// an active pledge 1 and a defaulted pledge 2, is asked for help by firm 3 and is offered repo 1
 /// by firm 2.
 pub(crate) fn firms_before() -> World {
     static BUILT: CachedWorld = CachedWorld::new(|| {
-        let mut world = version_7(with_provinces());
+        let mut world = at_least(7, with_provinces());
         world.ok(open_account(EMPTY.0));
         world.ok(assign(EMPTY, hubei()));
         world.ok(open_day(today()));
@@ -46,15 +45,16 @@ pub(crate) fn firms_before() -> World {
     BUILT.get()
 }
 
-/// Returns [`firms_before`] under version 8 or later.
+/// Returns [`firms_before`]. A replay gets it under version 8 or later.
 pub(crate) fn firms() -> World {
-    version_8(firms_before())
+    at_least(8, firms_before())
 }
 
 /// The second loan is overdue by [`monday`], to which the time moves.
 fn pledge_twice(world: &mut World) {
     let mut short = offer();
-    (short.terms.maturity, short.terms.cure_period_ms) = (date("2021-12-17"), HOUR_MS);
+    short.terms.maturity = date("2021-12-17");
+    short.terms.cure_period_ms = if is_replay() { HOUR_MS } else { DAY_MS };
     for (pledge, offer) in [(PledgeId(1), offer()), (PledgeId(2), short)] {
         done(world, PLEDGOR, offered(offer));
         done(world, PLEDGEE, Command::Pledge(PledgeCommand::Accept { pledge, version: 1 }));

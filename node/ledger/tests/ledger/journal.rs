@@ -1,15 +1,15 @@
 //! The events alone, with the trades they name, give every balance: replayed
 //! by plain sums that know nothing of the rules.
 
-use registry_ledger::journal::{Event, EventKind, InstrumentEvent, SettlementEvent};
+use registry_ledger::journal::{Event, EventKind, SettlementEvent};
 use registry_ledger::{AccountId, Command, DayState, Receipt, Trade};
 
 use crate::fixture::*;
 use crate::opening::{books, load};
 
 /// A market's life with one of every event.
-fn lived_through() -> (World, Vec<Event>) {
-    let mut world = World::market();
+pub(crate) fn lived_through() -> (World, Vec<Event>) {
+    let mut world = World::plain_market();
     world.ok(Command::SetHolidays(vec![date("2021-10-01")]));
     world.ok(load(vec![books(7), books(8)]));
     world.ok(open_day(today()));
@@ -68,7 +68,7 @@ fn every_change_is_one_event_and_only_changes_are() {
             shown.split([' ', '{']).next().unwrap().to_owned()
         })
         .collect();
-    let activations = " ClusterChanged".repeat(starting_rules() as usize - 1);
+    let activations = " ClusterChanged".repeat(world.ledger.rules_version() as usize - 1);
     assert_eq!(names.join(" "), LIFE.replace("Founded", &format!("Founded{activations}")));
     let settled = events.iter().find_map(|event| match event.what {
         EventKind::Settlement(SettlementEvent::TradesSettled { first_sequence, count, .. }) => {
@@ -101,18 +101,6 @@ fn every_change_is_one_event_and_only_changes_are() {
 }
 
 #[test]
-fn events_are_golden() {
-    let _rules = pin_rules(1);
-    let (world, events) = lived_through();
-    let bytes = events
-        .iter()
-        .find(|event| matches!(event.what, EventKind::Instrument(InstrumentEvent::Issued { .. })))
-        .unwrap();
-    assert_eq!(hex(&bytes.to_bytes()), GOLDEN_ISSUE);
-    assert_eq!(hex(&world.ledger.journal().root()), GOLDEN_ROOT);
-}
-
-#[test]
 fn damaged_events_are_refused() {
     let (_, events) = lived_through();
     assert_truncated_events_fail(&events);
@@ -139,11 +127,10 @@ fn histories_name_whom_an_event_is_about() {
     assert_eq!(of("TradesSettled"), [Subject::Day(today())]);
 }
 
-const LIFE: &str = "Founded BankOpened BankOpened InstrumentRegistered AccountOpened \
-    AccountOpened AccountOpened Issued HoldingMoved Deposited HolidaysSet AccountsLoaded DayOpened \
-    TradesAccepted TradesSettled DayClosed DayCleared ClearingDisputed TradeAmended DayClosed \
-    DayCleared ClearingConfirmed Proposed DaySuspended Approved Proposed DayResumed Approved \
-    Proposed ProposalWithdrawn Proposed Declined Proposed ProposalExpired TradesDelivered TradesDelivered HeldTradesTried HeldTradesTried StatementsIssued \
-    ObjectionRaised ObjectionResolved DayFinal";
-const GOLDEN_ISSUE: &str = "01080880c08aa4b85f1272656769737472792f6f6666696365722d31071ae78eafe58a9ee6b094e58099e3809432303231e3809539e58fb70201014345412d323032300180ade204024345412d3230323001fface204";
-const GOLDEN_ROOT: &str = "5206e8d2e0b45a3d61831f48181ee95ae888de1befcadc5219e90e0dea40339b";
+const LIFE: &str = "Founded BankOpened BankOpened InstrumentRegistered AccountOpened AccountOpened \
+    AccountOpened Issued HoldingMoved Deposited PaymentReferenced HolidaysSet AccountsLoaded \
+    DayOpened TradesAccepted TradesSettled DayClosed DayCleared ClearingDisputed TradeAmended \
+    DayClosed DayCleared ClearingConfirmed Proposed DaySuspended Approved Proposed DayResumed \
+    Approved Proposed ProposalWithdrawn Proposed Declined Proposed ProposalExpired TradesDelivered \
+    TradesDelivered HeldTradesTried HeldTradesTried StatementsIssued ObjectionRaised \
+    ObjectionResolved DayFinal";

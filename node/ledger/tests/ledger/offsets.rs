@@ -282,15 +282,11 @@ fn two_people_apply_beyond_the_limits_and_offsets_keep_an_account_open() {
 }
 
 #[test]
-fn a_reference_that_is_only_written_differently_is_not_received_twice_from_version_12() {
-    let _rules = pin_rules(11);
-    let again = || receive(OffsetItem { reference: "ｆ - 1".to_owned(), ..item() });
+fn a_reference_that_is_only_written_differently_is_not_received_twice() {
+    let again = receive(OffsetItem { reference: "ｆ - 1".to_owned(), ..item() });
     let mut world = received();
-    world.clone().ok(again());
-    while world.ledger.rules_version() < registry_ledger::FINANCIAL_CONTROLS {
-        activate_next_rules(&mut world);
-    }
-    assert_eq!(world.refused(again()).reason, Reason::OffsetConflict);
+
+    assert_eq!(world.refused(again).reason, Reason::OffsetConflict);
     world.ok(receive(item()));
 }
 

@@ -13,8 +13,6 @@ const FIRST: u32 = 4;
 const BOOKS: &str = "books of 2021-12-15";
 /// What fits beside a market and one account's books.
 const TONNES_LEFT: i64 = i64::MAX - GOODS.0 - 1_000;
-const FEN_LEFT: Fen = Fen(i64::MAX - MONEY.0 - 1_000_005);
-
 pub(crate) fn load(books: Vec<OpeningBooks>) -> Command {
     Command::LoadAccounts { books, document: BOOKS.to_owned() }
 }
@@ -24,15 +22,20 @@ pub(crate) fn holding(registered: i64, trading: i64) -> OpeningHolding {
     OpeningHolding { instrument: cea(), registered, trading }
 }
 
-/// An account with 300 t registered, 700 t trading and money at two banks.
+/// An account with 300 t registered and 700 t trading. In a replay, it also has [`balances`].
 pub(crate) fn books(number: u32) -> OpeningBooks {
     OpeningBooks {
         uscc: credit_code(number),
         name: format!("第{number}电厂"),
         kind: AccountKind::Emitter,
         holdings: vec![holding(300, 700)],
-        cash: vec![(ABC, Fen(5)), (ICBC, Fen(1_000_000))],
+        cash: if is_replay() { balances() } else { Vec::new() },
     }
+}
+
+/// Money at two banks. Only earlier rules let an import bring it.
+pub(crate) fn balances() -> Vec<(BankId, Fen)> {
+    vec![(ABC, Fen(5)), (ICBC, Fen(1_000_000))]
 }
 
 #[test]
@@ -51,43 +54,36 @@ fn accounts_are_numbered_in_the_order_given_without_gaps() {
 }
 
 #[test]
-fn state_is_what_opening_issuing_moving_and_depositing_make() {
-    for rules in [11, FIXTURE_RULES] {
-        let _rules = pin_rules(rules);
-        let mut taken_over = World::market();
-        let nothing = OpeningBooks { holdings: vec![], cash: vec![], ..books(6) };
-        taken_over.ok(load(vec![books(FIRST), books(5), nothing]));
+fn an_import_gives_the_same_state_as_opening_issuing_and_moving() {
+    let mut taken_over = World::market();
+    let nothing = OpeningBooks { holdings: vec![], cash: vec![], ..books(6) };
+    taken_over.ok(load(vec![books(FIRST), books(5), nothing]));
 
-        let mut step_by_step = World::market();
-        for number in FIRST..=6 {
-            step_by_step.ok(open_account(number));
-        }
-        for account in [FIRST, 5].map(AccountId) {
-            step_by_step.ok(issue(account, Quantity(1_000)));
-            step_by_step.ok(to_trading(account, Quantity(700)));
-            for (bank, amount) in books(FIRST).cash {
-                step_by_step.ok(Command::Deposit { account, bank, amount });
-            }
-        }
-        // Since version 12, an issuance also stores its document, and an import does not.
-        const DOCUMENT_RECORD: u8 = 63;
-        let mut expected = step_by_step.market_records();
-        if rules >= 12 {
-            let before = World::market().market_records();
-            expected.retain(|record| record.0[0] != DOCUMENT_RECORD || before.contains(record));
-        }
-        // Since version 16, an import also notes that its holdings are of unknown origin.
-        const IMPORTED_HOLDINGS_RECORD: u8 = 114;
-        let (notes, records): (Vec<_>, Vec<_>) = taken_over
-            .market_records()
-            .into_iter()
-            .partition(|record| record.0[0] == IMPORTED_HOLDINGS_RECORD);
-        assert_eq!((notes.len(), records), (usize::from(rules >= 16), expected));
+    let mut step_by_step = World::market();
+    for number in FIRST..=6 {
+        step_by_step.ok(open_account(number));
     }
+    for account in [FIRST, 5].map(AccountId) {
+        step_by_step.ok(issue(account, Quantity(1_000)));
+        step_by_step.ok(to_trading(account, Quantity(700)));
+    }
+    // An issuance also stores its document, and an import does not.
+    const DOCUMENT_RECORD: u8 = 63;
+    let mut expected = step_by_step.market_records();
+
+    let before = World::market().market_records();
+    expected.retain(|record| record.0[0] != DOCUMENT_RECORD || before.contains(record));
+    // An import also notes that its holdings are of unknown origin.
+    const IMPORTED_HOLDINGS_RECORD: u8 = 114;
+    let (notes, records): (Vec<_>, Vec<_>) = taken_over
+        .market_records()
+        .into_iter()
+        .partition(|record| record.0[0] == IMPORTED_HOLDINGS_RECORD);
+    assert_eq!((notes.len(), records), (1, expected));
 }
 
 #[test]
-fn holdings_count_as_issued_and_money_as_deposited() {
+fn holdings_count_as_issued() {
     let mut world = World::market();
     let registered =
         Command::RegisterInstrument { instrument: ccer(), reference_price: Price(4_306) };
@@ -104,10 +100,7 @@ fn holdings_count_as_issued_and_money_as_deposited() {
     };
     assert_eq!(sums(cea()), (Quantity(GOODS.0 + 1_020), Quantity(GOODS.0 + 1_020)));
     assert_eq!(sums(ccer()), (Quantity(3), Quantity(3)));
-    let banks: Vec<_> =
-        world.ledger.banks().iter().map(|bank| (bank.id, bank.deposited, bank.balance)).collect();
-    let at_icbc = Fen(MONEY.0 + 2_000_000);
-    assert_eq!(banks, [(ICBC, at_icbc, at_icbc), (ABC, Fen(10), Fen(10))]);
+
     world.ledger.check_invariants().unwrap();
 }
 
@@ -115,13 +108,13 @@ fn holdings_count_as_issued_and_money_as_deposited() {
 fn one_refused_account_among_many_opens_none() {
     let mut world = World::market();
     let mut many: Vec<_> = (FIRST..104).map(books).collect();
-    many.last_mut().unwrap().cash.push((BankId(104), Fen(1)));
+    many.last_mut().unwrap().holdings.push(OpeningHolding { instrument: ccer(), ..holding(1, 0) });
     let refused = world.refused(load(many.clone()));
-    assert_eq!(why(&refused), (Reason::UnknownBank, "accounts[99].cash[2].bank_id"));
+    assert_eq!(why(&refused), (Reason::WrongInstrument, "accounts[99].holdings[1].instrument"));
     assert_eq!(world.ledger.account_count(), 3);
 
     // Nothing is left behind that would stand in the way of the corrected books.
-    many.last_mut().unwrap().cash.pop();
+    many.last_mut().unwrap().holdings.pop();
     let receipt = world.ok(load(many));
     assert_eq!(receipt, Receipt::AccountsOpened { first: AccountId(FIRST), count: 100 });
 }
@@ -152,10 +145,20 @@ fn between_loaded(number: u64, tonnes: i64) -> Trade {
     }
 }
 
+/// Returns an open day with two imported accounts, whose banks have booked their [`balances`].
+fn imported() -> World {
+    let mut world = World::open().after([load(vec![books(FIRST), books(5)])]);
+    for account in [FIRST, 5].map(AccountId) {
+        for (bank, amount) in balances() {
+            world.ok(Command::Deposit { account, bank, amount });
+        }
+    }
+    world
+}
+
 #[test]
 fn loaded_accounts_trade_on_the_day_that_is_open() {
-    let mut world = World::open();
-    world.ok(load(vec![books(FIRST), books(5)]));
+    let mut world = imported();
     let settled = TradeResult { number: TradeNumber(1), status: TradeStatus::Delivered };
     assert_eq!(world.ok(settle(between_loaded(1, 100))), Receipt::Trade(settled));
     world.stream(&[between_loaded(2, 100)]);
@@ -173,8 +176,7 @@ fn loaded_accounts_trade_on_the_day_that_is_open() {
 
 #[test]
 fn registered_tonnes_are_not_for_sale_and_money_elsewhere_does_not_pay() {
-    let mut world = World::open();
-    world.ok(load(vec![books(FIRST), books(5)]));
+    let mut world = imported();
     let too_much = world.refused(settle(between_loaded(1, 701)));
     assert_eq!(too_much.reason, Reason::GoodsShort);
     let elsewhere = Trade { buyer_bank: ABC, ..between_loaded(1, 100) };
@@ -199,16 +201,12 @@ fn refused(accounts: Vec<OpeningBooks>) -> (World, Command) {
 }
 
 /// A good account, then one with a fault.
-fn second(bad: OpeningBooks) -> (World, Command) {
+pub(crate) fn second(bad: OpeningBooks) -> (World, Command) {
     refused(vec![books(FIRST), bad])
 }
 
 fn holds(holdings: &[OpeningHolding]) -> (World, Command) {
     second(OpeningBooks { holdings: holdings.to_vec(), ..books(5) })
-}
-
-fn has_money(cash: &[(BankId, Fen)]) -> (World, Command) {
-    second(OpeningBooks { cash: cash.to_vec(), ..books(5) })
 }
 
 /// Part of the table in `rejections.rs`.
@@ -265,31 +263,11 @@ pub(crate) const ROWS: &[Row] = &[
         holds(&[holding(i64::MAX - 999, 0)])
     }),
     (Reason::OutOfRange, "accounts", || holds(&[holding(TONNES_LEFT + 1, 0)])),
-    // Money.
-    (Reason::UnknownBank, "accounts[1].cash[1].bank_id", || {
-        has_money(&[(ICBC, Fen(1)), (BankId(104), Fen(1))])
-    }),
-    (Reason::Malformed, "accounts[1].cash[1].bank_id", || {
-        has_money(&[(ICBC, Fen(1)), (ICBC, Fen(2))])
-    }),
-    (Reason::NotPositive, "accounts[1].cash[0].amount_yuan", || has_money(&[(ABC, Fen(0))])),
-    (Reason::NotPositive, "accounts[1].cash[0].amount_yuan", || has_money(&[(ABC, Fen(i64::MIN))])),
-    // One bank's money, all banks', and with what was deposited before.
-    (Reason::OutOfRange, "accounts[1].cash[0].amount_yuan", || {
-        has_money(&[(ICBC, Fen(i64::MAX - 999_999))])
-    }),
-    (Reason::OutOfRange, "accounts", || {
-        has_money(&[(ICBC, Fen(i64::MAX / 2)), (ABC, Fen(i64::MAX / 2))])
-    }),
-    (Reason::OutOfRange, "accounts", || has_money(&[(ABC, Fen(FEN_LEFT.0 + 1))])),
 ];
 
 #[test]
 fn what_just_fits_is_taken() {
     let (mut world, command) = holds(&[holding(TONNES_LEFT, 0)]);
-    world.ok(command);
-    world.ledger.check_invariants().unwrap();
-    let (mut world, command) = has_money(&[(ABC, FEN_LEFT)]);
     world.ok(command);
     world.ledger.check_invariants().unwrap();
 }

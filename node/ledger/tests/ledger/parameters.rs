@@ -1,15 +1,15 @@
 //! Dated parameters: their values as text, which row counts, and that each binds what it names.
 
 use registry_ledger::{
-    Command, DayState, Ledger, LedgerTime, PARAMETER_ROWS_LIMIT, ParameterName as Name, Price,
-    Quantity, RULES_V9, Reason, Receipt, Scope, Scoped, Setting, Trade, TradeKind, calendar,
+    Command, DayState, LedgerTime, PARAMETER_ROWS_LIMIT, ParameterName as Name, Price, Quantity,
+    Reason, Receipt, Scope, Scoped, Setting, Trade, TradeKind, calendar,
 };
 
 use crate::fixture::*;
 use crate::repo;
 
-fn market() -> World {
-    version_7(World::market())
+pub(crate) fn market() -> World {
+    at_least(7, World::market())
 }
 
 /// With one row from today on, and the day open.
@@ -35,12 +35,12 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::WrongInstrument, "instrument", || {
         (market(), set_for(Name::BlockBand, Scope::Instrument(code("CEA-2030")), "5", None))
     }),
-    (Reason::ParameterInUse, "valid_from_date", || (version_7(World::open()), band("2021-12-16"))),
+    (Reason::ParameterInUse, "valid_from_date", || (World::open(), band("2021-12-16"))),
     (Reason::ParameterInUse, "valid_from_date", || {
         (market(), set_for(Name::CcerShare, Scope::All, "3", Some("2021-12-15")))
     }),
     (Reason::TooLong, "name", || {
-        let mut world = market();
+        let mut world = World::plain_market();
         for _ in 0..PARAMETER_ROWS_LIMIT {
             world.ok(band("2022-01-04"));
         }
@@ -155,33 +155,33 @@ fn the_defaults_are_those_published_and_values_of_their_parameter() {
         (2099, "2100-12-31 2025-2099 2025-2099 50"),
     ];
     for (of, by_year) in rows {
-        let defaults = Name::ALL.iter().filter(|name| name.since() < RULES_V9).map(|name| {
+        let defaults = Name::ALL.iter().filter(|name| name.since() < 9).map(|name| {
             let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
             let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
-            let value = Ledger::new().parameter(*name, scope, today());
+            let value = World::founded().ledger.parameter(*name, scope, today());
             assert_eq!(Setting::parse(*name, scope, &value.to_string()).unwrap().value(), &value);
             value.to_string()
         });
         assert_eq!(
             defaults.collect::<Vec<_>>().join(" "),
-            format!("10 30 100000 00:00-24:00 00:00-24:00 none 5 {by_year} 10000 150 on off off")
+            format!("10 30 100000 00:00-24:00 00:00-24:00 none 5 {by_year} 10000 150 off on off")
         );
     }
 }
 
 #[test]
-fn the_defaults_of_the_ninth_version_are_those_published() {
+fn the_defaults_for_offsets_loans_and_carry_overs_are_those_published() {
     let rows = [
-        (2020, "1990-01-01", "2019-01-01 2020-12-31 2020-12-31 2019-2019"),
-        (2024, "1990-01-01", "2023-01-01 2024-12-31 2024-12-31 2022-2023"),
+        (2020, "1990-01-01", "2019-01-01 2020-12-31 2021-06-10 2019-2019"),
+        (2024, "1990-01-01", "2023-01-01 2024-12-31 2025-06-10 2022-2023"),
         (2025, "2024-01-22", "2024-01-01 2025-12-31 2026-06-10 2023-2024"),
-        (2026, "2024-01-22", "2025-01-01 2026-12-31 2026-12-31 2024-2025"),
+        (2026, "2024-01-22", "2025-01-01 2026-12-31 2027-06-10 2024-2025"),
     ];
     for (of, registered_from, carry_over) in rows {
-        let defaults = Name::ALL.iter().filter(|name| name.since() == RULES_V9).map(|name| {
+        let defaults = Name::ALL.iter().filter(|name| name.since() == 9).map(|name| {
             let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
             let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
-            let value = Ledger::new().parameter(*name, scope, today());
+            let value = World::founded().ledger.parameter(*name, scope, today());
             assert_eq!(Setting::parse(*name, scope, &value.to_string()).unwrap().value(), &value);
             value.to_string()
         });
@@ -193,14 +193,15 @@ fn the_defaults_of_the_ninth_version_are_those_published() {
             )
         );
     }
-    let weights = ["2023-08-27", "2023-08-28", "2026-01-04", "2026-01-05"]
-        .map(|on| Ledger::new().parameter(Name::IndexWeights, Scope::All, date(on)).to_string());
+    let weights = ["2023-08-27", "2023-08-28", "2026-01-04", "2026-01-05"].map(|on| {
+        World::founded().ledger.parameter(Name::IndexWeights, Scope::All, date(on)).to_string()
+    });
     assert_eq!(weights, ["2020=100", "none", "none", "2025=100"]);
 }
 
 #[test]
 fn the_row_of_the_scope_that_began_last_counts_then_that_for_all_then_the_default() {
-    let mut world = market();
+    let mut world = World::plain_market();
     let own = Scope::Instrument(cea());
     for (scope, value, from) in [
         (own, "4", "2022-03-01"),
@@ -223,7 +224,7 @@ fn the_row_of_the_scope_that_began_last_counts_then_that_for_all_then_the_defaul
 
 #[test]
 fn a_new_band_leaves_the_day_that_is_open_as_it_was() {
-    let mut world = version_7(World::open());
+    let mut world = World::open();
     let Receipt::Parameter(row) = world.ok(set_for(Name::ListedBand, Scope::All, "1", None)) else {
         panic!("no row");
     };
@@ -269,22 +270,4 @@ fn every_parameter_of_trading_binds_single_trades_and_chunks_at_its_edge() {
             world.ok(send(within));
         }
     }
-}
-
-#[test]
-fn a_row_its_event_and_its_answer_are_golden() {
-    let _rules = pin_rules(1);
-    let mut world = market();
-    world.ok(set_for(Name::CcerShare, Scope::Year(year(2025)), "7.50", Some("2022-01-04")));
-    // Number 1, name 7, no instrument, the year, "7.5", the date, "notice 4".
-    let fields = "01070001e90f03372e35013488c8086e6f746963652034";
-    let sealed = world.ledger.take_events().pop().unwrap();
-    assert!(hex(&sealed.bytes).contains(&format!("1b{fields}00")), "{}", hex(&sealed.bytes));
-    assert_eq!(decoded(&sealed.bytes).to_bytes(), sealed.bytes);
-    let records = world.ledger.records();
-    let last_of = |kind| records.iter().rev().find(|(key, _)| key[0] == kind).unwrap();
-    assert_eq!(hex(&last_of(18).0), "120000000000000001");
-    assert!(hex(&last_of(18).1).starts_with(&format!("01{fields}")));
-    assert!(hex(&last_of(14).1).contains(&format!("0d{fields}")));
-    assert_eq!(Ledger::load(records).unwrap().seal().state_digest, world.state_digest());
 }

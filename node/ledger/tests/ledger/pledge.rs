@@ -36,7 +36,7 @@ pub(crate) fn offer() -> PledgeOffer {
             disposal_price: Price(3_500),
             cure_period_ms: 3 * DAY_MS,
         },
-        ceiling: None,
+        ceiling: (!is_replay()).then_some(Fen(4_000_000)),
         time_to_live_ms: DAY_MS,
     }
 }
@@ -121,9 +121,13 @@ pub(crate) fn close_at(world: &mut World, price: i64) {
     world.now.0 += DAY_MS;
     let next = date("2021-12-17");
     world.ok(open_day(next));
-    let sale = traded_on(next, Trade { price: Price(price), ..trade(1) });
+    // Margin calls follow only a final day with enough volume. Earlier rules followed the close.
+    let (tonnes, state) =
+        if is_replay() { (100, DayState::Closed) } else { (1_000, DayState::Final) };
+    let sale =
+        traded_on(next, Trade { price: Price(price), quantity: Quantity(tonnes), ..trade(1) });
     world.ok(Command::SubmitTrades(Chunk { date: next, number: 1, trades: vec![sale] }));
-    world.advance(DayState::Closed);
+    world.advance(state);
 }
 
 pub(crate) fn called() -> World {
@@ -370,7 +374,7 @@ fn a_settled_close_below_the_warning_line_calls_for_more() {
 
 #[test]
 fn a_default_follows_the_time_to_cure() {
-    let mut world = called().until(DayState::Confirmed);
+    let mut world = called();
     world.now.0 += 3 * DAY_MS;
     assert_eq!(done(&mut world, PLEDGEE, default(4)).0, PledgeState::Defaulted);
     controlled(&mut world, enforce(5)).unwrap();

@@ -14,7 +14,7 @@ use crate::pledge::{
 };
 
 fn with_money(world: World) -> World {
-    version_8(world).after([deposit(SELLER, CLAIM + 5)])
+    world.after([deposit(SELLER, CLAIM + 5)])
 }
 
 /// Pledge 1 has version 4.
@@ -122,7 +122,7 @@ fn every_refusal_of_a_payment_names_reason_and_field() {
 
 #[test]
 fn money_at_another_bank_pays_nothing() {
-    let mut world = version_8(crate::pledge::enforcing());
+    let mut world = crate::pledge::enforcing();
     world.ok(Command::Deposit { account: SELLER, bank: ABC, amount: Fen(CLAIM) });
     let refused = world.refused_as(PLEDGOR, pay(1, 5, 1));
     assert_eq!(why(&refused), (Reason::InsufficientCash, "amount_yuan"));
@@ -159,27 +159,22 @@ fn the_bank_or_a_court_releases_what_is_left_of_an_enforced_pledge() {
 
 #[test]
 fn a_part_of_an_enforced_pledge_is_released_while_the_rest_covers_the_loan() {
-    for (rules, most) in [(15, 71), (16, 24)] {
-        let mut world = built_under(rules, firms);
-        let (pledge, document) = (PledgeId(2), "judgment 12".to_owned());
-        world.ok(command(PledgeCommand::Enforce { pledge, version: 4, document }));
-        let part = |tonnes| {
-            command(PledgeCommand::Release { pledge, version: 5, quantity: Some(Quantity(tonnes)) })
-        };
-        assert_eq!(world.refused_as(PLEDGEE, part(most + 1)).reason, Reason::CoverBelowContract);
-        assert_eq!(done(&mut world, PLEDGEE, part(most)).0, PledgeState::Enforcing);
-    }
+    let mut world = firms();
+    let (pledge, document) = (PledgeId(2), "judgment 12".to_owned());
+    world.ok(command(PledgeCommand::Enforce { pledge, version: 4, document }));
+    let part = |tonnes| {
+        command(PledgeCommand::Release { pledge, version: 5, quantity: Some(Quantity(tonnes)) })
+    };
+    assert_eq!(world.refused_as(PLEDGEE, part(25)).reason, Reason::CoverBelowContract);
+    assert_eq!(done(&mut world, PLEDGEE, part(24)).0, PledgeState::Enforcing);
 }
 
 #[test]
 fn a_partial_release_after_a_default_leaves_cover_for_the_unpaid_claim() {
-    // One tonne covers 21.53 yuan. The principal of 20,000 yuan needs 929 t, a claim of 20,999.99
-    // yuan needs 976 t, and a claim of 10,000 yuan needs 465 t.
-    for (rules, paid, needed) in
-        [(15, 1, 929), (16, 1, 976), (15, 1_100_000, 929), (16, 1_100_000, 465)]
-    {
-        let mut world =
-            built_under(rules, defaulted).day("2022-10-12", &[trade(1)], DayState::Final);
+    // One tonne covers 21.53 yuan. A claim of 20,999.99 yuan needs 976 t, and a claim of
+    // 10,000 yuan needs 465 t.
+    for (paid, needed) in [(1, 976), (1_100_000, 465)] {
+        let mut world = defaulted().day("2022-10-12", &[trade(1)], DayState::Final);
         done(&mut world, PLEDGOR, pay(1, 4, paid));
         let refused = world.refused_as(PLEDGEE, release(5, Some(1_001 - needed)));
         assert_eq!(refused.reason, Reason::CoverBelowContract);

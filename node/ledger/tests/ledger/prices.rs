@@ -98,3 +98,9 @@ fn a_trading_day_that_was_skipped_is_never_opened() {
     let mut world = traded_then_open("2021-12-16", "2021-12-20").until(DayState::Final);
     assert_eq!(world.refused(open_day(date("2021-12-17"))).reason, Reason::DayOrder);
 }
+
+#[test]
+fn a_day_opens_with_its_earliest_trade() {
+    let it = Checked::new(World::open()).streamed(&[listed(1, 5, 4_301), listed(2, 3, 4_302)]);
+    assert_eq!(it.world.ledger.daily_price(cea(), today()).unwrap().open, Some(Price(4_302)));
+}

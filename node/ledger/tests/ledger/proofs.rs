@@ -1,72 +1,71 @@
 //! Policies, certificates and participants' signatures.
 
 mod certificates;
-mod golden;
-mod policies;
-mod signatures;
+pub(crate) mod policies;
+pub(crate) mod signatures;
 
 use registry_ledger::{
-    AccountId, CertificateSubject, Command, PROOFS, PledgeId, ProofCommand, Reason, SigningRole,
+    AccountId, CertificateSubject, Command, PledgeId, ProofCommand, Reason, SigningRole,
 };
 
 use crate::compliance::{apply, approve, cancel, record};
 use crate::fixture::*;
 use crate::{pledge, restoration};
 
-const KEY: [u8; 32] = [3; 32];
+pub(crate) const KEY: [u8; 32] = [3; 32];
 
 fn under_proofs(world: World) -> World {
-    at_least(PROOFS, world)
+    at_least(11, world)
 }
 
-fn set_policy(origin: &str) -> Command {
+pub(crate) fn set_policy(origin: &str) -> Command {
     let (origin, text) = (origin.to_owned(), format!("log {origin}\n"));
     Command::Proof(ProofCommand::SetPolicy { origin, text })
 }
 
-fn certify(about: CertificateSubject) -> Command {
+pub(crate) fn certify(about: CertificateSubject) -> Command {
     Command::Proof(ProofCommand::Certify(about))
 }
 
-fn of_pledge(id: u64) -> Command {
+pub(crate) fn of_pledge(id: u64) -> Command {
     certify(CertificateSubject::Pledge(PledgeId(id)))
 }
 
-fn of_year(of: u32) -> Command {
+pub(crate) fn of_year(of: u32) -> Command {
     certify(CertificateSubject::Compliance { account: SELLER, year: year(of) })
 }
 
-fn of_cancellation(account: AccountId, number: u64) -> Command {
+pub(crate) fn of_cancellation(account: AccountId, number: u64) -> Command {
     certify(CertificateSubject::Cancellation { account, number })
 }
 
-fn of_surrender(account: AccountId, number: u64) -> Command {
+pub(crate) fn of_surrender(account: AccountId, number: u64) -> Command {
     certify(CertificateSubject::Surrender { account, number })
 }
 
-fn register(holder: &str, key: [u8; 32]) -> Command {
+pub(crate) fn register(holder: &str, key: [u8; 32]) -> Command {
     let (holder, document) = (holder.to_owned(), "工银函 7".to_owned());
     Command::Proof(ProofCommand::RegisterKey { holder, key, document })
 }
 
-fn revoke(key: [u8; 32]) -> Command {
+pub(crate) fn revoke(key: [u8; 32]) -> Command {
     Command::Proof(ProofCommand::RevokeKey { key, document: "lost".to_owned() })
 }
 
-fn demand(role: SigningRole, from: Option<&str>) -> Command {
+pub(crate) fn demand(role: SigningRole, from: Option<&str>) -> Command {
     let (from, document) = (from.map(date), "notice 3".to_owned());
     Command::Proof(ProofCommand::Demand { role, from, document })
 }
 
 /// With active pledge 1, under a policy.
-fn pledged() -> World {
+pub(crate) fn pledged() -> World {
     static BUILT: CachedWorld =
         CachedWorld::new(|| under_proofs(pledge::active()).after([set_policy("ets/a")]));
     BUILT.get()
 }
 
 /// Firm 1 has met 2020 by surrender 1, waits with surrender 2 for 2021, and has cancellation 1.
-fn complied() -> World {
+pub(crate) fn complied() -> World {
     static BUILT: CachedWorld = CachedWorld::new(|| {
         let before = with_provinces().after([
             issue(SELLER, registry_ledger::Quantity(1_000)),
@@ -76,11 +75,7 @@ fn complied() -> World {
             approve(hubei(), 1),
             apply(SELLER, 2021, cea(), 200),
         ]);
-        // Since version 8, an officer needs an order to cancel a firm's allowances.
-        let cancellation = cancel(SELLER, cea(), 40);
-        let needs_order = starting_rules() >= registry_ledger::ACCOUNT_LIFECYCLE;
-        let before =
-            before.after([if needs_order { order(SELLER, cancellation) } else { cancellation }]);
+        let before = before.after([cancel(SELLER, cea(), 40)]);
         under_proofs(before).after([set_policy("ets/a")])
     });
     BUILT.get()

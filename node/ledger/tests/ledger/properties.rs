@@ -84,10 +84,9 @@ fn any_step() -> impl Strategy<Value = Step> {
         2 => (account(), 101_u16..105, prop_oneof![9 => 0_i64..1_000_000_000, 1 => any::<i64>()]).prop_map(|(account, bank, fen)| {
             Step::Plain(Command::Deposit { account, bank: BankId(bank), amount: Fen(fen) })
         }),
-        2 => (4_u32..12, 1_u32..4, 0_i64..20_000, prop_oneof![9 => 1_i64..1_000_000_000, 1 => any::<i64>()]).prop_map(|(first, count, tonnes, fen)| {
-            let cash = vec![(BankId(102), Fen(fen))];
+        2 => (4_u32..12, 1_u32..4, 0_i64..20_000).prop_map(|(first, count, tonnes)| {
             let holdings = vec![holding(tonnes, tonnes)];
-            let books = |number| OpeningBooks { holdings: holdings.clone(), cash: cash.clone(), ..books(number) };
+            let books = |number| OpeningBooks { holdings: holdings.clone(), ..books(number) };
             Step::Plain(load((first..first + count).map(books).collect()))
         }),
         1 => (2018_u32..2026, 0_i64..6_000).prop_map(|(year, price)| {
@@ -152,7 +151,12 @@ fn asked(world: &mut World, step: &Step) -> Option<(Option<String>, Command)> {
         let (actor, command) = pledging(world, *which, *pick, *tonnes)?;
         return Some((Some(actor), command));
     }
-    Some((None, command(world, step)?))
+    let command = command(world, step)?;
+    if !matches!(step, Step::Plain(_)) {
+        return Some((None, command));
+    }
+    let (actor, command) = world.in_due_form(command);
+    Some(((actor != OFFICER).then_some(actor), command))
 }
 
 fn command(world: &mut World, step: &Step) -> Option<Command> {

@@ -23,7 +23,7 @@ pub(crate) fn earlier(instrument: &str, through: &str, block: Volume) -> Command
     }))
 }
 
-fn of(instrument: &str, trade: Trade) -> Trade {
+pub(crate) fn of(instrument: &str, trade: Trade) -> Trade {
     Trade { instrument: code(instrument), ..trade }
 }
 
@@ -85,25 +85,6 @@ fn a_day_is_reported_only_while_its_manifest_stands() {
 }
 
 #[test]
-fn earlier_totals_of_allowances_count_once_and_2019_is_in_one_line_with_2020() {
-    // Since version 9, CEA-2019 cannot be registered.
-    let _rules = pin_rules(8);
-    let (instrument, reference_price) = (code("CEA-2019"), Price(4_306));
-    let old = with_provinces().after([Command::RegisterInstrument { instrument, reference_price }]);
-    let trades = [trade(1), of("CEA-2019", trade(2))];
-    let upgraded = at_least(FIXTURE_RULES, version_9(old));
-    let it = Checked::new(upgraded.day("2021-12-16", &trades, DayState::Closed));
-    let it = it.after([earlier(&ccer().to_string(), "2021-12-15", volume(5, 5))]);
-    assert_eq!(it.lean.daily_report(None).unwrap().counted_from, Some(today()));
-
-    let it = it.after([9, 7].map(|tonnes| earlier("CEA-2020", "2021-12-15", volume(tonnes, 70))));
-    let report = it.lean.daily_report(None).unwrap();
-    assert_eq!(report.counted_from, None);
-    assert_eq!(report.lines["CEA"].day.all(), volume(200, 861_200));
-    assert_eq!(report.total.so_far.all(), volume(207, 861_270));
-}
-
-#[test]
 fn the_report_says_where_it_begins_until_every_earlier_vintage_has_totals() {
     let begun = market().on("2023-09-01").day("2023-09-01", &[], DayState::Closed);
     let it = Checked::new(begun).after([earlier("CEA-2020", "2023-08-31", volume(5, 5))]);
@@ -137,30 +118,24 @@ fn the_index_is_the_closes_by_the_weights_of_their_day_rounded_half_up() {
 #[test]
 fn late_is_who_applied_late_and_a_provinces_delay_is_not_the_firms() {
     use ObligationStatus::{InArrears, Met, MetLate, Open};
-    // Since version 12, a declined application gives the firm a grace period.
-    for rules in [11, FIXTURE_RULES] {
-        let _rules = pin_rules(rules);
-        let status = |world: &World| {
-            let line = world.ledger.obligation(SELLER, year(2020), None).unwrap();
-            ["2021-12-31", "2022-01-01"].map(|on| world.ledger.obligation_status(&line, date(on)))
-        };
-        let owing = market().after([issue_of(SELLER, cea(), 20), record(SELLER, 2020, 10)]);
-        assert_eq!(status(&owing), [Open, InArrears]);
-        let owing =
-            owing.on("2021-12-31").later(8 * HOUR_MS - 1).after([apply(SELLER, 2020, cea(), 9)]);
-        assert_eq!(status(&owing), [Open, InArrears]);
+    let status = |world: &World| {
+        let line = world.ledger.obligation(SELLER, year(2020), None).unwrap();
+        ["2021-12-31", "2022-01-01"].map(|on| world.ledger.obligation_status(&line, date(on)))
+    };
+    let owing =
+        market_before_deadline().after([issue_of(SELLER, cea(), 20), record(SELLER, 2020, 10)]);
+    assert_eq!(status(&owing), [Open, InArrears]);
+    let owing =
+        owing.on("2021-12-31").later(8 * HOUR_MS - 1).after([apply(SELLER, 2020, cea(), 9)]);
+    assert_eq!(status(&owing), [Open, InArrears]);
 
-        let in_time = owing.clone().after([apply(SELLER, 2020, cea(), 1)]).later(1);
-        assert_eq!(status(&in_time)[1], Open);
-        assert_eq!(
-            status(&in_time.clone().after([decline(hubei(), 2)]))[1],
-            if rules < 12 { InArrears } else { Open }
-        );
-        let approvals = [1, 2].map(|surrender| approve(hubei(), surrender));
-        assert_eq!(status(&in_time.after(approvals.clone()))[1], Met);
-        let late = owing.later(1).after([apply(SELLER, 2020, cea(), 1)]).after(approvals);
-        assert_eq!(status(&late)[1], MetLate);
-    }
+    let in_time = owing.clone().after([apply(SELLER, 2020, cea(), 1)]).later(1);
+    assert_eq!(status(&in_time)[1], Open);
+    assert_eq!(status(&in_time.clone().after([decline(hubei(), 2)]))[1], Open);
+    let approvals = [1, 2].map(|surrender| approve(hubei(), surrender));
+    assert_eq!(status(&in_time.after(approvals.clone()))[1], Met);
+    let late = owing.later(1).after([apply(SELLER, 2020, cea(), 1)]).after(approvals);
+    assert_eq!(status(&late)[1], MetLate);
 }
 
 #[test]

@@ -105,9 +105,8 @@ impl Twins {
             Command::ResumeDay(date),
             open_day(date),
         ] {
-            // Since version 9, an objection is late only after the next day has opened.
+            // An objection is late only after the next day has opened.
             let is_in_time = matches!(command, Command::RaiseObjection { .. })
-                && self.whole.ledger.rules_version() >= 9
                 && self.whole.ledger.last_day().unwrap().date == date;
             if !is_in_time {
                 assert!(self.play(command).outcome.is_err());
@@ -175,10 +174,7 @@ proptest! {
     #[test]
     fn nobody_can_tell_that_days_were_put_away(
         days in [any_trades(), any_trades(), any_trades()],
-        // Version 8 is the last that rejects every objection to a final day.
-        version in prop_oneof![1 => Just(8), 3 => Just(FIXTURE_RULES)],
     ) {
-        let _rules = pin_rules(version);
         let mut twins = Twins::new();
         for (text, sides) in DATES.iter().zip(&days) {
             let date = date(text);
@@ -225,7 +221,7 @@ fn carry_over_counts_what_was_sold_on_days_that_are_put_away() {
     let next = date(DATES[0]);
     twins.settle(next, &trades_on(next, &[(2, 2, 100, 4_306)]));
     assert_eq!(twins.evict_trades(), [today()]);
-    twins.ok(issue(SELLER, Quantity(20_000)));
+    twins.ok(with_document("notice 8", issue(SELLER, Quantity(20_000))));
     // 100 t were sold: 10,000 and one and a half times as much.
     let refused = twins.play(carry(SELLER, "CEA-2020", "CEA-2025", 10_151)).outcome.unwrap_err();
     assert_eq!(refused.reason, registry_ledger::Reason::CarryOverLimit);

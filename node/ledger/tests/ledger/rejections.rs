@@ -277,8 +277,6 @@ const ROWS: &[Row] = &[
     (Reason::TradeDuplicate, "trade_numbers[1]", || (held(), retry(&[1, 1]))),
     (Reason::UnknownTrade, "trade_numbers[1]", || (held(), retry(&[1, 7]))),
     (Reason::TradeNotHeld, "trade_numbers[0]", || (held(), retry(&[2]))),
-    // Since version 9, a held trade can be retried after the deadline.
-    (Reason::TopupDeadline, "date", || (built_under(8, held).later(WINDOW_MS + 1), retry(&[1]))),
     (Reason::TopupOpen, "date", || (held(), fail(&[1]))),
     (Reason::TradeNotHeld, "trade_numbers[1]", || (held().later(WINDOW_MS + 1), fail(&[1, 2]))),
     // The end of the day.
@@ -289,8 +287,9 @@ const ROWS: &[Row] = &[
         (at(DayState::Delivered), Command::FinalizeDay(today()))
     }),
     (Reason::StatementsMissing, "date", || (at(DayState::Delivered), object(BUYER))),
-    // Since version 9, an account can object until the next day opens.
-    (Reason::ObjectionLate, "date", || (built_under(8, || at(DayState::Final)), object(BUYER))),
+    (Reason::ObjectionLate, "date", || {
+        (at(DayState::Final).day("2021-12-17", &[], DayState::Open), object(BUYER))
+    }),
     (Reason::UnknownAccount, "account_id", || (with_statements(), object(POOR))),
     (Reason::FieldMissing, "text", || {
         let (date, account, text) = (today(), BUYER, String::new());
@@ -346,7 +345,18 @@ fn all_rows() -> impl Iterator<Item = &'static Row> {
 fn every_refusal_names_reason_and_field_and_moves_nothing() {
     for (row, (reason, field, set_up)) in all_rows().enumerate() {
         let (mut world, command) = set_up();
-        let rejection = world.refused(command);
+        let is_about_procedure = [
+            Reason::BankMustConfirm,
+            Reason::DocumentUsed,
+            Reason::SecondOfficerNeeded,
+            Reason::SecondPersonNeeded,
+        ]
+        .contains(reason);
+        let rejection = if is_about_procedure {
+            world.refused_as(OFFICER, command)
+        } else {
+            world.refused(command)
+        };
         assert_eq!(why(&rejection), (*reason, *field), "row {row}: {rejection}");
         assert!(!rejection.to_string().is_empty(), "row {row}");
     }
@@ -366,7 +376,8 @@ fn every_reason_of_the_rules_has_a_row() {
         Reason::ContentMismatch,   // control.rs
         Reason::BankShort,         // the scenario a_short_bank_holds_withdrawals_on_request
         Reason::UnknownProvince,   // only codes of provinces decode
-        // Since the fifth version of the rules: rules/money.rs.
+        Reason::TopupDeadline,     // replay/suspension.rs
+        // payments.rs.
         Reason::PaymentBooked,
         Reason::UnknownPayment,
         // Only queries are rejected for these reasons: chaos-tests/tests/scenarios/queries and

@@ -128,7 +128,8 @@ fn the_events_about_persons_are_golden() {
     assert_events(world, reinstate("firm/1-li"), &[&format!("f9 {li} {} 00", text("found"))]);
     let accepted = format!("fa {} {name} {li} 00 0164 00", hex(&[1; 32]));
     assert_events(world, application(Applicant::Known("firm/1".to_owned()), "li", 1), &[&accepted]);
-    assert_eq!(checked_records(world, 121..=122).len(), 2);
+    // The person, the application, and the bank that booked the market's money.
+    assert_eq!(checked_records(world, 121..=122).len(), 3);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A year since version 7 of the rules: deadlines and arrears, and surrender for a firm that
+//! A compliance year: deadlines and arrears, and surrender for a firm that
 //! cannot do it itself.
 
 use registry_ledger::journal::{ComplianceEvent, EventKind, Subject};
@@ -24,7 +24,7 @@ fn on(world: &mut World, day: &str) {
 /// A week before the deadline of 2025. The firm owes 1,000,000 t for it and has nothing; its
 /// province has 2,000,000 t, the helper 500.
 pub(crate) fn owing() -> World {
-    let mut world = version_7(with_provinces());
+    let mut world = with_provinces();
     on(&mut world, "2026-12-24");
     world.ok(record(FIRM, 2025, 1_000_000));
     world.ok(issue_of(OWN, code(VINTAGE), 2_000_000));
@@ -189,18 +189,13 @@ fn whoever_says_no_the_helper_keeps_its_tonnes_and_both_hear_of_it() {
 }
 
 #[test]
-fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor_a_later_one() {
-    let _rules = pin_rules(6);
-    let mut old = with_provinces().after([record(FIRM, 2020, 100), issue_of(FIRM, cea(), 1)]);
-    old.ok(issue_of(FIRM, code(VINTAGE), 1));
-    old.ok(Command::SetUsableUntil { instrument: cea(), usable_until: Some(date("2025-12-31")) });
-    on(&mut old, "2026-12-24");
-    let mut new = version_7(old.clone());
-    for (instrument, before) in
-        [(cea(), Reason::VintageExpiring), (code(VINTAGE), Reason::VintageNotAllowed)]
-    {
-        assert_eq!(old.refused(apply(FIRM, 2020, instrument, 1)).reason, before);
-        new.ok(apply(FIRM, 2020, instrument, 1));
+fn arrears_take_a_vintage_after_its_last_day_and_a_later_vintage() {
+    let mut world = with_provinces().after([record(FIRM, 2020, 100), issue_of(FIRM, cea(), 1)]);
+    world.ok(issue_of(FIRM, code(VINTAGE), 1));
+    world.ok(Command::SetUsableUntil { instrument: cea(), usable_until: Some(date("2025-12-31")) });
+    on(&mut world, "2026-12-24");
+    for instrument in [cea(), code(VINTAGE)] {
+        world.ok(apply(FIRM, 2020, instrument, 1));
     }
 }
 
@@ -224,7 +219,7 @@ fn rows_give_base_and_share_of_a_carry_over() {
         set_for(Name::CarryOverBase, into, "7", None),
         set_for(Name::CarryOverShare, into, "50.5", None),
     ];
-    let mut world = version_7(sold()).after(rows);
+    let mut world = sold().after(rows);
     assert_eq!(world.refused(carry(FIRM, "CEA-2020", VINTAGE, 58)).reason, Reason::CarryOverLimit);
     world.ok(carry(FIRM, "CEA-2020", VINTAGE, 57));
 }
@@ -233,7 +228,8 @@ fn rows_give_base_and_share_of_a_carry_over() {
 fn a_year_is_met_when_all_is_approved_and_in_time_as_far_as_it_was_applied_for() {
     let mut world = asked().after([give_help(HELPER, 1), ask(100), entrust(999_600)]);
     let standing = |world: &World| world.ledger.year_standing(FIRM, year(2025), None).unwrap();
-    on(&mut world, "2027-01-01");
+    // The emissions were recorded on 24 December, so they are due after 30 days of grace.
+    on(&mut world, "2027-01-24");
     world.ok(approve(hubei(), 1));
     world.ok(give_help(HELPER, 2));
     assert_eq!(standing(&world).require_met().unwrap_err().reason, Reason::ObligationOpen);

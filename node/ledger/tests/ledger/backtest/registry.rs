@@ -50,8 +50,7 @@ pub(super) fn emissions(firm: &Firm, index: usize) -> i64 {
 impl Registry {
     /// In July of this year, the firm has declared six months, and last year if it has one.
     pub(super) fn with(firm: &Firm) -> Self {
-        static EMPTY: CachedWorld =
-            CachedWorld::new(|| version_15(with_provinces()).on("2026-07-20"));
+        static EMPTY: CachedWorld = CachedWorld::new(|| with_provinces().on("2026-07-20"));
         let installations = firm.plants.iter().enumerate().map(|(number, it)| Installation {
             name: number.to_string(),
             class: it.class,

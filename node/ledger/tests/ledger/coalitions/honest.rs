@@ -9,14 +9,12 @@ use registry_ledger::{
 };
 
 use super::Coalition;
-use super::market::{
+use crate::coalitions::market::{
     BANKS, CLEARING_HOUSE, DEADLINE_DAY, EMISSIONS, FAIR_PRICE, FIRST, Market, OFFICERS, PUNCTUAL,
     TRADERS, YEAR,
 };
 use crate::compliance::{approve, record};
-use crate::controls::{
-    document, impose_with, order_of_officers, pay_frozen_money, reverse_trade, set_pending_recall,
-};
+use crate::controls::{document, impose_with, pay_frozen_money, reverse_trade, set_pending_recall};
 use crate::fixture::*;
 use crate::holder::lift;
 use crate::{auctions, cash};

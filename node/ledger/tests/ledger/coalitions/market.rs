@@ -76,7 +76,7 @@ pub(super) struct Market {
     is_verbose: bool,
 }
 
-/// The honest parties under `basic`, after a day that closed at the fair price.
+/// The honest parties after a day that closed at the fair price.
 fn honest_parties() -> World {
     let mut world = World::founded();
     for bank in BANKS {
@@ -108,6 +108,7 @@ fn honest_parties() -> World {
         issue_of(PROVINCE, cea(), 5_000_000),
         issue_of(RESERVE, cea(), 5_000_000),
         set(Name::ReserveAccount, &RESERVE.0.to_string()),
+        set(Name::Repos, "on"),
         set(Name::RepaymentDays, "2"),
         set(Name::GraceDays, &GRACE_DAYS.to_string()),
         record(PUNCTUAL, YEAR, 10_000),
@@ -119,7 +120,7 @@ fn honest_parties() -> World {
 fn with_borrowers_pledge(mut world: World, maturity: Date) -> World {
     let mut loan = loan(&world, BORROWER, ABC, 90_000, SECURED_FEN);
     (loan.terms.principal, loan.terms.maturity) = (Fen(10_000_000), maturity);
-    pledge::done(&mut world, "firm/9", pledge::offered(loan));
+    pledge::done(&mut world, "firm/9", order(BORROWER, pledge::offered(loan)));
     pledge::done(&mut world, "bank/103", pledge::accept(1));
     let limits = Some(allowance(1_000_000, 10_000_000_000));
     world.after([pledge::activate(2, "filing"), set_limits(BORROWER, limits)])
@@ -170,7 +171,7 @@ impl Market {
         // With 4,000 t, the punctual firm depends on its purchase on the day of the deadline.
         world.ok(issue_of(PUNCTUAL, cea(), random.pick(&[4_000, 20_000, 20_000])));
         let (maturity, overdue_day) = random.pick(&MATURITIES);
-        let world = strict(with_borrowers_pledge(world, date(maturity)));
+        let world = with_borrowers_pledge(world, date(maturity));
         let world = match coalition {
             Coalition::FirmAndInsurer => with_products(world),
             _ => world,

@@ -1,5 +1,5 @@
 //! Searches for holes in the rules. The naive model has the ledger's rules, so it cannot find a bad
-//! rule. Here a coalition performs random operations that its roles permit under `strict`, while
+//! rule. Here a coalition performs random operations that its roles permit , while
 //! honest parties run the market around it.
 //!
 //! Six properties are checked after every accepted command. They are written from what the

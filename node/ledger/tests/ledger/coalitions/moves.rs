@@ -3,17 +3,16 @@
 
 use registry_ledger::{
     AccountId, Asset, BankId, Command, ComplianceCommand, Fen, FreePosition, LedgerTime,
-    LockCommand, PledgeCommand, PreTradeCommand, Price, Quantity, ReleaseScope, RepoCommand,
-    RepoState, RepoTerms, Trade, TradeKind, WithdrawalFilter, calendar,
+    LockCommand, OpeningBooks, PledgeCommand, PreTradeCommand, Price, Quantity, ReleaseScope,
+    RepoCommand, RepoState, RepoTerms, Trade, TradeKind, WithdrawalFilter, calendar,
 };
 
 use super::Coalition;
-use super::market::{
+use crate::coalitions::market::{
     BANKS, BORROWER, CLEARING_HOUSE, FIRST, Market, OFFICERS, PROVINCE, PUNCTUAL, RESERVE, ROGUE,
     SECOND, SECURED_FEN, TRADERS, YEAR, loan,
 };
 use crate::compliance::{apply, cancel, record};
-use crate::controls::order_of_officers;
 use crate::fixture::*;
 use crate::holder::give_help;
 use crate::{cash, default, fees, locks, opening, pledge, repo};
@@ -237,7 +236,10 @@ impl Market {
                 let number = 100 + u32::try_from(self.world.log_index).unwrap();
                 self.act_jointly(
                     [ROGUE[0], OFFICERS[1]],
-                    opening::load(vec![opening::books(number)]),
+                    opening::load(vec![OpeningBooks {
+                        cash: opening::balances(),
+                        ..opening::books(number)
+                    }]),
                 );
                 return;
             }

@@ -1,10 +1,9 @@
-//! Losses that the rules still permit under `strict` with the extra controls. Closing each one is a
-//! decision about the market's design. The random runs avoid them or list them by name, and each
-//! test here shows one with its numbers. When a rule closes a hole, move its test to `controls/`.
+//! Losses that the rules still permit. Closing each one is a decision about the market's design.
+//! The random runs avoid them or list them by name, and each test here shows one with its numbers.
+//! When a rule closes a hole, move its test to `controls/`.
 
 use registry_ledger::{
-    AuctionNotice, DayState, Fen, ParameterName, PledgeId, PledgeState, Price, Quantity, Reason,
-    Trade, TradeKind,
+    AuctionNotice, DayState, Fen, PledgeId, PledgeState, Price, Quantity, Reason, Trade, TradeKind,
 };
 
 use crate::auctions::{announce, bid, notice};
@@ -15,10 +14,6 @@ use crate::fixture::*;
 use crate::pledge;
 use crate::pre_trade::{reserve, tonnes};
 
-fn strictest(world: World) -> World {
-    strict(world).after([set(ParameterName::ExtraControls, "on")])
-}
-
 fn auction_at_any_price(day: &str) -> AuctionNotice {
     let quantity = Quantity(1_000);
     AuctionNotice { date: date(day), quantity, lowest: Price(1), highest: None, ..notice() }
@@ -26,7 +21,7 @@ fn auction_at_any_price(day: &str) -> AuctionNotice {
 
 #[test]
 fn one_delivered_trade_after_failed_trades_moves_the_price_that_bounds_the_cover() {
-    let mut world = strictest(market().after([fund(ICBC, Fen(1_000_000_000))]));
+    let mut world = market().after([fund(ICBC, Fen(1_000_000_000))]);
     for day in ["2021-12-16", "2021-12-17", "2021-12-20", "2021-12-21", "2021-12-22"] {
         let close =
             world.ledger.instruments().iter().find(|it| it.code == cea()).unwrap().last_close;
@@ -49,14 +44,13 @@ fn one_delivered_trade_after_failed_trades_moves_the_price_that_bounds_the_cover
 #[test]
 fn one_delivered_trade_between_friends_triggers_another_firms_margin_call() {
     let wash = Trade { quantity: Quantity(1_000), price: Price(3_900), ..trade(1) };
-    let world = strictest(pledge::active()).day("2021-12-17", &[wash], DayState::Final);
+    let world = pledge::active().day("2021-12-17", &[wash], DayState::Final);
     assert_eq!(world.ledger.pledge(PledgeId(1)).unwrap().state, PledgeState::MarginCall);
 }
 
 #[test]
 fn a_debtor_of_the_reserve_passes_its_other_money_to_a_friend() {
-    let mut world =
-        strictest(overdue([fund(ICBC, Fen(430_600))], &[purchase(1)])).with_first_trade_failed();
+    let mut world = overdue([fund(ICBC, Fen(430_600))], &[purchase(1)]).with_first_trade_failed();
     ok_as(&mut world, "bank/102", payment("P1", deposit(POOR, 1_000_000)));
     let gift = Trade { buyer: POOR, quantity: Quantity(1), price: Price(1_000_000), ..bid(1) };
     let world = world.after([announce(auction_at_any_price("2021-12-17"))]);
@@ -67,7 +61,7 @@ fn a_debtor_of_the_reserve_passes_its_other_money_to_a_friend() {
 #[test]
 fn a_firm_sells_its_reserved_allowances_although_a_recall_is_pending() {
     let all = Trade { kind: TradeKind::Block, quantity: GOODS, ..trade(1) };
-    let world = strictest(market()).after([
+    let world = market().after([
         open_day(today()),
         reserve(SELLER, tonnes(GOODS.0)),
         set_pending_recall(SELLER, 400_000),
@@ -79,7 +73,7 @@ fn a_firm_sells_its_reserved_allowances_although_a_recall_is_pending() {
 #[test]
 fn a_seller_withdraws_money_that_its_bank_has_not_received_yet() {
     let withdrawal = order(SELLER, withdraw(SELLER, ABC, Fen(TRADE_FEN)));
-    let mut world = strictest(market()).after([open_day(today()), settle(trade(1)), withdrawal]);
+    let mut world = market().after([open_day(today()), settle(trade(1)), withdrawal]);
     ok_as(&mut world, "bank/103", confirm(ABC, 1));
     assert_eq!(
         world.refused_as("bank/103", report(ABC, Fen(-TRADE_FEN))).reason,

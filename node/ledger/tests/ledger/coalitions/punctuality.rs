@@ -95,7 +95,7 @@ impl Market {
             let missing = self.obligation().shortfall().0
                 - pending.iter().map(|it| it.quantity.0).sum::<i64>();
             let is_accepted =
-                self.act(&actor, apply(PUNCTUAL, YEAR, cea(), duty.tonnes.min(missing)));
+                self.act_for(PUNCTUAL, apply(PUNCTUAL, YEAR, cea(), duty.tonnes.min(missing)));
             if !is_accepted && self.world.ledger.last_day().unwrap().state == DayState::Closed {
                 // The firm applies again once its purchase is delivered.
                 self.duties.push(duty);

@@ -1,8 +1,8 @@
-//! Under `strict`, an account stays open until its fees and emissions have been entered.
+//! An account stays open until its fees and emissions have been entered.
 
 use registry_ledger::{Command, DayState, Fen, ParameterName as Name, Quantity, Reason, Trade};
 
-use super::{assert_accepted, assert_newly_rejected, assert_rejected, both_modes};
+use super::{assert_accepted, assert_rejected, assert_rejects};
 use crate::cash::confirm;
 use crate::compliance::record;
 use crate::fees;
@@ -14,7 +14,7 @@ const IN_USE: (Reason, &str) = (Reason::AccountInUse, "account_id");
 fn an_emitter_needs_its_emissions_of_this_year_and_the_last() {
     for [first, second] in [[2020, 2021], [2021, 2020]] {
         let world = market().after([record(POOR, first, 0)]);
-        let mut it = assert_newly_rejected(both_modes(world), OFFICER, close(POOR, None), IN_USE);
+        let mut it = assert_rejects(world, OFFICER, close(POOR, None), IN_USE);
         assert_accepted(&mut it, "province/31", record(POOR, second, 0));
         it.play(close(POOR, None));
     }
@@ -33,7 +33,7 @@ fn an_account_that_traded_pays_its_fees_first() {
         DayState::Final,
     );
     let world = world.after([withdraw(FUND, ABC, Fen(430_600)), confirm(ABC, 1)]);
-    let mut it = assert_newly_rejected(both_modes(world), OFFICER, close(FUND, None), IN_USE);
+    let mut it = assert_rejects(world, OFFICER, close(FUND, None), IN_USE);
     let charge = fees::charge(FUND, ABC, "2021-12-16");
     assert_rejected(&mut it, OFFICER, charge.clone(), (Reason::InsufficientCash, "amount_yuan"));
     let fee = Command::Deposit { account: FUND, bank: ABC, amount: Fen(1_077) };

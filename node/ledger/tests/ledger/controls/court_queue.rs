@@ -14,16 +14,16 @@ pub(crate) fn impose_with(target: FreezeTarget, queues: bool, last_day: Option<&
     court_order(target, ["court", "order"], FreezeTerms { expires_on: last_day.map(date), queues })
 }
 
-pub(super) fn queue(target: FreezeTarget) -> Command {
+pub(crate) fn queue(target: FreezeTarget) -> Command {
     impose_with(target, true, None)
 }
 
-pub(super) fn tonnes(tonnes: i64) -> FreezeTarget {
+pub(crate) fn tonnes(tonnes: i64) -> FreezeTarget {
     tonnes_of(POOR, tonnes)
 }
 
 /// Firm 3 has 600 t registered, 400 t in trading and 1,000 fen.
-pub(super) fn defendant() -> World {
+pub(crate) fn defendant() -> World {
     market().after([
         issue_of(POOR, cea(), 1_000),
         to_trading(POOR, Quantity(400)),
@@ -50,7 +50,7 @@ pub(super) fn positions(it: &Checked) -> [i64; 3] {
 /// Three courts order 700, 500 and 900 of the 1,000 tonnes or fen.
 fn three_courts(target: fn(i64) -> FreezeTarget) -> Checked {
     let orders = [impose(target(700)), queue(target(500)), queue(target(900))];
-    let it = Checked::new(version_13(defendant())).after(orders);
+    let it = Checked::new(defendant()).after(orders);
     assert_eq!(ranks(&it), [Some((700, 0)), Some((300, 200)), Some((0, 900))]);
     it
 }
@@ -74,7 +74,7 @@ fn an_order_without_a_queue_or_beyond_all_that_the_account_has_is_rejected() {
         (money, (Reason::InsufficientCash, "amount_yuan")),
     ];
     for (target, expected) in cases {
-        let mut it = Checked::new(version_13(defendant())).after([impose(target(700))]);
+        let mut it = Checked::new(defendant()).after([impose(target(700))]);
         assert_rejected(&mut it, OFFICER, impose(target(301)), expected);
         assert_rejected(&mut it, OFFICER, queue(target(1_001)), expected);
         assert_eq!(ranks(&it.after([queue(target(1_000))]))[1], Some((300, 700)));
@@ -142,7 +142,7 @@ fn a_queue_ignores_freezes_of_other_assets() {
     let paid_in = Command::Deposit { account: POOR, bank: ABC, amount: Fen(50) };
     for other in [tonnes(50), elsewhere, of_other_firm] {
         let orders = [paid_in.clone(), impose(money(1_000)), queue(money(200)), impose(other)];
-        let mut it = Checked::new(version_13(defendant())).after(orders);
+        let mut it = Checked::new(defendant()).after(orders);
         let expected = (Reason::InsufficientCash, "amount_yuan");
         assert_rejected(&mut it, OFFICER, queue(money(1_001)), expected);
         assert_eq!(ranks(&it.after([lift(3)])), [Some((1_000, 0)), Some((0, 200)), None]);
@@ -150,19 +150,12 @@ fn a_queue_ignores_freezes_of_other_assets() {
 }
 
 #[test]
-fn courts_queue_before_they_stay_a_pledge_from_version_16_on() {
-    for (rules, expected_stays) in [(15, 2), (16, 1)] {
-        let _rules = pin_rules(rules);
-        let it = Checked::new(crate::pledge::active());
-        let free = holding(&it.world, SELLER, cea()).trading.0;
-        let it = it.after([free, 600, free + 1].map(|ordered| queue(tonnes_of(SELLER, ordered))));
-        assert_eq!(it.world.ledger.pledge(PledgeId(1)).unwrap().stays, expected_stays);
-        // The first court seizes all but 700 t.
-        let it = it.after([execute(1, BUYER, free - 700), lift(1)]);
-        let expected = match rules {
-            15 => [None, Some((0, 0)), Some((700, free - 1_699))],
-            _ => [None, Some((600, 0)), Some((100, free - 100))],
-        };
-        assert_eq!(ranks(&it), expected);
-    }
+fn courts_queue_before_they_stay_a_pledge() {
+    let it = Checked::new(crate::pledge::active());
+    let free = holding(&it.world, SELLER, cea()).trading.0;
+    let it = it.after([free, 600, free + 1].map(|ordered| queue(tonnes_of(SELLER, ordered))));
+    assert_eq!(it.world.ledger.pledge(PledgeId(1)).unwrap().stays, 1);
+    // The first court seizes all but 700 t.
+    let it = it.after([execute(1, BUYER, free - 700), lift(1)]);
+    assert_eq!(ranks(&it), [None, Some((600, 0)), Some((100, free - 100))]);
 }

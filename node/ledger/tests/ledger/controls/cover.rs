@@ -1,11 +1,11 @@
-//! Under `strict`, cover from the reserve is bounded and secured.
+//! Cover from the reserve is bounded and secured.
 
 use registry_ledger::{
     AuctionNotice, BankId, Command, ControlsCommand, DayState, Fen, FreezeTarget,
     ParameterName as Name, Price, Quantity, Reason, Trade, TradeKind, TradeNumber,
 };
 
-use super::{assert_accepted, assert_newly_rejected, assert_rejected, both_modes, document};
+use super::{assert_accepted, assert_rejected, assert_rejects, document};
 use crate::auctions::{announce, bid, notice};
 use crate::cash::{cover, fund, repay};
 use crate::default::{overdue, tonnes};
@@ -37,20 +37,20 @@ fn is_covered(it: &mut Checked, number: u64) -> bool {
 fn the_reserve_covers_prices_up_to_the_edge_of_the_block_band() {
     let cases =
         [(true, 5_598, true), (true, 5_599, false), (false, 3_014, true), (false, 3_013, false)];
-    for (is_buyer, price, under_strict) in cases {
-        let worlds = both_modes(auction_default(is_buyer, price));
-        assert_eq!(worlds.map(|mut it| is_covered(&mut it, 1)), [true, under_strict], "{price}");
+    for (is_buyer, price, expected) in cases {
+        let mut it = Checked::new(auction_default(is_buyer, price));
+        assert_eq!(is_covered(&mut it, 1), expected, "{price}");
     }
-    assert_newly_rejected(both_modes(auction_default(true, 5_599)), OFFICER, cover(1), BEYOND);
+    assert_rejects(auction_default(true, 5_599), OFFICER, cover(1), BEYOND);
 }
 
 #[test]
 fn the_default_limit_is_ten_million_yuan() {
-    for (own_fen, under_strict) in [(4_000, true), (3_999, false)] {
+    for (own_fen, expected) in [(4_000, true), (3_999, false)] {
         let kind = TradeKind::Block;
         let trade = Trade { kind, quantity: Quantity(250_001), price: Price(4_000), ..purchase(1) };
         let world = overdue(reserves().into_iter().chain([deposit(POOR, own_fen)]), &[trade]);
-        assert_eq!(both_modes(world).map(|mut it| is_covered(&mut it, 1)), [true, under_strict]);
+        assert_eq!(is_covered(&mut Checked::new(world), 1), expected);
     }
 }
 
@@ -64,7 +64,7 @@ fn one_limit_counts_the_debts_at_all_banks_and_the_lent_allowances() {
             let open_bank = Command::OpenBank { bank: BankId(104), name: "B".into() };
             let mut trades = trades;
             trades[2].seller_bank = BankId(104);
-            let world = strict(overdue(reserves().into_iter().chain([open_bank]), &trades));
+            let world = overdue(reserves().into_iter().chain([open_bank]), &trades);
             let mut it = Checked::new(world.after([set(Name::CoverLimit, limit)]));
             assert_eq!(order.map(|number| is_covered(&mut it, number)), [true, true, expected]);
         }
@@ -72,12 +72,12 @@ fn one_limit_counts_the_debts_at_all_banks_and_the_lent_allowances() {
 }
 
 /// Firm 3 is short of money for 100 t at 43.06. It has `own_fen`.
-pub(super) fn short_buyer(own_fen: i64) -> World {
+pub(crate) fn short_buyer(own_fen: i64) -> World {
     let own = (own_fen > 0).then(|| deposit(POOR, own_fen));
     overdue(reserves().into_iter().chain(own), &[purchase(1)])
 }
 
-pub(super) fn take_security() -> Command {
+pub(crate) fn take_security() -> Command {
     Command::Controls(ControlsCommand::TakeSecurity {
         account: POOR,
         bank: ICBC,
@@ -86,7 +86,7 @@ pub(super) fn take_security() -> Command {
 }
 
 fn debtor(own_fen: i64) -> Checked {
-    Checked::new(strict(short_buyer(own_fen))).after([fail(&[1])])
+    Checked::new(short_buyer(own_fen)).after([fail(&[1])])
 }
 
 /// The debtor's pledged, pending and trading tonnes, and its debt.
@@ -98,11 +98,8 @@ fn position(it: &Checked) -> [i64; 4] {
 #[test]
 fn what_the_reserve_paid_for_is_locked_until_the_last_fen_is_repaid() {
     for command in [fail(&[1]), cover(1)] {
-        let worlds = both_modes(short_buyer(0)).map(|it| it.after([command.clone()]));
-        assert_eq!(
-            worlds.each_ref().map(position),
-            [[0, 100, 0, TRADE_FEN], [100, 0, 0, TRADE_FEN]]
-        );
+        let it = Checked::new(short_buyer(0)).after([command]);
+        assert_eq!(position(&it), [100, 0, 0, TRADE_FEN]);
     }
     let mut it = debtor(0).until(DayState::Final).day("2021-12-17", &[], DayState::Final);
     assert_accepted(&mut it, "bank/102", payment("P1", deposit(POOR, TRADE_FEN)));
@@ -142,7 +139,7 @@ fn the_security_is_taken_after_the_last_day_to_repay_and_only_as_far_as_needed()
 
 #[test]
 fn a_debt_remains_if_the_security_has_lost_value() {
-    let fall = Trade { price: Price(4_000), ..trade(1) };
+    let fall = Trade { price: Price(4_000), quantity: Quantity(1_000), ..trade(1) };
     let it = debtor(0).until(DayState::Final).day("2021-12-17", &[fall], DayState::Final);
     let it = it.on("2021-12-22").after([take_security()]);
     assert_eq!(position(&it), [0, 0, 0, 30_600]);

@@ -1,11 +1,11 @@
-//! Under `strict`, a debtor of the reserve cannot give away or encumber what it has.
+//! A debtor of the reserve cannot give away or encumber what it has.
 
 use registry_ledger::{
     Command, DayState, Fen, PledgeCommand, PledgeId, PledgeOffer, Quantity, Reason, RepoTerms,
     TransferCause,
 };
 
-use super::{assert_newly_rejected, both_modes};
+use super::assert_rejects;
 use crate::cash::fund;
 use crate::compliance::{cancel, record};
 use crate::default::overdue;
@@ -25,7 +25,7 @@ fn before_the_debt() -> World {
         record(SELLER, 2020, 100),
         ask_help(SELLER, POOR),
     ];
-    basic(overdue(before, &[purchase(1)]))
+    overdue(before, &[purchase(1)])
 }
 
 fn in_debt(world: World) -> World {
@@ -54,12 +54,7 @@ fn a_debt_blocks_offers_gifts_and_repos() {
         (OFFICER, division, "from_account_id"),
     ];
     for (actor, command, field) in cases {
-        assert_newly_rejected(
-            both_modes(world.clone()),
-            actor,
-            command,
-            (Reason::ReserveOwed, field),
-        );
+        assert_rejects(world.clone(), actor, command, (Reason::ReserveOwed, field));
     }
 }
 
@@ -75,8 +70,7 @@ fn a_debt_blocks_each_step_of_a_pledge_or_lock_that_was_offered_before_it() {
         (accepted, OFFICER, pledge::activate(2, "filing 1"), "pledge_id"),
     ];
     for (world, actor, command, field) in cases {
-        let worlds = both_modes(in_debt(world));
-        assert_newly_rejected(worlds, actor, command, (Reason::ReserveOwed, field));
+        assert_rejects(in_debt(world), actor, command, (Reason::ReserveOwed, field));
     }
 }
 
@@ -91,5 +85,5 @@ fn a_debtor_does_not_pay_a_pledgee_before_the_reserve() {
         PledgeCommand::Default { pledge: PledgeId(1), version: 3, claim, evidence_sha256 };
     ok_as(&mut world, "bank/102", Command::Pledge(default));
     let expected = (Reason::ReserveOwed, "account_id");
-    assert_newly_rejected(both_modes(world), DEBTOR, pay(1, 4, 1), expected);
+    assert_rejects(world, DEBTOR, pay(1, 4, 1), expected);
 }

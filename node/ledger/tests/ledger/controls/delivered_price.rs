@@ -1,4 +1,4 @@
-//! Since version 16, failed trades do not move the price that limits credit and values security.
+//! Failed trades do not move the price that limits credit and values security.
 
 use registry_ledger::{
     Command, DayState, Fen, ParameterName as Name, Price, Quantity, Reason, RepoTerms, Trade,
@@ -18,14 +18,14 @@ fn listed(number: u64, price: i64) -> Trade {
 }
 
 /// Settles a day whose only trade fails, because neither its seller nor the reserve has 3,000 t.
-fn after_failed_trade(it: Checked, day: &str, price: i64) -> Checked {
+pub(crate) fn after_failed_trade(it: Checked, day: &str, price: i64) -> Checked {
     let trade = Trade { seller: POOR, quantity: Quantity(3_000), ..listed(1, price) };
     it.day(day, &[trade], DayState::Delivered).with_first_trade_failed()
 }
 
 /// Asserts that the band of repos ends 30 % above a price.
 #[track_caller]
-pub(super) fn assert_band_around(it: &Checked, price: i64) {
+pub(crate) fn assert_band_around(it: &Checked, price: i64) {
     let highest = (price * 13 + 5) / 10;
     let offer = |price| {
         let (opening_price, return_price) = (Price(price), Price(price));
@@ -46,7 +46,7 @@ fn the_price_is_the_rounded_average_of_a_final_days_delivered_listed_trades() {
     let block = Trade { kind: TradeKind::Block, quantity: Quantity(100_000), ..listed(4, 5_000) };
     let trades =
         [Trade { seller: POOR, ..listed(1, 4_700) }, listed(2, 4_000), listed(3, 4_001), block];
-    let it = Checked::new(strict(market())).day("2021-12-16", &trades, DayState::Delivered);
+    let it = Checked::new(market()).day("2021-12-16", &trades, DayState::Delivered);
     assert_band_around(&it, 4_306);
     let it = it.with_first_trade_failed();
     assert_band_around(&it, 4_001);
@@ -56,71 +56,52 @@ fn the_price_is_the_rounded_average_of_a_final_days_delivered_listed_trades() {
 }
 
 #[test]
-fn the_last_close_applies_after_the_activation_until_officers_set_a_previous_close() {
-    let [old, new] = versions_15_and_16(|| strict(market()))
-        .map(|it| after_failed_trade(it, "2021-12-16", 4_700));
-    assert_band_around(&new, 4_306);
-    assert_band_around(&old, 4_700);
-    let it = old.after([activation(16)]);
-    assert_band_around(&it, 4_700);
-
-    let it = it.day("2021-12-17", &[], DayState::Final).day("2021-12-20", &[], DayState::Open);
-    let (date, instrument, price, document) = (monday(), cea(), Price(6_000), document());
-    assert_band_around(
-        &it.after([Command::SetPreviousClose { date, instrument, price, document }]),
-        6_000,
-    );
-}
-
-#[test]
 fn failed_trades_do_not_widen_the_band_of_the_cover() {
-    let funded = || strict(market().after([fund(ICBC, Fen(1_000_000_000))]));
-    let debts = versions_15_and_16(funded).map(|it| {
-        // The band ends at 61.10 around the close of 47.00, and at 55.98 around 43.06.
-        let (kind, quantity, price) = (TradeKind::Block, Quantity(100_000), Price(6_000));
-        let dear = Trade { kind, quantity, price, ..purchase(1) };
-        let it = after_failed_trade(it, "2021-12-16", 4_700).day(
-            "2021-12-17",
-            &[dear],
-            DayState::Delivered,
-        );
-        reserve_debt(&it.with_first_trade_failed().world)
-    });
-    assert_eq!(debts, [600_000_000, 0]);
+    let funded = market().after([fund(ICBC, Fen(1_000_000_000))]);
+    let it = Checked::new(funded);
+    // The band ends at 61.10 around the close of 47.00, and at 55.98 around 43.06.
+    let (kind, quantity, price) = (TradeKind::Block, Quantity(100_000), Price(6_000));
+    let dear = Trade { kind, quantity, price, ..purchase(1) };
+    let it =
+        after_failed_trade(it, "2021-12-16", 4_700).day("2021-12-17", &[dear], DayState::Delivered);
+    let debts = reserve_debt(&it.with_first_trade_failed().world);
+    assert_eq!(debts, 0);
 }
 
 #[test]
 fn failed_trades_do_not_make_room_under_the_loan_limit() {
-    let limited =
-        || strict(market().after(tonnes(0, 1_000))).after([set(Name::CoverLimit, "8611")]);
-    let lent = versions_15_and_16(limited).map(|it| {
-        // Two loans of 100 t are worth 8,000 yuan at 40.00, and 8,612 yuan at 43.06.
-        let it = it.day("2021-12-16", &[sale(1)], DayState::Delivered).with_first_trade_failed();
-        let it = after_failed_trade(it, "2021-12-17", 4_000);
-        let it =
-            it.day("2021-12-20", &[Trade { price: Price(4_000), ..sale(1) }], DayState::Delivered);
-        1_000 - holding(&it.with_first_trade_failed().world, FUND, cea()).registered.0
-    });
-    assert_eq!(lent, [200, 100]);
+    let limited = market().after(tonnes(0, 1_000)).after([set(Name::CoverLimit, "8611")]);
+    let it = Checked::new(limited);
+    // Two loans of 100 t are worth 8,000 yuan at 40.00, and 8,612 yuan at 43.06.
+    let it = it.day("2021-12-16", &[sale(1)], DayState::Delivered).with_first_trade_failed();
+    let it = after_failed_trade(it, "2021-12-17", 4_000);
+    let it = it.day("2021-12-20", &[Trade { price: Price(4_000), ..sale(1) }], DayState::Delivered);
+    let lent = 1_000 - holding(&it.with_first_trade_failed().world, FUND, cea()).registered.0;
+    assert_eq!(lent, 100);
 }
 
 #[test]
 fn failed_trades_do_not_change_the_value_of_seized_security() {
     let seized = |short: fn(i64) -> World, price, seizure: Command| {
-        versions_15_and_16(|| strict(short(0)).with_first_trade_failed()).map(|it| {
-            after_failed_trade(it, "2021-12-17", price)
-                .on("2021-12-22")
-                .after([seizure.clone()])
-                .world
-        })
+        let it = Checked::new(short(0).with_first_trade_failed());
+        after_failed_trade(it, "2021-12-17", price).on("2021-12-22").after([seizure]).world
     };
     // At 47.00, 92 t would pay the debt of 4,306 yuan. At 40.00, the lent 100 t would cost 4,000
     // yuan.
-    let kept = seized(short_buyer, 4_700, take_security())
-        .map(|it| holding(&it, POOR, cea()).pending_in.0);
-    assert_eq!(kept, [8, 0]);
-    assert_eq!(
-        seized(short_seller, 4_000, take_proceeds(ABC)).map(|it| available(&it, POOR)),
-        [30_600, 0]
+    let world = seized(short_buyer, 4_700, take_security());
+    assert_eq!(holding(&world, POOR, cea()).pending_in, Quantity(0));
+    assert_eq!(available(&seized(short_seller, 4_000, take_proceeds(ABC)), POOR), 0);
+}
+
+#[test]
+fn officers_set_the_price_with_a_previous_close() {
+    let it = Checked::new(market())
+        .day("2021-12-16", &[listed(1, 4_400)], DayState::Final)
+        .day("2021-12-17", &[], DayState::Final)
+        .day("2021-12-20", &[], DayState::Open);
+    let (date, instrument, price, document) = (monday(), cea(), Price(6_000), document());
+    assert_band_around(
+        &it.after([Command::SetPreviousClose { date, instrument, price, document }]),
+        6_000,
     );
 }

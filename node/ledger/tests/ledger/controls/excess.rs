@@ -18,7 +18,7 @@ pub(crate) fn return_excess(surrender: u64, tonnes: i64) -> Command {
 
 #[test]
 fn exactly_the_excess_goes_back_and_the_year_stays_met() {
-    let mut it = Checked::new(basic(surrendered())).on("2022-01-10");
+    let mut it = Checked::new(surrendered()).on("2022-01-10");
     assert_rejected(&mut it, OFFICER, return_excess(1, 1), TOO_MUCH);
     it.play(correct(1, 100));
     assert_rejected(&mut it, OFFICER, return_excess(1, 901), TOO_MUCH);
@@ -35,7 +35,7 @@ fn exactly_the_excess_goes_back_and_the_year_stays_met() {
 fn a_helpers_allowances_go_back_to_the_helper_up_to_what_it_gave() {
     let help = [issue_of(BUYER, cea(), 100), ask_help(SELLER, BUYER), give_help(BUYER, 1)];
     let own = [approve(hubei(), 1), apply(900), approve(hubei(), 2), correct(1, 0)];
-    let mut it = Checked::new(basic(owing().after(help).after(own)));
+    let mut it = Checked::new(owing().after(help).after(own));
     assert_rejected(&mut it, OFFICER, return_excess(1, 101), TOO_MUCH);
     it.play(return_excess(1, 100));
     assert_eq!(holding(&it.world, BUYER, cea()).registered, Quantity(100));
@@ -44,7 +44,7 @@ fn a_helpers_allowances_go_back_to_the_helper_up_to_what_it_gave() {
 #[test]
 fn only_a_positive_part_of_an_approved_surrender_goes_back() {
     let before = [apply(500), approve(hubei(), 1), apply(500), correct(1, 0)];
-    let mut it = Checked::new(basic(owing().after(before)));
+    let mut it = Checked::new(owing().after(before));
     for surrender in [2, 3] {
         let expected = (Reason::NotSurrendered, "surrender_id");
         assert_rejected(&mut it, OFFICER, return_excess(surrender, 1), expected);
@@ -54,7 +54,7 @@ fn only_a_positive_part_of_an_approved_surrender_goes_back() {
 
 #[test]
 fn a_return_never_makes_a_punctual_firm_late() {
-    let it = Checked::new(basic(surrendered())).on("2022-01-10");
+    let it = Checked::new(surrendered()).on("2022-01-10");
     let mut it = it.after([correct(1, 1_500), apply(500), approve(hubei(), 2), correct(2, 900)]);
     let expected = (Reason::DeadlineMissed, "surrender_id");
     assert_rejected(&mut it, OFFICER, return_excess(1, 101), expected);

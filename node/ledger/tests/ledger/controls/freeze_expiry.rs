@@ -10,11 +10,11 @@ use crate::fixture::*;
 use crate::freeze::lift;
 use crate::pledge;
 
-pub(super) fn until(target: FreezeTarget, last_day: &str) -> Command {
+pub(crate) fn until(target: FreezeTarget, last_day: &str) -> Command {
     impose_with(target, false, Some(last_day))
 }
 
-pub(super) fn renew(freeze: u64, last_day: &str) -> Command {
+pub(crate) fn renew(freeze: u64, last_day: &str) -> Command {
     let (freeze, expires_on) = (FreezeId(freeze), date(last_day));
     Command::Freeze(FreezeCommand::Renew { freeze, expires_on, document: document() })
 }
@@ -28,7 +28,7 @@ fn a_renewal_gives_a_last_day_to_a_freeze_without_one() {
 #[test]
 fn a_freeze_ends_at_the_midnight_after_its_last_day() {
     let orders = [until(tonnes(700), "2021-12-20"), until(money(300), "2021-12-20")];
-    let it = Checked::new(version_13(defendant())).after(orders);
+    let it = Checked::new(defendant()).after(orders);
     assert_eq!(it.world.ledger.next_due(), Some(calendar::beijing_midnight(date("2021-12-21"))));
     let it = it.on("2021-12-20").later(8 * HOUR_MS - 1).after([Command::ExpireDue]);
     assert_eq!((positions(&it), cash_at(&it, POOR, ICBC)), ([0, 300, 700], [700, 300]));
@@ -41,7 +41,7 @@ fn a_freeze_ends_at_the_midnight_after_its_last_day() {
 #[test]
 fn freezes_expire_in_the_order_of_their_last_days_and_numbers() {
     let orders = ["2021-12-21", "2021-12-20", "2021-12-20"].map(|day| until(tonnes(1), day));
-    let mut it = Checked::new(version_13(defendant())).after(orders).on("2021-12-22");
+    let mut it = Checked::new(defendant()).after(orders).on("2021-12-22");
     let expired = |id| {
         EventKind::Freeze(FreezeEvent::FreezeExpired {
             freeze: FreezeId(id),
@@ -55,7 +55,7 @@ fn freezes_expire_in_the_order_of_their_last_days_and_numbers() {
 #[test]
 fn a_renewed_freeze_keeps_its_rank_until_its_new_last_day() {
     let orders = [until(tonnes(1_000), "2021-12-20"), queue(tonnes(400)), renew(1, "2022-06-30")];
-    let it = Checked::new(version_13(defendant())).after(orders);
+    let it = Checked::new(defendant()).after(orders);
     let it = it.on("2022-06-30").after([Command::ExpireDue]);
     assert_eq!(ranks(&it), [Some((1_000, 0)), Some((0, 400)), None]);
     assert_eq!(
@@ -66,7 +66,7 @@ fn a_renewed_freeze_keeps_its_rank_until_its_new_last_day() {
 
 #[test]
 fn a_last_day_is_from_today_to_1096_days_later() {
-    let mut it = Checked::new(version_13(defendant())).after([impose(tonnes(1))]);
+    let mut it = Checked::new(defendant()).after([impose(tonnes(1))]);
     for (wrong, right) in [("2021-12-15", "2021-12-16"), ("2024-12-17", "2024-12-16")] {
         for command in [until(tonnes(1), wrong), renew(1, wrong)] {
             assert_rejected(&mut it, OFFICER, command, (Reason::OutOfRange, "expires_on_date"));
@@ -79,7 +79,7 @@ fn a_last_day_is_from_today_to_1096_days_later() {
 #[test]
 fn a_freeze_that_has_ended_is_neither_renewed_nor_due() {
     for end in [lift(1), Command::ExpireDue] {
-        let it = Checked::new(version_13(defendant())).after([until(tonnes(1), "2021-12-16")]);
+        let it = Checked::new(defendant()).after([until(tonnes(1), "2021-12-16")]);
         let mut it = it.on("2021-12-17").after([end]);
         assert_eq!(it.world.ledger.next_due(), None);
         assert_rejected(
@@ -94,7 +94,7 @@ fn a_freeze_that_has_ended_is_neither_renewed_nor_due() {
 #[test]
 fn the_stay_of_a_pledge_ends_with_its_freeze() {
     let stay = until(FreezeTarget::Pledge { pledge: PledgeId(1) }, "2021-12-16");
-    let it = Checked::new(version_13(pledge::active())).after([stay]);
+    let it = Checked::new(pledge::active()).after([stay]);
     let stays = |it: &Checked| it.world.ledger.pledge(PledgeId(1)).unwrap().stays;
     assert_eq!(stays(&it), 1);
     assert_eq!(stays(&it.on("2021-12-17").after([Command::ExpireDue])), 0);

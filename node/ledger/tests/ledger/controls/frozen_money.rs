@@ -5,17 +5,17 @@ use registry_ledger::history::Source as _;
 use registry_ledger::journal::{EventKind, FreezeEvent, Subject};
 use registry_ledger::{BankId, Command, Fen, FreezeCommand, FreezeId, FreezeTarget, Reason};
 
-use super::banks::difference;
-use super::court_queue::{defendant, tonnes};
-use super::freeze_expiry::until;
-use super::{assert_rejected, cash_at, document, versions_12_and_13};
+use super::{assert_rejected, cash_at, document};
 use crate::cash::fee;
+use crate::controls::banks::difference;
+use crate::controls::court_queue::{defendant, tonnes};
+use crate::controls::freeze_expiry::until;
 use crate::fixture::*;
 use crate::freeze::{execute, lift};
 
 const TOO_LITTLE: (Reason, &str) = (Reason::InsufficientCash, "amount_yuan");
 
-pub(super) fn money(fen: i64) -> FreezeTarget {
+pub(crate) fn money(fen: i64) -> FreezeTarget {
     FreezeTarget::Money { account: POOR, bank: ICBC, amount: Fen(fen) }
 }
 
@@ -30,7 +30,7 @@ pub(crate) fn pay(freeze: u64, fen: i64) -> Command {
 }
 
 fn frozen() -> Checked {
-    Checked::new(version_13(defendant())).after([impose(money(700))])
+    Checked::new(defendant()).after([impose(money(700))])
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn only_the_frozen_amount_cannot_be_spent() {
     let mut it = frozen();
     assert_eq!(cash_at(&it, POOR, ICBC), [300, 700]);
     for spending in [withdraw(POOR, ICBC, Fen(301)), fee(POOR, ICBC, Fen(301))] {
-        assert_rejected(&mut it, OFFICER, spending, TOO_LITTLE);
+        assert_eq!(why(&it.refused(spending)), TOO_LITTLE);
     }
     let it = it.after([withdraw(POOR, ICBC, Fen(300)), lift(1)]);
     assert_eq!(cash_at(&it, POOR, ICBC), [700, 300]);
@@ -109,14 +109,14 @@ fn notices(it: &mut Checked, command: Command) -> [Vec<EventKind>; 2] {
 }
 
 #[test]
-fn each_bank_learns_of_its_held_withdrawal_from_version_13_on() {
-    let _rules = pin_rules(12);
-    let [old, new] = versions_12_and_13(withdrawing()).map(|mut it| notices(&mut it, freeze(POOR)));
+fn each_bank_learns_of_its_held_withdrawal() {
+    let mut it = Checked::new(withdrawing());
+    let found = notices(&mut it, freeze(POOR));
     let held = |(withdrawal, bank)| {
         vec![EventKind::Freeze(FreezeEvent::WithdrawalHeld { withdrawal, account: POOR, bank })]
     };
-    assert_eq!(old, [[], []]);
-    assert_eq!(new, [(1, ICBC), (3, ABC)].map(held));
+
+    assert_eq!(found, [(1, ICBC), (3, ABC)].map(held));
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_withdrawal_resumes_only_when_the_last_freeze_of_the_account_ends() {
         vec![EventKind::Freeze(FreezeEvent::WithdrawalResumed { withdrawal, account: POOR, bank })]
     };
     for end in [lift(2), Command::ExpireDue] {
-        let mut it = Checked::new(version_13(withdrawing())).after([freeze(POOR)]);
+        let mut it = Checked::new(withdrawing()).after([freeze(POOR)]);
         let second = until(FreezeTarget::Account { account: POOR }, "2021-12-16");
         for silent in [second, impose(tonnes(1)), lift(1)] {
             assert_eq!(notices(&mut it, silent), [[], []]);

@@ -1,5 +1,5 @@
-//! Since version 16, payment instructions follow the postings, and a bank's balance includes only
-//! the interbank amounts that are instructed.
+//! Payment instructions follow the postings, and a bank's balance includes only the interbank
+//! amounts that are instructed.
 
 use registry_ledger::{Command, ControlPayments, DayState, Fen, FreezeTarget, RepoTerms};
 
@@ -12,33 +12,36 @@ use crate::fixture::*;
 use crate::{pledge, repo};
 
 /// Firm 2 at bank 102 pays 4,000 yuan to firm 1 at bank 103.
-fn open_repo() -> [Command; 2] {
+pub(crate) fn open_repo() -> [Command; 2] {
     [repo::propose_for(repo::terms(), HOUR_MS), repo::accept(1, BUYER)]
 }
 
 /// Returns the fen that bank 103, which has no deposits, had to hold at the end of a day.
-fn received(it: &mut Checked, day: &str) -> i64 {
+pub(crate) fn received(it: &mut Checked, day: &str) -> i64 {
     -difference(it, ABC, day, 0)
 }
 
 #[test]
 fn the_reserve_pays_on_the_day_of_the_trade_and_is_repaid_on_the_next_day() {
-    let [old, new] = versions_15_and_16(|| short_buyer(600)).map(|it| {
-        let it = it.after([cover(1), deposit(POOR, 50), repay(POOR, ICBC, Fen(50))]);
-        let it = it.until(DayState::Final).day("2021-12-17", &[], DayState::Final);
-        ["2021-12-16", "2021-12-17"].map(|day| instructed(&it, day, ICBC))
-    });
-    assert_eq!(old, [vec![(3, -TRADE_FEN)], vec![]]);
-    assert_eq!(new, [[(0, -430_000), (3, -600)], [(0, 50), (3, -50)]]);
+    let it = Checked::new(short_buyer(600)).after([
+        cover(1),
+        deposit(POOR, 50),
+        repay(POOR, ICBC, Fen(50)),
+    ]);
+    let it = it.until(DayState::Final).day("2021-12-17", &[], DayState::Final);
+    let lines = ["2021-12-16", "2021-12-17"].map(|day| instructed(&it, day, ICBC));
+
+    assert_eq!(lines, [[(0, -430_000), (3, -600)], [(0, 50), (3, -50)]]);
 }
 
 #[test]
 fn the_pledgee_receives_its_share_of_a_forced_sale() {
-    let [old, new] = versions_15_and_16(pledge::enforcing)
-        .map(|it| it.after([pledge::sell(pledge::sale(1, 488))]).until(DayState::Final));
-    assert_eq!(instructed(&old, "2022-10-12", ICBC), [(1, 2_101_328), (2, -2_101_328)]);
-    assert_eq!(instructed(&new, "2022-10-12", ICBC), [(0, 2_100_000), (1, 1_328), (2, -2_101_328)]);
-    let all = new.world.ledger.payment_instructions(date("2022-10-12"), ICBC).unwrap();
+    let it = Checked::new(pledge::enforcing())
+        .after([pledge::sell(pledge::sale(1, 488))])
+        .until(DayState::Final);
+
+    assert_eq!(instructed(&it, "2022-10-12", ICBC), [(0, 2_100_000), (1, 1_328), (2, -2_101_328)]);
+    let all = it.world.ledger.payment_instructions(date("2022-10-12"), ICBC).unwrap();
     let controls = ControlPayments { reserve: Fen(0), proceeds: Fen(pledge::CLAIM) };
     assert_eq!((all.controls, all.interbank), (controls, Fen(0)));
 }
@@ -74,13 +77,12 @@ fn a_line_remains_when_its_payments_cancel_out() {
 
 #[test]
 fn a_repo_after_the_delivery_counts_for_the_banks_with_the_next_delivery() {
-    let balances = versions_15_and_16(market).map(|it| {
-        let mut it = it.day("2021-12-16", &[trade(1)], DayState::Final).after(open_repo());
-        let evening = received(&mut it, "2021-12-16");
-        let mut it = it.day("2021-12-17", &[], DayState::Delivered);
-        [evening, received(&mut it, "2021-12-16"), received(&mut it, "2021-12-17")]
-    });
-    assert_eq!(balances, [[830_600; 3], [TRADE_FEN, TRADE_FEN, 830_600]]);
+    let mut it =
+        Checked::new(market()).day("2021-12-16", &[trade(1)], DayState::Final).after(open_repo());
+    let evening = received(&mut it, "2021-12-16");
+    let mut it = it.day("2021-12-17", &[], DayState::Delivered);
+    let balances = [evening, received(&mut it, "2021-12-16"), received(&mut it, "2021-12-17")];
+    assert_eq!(balances, [TRADE_FEN, TRADE_FEN, 830_600]);
 }
 
 #[test]
@@ -105,21 +107,6 @@ fn a_held_trade_counts_when_it_settles_without_instructing_other_payments() {
     }
     let mut failed = Checked::new(overdue([], &[purchase(1)])).after([fail(&[1])]);
     assert_eq!(received(&mut failed, "2021-12-16"), 0);
-}
-
-#[test]
-fn activating_version_16_changes_no_balance_and_loses_no_pending_instruction() {
-    let traded = || market().day("2021-12-16", &[trade(1)], DayState::Final).after(open_repo());
-    for mut it in versions_15_and_16(traded) {
-        assert_eq!(received(&mut it, "2021-12-16"), 830_600);
-        assert_eq!(difference(&mut it, ICBC, "2021-12-16", MONEY.0 - 830_600), 0);
-        let it = it.after([repo::propose_for(repo::terms(), HOUR_MS), repo::accept(2, BUYER)]);
-        let mut it = it.day("2021-12-17", &[], DayState::Final);
-        assert_eq!(instructed(&it, "2021-12-17", ABC), [(1, 800_000)]);
-        assert_eq!(received(&mut it, "2021-12-17"), 1_230_600);
-        let has_new_records = (95..=105).any(|kind| has_record(&it.world, kind));
-        assert_eq!(has_new_records, it.world.ledger.rules_version() == 16);
-    }
 }
 
 #[test]

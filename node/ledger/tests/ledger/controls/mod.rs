@@ -1,93 +1,77 @@
-//! The financial controls since version 12 of the rules. A stricter procedure is tested under
-//! `basic` and `strict` side by side, and a correction under its version and the previous one.
+//! The financial controls, and the commands that correct mistakes.
 //!
 //! Commands run through [`Checked`]. It asserts after each command that a rejection changed
 //! nothing, that the invariants hold, and that a ledger loaded from its records responds alike.
 
-mod banks;
+pub(crate) mod banks;
 mod carry_over;
 mod closure;
-mod court_queue;
-mod cover;
-mod days;
+pub(crate) mod court_queue;
+pub(crate) mod cover;
+pub(crate) mod days;
 mod debtors;
-mod delays;
-mod delivered_price;
-mod documents;
+pub(crate) mod defaults;
+pub(crate) mod delays;
+pub(crate) mod delivered_price;
+pub(crate) mod documents;
 pub(crate) mod excess;
-mod extra;
-mod freeze_expiry;
-mod frozen_money;
-mod golden;
-mod golden_courts_and_claims;
+pub(crate) mod freeze_expiry;
+pub(crate) mod frozen_money;
 mod immediate_trades;
-mod instructions;
-mod locked_proceeds;
+pub(crate) mod instructions;
+pub(crate) mod locked_proceeds;
 mod overlapping_grace;
 mod parameter_checks;
-mod past_reports;
-mod pending_recalls;
-mod persons;
-mod pledges;
+pub(crate) mod past_reports;
+pub(crate) mod pending_recalls;
+pub(crate) mod persons;
+pub(crate) mod pledges;
 mod procedures;
 mod public_totals;
-mod punctuality;
-mod repos;
-mod reversals;
-mod sectors;
+pub(crate) mod punctuality;
+pub(crate) mod repos;
+pub(crate) mod reversals;
+mod safeguards;
+pub(crate) mod sectors;
 mod time_setback;
-mod trade_reversals;
+pub(crate) mod trade_reversals;
 
 use registry_ledger::{
-    AccountId, BankId, Command, ControlsCommand, FINANCIAL_CONTROLS, Fen, PROOFS,
-    ParameterName as Name, Reason, Receipt, Reversible, Scope,
+    AccountId, BankId, Command, ControlsCommand, Fen, ParameterName as Name, Reason, Receipt,
+    Reversible, Scope,
 };
+
+use crate::cash::{self, fee, fund};
+use crate::compliance::cancel;
+use crate::default::overdue;
+use crate::fixture::*;
 
 pub(crate) use self::court_queue::impose_with;
 pub(crate) use self::frozen_money::pay as pay_frozen_money;
 pub(crate) use self::pending_recalls::set_pending as set_pending_recall;
 pub(crate) use self::reversals::reversal_of;
 pub(crate) use self::trade_reversals::reverse_trade;
-use crate::cash::{self, fee, fund};
-use crate::compliance::cancel;
-use crate::default::overdue;
-use crate::fixture::*;
-
-fn versions_12_and_13(world: World) -> [Checked; 2] {
-    [exactly(FINANCIAL_CONTROLS, world.clone()), version_13(world)].map(Checked::new)
-}
-
-/// The world under `strict` of version 12, `basic` of version 13 and `strict` of version 13.
-fn three_regimes(world: World) -> [Checked; 3] {
-    let old = strict(exactly(FINANCIAL_CONTROLS, world.clone()));
-    [old, version_13(world.clone()), strict_13(world)].map(Checked::new)
-}
-
-/// The world under versions 11 and 12 of the rules.
-fn both_versions(world: World) -> [Checked; 2] {
-    [exactly(PROOFS, world.clone()), basic(world)].map(Checked::new)
-}
-
-/// The world under `basic` and `strict`.
-fn both_modes(world: World) -> [Checked; 2] {
-    [basic(world.clone()), strict(world)].map(Checked::new)
-}
 
 #[track_caller]
-fn assert_accepted(it: &mut Checked, actor: &str, command: Command) {
+pub(crate) fn assert_accepted(it: &mut Checked, actor: &str, command: Command) {
     let outcome = it.outcome(actor, command.clone());
     assert!(outcome.is_ok(), "{command:?}: {outcome:?}");
 }
 
 #[track_caller]
-fn assert_rejected(it: &mut Checked, actor: &str, command: Command, expected: (Reason, &str)) {
+pub(crate) fn assert_rejected(
+    it: &mut Checked,
+    actor: &str,
+    command: Command,
+    expected: (Reason, &str),
+) {
     let outcome = it.outcome(actor, command.clone());
     assert_eq!(outcome.as_ref().map_err(why), Err(expected), "{command:?}");
 }
 
 /// Asserts that the first world accepts a command and the second rejects it. Returns the second.
 #[track_caller]
-fn assert_newly_rejected(
+fn assert_only_second_rejects(
     [mut before, mut after]: [Checked; 2],
     actor: &str,
     command: Command,
@@ -98,27 +82,27 @@ fn assert_newly_rejected(
     after
 }
 
-/// Asserts that only `strict` of version 13 rejects a command. Returns that world.
+/// Asserts that a world rejects a command. Returns that world.
 #[track_caller]
-fn assert_strict_since_13(
+pub(crate) fn assert_rejects(
     world: World,
     actor: &str,
     command: Command,
     expected: (Reason, &str),
 ) -> Checked {
-    let [mut old, basic, strict] = three_regimes(world);
-    assert_accepted(&mut old, actor, command.clone());
-    assert_newly_rejected([basic, strict], actor, command, expected)
+    let mut it = Checked::new(world);
+    assert_rejected(&mut it, actor, command, expected);
+    it
 }
 
 /// Proposes a command, and returns its approval.
-fn proposed(it: &mut Checked, maker: &str, command: Command) -> Command {
+pub(crate) fn proposed(it: &mut Checked, maker: &str, command: Command) -> Command {
     let outcome = it.outcome(maker, propose(&command));
     let Ok(Receipt::Proposed { proposal, .. }) = outcome else { panic!("{outcome:?}") };
     Command::Approve(approval(proposal, command))
 }
 
-fn next_event(world: &World) -> u64 {
+pub(crate) fn next_event(world: &World) -> u64 {
     let mut ledger = world.ledger.clone();
     ledger.seal();
     ledger.journal().leaves() + 1
@@ -134,10 +118,6 @@ pub(crate) fn document() -> String {
     "ruling 9".to_owned()
 }
 
-pub(crate) fn order_of_officers(command: Command) -> Command {
-    Command::Controls(ControlsCommand::Order(Box::new(command)))
-}
-
 fn set_for_year(name: Name, of: u32, value: &str) -> Command {
     set_for(name, Scope::Year(year(of)), value, None)
 }
@@ -151,30 +131,29 @@ pub(crate) fn reverse(event: u64, original: Reversible) -> Command {
     })
 }
 
-fn reverse_deposit(event: u64, account: AccountId, fen: i64) -> Command {
+pub(crate) fn reverse_deposit(event: u64, account: AccountId, fen: i64) -> Command {
     reverse(event, Reversible::Deposit { account, bank: ICBC, amount: Fen(fen) })
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::SecondOfficerNeeded, "", || (strict(market()), fee(BUYER, ICBC, Fen(1)))),
-    (Reason::BankMustConfirm, "bank_id", || (strict(market()), payment("1", deposit(POOR, 1)))),
+    (Reason::SecondOfficerNeeded, "", || (market(), fee(BUYER, ICBC, Fen(1)))),
+    (Reason::BankMustConfirm, "bank_id", || (market(), payment("1", deposit(POOR, 1)))),
     (Reason::CoverLimit, "trade_number", || {
-        let world = strict(overdue([fund(ICBC, Fen(430_600))], &[purchase(1)]));
+        let world = overdue([fund(ICBC, Fen(430_600))], &[purchase(1)]);
         (world.after([set(Name::CoverLimit, "0")]), cash::cover(1))
     }),
     (Reason::DocumentUsed, "document", || {
-        (strict(market()).after([issue_of(POOR, cea(), 1)]), issue_of(POOR, cea(), 1))
+        (market().after([issue_of(POOR, cea(), 1)]), issue_of(POOR, cea(), 1))
     }),
-    (Reason::NotReversible, "event", || (basic(market()), reverse_deposit(0, BUYER, 1))),
+    (Reason::NotReversible, "event", || (market(), reverse_deposit(0, BUYER, 1))),
     (Reason::AlreadyReversed, "event", || {
-        (basic(market()).after([reverse_deposit(1, BUYER, 1)]), reverse_deposit(1, BUYER, 1))
+        (market().after([reverse_deposit(1, BUYER, 1)]), reverse_deposit(1, BUYER, 1))
     }),
     (Reason::RecallPending, "account_id", || {
-        let world =
-            version_13(market()).after([issue_of(POOR, cea(), 1), set_pending_recall(POOR, 1)]);
+        let world = market().after([issue_of(POOR, cea(), 1), set_pending_recall(POOR, 1)]);
         (world, cancel(POOR, cea(), 1))
     }),
     (Reason::Implausible, "value", || {
-        (basic(market()), set_for_year(Name::SurrenderDeadline, 2025, "2016-12-31"))
+        (market(), set_for_year(Name::SurrenderDeadline, 2025, "2016-12-31"))
     }),
 ];

@@ -2,7 +2,7 @@
 
 use registry_ledger::{Command, ParameterName as Name, Reason, Scope};
 
-use super::{assert_newly_rejected, both_modes, both_versions, set_for_year};
+use super::{assert_rejects, set_for_year};
 use crate::compliance::record;
 use crate::fixture::*;
 
@@ -14,7 +14,6 @@ fn closed_days(of: u32, days: &str, from: &str) -> Command {
 
 #[test]
 fn a_date_is_rejected_from_the_first_day_that_contradicts_another() {
-    let _rules = pin_rules(11);
     // For 2025, sales count from 1 January 2024 to the cut-off on 31 December 2025.
     let cases = [
         (Name::SurrenderDeadline, "2025-12-31", "2026-01-01"),
@@ -24,35 +23,32 @@ fn a_date_is_rejected_from_the_first_day_that_contradicts_another() {
     ];
     for (name, wrong, right) in cases {
         let wrong = set_for_year(name, 2025, wrong);
-        let it = assert_newly_rejected(both_versions(market()), OFFICER, wrong, IMPLAUSIBLE);
+        let it = assert_rejects(market(), OFFICER, wrong, IMPLAUSIBLE);
         it.after([set_for_year(name, 2025, right)]);
     }
 }
 
 #[test]
-fn under_strict_a_deadline_that_binds_firms_does_not_move_into_the_past() {
+fn a_deadline_that_binds_firms_does_not_move_into_the_past() {
     let deadline = |day| set_for_year(Name::SurrenderDeadline, 2020, day);
-    let worlds = both_modes(market().after([record(SELLER, 2020, 1)]));
-    let it = assert_newly_rejected(worlds, OFFICER, deadline("2021-12-15"), IMPLAUSIBLE);
+    let world = market().after([record(SELLER, 2020, 1)]);
+    let it = assert_rejects(world, OFFICER, deadline("2021-12-15"), IMPLAUSIBLE);
     it.after([deadline("2021-12-16")]);
 
-    let [_, without_firms] = both_modes(market());
-    without_firms.after([deadline("2021-12-15")]);
+    Checked::new(market()).after([deadline("2021-12-15")]);
 }
 
 #[test]
 fn only_a_leap_year_has_29_february() {
-    let _rules = pin_rules(11);
     let leap_day = |of| closed_days(of, "02-29", "2022-01-01");
-    let it = assert_newly_rejected(both_versions(market()), OFFICER, leap_day(2027), IMPLAUSIBLE);
+    let it = assert_rejects(market(), OFFICER, leap_day(2027), IMPLAUSIBLE);
     it.after([leap_day(2028), closed_days(2027, "02-28..03-01", "2022-01-01")]);
 }
 
 #[test]
 fn a_closed_day_before_its_rows_start_is_rejected_if_it_could_still_open() {
-    let _rules = pin_rules(11);
     let ignored = closed_days(2022, "01-03", "2022-01-04");
-    let it = assert_newly_rejected(both_versions(market()), OFFICER, ignored, IMPLAUSIBLE);
+    let it = assert_rejects(market(), OFFICER, ignored, IMPLAUSIBLE);
     let weekend = closed_days(2022, "01-01..01-02", "2022-01-04");
     let past = closed_days(2021, "10-01", "2021-12-20");
     it.after([weekend, past, closed_days(2022, "01-03", "2022-01-03")]);
@@ -62,6 +58,6 @@ fn a_closed_day_before_its_rows_start_is_rejected_if_it_could_still_open() {
 fn a_year_has_a_calendar_once_a_holiday_or_a_row_is_entered() {
     let entered =
         [Command::SetHolidays(vec![date("2022-01-03")]), closed_days(2023, "01-02", "2023-01-01")];
-    let world = basic(market()).after(entered);
+    let world = market().after(entered);
     assert_eq!([2022, 2023, 2024].map(|of| world.ledger.has_calendar(of)), [true, true, false]);
 }

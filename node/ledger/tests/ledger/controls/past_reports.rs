@@ -24,7 +24,11 @@ use crate::holder::transfer;
 const KINDS: usize = 12;
 
 /// Reads a whole report in pages of two firms.
-fn report(it: &Checked, province: Option<ProvinceCode>, date: Date) -> Vec<YearReportRow> {
+pub(crate) fn report(
+    it: &Checked,
+    province: Option<ProvinceCode>,
+    date: Date,
+) -> Vec<YearReportRow> {
     let (mut rows, mut next) = (Vec::new(), Some(AccountId(0)));
     while let Some(after) = next {
         let query = YearReportQuery { year: year(2020), date, province, after, limit: 2 };
@@ -35,7 +39,7 @@ fn report(it: &Checked, province: Option<ProvinceCode>, date: Date) -> Vec<YearR
     rows
 }
 
-fn reports(it: &Checked, date: Date) -> [Vec<YearReportRow>; 3] {
+pub(crate) fn reports(it: &Checked, date: Date) -> [Vec<YearReportRow>; 3] {
     [None, Some(hubei()), Some(shanghai())].map(|province| report(it, province, date))
 }
 
@@ -43,7 +47,7 @@ fn arrears(it: &Checked, account: AccountId, day: &str) -> i64 {
     it.world.ledger.year_as_of(account, year(2020), date(day)).arrears.0
 }
 
-fn rename(account: AccountId, name: String) -> Command {
+pub(crate) fn rename(account: AccountId, name: String) -> Command {
     Command::ChangeAccount { account, name: Some(name), uscc: None, document: document() }
 }
 
@@ -55,13 +59,7 @@ fn random_command(it: &Checked, random: &mut Random, kind: usize) -> Option<Comm
     let (any, tonnes) = (random.pick(&[firm, POOR]), random.pick(&[10, 50, 100]));
     Some(match kind {
         0 => rename(any, format!("Firm {}", random.below(1_000))),
-        1 => {
-            // Before version 16, only a firm's entries show that it once belonged to a province.
-            let there = EntryFilter { account: Some(any), province: ledger.province_of(any) };
-            let leaves_trace =
-                ledger.rules_version() >= 16 || !ledger.emissions_after(there, 0, 1).is_empty();
-            leaves_trace.then_some(assign(any, random.pick(&[hubei(), shanghai()])))?
-        }
+        1 => assign(any, random.pick(&[hubei(), shanghai()])),
         2 => set_sectors(any, &[random.pick(&[Sector::Power, Sector::Steel])]),
         3 => transfer(Merger, [SELLER, BUYER], ledger.province_of(SELLER), Some(BUYER)),
         4 => correct(ledger.obligation(firm, year(2020), None).ok()?.emissions, tonnes * 3),
@@ -92,7 +90,7 @@ fn run_day(
     for _ in 0..6 {
         let (kind, event) = (random.below(KINDS), next_event(&it.world));
         let Some(command) = random_command(it, random, kind) else { continue };
-        if it.outcome(OFFICER, command).is_ok() {
+        if it.attempt(command).is_ok() {
             accepted.insert(kind);
             if matches!(kind, 7 | 9) {
                 let events = (event..next_event(&it.world)).map(|number| it.event(number).unwrap());
@@ -107,7 +105,7 @@ fn a_report_about_an_ended_date_is_identical_after_any_later_commands() {
     let mut accepted = BTreeSet::new();
     for seed in 0..16 {
         let (mut random, mut reversals, mut filed) = (Random(seed), Vec::new(), Vec::new());
-        let world = built_under(random.pick(&[15, 16]), || undelivered(100));
+        let world = undelivered(100);
         let world = world.after([issue_of(SELLER, cea(), 9_000), record(SELLER, 2020, 300)]);
         let world =
             world.after([record(POOR, 2020, 5), apply(200), approve(hubei(), 1), apply(100)]);
@@ -118,15 +116,13 @@ fn a_report_about_an_ended_date_is_identical_after_any_later_commands() {
             if day == delivery {
                 it = it.until(DayState::Final);
             }
-            if day == 5 && it.world.ledger.rules_version() == 15 {
-                it.play(activation(16));
-            }
+
             run_day(&mut it, &mut random, &mut accepted, &mut reversals);
             filed.push((date(&text), reports(&it, date(&text))));
             for (of, expected) in &filed {
                 assert_eq!(reports(&it, *of), *expected, "seed {seed}: {of} on {text}");
             }
-            for firm in [SELLER, BUYER].into_iter().filter(|_| day >= 5) {
+            for firm in [SELLER, BUYER].into_iter() {
                 let is_published = obligation_status(&it, firm, &text) == InArrears;
                 assert_eq!(arrears(&it, firm, &text) > 0, is_published, "seed {seed}: {text}");
             }
@@ -136,15 +132,14 @@ fn a_report_about_an_ended_date_is_identical_after_any_later_commands() {
 }
 
 #[test]
-fn the_journal_restores_names_provinces_and_returns_under_both_versions() {
-    for it in versions_15_and_16(surrendered) {
-        let filed = reports(&it, date("2021-12-16"));
-        let it = it.on("2022-01-10").after([correct(1, 100), return_excess(1, 900)]);
-        let it = it.after([rename(SELLER, "New".to_owned()), assign(SELLER, shanghai())]);
-        let it = it.after([open_account(6), assign(AccountId(6), hubei())]);
-        assert_eq!(reports(&it, date("2021-12-16")), filed);
-        assert_eq!(report(&it, Some(shanghai()), date("2022-01-10"))[0].firm.name, "New");
-    }
+fn the_journal_restores_names_provinces_and_returns() {
+    let it = Checked::new(surrendered());
+    let filed = reports(&it, date("2021-12-16"));
+    let it = it.on("2022-01-10").after([correct(1, 100), return_excess(1, 900)]);
+    let it = it.after([rename(SELLER, "New".to_owned()), assign(SELLER, shanghai())]);
+    let it = it.after([open_account(6), assign(AccountId(6), hubei())]);
+    assert_eq!(reports(&it, date("2021-12-16")), filed);
+    assert_eq!(report(&it, Some(shanghai()), date("2022-01-10"))[0].firm.name, "New");
 }
 
 #[test]
@@ -186,8 +181,7 @@ fn a_reversed_purchase_still_excuses_the_firm_in_earlier_reports() {
 
 #[test]
 fn a_punctual_application_is_not_in_arrears() {
-    let both = versions_15_and_16(|| owing().after([apply(900)]));
-    assert_eq!(both.map(|it| arrears(&it, SELLER, "2022-01-01")), [1_000, 100]);
+    assert_eq!(arrears(&Checked::new(owing()).after([apply(900)]), SELLER, "2022-01-01"), 100);
 }
 
 #[test]
@@ -195,23 +189,20 @@ fn a_late_allocation_excuses_its_tonnes_for_one_grace_period() {
     for (tonnes, day, expected) in
         [(500, "2022-02-09", Met), (500, "2022-02-10", MetLate), (499, "2022-01-10", MetLate)]
     {
-        let statuses =
-            versions_15_and_16(|| owing().after([apply(500), approve(hubei(), 1)])).map(|it| {
-                let it = it.on("2022-01-10").after([allocate(SELLER, tonnes)]);
-                status(&it.on(day).after([apply(500), approve(hubei(), 2)]), "2022-03-01")
-            });
-        assert_eq!(statuses, [MetLate, expected]);
+        let it = Checked::new(owing().after([apply(500), approve(hubei(), 1)]))
+            .on("2022-01-10")
+            .after([allocate(SELLER, tonnes)]);
+        let found = status(&it.on(day).after([apply(500), approve(hubei(), 2)]), "2022-03-01");
+        assert_eq!(found, expected);
     }
 }
 
 #[test]
 fn a_correction_belongs_to_the_firms_new_province() {
-    let listed = versions_15_and_16(owing).map(|it| {
-        let it = it.after([assign(SELLER, shanghai()), correct(1, 900)]);
-        let filter = EntryFilter { account: None, province: Some(shanghai()) };
-        it.world.ledger.emissions_after(filter, 0, 9).len()
-    });
-    assert_eq!(listed, [0, 1]);
+    let it = Checked::new(owing()).after([assign(SELLER, shanghai()), correct(1, 900)]);
+    let filter = EntryFilter { account: None, province: Some(shanghai()) };
+    let listed = it.world.ledger.emissions_after(filter, 0, 9).len();
+    assert_eq!(listed, 1);
 }
 
 /// Returns a market in which the purchase of 31 December was delivered on 4 January. The buyer has
@@ -224,7 +215,7 @@ fn delivered_late() -> World {
 #[test]
 fn former_delays_have_fixed_bytes_and_follow_a_setback() {
     // The next trading day is 3 January. The buyer had bought 100 t from the seller.
-    let golden = "10 01 013488c7 01 0134661f 013488c8 02 02 0134661f c801 01 0134661f c701";
+    let golden = "11 01 013488c7 01 0134661f 013488c8 02 02 0134661f c801 01 0134661f c701";
     let mut world = delivered_late().on("2022-01-20").after([reverse_trade("2021-12-31", 1)]);
     assert_record(&mut world, "75 013488d8", golden);
 

@@ -5,7 +5,7 @@ use registry_ledger::{
     TradeNumber, TransferCause,
 };
 
-use super::{assert_accepted, assert_newly_rejected, assert_rejected, document};
+use super::{assert_accepted, assert_only_second_rejects, assert_rejected, document};
 use crate::compliance::{apply, cancel, recall, record};
 use crate::default::overdue;
 use crate::fixture::*;
@@ -17,7 +17,7 @@ pub(crate) fn set_pending(account: AccountId, tonnes: i64) -> Command {
     Command::Controls(ControlsCommand::SetPendingRecall { account, instrument, quantity, document })
 }
 
-pub(super) fn pending(it: &Checked) -> Vec<i64> {
+pub(crate) fn pending(it: &Checked) -> Vec<i64> {
     it.world.ledger.pending_recalls_of(SELLER).map(|(_, tonnes)| tonnes.0).collect()
 }
 
@@ -28,7 +28,7 @@ fn holder() -> World {
 
 /// The world without a pending recall of an account, and with one.
 fn without_and_with(world: World, account: AccountId) -> [Checked; 2] {
-    let world = version_13(world);
+    let world = world;
     [world.clone(), world.after([set_pending(account, 400)])].map(Checked::new)
 }
 
@@ -45,15 +45,14 @@ fn recalls_of_the_instrument_reduce_the_claim_down_to_zero() {
 
 #[test]
 fn a_new_quantity_replaces_the_claim_and_zero_ends_it() {
-    let it = Checked::new(version_13(holder()))
-        .after([set_pending(SELLER, 400), set_pending(SELLER, 70)]);
+    let it = Checked::new(holder()).after([set_pending(SELLER, 400), set_pending(SELLER, 70)]);
     assert_eq!(pending(&it), [70]);
     assert!(pending(&it.after([set_pending(SELLER, 0)])).is_empty());
 }
 
 #[test]
 fn a_claim_needs_a_firm_with_a_province_and_a_quantity() {
-    let mut it = Checked::new(version_13(market()));
+    let mut it = Checked::new(market());
     assert_rejected(
         &mut it,
         OFFICER,
@@ -76,8 +75,7 @@ fn a_claim_needs_a_firm_with_a_province_and_a_quantity() {
 }
 
 #[test]
-fn a_claim_blocks_moves_to_trading_offers_gifts_and_repos_before_version_16() {
-    let _rules = pin_rules(15);
+fn an_uncovered_claim_blocks_moves_to_trading_offers_gifts_and_repos() {
     let offer = repo::propose_for(repo::terms(), HOUR_MS);
     let at_one_price = RepoTerms { return_price: repo::terms().opening_price, ..repo::terms() };
     let world = holder().after([record(BUYER, 2020, 100), ask_help(BUYER, SELLER), offer.clone()]);
@@ -97,8 +95,9 @@ fn a_claim_blocks_moves_to_trading_offers_gifts_and_repos_before_version_16() {
         ),
     ];
     for (actor, command, field) in cases {
-        let worlds = without_and_with(world.clone(), SELLER);
-        assert_newly_rejected(worlds, actor, command, (Reason::RecallPending, field));
+        let worlds = [world.clone(), world.clone().after([set_pending(SELLER, 2 * GOODS.0)])]
+            .map(Checked::new);
+        assert_only_second_rejects(worlds, actor, command, (Reason::RecallPending, field));
     }
 }
 
@@ -114,10 +113,11 @@ fn an_earlier_offer_does_not_become_binding_while_a_recall_is_uncovered() {
         (accepted, OFFICER, pledge::activate(2, "filing 1"), "pledge_id"),
     ];
     for (world, actor, command, field) in cases {
-        let registered = holding(&world, SELLER, cea()).registered.0;
-        let worlds = [registered, registered + 1]
+        let held = holding(&world, SELLER, cea());
+        let free = held.registered.0 + held.trading.0;
+        let worlds = [free, free + 1]
             .map(|owed| Checked::new(world.clone().after([set_pending(SELLER, owed)])));
-        assert_newly_rejected(worlds, actor, command, (Reason::RecallPending, field));
+        assert_only_second_rejects(worlds, actor, command, (Reason::RecallPending, field));
     }
 }
 
@@ -143,7 +143,12 @@ fn the_firm_can_still_surrender_and_move_allowances_to_registered() {
 #[test]
 fn an_empty_account_with_a_claim_is_not_closed() {
     let expected = (Reason::AccountInUse, "account_id");
-    assert_newly_rejected(without_and_with(market(), POOR), OFFICER, close(POOR, None), expected);
+    assert_only_second_rejects(
+        without_and_with(market().after([2020, 2021].map(|of| record(POOR, of, 0))), POOR),
+        OFFICER,
+        close(POOR, None),
+        expected,
+    );
 }
 
 #[test]
@@ -157,16 +162,18 @@ fn a_claim_blocks_only_its_own_quantity() {
     for (actor, command) in cases {
         let worlds =
             [4_000, 4_001].map(|owed| Checked::new(holder().after([set_pending(SELLER, owed)])));
-        assert_newly_rejected(worlds, actor, command, (Reason::RecallPending, "account_id"));
+        assert_only_second_rejects(worlds, actor, command, (Reason::RecallPending, "account_id"));
     }
 }
 
 #[test]
 fn a_firm_adds_all_tradable_allowances_to_a_pledge_except_the_recalled_tonne() {
+    let all = holding(&pledge::active(), SELLER, cea()).trading.0;
     let mut it =
         Checked::new(pledge::active().after([assign(SELLER, hubei()), set_pending(SELLER, 1)]));
-    let all = holding(&it.world, SELLER, cea()).trading.0;
-    assert_rejected(&mut it, "firm/1", pledge::add(3, all), (Reason::RecallPending, "account_id"));
+    // The recalled tonne has left the trading position.
+    let too_many = (Reason::InsufficientHolding, "quantity_tco2e");
+    assert_rejected(&mut it, "firm/1", pledge::add(3, all), too_many);
     assert_accepted(&mut it, "firm/1", pledge::add(3, all - 1));
 }
 

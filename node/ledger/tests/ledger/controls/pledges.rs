@@ -6,49 +6,41 @@ use registry_ledger::{
     PledgeCommand, PledgeId, PledgeOffer, PledgeState, Price, Quantity, Reason, Trade,
 };
 
-use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, assert_strict_since_13, both_modes,
-    document, order_of_officers,
-};
+use super::{assert_accepted, assert_rejected, assert_rejects, document};
 use crate::auctions::{announce, bid, notice};
 use crate::fixture::*;
 use crate::pledge::{self, active, after_maturity, offer, offered};
 
 const PLEDGE: PledgeId = PledgeId(1);
-const PRINCIPAL: i64 = 2_000_000;
-const TOO_HIGH: (Reason, &str) = (Reason::ClaimExceeded, "claim_yuan");
-
-fn with_limits(world: World) -> World {
-    basic(world).after([set_limits(SELLER, Some(allowance(10_000, 0)))])
-}
+pub(crate) const PRINCIPAL: i64 = 2_000_000;
+pub(crate) const TOO_HIGH: (Reason, &str) = (Reason::ClaimExceeded, "claim_yuan");
 
 fn offer_up_to(fen: i64) -> PledgeOffer {
     PledgeOffer { ceiling: Some(Fen(fen)), ..offer() }
 }
 
-pub(super) fn set_ceiling(fen: i64) -> Command {
+pub(crate) fn set_ceiling(fen: i64) -> Command {
     let (ceiling, document) = (Fen(fen), document());
     Command::Controls(ControlsCommand::SetPledgeCeiling { pledge: PLEDGE, ceiling, document })
 }
 
-fn claim(fen: i64) -> Command {
+pub(crate) fn claim(fen: i64) -> Command {
     let (claim, evidence_sha256) = (Fen(fen), [9; 32]);
     Command::Pledge(PledgeCommand::Default { pledge: PLEDGE, version: 3, claim, evidence_sha256 })
 }
 
 #[test]
 fn a_new_pledge_states_its_maximum_and_a_day_to_cure() {
-    let worlds = || both_modes(with_limits(pledge::settled()));
-    assert_newly_rejected(
-        worlds(),
+    assert_rejects(
+        pledge::settled(),
         PLEDGOR,
-        offered(offer()),
+        offered(PledgeOffer { ceiling: None, ..offer() }),
         (Reason::FieldMissing, "max_secured_yuan"),
     );
     let mut hasty = offer_up_to(PRINCIPAL);
     hasty.terms.cure_period_ms = DAY_MS - 1;
     let expected = (Reason::OutOfRange, "terms.cure_period_ms");
-    let mut it = assert_newly_rejected(worlds(), PLEDGOR, offered(hasty.clone()), expected);
+    let mut it = assert_rejects(pledge::settled(), PLEDGOR, offered(hasty.clone()), expected);
     hasty.terms.cure_period_ms = DAY_MS;
     assert_accepted(&mut it, PLEDGOR, offered(hasty));
     assert_eq!(it.world.ledger.pledge_view(PLEDGE).unwrap().ceiling, Some(Fen(PRINCIPAL)));
@@ -62,36 +54,17 @@ fn a_maximum_is_at_least_the_principal() {
 }
 
 #[test]
-fn a_stated_maximum_bounds_the_claim_in_both_modes() {
-    let mut world = basic(pledge::settled());
+fn a_stated_maximum_bounds_the_claim() {
+    let mut world = pledge::settled();
     ok_as(&mut world, PLEDGOR, offered(offer_up_to(9_000_000)));
     ok_as(&mut world, PLEDGEE, pledge::accept(1));
-    for mut it in both_modes(after_maturity(world.after([pledge::activate(2, "filing 1")]))) {
-        assert_rejected(&mut it, PLEDGEE, claim(9_000_001), TOO_HIGH);
-        assert_accepted(&mut it, PLEDGEE, claim(9_000_000));
-    }
-}
-
-#[test]
-fn an_older_pledge_secures_twice_its_principal() {
-    let worlds = both_modes(after_maturity(active()));
-    let mut it = assert_newly_rejected(worlds, PLEDGEE, claim(2 * PRINCIPAL + 1), TOO_HIGH);
-    assert_accepted(&mut it, PLEDGEE, claim(2 * PRINCIPAL));
-}
-
-#[test]
-fn two_officers_enter_a_courts_maximum_once() {
-    let mut it = Checked::new(strict(after_maturity(active())));
-    let too_low = (Reason::OutOfRange, "max_secured_yuan");
-    assert_rejected(&mut it, OFFICER, set_ceiling(PRINCIPAL - 1), too_low);
-    it.play(set_ceiling(5_000_000));
-    assert_rejected(&mut it, OFFICER, set_ceiling(6_000_000), (Reason::OutOfRange, "pledge_id"));
-    assert_rejected(&mut it, PLEDGEE, claim(5_000_001), TOO_HIGH);
-    assert_accepted(&mut it, PLEDGEE, claim(5_000_000));
+    let mut it = Checked::new(after_maturity(world.after([pledge::activate(2, "filing 1")])));
+    assert_rejected(&mut it, PLEDGEE, claim(9_000_001), TOO_HIGH);
+    assert_accepted(&mut it, PLEDGEE, claim(9_000_000));
 }
 
 /// A listed trade at 39.00, which is below the pledge's warning price of 40.00.
-pub(super) fn cheap(number: u64, tonnes: i64) -> Trade {
+pub(crate) fn cheap(number: u64, tonnes: i64) -> Trade {
     Trade { price: Price(3_900), quantity: Quantity(tonnes), ..trade(number) }
 }
 
@@ -101,13 +74,12 @@ fn is_called(it: &Checked) -> bool {
 
 #[test]
 fn a_margin_call_needs_the_minimum_volume_of_a_final_day() {
-    for (tonnes, under_strict) in [(999, false), (1_000, true)] {
-        let worlds = both_modes(active())
-            .map(|it| it.day("2021-12-17", &[cheap(1, tonnes)], DayState::Delivered));
-        assert_eq!(worlds.each_ref().map(is_called), [true, false]);
-        assert_eq!(worlds.map(|it| is_called(&it.until(DayState::Final))), [true, under_strict]);
+    for (tonnes, expected) in [(999, false), (1_000, true)] {
+        let it = Checked::new(active()).day("2021-12-17", &[cheap(1, tonnes)], DayState::Delivered);
+        assert!(!is_called(&it));
+        assert_eq!(is_called(&it.until(DayState::Final)), expected);
     }
-    let it = Checked::new(strict(active())).after([set(Name::MarginVolume, "1")]);
+    let it = Checked::new(active()).after([set(Name::MarginVolume, "1")]);
     assert!(is_called(&it.day("2021-12-17", &[cheap(1, 1)], DayState::Final)));
 }
 
@@ -115,18 +87,16 @@ fn a_margin_call_needs_the_minimum_volume_of_a_final_day() {
 fn a_failed_trade_sets_the_close_but_not_the_margin_price() {
     let fair = Trade { quantity: Quantity(1_000), ..trade(2) };
     let trades = [Trade { seller: POOR, ..cheap(1, 99_000) }, fair];
-    let worlds = both_modes(active()).map(|it| {
-        let it = it.day("2021-12-17", &trades, DayState::Delivered).later(WINDOW_MS + 1);
-        let fail = Command::FailHeld { date: date("2021-12-17"), numbers: vec![trades[0].number] };
-        it.after([fail]).until(DayState::Final)
-    });
-    assert_eq!(worlds.each_ref().map(is_called), [true, false]);
-    assert_eq!(worlds.map(|it| it.world.ledger.instruments()[0].last_close), [Price(3_904); 2]);
+    let it = Checked::new(active())
+        .day("2021-12-17", &trades, DayState::Delivered)
+        .with_first_trade_failed();
+    assert!(!is_called(&it));
+    assert_eq!(it.world.ledger.instruments()[0].last_close, Price(3_904));
 }
 
 #[test]
 fn a_changed_pledge_is_checked_against_the_margin_price() {
-    let it = Checked::new(strict(with_limits(active())));
+    let it = Checked::new(active());
     let it = it.day("2021-12-17", &[cheap(1, 1_000)], DayState::Final);
     let thin_rise = Trade { price: Price(4_200), ..cheap(1, 1) };
     let mut it = it.day("2021-12-20", &[thin_rise], DayState::Final);
@@ -141,7 +111,7 @@ fn a_changed_pledge_is_checked_against_the_margin_price() {
 #[test]
 fn added_collateral_cures_a_margin_call_whatever_the_age_of_the_margin_price() {
     for day in ["2021-12-27", "2021-12-28"] {
-        let it = Checked::new(strict(with_limits(active())));
+        let it = Checked::new(active());
         let mut it = it.day("2021-12-17", &[cheap(1, 1_000)], DayState::Final).on(day);
         assert_accepted(&mut it, PLEDGOR, pledge::add(4, 26));
         assert!(!is_called(&it), "{day}");
@@ -152,12 +122,11 @@ fn added_collateral_cures_a_margin_call_whatever_the_age_of_the_margin_price() {
 fn an_active_pledge_is_checked_against_a_margin_price_for_ten_days() {
     // The margin price of 39.00 is set before the pledge is active, so no call has been made.
     for (day, expected) in [("2021-12-27", true), ("2021-12-28", false)] {
-        let mut world = with_limits(pledge::settled());
+        let mut world = pledge::settled();
         let time_to_live_ms = 14 * DAY_MS;
         ok_as(&mut world, PLEDGOR, offered(PledgeOffer { time_to_live_ms, ..offer() }));
         ok_as(&mut world, PLEDGEE, pledge::accept(1));
-        let it =
-            Checked::new(strict_13(world)).day("2021-12-17", &[cheap(1, 1_000)], DayState::Final);
+        let it = Checked::new(world).day("2021-12-17", &[cheap(1, 1_000)], DayState::Final);
         let it = it.on(day).after([pledge::activate(2, "filing 1")]);
         assert_eq!(is_called(&it), expected, "{day}");
     }
@@ -165,8 +134,7 @@ fn an_active_pledge_is_checked_against_a_margin_price_for_ten_days() {
 
 #[test]
 fn collateral_is_not_auctioned_below_the_block_band() {
-    let _rules = pin_rules(12);
-    let mut world = basic(active()).day("2021-12-17", &[], DayState::Final).on("2022-07-05");
+    let mut world = active().day("2021-12-17", &[], DayState::Final).on("2022-07-05");
     ok_as(&mut world, PLEDGEE, pledge::default(3));
     let (day, quantity) = (date("2022-07-05"), Quantity(500));
     let (side, lowest) = (AuctionSide::Buy, Price(1));
@@ -180,7 +148,7 @@ fn collateral_is_not_auctioned_below_the_block_band() {
     // The previous close is 43.06, so the band starts at 30.14.
     for price in [1, 3_013] {
         let expected = (Reason::PriceLimit, "trade.price_yuan");
-        let it = assert_strict_since_13(world.clone(), OFFICER, sell(price), expected);
+        let it = assert_rejects(world.clone(), OFFICER, sell(price), expected);
         assert_eq!(
             it.after([sell(3_014)]).world.ledger.pledge(PLEDGE).unwrap().proceeds,
             Fen(1_507_000)
@@ -194,20 +162,16 @@ fn decline(version: u32) -> Command {
 
 #[test]
 fn declining_an_accepted_pledge_needs_two_officers() {
-    let _rules = pin_rules(12);
     let expected = (Reason::SecondOfficerNeeded, "");
-    let it = assert_strict_since_13(pledge::accepted(), OFFICER, decline(2), expected);
+    let it = assert_rejects(pledge::accepted(), OFFICER, decline(2), expected);
     let it = it.after([order_of_officers(decline(2))]);
     assert_eq!(it.world.ledger.pledge(PLEDGE).unwrap().state, PledgeState::Declined);
-
-    let mut old = Checked::new(strict(pledge::accepted()));
-    assert_rejected(&mut old, OFFICER, order_of_officers(decline(2)), (Reason::Malformed, "order"));
 }
 
 #[test]
 fn the_bank_declines_its_accepted_pledge_alone_and_one_officer_declines_an_offer() {
-    assert_accepted(&mut Checked::new(strict_13(pledge::accepted())), PLEDGEE, decline(2));
+    assert_accepted(&mut Checked::new(pledge::accepted()), PLEDGEE, decline(2));
     let mut world = pledge::settled();
     ok_as(&mut world, PLEDGOR, offered(offer()));
-    assert_accepted(&mut Checked::new(strict_13(world)), OFFICER, decline(1));
+    assert_accepted(&mut Checked::new(world), OFFICER, decline(1));
 }

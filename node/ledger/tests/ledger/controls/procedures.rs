@@ -1,11 +1,8 @@
-//! Under `strict`, one officer or one representative cannot act alone on value.
+//! One officer or one representative cannot act alone on value.
 
-use registry_ledger::{BankId, Command, Fen, ParameterName as Name, Price, Reason, Scope};
+use registry_ledger::{BankId, Command, Fen, Price, Reason};
 
-use super::{
-    assert_accepted, assert_newly_rejected, assert_rejected, both_modes, order_of_officers,
-    proposed,
-};
+use super::{assert_accepted, assert_rejected, assert_rejects, proposed};
 use crate::carry_over;
 use crate::cash::{allocate, fee, give_back, suspense};
 use crate::compliance::{apply, record};
@@ -29,8 +26,7 @@ fn each_operation_on_value_needs_an_order_of_two_officers() {
         record(SELLER, 2020, 0),
     ];
     for command in commands {
-        let worlds = both_modes(world.clone());
-        let mut it = assert_newly_rejected(worlds, OFFICER, command.clone(), SECOND_OFFICER);
+        let mut it = assert_rejects(world.clone(), OFFICER, command.clone(), SECOND_OFFICER);
         let approval = proposed(&mut it, OFFICER, order_of_officers(command));
         assert_rejected(&mut it, OFFICER, approval.clone(), (Reason::SelfApproval, "proposal_id"));
         assert_accepted(&mut it, CHECKER, approval);
@@ -39,24 +35,24 @@ fn each_operation_on_value_needs_an_order_of_two_officers() {
 
 #[test]
 fn an_ordered_fee_takes_exactly_its_amount() {
-    let it = Checked::new(strict(market())).after([order_of_officers(fee(BUYER, ICBC, Fen(250)))]);
+    let it = Checked::new(market()).after([order_of_officers(fee(BUYER, ICBC, Fen(250)))]);
     assert_eq!(available(&it.world, BUYER), MONEY.0 - 250);
 }
 
 #[test]
 fn a_province_records_emissions_and_a_firm_takes_back_its_application_alone() {
-    assert_accepted(&mut Checked::new(strict(market())), "province/42", record(SELLER, 2020, 5));
+    assert_accepted(&mut Checked::new(market()), "province/42", record(SELLER, 2020, 5));
 
     let limit = carry_over::fix(&[carry_over::figures(SELLER, 5_000_000, 20_001)]);
     let world = carry_over::cut_off().after([limit, carry_over::apply(SELLER, 10)]);
     let decline = carry_over::decline(SELLER, 1);
-    let mut it = assert_newly_rejected(both_modes(world), OFFICER, decline.clone(), SECOND_OFFICER);
+    let mut it = assert_rejects(world, OFFICER, decline.clone(), SECOND_OFFICER);
     assert_accepted(&mut it, ANNA, decline);
 }
 
 #[test]
 fn two_officers_cannot_order_what_is_not_theirs() {
-    let mut it = Checked::new(strict(market()));
+    let mut it = Checked::new(market());
     let nested = order_of_officers(fee(BUYER, ICBC, Fen(1)));
     for command in [payment("P1", deposit(POOR, 1)), withdraw(BUYER, ICBC, Fen(1)), nested] {
         assert_rejected(&mut it, OFFICER, order_of_officers(command), (Reason::Malformed, "order"));
@@ -64,20 +60,11 @@ fn two_officers_cannot_order_what_is_not_theirs() {
 }
 
 #[test]
-fn a_firm_without_limits_commits_nothing_but_a_surrender_through_one_representative() {
+fn a_firm_without_limits_commits_nothing_through_one_representative() {
     for deed in deeds() {
-        let [mut basic, mut strict] = both_modes(firms());
-        assert_accepted(&mut basic, ANNA, deed.command.clone());
-        let mut command = deed.command;
-        if command == apply(SELLER, 2020, cea(), 100) {
-            assert_accepted(&mut strict, ANNA, command);
-            continue;
-        }
-        assert_rejected(&mut strict, ANNA, command.clone(), SECOND_PERSON);
-        if let Command::Pledge(registry_ledger::PledgeCommand::Propose(offer)) = &mut command {
-            offer.ceiling = Some(offer.terms.principal);
-        }
-        assert_accepted(&mut strict, BO, order(SELLER, command));
+        let world = firms().after([set_limits(SELLER, None)]);
+        let mut it = assert_rejects(world, ANNA, deed.command.clone(), SECOND_PERSON);
+        assert_accepted(&mut it, BO, order(SELLER, deed.command));
     }
 }
 
@@ -85,19 +72,9 @@ fn a_firm_without_limits_commits_nothing_but_a_surrender_through_one_representat
 fn one_representative_acts_within_the_firms_limits_and_one_officer_does_not() {
     let world = firms().after([set_limits(SELLER, Some(allowance(100, 5_000)))]);
     for command in [withdraw(SELLER, ICBC, Fen(1)), apply(SELLER, 2020, cea(), 1)] {
-        assert_newly_rejected(both_modes(world.clone()), OFFICER, command, SECOND_PERSON);
+        assert_rejects(world.clone(), OFFICER, command, SECOND_PERSON);
     }
-    let mut it = Checked::new(strict(world));
+    let mut it = Checked::new(world);
     assert_rejected(&mut it, ANNA, withdraw(SELLER, ICBC, Fen(5_001)), SECOND_PERSON);
     assert_accepted(&mut it, ANNA, withdraw(SELLER, ICBC, Fen(5_000)));
-}
-
-#[test]
-fn strict_begins_at_once_and_ends_at_the_next_midnight_at_the_earliest() {
-    let mut it = Checked::new(strict(market()));
-    let today = set_for(Name::Controls, Scope::All, "basic", Some("2021-12-16"));
-    assert_rejected(&mut it, OFFICER, today, (Reason::ParameterInUse, "valid_from_date"));
-    let mut it = it.after([set(Name::Controls, "basic")]).later(8 * HOUR_MS - 1);
-    assert_rejected(&mut it, OFFICER, fee(BUYER, ICBC, Fen(1)), SECOND_OFFICER);
-    it.later(1).after([fee(BUYER, ICBC, Fen(1))]);
 }

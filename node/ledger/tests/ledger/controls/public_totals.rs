@@ -7,7 +7,7 @@ use crate::fixture::*;
 
 /// Firms 6 to 11 of Hubei emitted 100 t each. The minimum group is three firms.
 fn firms() -> Checked {
-    let mut world = basic(market()).after([set(Name::MinimumGroup, "3")]);
+    let mut world = market().after([set(Name::MinimumGroup, "3")]);
     for firm in (6..=11).map(AccountId) {
         let entries = [assign(firm, hubei()), issue_of(firm, cea(), 100), record(firm, 2020, 100)];
         world = world.after([open_account(firm.0)]).after(entries);

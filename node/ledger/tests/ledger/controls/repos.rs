@@ -2,9 +2,7 @@
 
 use registry_ledger::{BankId, Command, DayState, Price, Quantity, Reason, RepoTerms, Trade};
 
-use super::{
-    assert_accepted, assert_newly_rejected, both_modes, both_versions, versions_12_and_13,
-};
+use super::{assert_accepted, assert_rejects};
 use crate::fixture::*;
 use crate::repo;
 
@@ -24,41 +22,36 @@ fn both_prices_keep_to_the_block_band_around_the_close() {
     ];
     for (command, field) in cases {
         let expected = (Reason::PriceLimit, field);
-        let mut it = assert_newly_rejected(both_modes(market()), OFFICER, command, expected);
+        let mut it = assert_rejects(market(), OFFICER, command, expected);
         assert_accepted(&mut it, OFFICER, offer(3_014, 5_598));
     }
 }
 
 #[test]
 fn the_band_is_checked_again_when_the_repo_opens() {
-    let rise = Trade { price: Price(4_307), ..trade(1) };
+    let rise = Trade { price: Price(4_307), quantity: Quantity(1_000), ..trade(1) };
     let world = market().after([offer(3_014, 4_000)]).day("2021-12-16", &[rise], DayState::Final);
     let (accept, expected) = (repo::accept(1, BUYER), (Reason::PriceLimit, "opening_price_yuan"));
-    assert_newly_rejected(both_modes(world), OFFICER, order(BUYER, accept), expected);
+    assert_rejects(world, OFFICER, order(BUYER, accept), expected);
 }
 
 /// Each account's net payment, in fen.
-pub(super) fn instructed(it: &Checked, day: &str, bank: BankId) -> Vec<(u32, i64)> {
+pub(crate) fn instructed(it: &Checked, day: &str, bank: BankId) -> Vec<(u32, i64)> {
     let instructions = it.world.ledger.payment_instructions(date(day), bank).unwrap();
     instructions.lines.iter().map(|line| (line.account.0, line.net.0)).collect()
 }
 
 #[test]
 fn a_leg_is_instructed_together_with_the_days_trades() {
-    let _rules = pin_rules(11);
-    let worlds = both_versions(market()).map(|it| {
-        let it = it.day("2021-12-16", &[trade(1)], DayState::Confirmed);
-        it.after([offer(4_000, 4_100), repo::accept(1, BUYER)]).until(DayState::Final)
-    });
-    let at = |bank| worlds.each_ref().map(|it| instructed(it, "2021-12-16", bank));
-    assert_eq!(at(ICBC), [[(2, -430_600)], [(2, -830_600)]]);
-    assert_eq!(at(ABC), [[(1, 430_600)], [(1, 830_600)]]);
+    let it = Checked::new(market()).day("2021-12-16", &[trade(1)], DayState::Confirmed);
+    let it = it.after([offer(4_000, 4_100), repo::accept(1, BUYER)]).until(DayState::Final);
+    assert_eq!(instructed(&it, "2021-12-16", ICBC), [(2, -830_600)]);
+    assert_eq!(instructed(&it, "2021-12-16", ABC), [(1, 830_600)]);
 }
 
 #[test]
 fn a_leg_after_the_delivery_belongs_to_the_next_settlement_day() {
-    let _rules = pin_rules(11);
-    let [_, it] = both_versions(market());
+    let it = Checked::new(market());
     let it = it.day("2021-12-16", &[], DayState::Delivered);
     let it = it.after([offer(4_000, 3_900), repo::accept(1, BUYER)]).until(DayState::Final);
     let it = it.day("2021-12-17", &[], DayState::Final);
@@ -70,8 +63,7 @@ fn a_leg_after_the_delivery_belongs_to_the_next_settlement_day() {
 }
 
 #[test]
-fn a_rejected_leg_does_not_reveal_the_other_partys_balance_from_version_13_on() {
-    let _rules = pin_rules(12);
+fn a_rejected_leg_does_not_reveal_the_other_partys_balance() {
     let stock = [issue_of(POOR, cea(), 77), to_trading(POOR, Quantity(77)), deposit(POOR, 7_700)];
     let cases = [
         (RepoTerms { seller: POOR, ..repo::terms() }, Reason::GoodsShort),
@@ -80,10 +72,7 @@ fn a_rejected_leg_does_not_reveal_the_other_partys_balance_from_version_13_on() 
     for (terms, reason) in cases {
         let accept = repo::accept(1, terms.buyer);
         let world = market().after(stock.clone()).after([repo::propose_for(terms, HOUR_MS)]);
-        let rejections = versions_12_and_13(world).map(|mut it| it.refused(accept.clone()));
-        assert_eq!(
-            rejections.map(|it| (it.reason, it.to_string().contains("77"))),
-            [(reason, true), (reason, false)]
-        );
+        let rejection = Checked::new(world).refused(accept);
+        assert_eq!((rejection.reason, rejection.to_string().contains("77")), (reason, false));
     }
 }

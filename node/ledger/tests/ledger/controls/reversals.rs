@@ -1,11 +1,11 @@
 //! Two officers reverse a wrong deposit, fee or issuance. The submodules test the other bookings,
 //! and the debts, pledges and fees that a reversal restores.
 
-mod allowances;
-mod bookings;
-mod collateral;
+pub(crate) mod allowances;
+pub(crate) mod bookings;
+pub(crate) mod collateral;
 mod golden;
-mod loans;
+pub(crate) mod loans;
 mod trading_fees;
 
 use registry_ledger::journal::Event;
@@ -26,13 +26,13 @@ fn mistake(world: &mut World, command: Command) -> (u64, Option<Reversible>) {
     (number, Reversible::of(events.iter().find(|it| it.ordinal == number).unwrap()))
 }
 
-fn after_mistake(mut world: World, command: Command) -> (Checked, Command) {
+pub(crate) fn after_mistake(mut world: World, command: Command) -> (Checked, Command) {
     let (event, original) = mistake(&mut world, command);
     (Checked::new(world), reverse(event, original.unwrap()))
 }
 
-/// Applies a booking. Returns its reversal, with the details that a node adds since version 16.
-fn book(it: &mut Checked, booking: Command) -> Command {
+/// Applies a booking. Returns its reversal, with the details that a node adds .
+pub(crate) fn book(it: &mut Checked, booking: Command) -> Command {
     reversal_of(&it.recorded(booking))
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn reversal_of(events: &[Event]) -> Command {
 
 #[test]
 fn a_reversed_deposit_is_booked_again_under_its_reference_and_is_reversed_only_once() {
-    let (it, reversal) = after_mistake(basic(market()), payment("P1", deposit(BUYER, 700)));
+    let (it, reversal) = after_mistake(market(), payment("P1", deposit(BUYER, 700)));
     let mut it = it.after([reversal.clone()]);
     assert_eq!(it.world.ledger.banks()[0].deposited, MONEY);
     it.play(payment("P1", deposit(POOR, 700)));
@@ -64,14 +64,14 @@ fn a_deposit_is_not_reversed_once_a_fen_is_gone_or_the_account_is_frozen() {
         (freeze(POOR), (Reason::AccountFrozen, "account_id")),
     ];
     for (obstacle, expected) in cases {
-        let (it, reversal) = after_mistake(basic(market()), deposit(POOR, 700));
+        let (it, reversal) = after_mistake(market(), deposit(POOR, 700));
         assert_rejected(&mut it.after([obstacle]), OFFICER, reversal, expected);
     }
 }
 
 #[test]
 fn an_accepted_trade_does_not_keep_money_that_was_never_paid_in() {
-    let (it, reversal) = after_mistake(basic(market()), deposit(POOR, 430_600));
+    let (it, reversal) = after_mistake(market(), deposit(POOR, 430_600));
     let purchase = registry_ledger::Trade { buyer: POOR, ..trade(1) };
     let it = it.day("2021-12-16", &[purchase], DayState::Open).after([reversal]);
     assert_eq!(it.until(DayState::Delivered).world.ledger.last_day().unwrap().held_count, 1);
@@ -79,7 +79,7 @@ fn an_accepted_trade_does_not_keep_money_that_was_never_paid_in() {
 
 #[test]
 fn a_fee_is_refunded_while_the_registry_has_the_money() {
-    let traded = basic(fees::traded(DayState::Final));
+    let traded = fees::traded(DayState::Final);
     for charge in [fee(BUYER, ICBC, Fen(1_077)), fees::charge(BUYER, ICBC, "2021-12-16")] {
         let (it, reversal) = after_mistake(traded.clone(), charge.clone());
         let it = it.after([reversal.clone()]);
@@ -94,7 +94,7 @@ fn a_fee_is_refunded_while_the_registry_has_the_money() {
 #[test]
 fn a_reversed_issuance_no_longer_counts_as_issued() {
     let before = market().ledger.instruments();
-    let (it, reversal) = after_mistake(basic(market()), issue_of(POOR, cea(), 900));
+    let (it, reversal) = after_mistake(market(), issue_of(POOR, cea(), 900));
     let it = it.after([reversal]);
     assert_eq!(holding(&it.world, POOR, cea()).registered, Quantity(0));
     assert_eq!(it.world.ledger.instruments(), before);
@@ -108,14 +108,14 @@ fn an_issuance_is_reversed_only_from_registered_allowances_of_an_unfrozen_accoun
         (freeze(POOR), (Reason::AccountFrozen, "account_id")),
     ];
     for (obstacle, expected) in cases {
-        let (it, reversal) = after_mistake(basic(market()), issue_of(POOR, cea(), 900));
+        let (it, reversal) = after_mistake(market(), issue_of(POOR, cea(), 900));
         assert_rejected(&mut it.after([obstacle]), OFFICER, reversal, expected);
     }
 }
 
 #[test]
 fn other_events_and_events_that_do_not_exist_are_not_reversible() {
-    let mut world = basic(market());
+    let mut world = market();
     let (event, _) = mistake(&mut world, deposit(POOR, 5));
     let others = [reverse_deposit(event, POOR, 5), withdraw(BUYER, ICBC, Fen(1)), reject(ICBC, 1)];
     for command in others {

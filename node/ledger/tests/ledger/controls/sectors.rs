@@ -8,7 +8,7 @@ use crate::carry_over::{cut_off, figures, later_vintage, limit};
 use crate::compliance::record;
 use crate::fixture::*;
 
-pub(super) fn set_sectors(account: AccountId, sectors: &[Sector]) -> Command {
+pub(crate) fn set_sectors(account: AccountId, sectors: &[Sector]) -> Command {
     let (sectors, document) = (sectors.to_vec(), document());
     Command::Controls(ControlsCommand::SetSectors { account, sectors, document })
 }
@@ -19,8 +19,9 @@ fn pre_allocate(tonnes: i64) -> Command {
 
 #[test]
 fn industry_is_pre_allocated_70_percent_for_2025_and_power_50() {
-    let world =
-        market().after([issue_of(OWN, later_vintage(), 9_000), record(SELLER, 2024, 1_000)]);
+    let world = market()
+        .on("2025-06-02")
+        .after([issue_of(OWN, later_vintage(), 9_000), record(SELLER, 2024, 1_000)]);
     let cases: [(&[Sector], _); 6] = [
         (&[], 500),
         (&[Power], 500),
@@ -31,7 +32,7 @@ fn industry_is_pre_allocated_70_percent_for_2025_and_power_50() {
     ];
     for (sectors, most) in cases {
         let recorded = (!sectors.is_empty()).then(|| set_sectors(SELLER, sectors));
-        let mut it = Checked::new(basic(world.clone())).after(recorded);
+        let mut it = Checked::new(world.clone()).after(recorded);
         assert_eq!(it.refused(pre_allocate(most + 1)).field, "quantity_tco2e", "{sectors:?}");
         it.play(pre_allocate(most));
     }
@@ -43,14 +44,14 @@ fn the_carry_over_bases_of_the_recorded_sectors_add_up() {
     let cases: [(&[Sector], _); 3] =
         [(&[Power], 40_001), (&[Steel], 130_001), (&[Steel, Power, Steel], 140_001)];
     for (sectors, expected) in cases {
-        let mut it = Checked::new(basic(cut_off())).after([set_sectors(SELLER, sectors)]);
+        let mut it = Checked::new(cut_off()).after([set_sectors(SELLER, sectors)]);
         assert_eq!(limit(&mut it, figures(SELLER, 5_000_000, 20_001)), expected);
     }
 }
 
 #[test]
 fn only_an_emitter_has_sectors_and_it_has_at_least_one() {
-    let mut it = Checked::new(basic(market()));
+    let mut it = Checked::new(market());
     assert_rejected(
         &mut it,
         OFFICER,

@@ -79,7 +79,8 @@ fn bookings_from_the_future_count_on_the_day_of_the_setback() {
     let moment = Moment::Date(date("2021-12-17"));
     let through = |edge| history::through(&it, it.end(), moment, edge, "date").unwrap();
     let day = [through(Edge::Opening), through(Edge::Closing)];
-    assert_eq!(day, [last_of_the_day - 9, last_of_the_day]);
+    // Each deposit has a second event for its reference.
+    assert_eq!(day, [last_of_the_day - 17, last_of_the_day]);
     for (as_of, paid_in) in [("2021-12-16", 0), ("2021-12-17", 8), ("2021-12-18", 108)] {
         assert_eq!(difference(&mut it, ICBC, as_of, MONEY.0 + paid_in), 0, "{as_of}");
     }
@@ -109,7 +110,7 @@ fn a_margin_call_and_a_debt_from_the_future_get_their_normal_periods() {
     let deadline = LedgerTime(it.world.now.0 + called.terms.cure_period_ms);
     assert_eq!(called.cure_deadline, Some(deadline));
 
-    let it = repaired(Checked::new(strict(short_buyer(0))).later(JUMP_MS).after([fail(&[1])]));
+    let it = repaired(Checked::new(short_buyer(0)).later(JUMP_MS).after([fail(&[1])]));
     assert_eq!(it.world.ledger.security(POOR, ICBC).unwrap().repay_by, date("2021-12-21"));
 }
 
@@ -154,7 +155,7 @@ fn a_retry_from_before_the_jump_is_recognized_during_the_jump_and_after_the_setb
     let mut world = market();
     let retry = |world: &mut World| {
         let request = Some(Request::new("once", [1; 32]));
-        let entry = Entry { request, ..world.entry(OFFICER, deposit(POOR, 7)) };
+        let entry = Entry { request, ..world.entry(OFFICER, open_account(7)) };
         world.ledger.apply(&entry)
     };
     let first = retry(&mut world);
@@ -171,7 +172,7 @@ fn a_retry_from_before_the_jump_is_recognized_during_the_jump_and_after_the_setb
 fn a_response_from_the_future_is_stored_for_thirty_days_after_the_setback() {
     let mut world = market().later(JUMP_MS);
     let request = Some(Request::new("once", [1; 32]));
-    let entry = Entry { request, ..world.entry(OFFICER, deposit(POOR, 7)) };
+    let entry = Entry { request, ..world.entry(OFFICER, open_account(7)) };
     world.ledger.apply(&entry).outcome.unwrap();
     let world = world.later(-JUMP_MS);
     let now_ms = world.now.0;

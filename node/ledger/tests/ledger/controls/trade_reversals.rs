@@ -19,7 +19,7 @@ pub(crate) fn reverse_trade(day: &str, number: u64) -> Command {
     Command::Controls(ControlsCommand::ReverseTrade { date, number, document: document() })
 }
 
-pub(super) fn reversal() -> Command {
+pub(crate) fn reversal() -> Command {
     reverse_trade("2021-12-16", 1)
 }
 
@@ -27,7 +27,7 @@ pub(super) fn objected_to(world: World, trades: &[Trade]) -> World {
     world.day("2021-12-16", trades, DayState::Final).after([object(BUYER), resolve(BUYER)])
 }
 
-pub(super) fn objected() -> World {
+pub(crate) fn objected() -> World {
     objected_to(market(), &[trade(1)])
 }
 
@@ -56,7 +56,7 @@ fn both_legs_go_back_once_and_the_trade_keeps_its_status() {
 fn the_allowances_come_from_pending_in_then_trading_then_registered() {
     for (in_trading, expected) in [(90, [0, 20, 60]), (50, [0, 0, 80])] {
         let small = Trade { quantity: Quantity(30), ..trade(1) };
-        let it = Checked::new(version_13(objected())).day("2021-12-17", &[small], DayState::Final);
+        let it = Checked::new(objected()).day("2021-12-17", &[small], DayState::Final);
         let it = it.after([issue_of(BUYER, cea(), 50), to_registered(BUYER, 100 - in_trading)]);
         assert_eq!(positions(&it, BUYER), [30, in_trading, 150 - in_trading]);
         let it = it.after([reversal()]);
@@ -67,7 +67,7 @@ fn the_allowances_come_from_pending_in_then_trading_then_registered() {
 
 #[test]
 fn a_trade_is_reversed_after_its_day_was_evicted_to_disk() {
-    let it = Checked::new(version_13(market())).day("2021-12-16", &[trade(1)], DayState::Final);
+    let it = Checked::new(market()).day("2021-12-16", &[trade(1)], DayState::Final);
     let it = it.after([object(SELLER)]).after([resolve(SELLER)]);
     let it = it.day("2021-12-17", &[], DayState::Final).day("2021-12-20", &[], DayState::Final);
     let is_evictable = |ledger: &registry_ledger::Ledger| !ledger.finished_days().is_empty();
@@ -79,26 +79,24 @@ fn a_trade_is_reversed_after_its_day_was_evicted_to_disk() {
 
 #[test]
 fn a_refund_between_two_banks_is_instructed_on_the_next_settlement_day() {
-    // Since version 16, the seller's bank holds the money until the refund is instructed.
-    for (it, still_paid) in versions_15_and_16(objected).into_iter().zip([0, TRADE_FEN]) {
-        let mut it = it.on("2021-12-17").after([reversal()]);
-        for (as_of, paid) in [("2021-12-16", TRADE_FEN), ("2021-12-17", still_paid)] {
-            assert_eq!(difference(&mut it, ICBC, as_of, MONEY.0 - paid), 0, "{as_of}");
-            assert_eq!(difference(&mut it, ABC, as_of, paid), 0, "{as_of}");
-        }
-        let mut it = it.day("2021-12-17", &[], DayState::Final);
-        assert_eq!(difference(&mut it, ABC, "2021-12-17", 0), 0);
-        let at = |bank| ["2021-12-16", "2021-12-17"].map(|day| instructed(&it, day, bank));
-        assert_eq!(at(ICBC), [[(2, -TRADE_FEN)], [(2, TRADE_FEN)]]);
-        assert_eq!(at(ABC), [[(1, TRADE_FEN)], [(1, -TRADE_FEN)]]);
+    // The seller's bank holds the money until the refund is instructed.
+
+    let mut it = Checked::new(objected()).on("2021-12-17").after([reversal()]);
+    for as_of in ["2021-12-16", "2021-12-17"] {
+        assert_eq!(difference(&mut it, ICBC, as_of, MONEY.0 - TRADE_FEN), 0, "{as_of}");
+        assert_eq!(difference(&mut it, ABC, as_of, TRADE_FEN), 0, "{as_of}");
     }
+    let mut it = it.day("2021-12-17", &[], DayState::Final);
+    assert_eq!(difference(&mut it, ABC, "2021-12-17", 0), 0);
+    let at = |bank| ["2021-12-16", "2021-12-17"].map(|day| instructed(&it, day, bank));
+    assert_eq!(at(ICBC), [[(2, -TRADE_FEN)], [(2, TRADE_FEN)]]);
+    assert_eq!(at(ABC), [[(1, TRADE_FEN)], [(1, -TRADE_FEN)]]);
 }
 
 #[test]
 fn a_refund_within_one_bank_leaves_its_balance_unchanged() {
     let world = objected_to(market(), &[Trade { seller_bank: ICBC, ..trade(1) }]);
-    let it =
-        Checked::new(version_13(world)).after([reversal()]).day("2021-12-17", &[], DayState::Final);
+    let it = Checked::new(world).after([reversal()]).day("2021-12-17", &[], DayState::Final);
     assert_eq!(it.world.ledger.banks()[0].balance, MONEY);
     assert_eq!(instructed(&it, "2021-12-17", ICBC), [(1, -TRADE_FEN), (2, TRADE_FEN)]);
 }
@@ -109,18 +107,14 @@ fn a_reversed_trade_costs_no_fee_unless_the_fee_was_already_charged() {
     let world = objected_to(market().after([set(Name::TradingFee, "0.25")]), &[trade(1), trade(2)]);
     let charge = fees::charge(BUYER, ICBC, "2021-12-16");
     for (commands, fee) in [([reversal(), charge.clone()], 1_077), ([charge, reversal()], 2_153)] {
-        let it = Checked::new(version_13(world.clone())).after(commands);
+        let it = Checked::new(world.clone()).after(commands);
         assert_eq!(available(&it.world, BUYER), MONEY.0 - TRADE_FEN - fee);
     }
 }
 
 #[test]
 fn a_reversed_trade_is_not_a_sale_or_a_purchase_for_the_carry_over() {
-    let it = Checked::new(version_13(market())).day(
-        "2025-12-30",
-        &[trade(1), trade(2)],
-        DayState::Final,
-    );
+    let it = Checked::new(market()).day("2025-12-30", &[trade(1), trade(2)], DayState::Final);
     let objection =
         Command::RaiseObjection { date: date("2025-12-30"), account: BUYER, text: document() };
     let net_sales = |it: &Checked| {
@@ -134,7 +128,7 @@ fn a_reversed_trade_is_not_a_sale_or_a_purchase_for_the_carry_over() {
 #[test]
 fn only_a_settled_trade_of_a_party_that_objected_is_reversed() {
     let world = overdue([], &[trade(1), purchase(2)]).after([fail(&[2])]).until(DayState::Final);
-    let mut it = Checked::new(version_13(world)).after([object(POOR)]);
+    let mut it = Checked::new(world).after([object(POOR)]);
     let cases = [
         (reversal(), (Reason::UnknownObjection, "trade_number")),
         (reverse_trade("2021-12-16", 2), (Reason::NotReversible, "trade_number")),
@@ -158,7 +152,7 @@ fn a_trade_is_not_reversed_once_a_tonne_or_a_fen_is_gone_or_a_party_is_frozen() 
         (vec![freeze(SELLER)], (Reason::AccountFrozen, "account_id")),
     ];
     for (obstacle, expected) in cases {
-        let world = version_13(objected()).day("2021-12-17", &[], DayState::Open).after(obstacle);
+        let world = objected().day("2021-12-17", &[], DayState::Open).after(obstacle);
         assert_rejected(&mut Checked::new(world), OFFICER, reversal(), expected);
     }
 }
@@ -173,8 +167,7 @@ fn a_reversal_leaves_what_accepted_trades_need() {
         (Trade { buyer: SELLER, buyer_bank: ABC, seller: POOR, ..one_tonne }, spare_money),
     ];
     for (accepted, spare) in cases {
-        let mut it =
-            Checked::new(version_13(objected())).day("2021-12-17", &[accepted], DayState::Open);
+        let mut it = Checked::new(objected()).day("2021-12-17", &[accepted], DayState::Open);
         assert_eq!(it.refused(reversal()).reason, Reason::OwedForTrades);
         it.after(spare).after([reversal()]);
     }

@@ -2,13 +2,14 @@
 
 use registry_ledger::{
     AccountId, AccountKind, Authority, BankReference, Closure, Command, ComplianceCommand,
-    DayState, Fen, FreezeTarget, ParameterName, PledgeOffer, Quantity, Reason, Restricted, Scope,
+    DayState, Fen, FreezeTarget, ParameterName, PledgeOffer, Price, Quantity, Reason, Restricted,
     Trade, TransferCause,
 };
 
 use super::{after, ask_help, at_once, first_chunk, lift, repo_offer, transfer};
 use crate::cash::{self, fee, repay};
 use crate::compliance::{allocate, apply, approve, cancel, carry, correct, recall, record};
+use crate::controls::cover::take_security;
 use crate::fixture::*;
 use crate::freeze::execute;
 use crate::opening::{books, load};
@@ -22,7 +23,8 @@ fn assert_in_use(world: &mut World, account: AccountId, obstacle: &str) {
 }
 
 fn assert_closes(world: &mut World, account: AccountId) {
-    ok_as(world, OFFICER, close(account, None));
+    world.ok(close(account, None));
+    world.ledger.check_invariants().unwrap();
 }
 
 /// Closed after it met its obligation of 2020, which is entry 3 of the emissions.
@@ -79,19 +81,9 @@ fn each_obstacle_keeps_an_account_open_until_it_is_gone() {
 }
 
 #[test]
-fn an_offer_or_a_request_of_another_firm_keeps_an_account_open_only_before_version_16() {
-    let (party, reason) = (EMPTY, "no".to_owned());
-    let no_help =
-        Command::Compliance(ComplianceCommand::DeclineHelp { party, surrender: 2, reason });
-    let rows = [
-        ("still waits", ask_help(POOR, EMPTY), no_help),
-        ("repo", repo_offer(BUYER, EMPTY), repo::decline(2, EMPTY, "no")),
-    ];
-    for (obstacle, sent, refusal) in rows {
-        let [mut old, mut new] = before_and_under(16, built_under(15, || after([sent])));
-        assert_in_use(&mut restarted(&mut old), EMPTY, obstacle);
-        assert_closes(&mut old.after([refusal]), EMPTY);
-        assert_closes(&mut new, EMPTY);
+fn an_offer_or_a_request_of_another_firm_does_not_keep_an_account_open() {
+    for sent in [ask_help(POOR, EMPTY), repo_offer(BUYER, EMPTY)] {
+        assert_closes(&mut after([sent]), EMPTY);
     }
 }
 
@@ -100,7 +92,8 @@ fn a_closure_declines_the_offers_and_then_the_requests_unless_it_is_rejected() {
     let sent = [ask_help(POOR, EMPTY), repo_offer(BUYER, EMPTY), repo_offer(SELLER, EMPTY)];
     let mut it = Checked::new(after(sent)).after([deposit(EMPTY, 1)]);
     assert_eq!(it.refused(close(EMPTY, None)).reason, Reason::AccountInUse);
-    it.play(fee(EMPTY, ICBC, Fen(1)));
+    let mut it =
+        it.after([fee(EMPTY, ICBC, Fen(1))]).after([2020, 2021].map(|of| record(EMPTY, of, 0)));
     let events = it.recorded(close(EMPTY, None));
     let reason = text("ACCOUNT_CLOSED");
     assert_eq!(events.len(), 4);
@@ -151,7 +144,7 @@ fn a_provinces_own_account_is_never_closed() {
 #[test]
 fn a_trade_keeps_both_sides_open_while_it_is_accepted_or_held() {
     for trade in [Trade { buyer: POOR, ..trade(1) }, Trade { seller: POOR, ..trade(1) }] {
-        let mut world = version_8(World::with_trades(&[trade], DayState::Open));
+        let mut world = World::with_trades(&[trade], DayState::Open);
         for state in [DayState::Open, DayState::Confirmed, DayState::Delivered] {
             world.advance(state);
             assert_in_use(&mut world, POOR, "not delivered");
@@ -170,7 +163,7 @@ fn a_trade_keeps_both_sides_open_while_it_is_accepted_or_held() {
 #[test]
 fn an_amendment_frees_an_account_and_does_not_bring_it_back() {
     let sale = Trade { buyer: POOR, ..trade(1) };
-    let mut world = version_8(World::with_trades(&[sale], DayState::Disputed));
+    let mut world = World::with_trades(&[sale], DayState::Disputed);
     world.ok(amend(1, Some(trade(1))));
     assert_closes(&mut world, POOR);
     let refused = world.refused(amend(1, Some(sale)));
@@ -181,19 +174,21 @@ fn an_amendment_frees_an_account_and_does_not_bring_it_back() {
 fn a_debt_to_the_reserve_keeps_an_account_open() {
     const PRICE: i64 = 430_600;
     let sale = Trade { buyer: POOR, ..trade(1) };
-    let mut world = version_8(World::with_trades(&[sale], DayState::Delivered));
+    let mut world = World::with_trades(&[sale], DayState::Delivered);
     world.ok(cash::fund(ICBC, Fen(PRICE)));
     world.ok(cash::cover(1));
     assert_in_use(&mut world, POOR, "holds CEA-2020");
     world.advance(DayState::Final);
-    world.now.0 += DAY_MS;
-    world.ok(open_day(date("2021-12-17")));
-    let (from, quantity) = (registry_ledger::FreePosition::Trading, sale.quantity);
-    world.ok(Command::MoveHolding { account: POOR, instrument: cea(), from, quantity });
-    ok_as(&mut world, "firm/3", cancel(POOR, cea(), quantity.0));
+    // The security pays only 4,000 yuan of the debt at this price.
+    let fall = Trade { price: Price(4_000), quantity: Quantity(1_000), ..trade(1) };
+    let (uscc, name) = (credit_code(4), "reserve".to_owned());
+    let open_reserve = Command::OpenAccount { uscc, name, kind: AccountKind::Institution };
+    let world = world.day("2021-12-17", &[fall], DayState::Final).on("2021-12-22");
+    let mut world =
+        world.after([open_reserve, set(ParameterName::ReserveAccount, "4"), take_security()]);
     assert_in_use(&mut world, POOR, "reserve");
-    world.ok(deposit(POOR, PRICE));
-    world.ok(repay(POOR, ICBC, Fen(PRICE)));
+    world.ok(deposit(POOR, PRICE - 400_000));
+    world.ok(repay(POOR, ICBC, Fen(PRICE - 400_000)));
     assert_closes(&mut world, POOR);
 }
 
@@ -256,8 +251,11 @@ fn nothing_reaches_a_closed_account() {
     ];
     let all = by_account_id.map(|command| ("account_id", command)).into_iter();
     for (field, command) in all.chain(by_other_fields) {
-        for actor in [OFFICER, "firm/6"] {
-            let refused = world.refused_as(actor, command.clone());
+        // The closed firm can neither book money nor offer another firm's repo.
+        let is_of_bank = matches!(command, Command::Deposit { .. } | Command::Payment { .. });
+        let of_firm = (!is_of_bank && field != "buyer_account")
+            .then(|| world.refused_as("firm/6", command.clone()));
+        for refused in of_firm.into_iter().chain([world.refused(command.clone())]) {
             assert_eq!(why(&refused), (Reason::AccountClosed, field), "{command:?}");
         }
     }
@@ -267,8 +265,7 @@ fn nothing_reaches_a_closed_account() {
 
 #[test]
 fn an_account_that_cannot_act_is_not_sent_for_a_second_person() {
-    let on = set_for(ParameterName::SecondPerson, Scope::All, "on", None);
-    let mut world = after([close(EMPTY, None), on]);
+    let mut world = after([close(EMPTY, None)]);
     for (account, reason) in
         [(EMPTY, Reason::AccountClosed), (AccountId(9), Reason::UnknownAccount)]
     {
@@ -307,7 +304,8 @@ fn its_end_and_its_certificates_can_be_read() {
 #[test]
 fn the_invariants_notice_a_closed_account_that_has_or_awaits_something() {
     let is_holder = |(key, _): &(Vec<u8>, Vec<u8>)| key[0] == 19;
-    let closure = after([close(EMPTY, None)]).ledger.records().into_iter().find(is_holder).unwrap();
+    let closure =
+        after([close(EMPTY, None)]).ledger.records().into_iter().rfind(is_holder).unwrap();
     let sale = Trade { buyer: EMPTY, ..trade_at_noon(1) };
     for command in [deposit(EMPTY, 1), first_chunk(&[sale])] {
         let mut records = after([command]).ledger.records();

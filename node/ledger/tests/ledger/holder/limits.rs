@@ -1,8 +1,6 @@
 //! What persons who act alone may commit of an account in a day.
 
-use registry_ledger::{
-    Command, DailyTotals, Fen, FreePosition, ParameterName, Quantity, Reason, Scope, calendar,
-};
+use registry_ledger::{Command, DailyTotals, Fen, FreePosition, Quantity, Reason, calendar};
 
 use super::{Deed, after, at_once, deeds, firms, repo_offer};
 use crate::cash::reject;
@@ -54,23 +52,14 @@ fn a_repo_takes_no_money_by_its_return_price_that_the_limits_keep() {
 }
 
 #[test]
-fn an_account_without_limits_has_none_and_keeps_no_count() {
-    for Deed { command, .. } in deeds() {
-        let mut world = firms();
-        ok_as(&mut world, ANNA, command);
-        assert_eq!((world.ledger.holder(SELLER), world.ledger.limits_of(SELLER)), (None, None));
-    }
-}
-
-#[test]
-fn all_who_act_alone_share_the_limits_officers_too() {
+fn all_who_act_alone_share_the_limits() {
     let mut world = limited(100, 1_000);
-    for actor in [ANNA, BO, "firm/1", OFFICER] {
+    for actor in [ANNA, BO, "firm/1", "firm/1-d"] {
         ok_as(&mut world, actor, surrender(25));
         ok_as(&mut world, actor, take_out(250));
     }
     let mut world = restarted(&mut world);
-    for actor in [ANNA, "firm/1-c", OFFICER] {
+    for actor in [ANNA, "firm/1-c"] {
         assert_eq!(why(&world.refused_as(actor, surrender(1))), SECOND_PERSON);
         assert_eq!(why(&world.refused_as(actor, take_out(1))), SECOND_PERSON);
     }
@@ -135,10 +124,8 @@ fn a_repeated_request_counts_once() {
 }
 
 #[test]
-fn deeds_count_from_when_there_are_limits_until_those_are_taken_away() {
-    let mut world = firms();
-    ok_as(&mut world, ANNA, surrender(300));
-    world.ok(set_limits(SELLER, Some(allowance(100, 0))));
+fn deeds_count_until_the_limits_are_taken_away() {
+    let mut world = limited(100, 0);
     ok_as(&mut world, ANNA, surrender(100));
 
     // Other limits keep the count; tonnes beyond them do not stop money.
@@ -153,11 +140,8 @@ fn deeds_count_from_when_there_are_limits_until_those_are_taken_away() {
 }
 
 #[test]
-fn second_person_leaves_nothing_to_one_person_unless_the_account_has_limits() {
-    let on = |from| set_for(ParameterName::SecondPerson, Scope::All, "on", from);
-    ok_as(&mut after([on(Some("2021-12-21"))]), ANNA, take_out(1));
-
-    let mut world = after([on(None)]);
+fn nothing_is_left_to_one_person_unless_the_account_has_limits() {
+    let mut world = after([set_limits(SELLER, None)]);
     assert_eq!(world.ledger.limits_of(SELLER), Some(allowance(0, 0)));
     for Deed { command, .. } in deeds() {
         assert_eq!(why(&world.refused_as(ANNA, command)), SECOND_PERSON);
@@ -169,7 +153,7 @@ fn second_person_leaves_nothing_to_one_person_unless_the_account_has_limits() {
 #[test]
 fn no_officer_alone_cancels_whatever_the_limits() {
     for mut world in [firms(), limited(i64::MAX, i64::MAX)] {
-        assert_eq!(why(&world.refused(cancel(SELLER, cea(), 1))), SECOND_PERSON);
+        assert_eq!(why(&world.refused_as(OFFICER, cancel(SELLER, cea(), 1))), SECOND_PERSON);
         ok_as(&mut world, ANNA, cancel(SELLER, cea(), 1));
     }
 }

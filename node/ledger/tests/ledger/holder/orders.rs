@@ -26,7 +26,7 @@ fn an_order_does_what_the_deed_does_without_a_limit_and_counts_against_none() {
         let approval = proposed_by(&mut world, ANNA, order(SELLER, command));
         assert_eq!(ok_as(&mut world, BO, approval.clone()), receipt);
         assert_eq!(world.ledger.account(SELLER), alone.ledger.account(SELLER));
-        assert_eq!(world.ledger.holder(SELLER).unwrap().used, None);
+        assert_eq!(world.ledger.holder(SELLER).unwrap().used_on(monday()), allowance(0, 0));
         assert_eq!(world.refused_as(BO, approval).reason, Reason::UnknownProposal);
     }
 }

@@ -4,7 +4,7 @@ use registry_ledger::{
     AccountId, AccountKind, Command, OpeningBooks, ParameterName, Quantity, Reason, Scope,
 };
 
-use super::{after, firms, firms_before};
+use super::{after, firms};
 use crate::compliance::{cancel, record};
 use crate::fixture::*;
 use crate::opening::{books, load};
@@ -15,7 +15,7 @@ fn persons(value: &str, from: Option<&str>) -> Command {
     set_for(ParameterName::Persons, Scope::All, value, from)
 }
 
-pub(super) fn open(number: u32) -> Command {
+pub(crate) fn open(number: u32) -> Command {
     let (uscc, name) = (credit_code(number), "Li".to_owned());
     Command::OpenAccount { uscc, name, kind: AccountKind::Person }
 }
@@ -26,9 +26,7 @@ fn taken_over(number: u32) -> Command {
 
 #[test]
 fn a_person_gets_an_account_only_while_persons_are_on() {
-    for mut world in
-        [built_under(7, firms_before), firms(), after([persons("on", Some("2021-12-21"))])]
-    {
+    for mut world in [firms(), after([persons("on", Some("2021-12-21"))])] {
         assert_eq!(why(&world.refused(open(7))), (Reason::SwitchedOff, "kind"));
         assert_eq!(why(&world.refused(taken_over(7))), (Reason::SwitchedOff, "accounts[1].kind"));
     }
@@ -44,6 +42,7 @@ fn a_person_keeps_an_account_when_no_more_are_admitted() {
     let mut world = after([persons("on", None), open(7), persons("off", None)]);
     assert_eq!(world.refused(open(8)).reason, Reason::SwitchedOff);
     world.ok(issue(PERSON, Quantity(5)));
+    world.ok(unlimited(PERSON));
     ok_as(&mut world, "firm/7", cancel(PERSON, cea(), 5));
 }
 

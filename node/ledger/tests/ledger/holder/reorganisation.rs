@@ -100,7 +100,7 @@ fn the_obligation_stays_with_the_giver_until_the_receiver_meets_it_by_help() {
     for command in [ask_help(EMPTY, SELLER), give_help(SELLER, 2), approve(hubei(), 2)] {
         world.ok(command);
     }
-    ok_as(&mut world, OFFICER, close(EMPTY, Some(SELLER)));
+    world.ok(close(EMPTY, Some(SELLER)));
 }
 
 #[test]
@@ -139,12 +139,12 @@ fn all_but_a_courts_transfer_is_published_behind_its_event() {
     };
 
     let mut world = restarted(&mut world);
-    world.ok(transfer(Inherited, [BUYER, FUND], None, None));
+    world.ok(transfer(Inherited, [BUYER, EMPTY], None, None));
     let second = Reorganisation {
         number: 2,
         cause: Inherited,
         from: BUYER,
-        to: FUND,
+        to: EMPTY,
         succession: Succession::default(),
         ..first.clone()
     };

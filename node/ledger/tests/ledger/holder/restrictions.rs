@@ -45,37 +45,30 @@ fn a_scope_forbids_its_deeds_also_as_orders_and_no_others() {
 
 #[test]
 fn a_scope_forbids_what_the_table_says_beside_deeds() {
-    // Since version 12, a cash restriction also blocks the acceptance of the repo.
-    for rules in [11, FIXTURE_RULES] {
-        let _rules = pin_rules(rules);
-        let given = |cause, province| transfer(cause, [SELLER, BUYER], province, Some(SELLER));
-        let repo_scopes: &[_] =
-            if rules < 12 { &[Trading, Units] } else { &[Trading, Units, Cash] };
-        let from = "from_account_id";
-        let rows: [(AccountId, Command, &[Restricted], &str); 8] = [
-            (SELLER, to_trading(SELLER, Quantity(1)), &[Trading, Units], "account_id"),
-            (SELLER, given(TransferCause::Merger, Some(hubei())), &[Units], from),
-            (SELLER, given(TransferCause::Division, Some(hubei())), &[Units], from),
-            (SELLER, given(TransferCause::Succession, None), &[Units], from),
-            (SELLER, at_once(trade_at_noon(1)), &[Trading], "trade.seller_account"),
-            (BUYER, at_once(trade_at_noon(1)), &[Trading], "trade.buyer_account"),
-            (BUYER, first_chunk(&[trade_at_noon(1)]), &[Trading], "chunk.trades[0].buyer_account"),
-            // Firm 2 offered it before it was restricted.
-            (BUYER, repo::accept(1, SELLER), repo_scopes, "repo_id"),
-        ];
-        for (account, command, forbidden_by, field) in rows {
-            for scope in SCOPES {
-                let mut world = after([restrict(account, scope)]);
-                if forbids(scope, forbidden_by) {
-                    let refused = world.refused(command.clone());
-                    assert_eq!(why(&refused), (Reason::AccountRestricted, field));
-                    assert!(
-                        !refused.to_string().contains("fraud"),
-                        "another firm may read {refused}"
-                    );
-                } else {
-                    ok_as(&mut world, OFFICER, command.clone());
-                }
+    let given = |cause, province| transfer(cause, [SELLER, BUYER], province, Some(SELLER));
+
+    let from = "from_account_id";
+    let rows: [(AccountId, Command, &[Restricted], &str); 8] = [
+        (SELLER, to_trading(SELLER, Quantity(1)), &[Trading, Units], "account_id"),
+        (SELLER, given(TransferCause::Merger, Some(hubei())), &[Units], from),
+        (SELLER, given(TransferCause::Division, Some(hubei())), &[Units], from),
+        (SELLER, given(TransferCause::Succession, None), &[Units], from),
+        (SELLER, at_once(trade_at_noon(1)), &[Trading], "trade.seller_account"),
+        (BUYER, at_once(trade_at_noon(1)), &[Trading], "trade.buyer_account"),
+        (BUYER, first_chunk(&[trade_at_noon(1)]), &[Trading], "chunk.trades[0].buyer_account"),
+        // Firm 2 offered it before it was restricted.
+        (BUYER, repo::accept(1, SELLER), &[Trading, Units, Cash], "repo_id"),
+    ];
+    for (account, command, forbidden_by, field) in rows {
+        for scope in SCOPES {
+            let mut world = after([restrict(account, scope)]);
+            if forbids(scope, forbidden_by) {
+                let refused = world.refused(command.clone());
+                assert_eq!(why(&refused), (Reason::AccountRestricted, field));
+                assert!(!refused.to_string().contains("fraud"), "another firm may read {refused}");
+            } else {
+                world.ok(command.clone());
+                world.ledger.check_invariants().unwrap();
             }
         }
     }
@@ -121,7 +114,8 @@ fn everything_else_goes_on() {
         impose(FreezeTarget::Tonnes { account, instrument, quantity }),
         execute(1, BUYER, 10),
     ] {
-        ok_as(&mut world, OFFICER, command);
+        world.ok(command);
+        world.ledger.check_invariants().unwrap();
     }
 }
 
@@ -193,7 +187,7 @@ fn a_restriction_has_its_events_number_and_ends_by_its_own_authority() {
     assert_eq!(world.refused(withdraw(SELLER, ICBC, Fen(1))).reason, Reason::AccountRestricted);
 
     world.ok(lift(SELLER, number + 1, Authority::Registry));
-    assert_eq!(world.ledger.holder(SELLER), None);
+    assert!(standing(&world, SELLER).is_empty());
     restarted(&mut world).ok(withdraw(SELLER, ICBC, Fen(1)));
 }
 

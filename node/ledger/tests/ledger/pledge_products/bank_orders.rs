@@ -53,7 +53,7 @@ fn no_single_identity_risks_collateral_until_two_lift_the_requirement() {
         }
     }
     by_two_staff_members(&mut world, requirement(false));
-    ok_as(&mut world, MAKER, Command::Pledge(release_of(None)));
+    ok_as(&mut world, PLEDGEE, Command::Pledge(release_of(None)));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! A bank corrects its claim. The principal is 20,000 yuan.
 
-use registry_ledger::{Command, Fen, ParameterName, PledgeCommand, PledgeId, PledgeState, Reason};
+use registry_ledger::{Command, Fen, PledgeCommand, PledgeId, PledgeState, Reason};
 
 use super::{ACTIVE, DEFAULTED, INSURER, assert_rejected, insured, pledge, take_over, taken_over};
 use crate::controls::document;
@@ -46,13 +46,11 @@ fn a_correction_ends_an_enforcement_even_under_a_stay() {
 }
 
 #[test]
-fn under_extra_controls_a_low_claim_is_paid_off_only_after_officers_confirm_it() {
+fn a_low_claim_is_paid_off_only_after_officers_confirm_it() {
     let limits = [SELLER, FUND].map(|it| set_limits(it, Some(allowance(0, CLAIM))));
-    let mut world = strict(insured().after(limits));
+    let mut world = insured().after(limits);
     ok_as(&mut world, PLEDGEE, correct(DEFAULTED, 199_999));
-    ok_as(&mut world.clone(), PLEDGOR, pay(2, 4, 199_999));
 
-    world.ok(set(ParameterName::ExtraControls, "on"));
     ok_as(&mut world, PLEDGOR, pay(2, 4, 199_998));
     let too_early = (Reason::PledgeNotActive, "pledge_id");
     assert_rejected(&mut world, PLEDGOR, pay(2, 4, 1), too_early);

@@ -114,7 +114,7 @@ fn a_stranger_cannot_tell_whether_a_pledge_is_insured() {
 
 #[test]
 fn a_firm_cannot_tell_whether_a_pledge_that_it_does_not_insure_exists() {
-    let (mut with, mut without) = (insured(), version_15(with_provinces()));
+    let (mut with, mut without) = (insured(), with_provinces());
     for command in [take_over(BUYER, DEFAULTED, 1), waive(BUYER, DEFAULTED)] {
         let rejection = with.refused_as("firm/2", command.clone());
         assert_eq!(rejection.reason, Reason::NotInsured);

@@ -4,7 +4,6 @@ mod bank_orders;
 mod claim_corrections;
 mod claims;
 mod fulfilment;
-mod golden;
 mod insurers;
 mod limits;
 mod outflows;
@@ -21,11 +20,11 @@ use crate::fixture::*;
 use crate::pledge::{CLAIM, offer, offered};
 
 /// The firm of the account [`EMPTY`], which makes the undertakings.
-const BORROWER: &str = "firm/6";
+pub(crate) const BORROWER: &str = "firm/6";
 /// The firm of the account [`FUND`].
-const INSURER: &str = "firm/5";
-const ACTIVE: PledgeId = PledgeId(1);
-const DEFAULTED: PledgeId = PledgeId(2);
+pub(crate) const INSURER: &str = "firm/5";
+pub(crate) const ACTIVE: PledgeId = PledgeId(1);
+pub(crate) const DEFAULTED: PledgeId = PledgeId(2);
 /// The reasons that these tests provoke. `rejections.rs` has no row for them, because its rows are
 /// all sent by an officer.
 pub(crate) const REASONS: [Reason; 4] =
@@ -34,16 +33,21 @@ pub(crate) const REASONS: [Reason; 4] =
 /// Noon of Monday, whose settlement day is open. The last close is Thursday's 43.06 yuan. Firm 1 has
 /// two pledges of 1,000 t, and the insurer has exactly the claim at the pledgee bank.
 fn with_pledges(has_insurer: bool) -> World {
-    let mut world = version_15(with_provinces()).after([
+    let mut world = at_least(15, with_provinces()).after([
         open_account(EMPTY.0),
         assign(EMPTY, hubei()),
         issue(SELLER, Quantity(10_000)),
         deposit(SELLER, 10_000_000),
         deposit(FUND, CLAIM),
     ]);
-    world = world.day("2021-12-16", &[trade(1)], DayState::Final);
+    world = world.after((!is_replay()).then(|| unlimited(EMPTY))).day(
+        "2021-12-16",
+        &[trade(1)],
+        DayState::Final,
+    );
     let mut short = offer();
-    (short.terms.maturity, short.terms.cure_period_ms) = (date("2021-12-17"), HOUR_MS);
+    short.terms.maturity = date("2021-12-17");
+    short.terms.cure_period_ms = if is_replay() { HOUR_MS } else { DAY_MS };
     for (pledge, offer) in [(ACTIVE, offer()), (DEFAULTED, short)] {
         ok_as(&mut world, PLEDGOR, offered(offer));
         ok_as(&mut world, PLEDGEE, Command::Pledge(PledgeCommand::Accept { pledge, version: 1 }));
@@ -60,13 +64,13 @@ fn with_pledges(has_insurer: bool) -> World {
     world
 }
 
-fn market() -> World {
+pub(crate) fn market() -> World {
     static BUILT: CachedWorld = CachedWorld::new(|| with_pledges(false));
     BUILT.get()
 }
 
 /// Both pledges have the insurer [`FUND`].
-fn insured() -> World {
+pub(crate) fn insured() -> World {
     static BUILT: CachedWorld = CachedWorld::new(|| with_pledges(true));
     BUILT.get()
 }

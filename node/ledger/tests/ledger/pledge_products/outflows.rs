@@ -74,17 +74,14 @@ fn an_earlier_undertaking_does_not_take_allowances_past_a_block() {
 }
 
 #[test]
-fn a_debt_to_the_reserve_blocks_only_under_strict_controls() {
-    let mut basic = in_debt(undertaken(terms()).0, EMPTY);
-    let mut world = strict(basic.clone()).after([allocate(EMPTY, 2_000)]);
+fn a_debt_to_the_reserve_blocks_the_firm_and_the_insurer() {
+    let mut world = in_debt(undertaken(terms()).0, EMPTY).after([allocate(EMPTY, 2_000)]);
     assert_blocked(&mut world, EMPTY, &undertake(EMPTY, terms()), Reason::ReserveOwed);
     assert_eq!(postponements(&mut world), [Reason::ReserveOwed.code()]);
-    ok_as(&mut basic, BORROWER, undertake(EMPTY, terms()));
 
     for (world, command) in insurers_commands() {
-        let mut basic = in_debt(world, FUND).after([deposit(FUND, CLAIM)]);
-        assert_blocked(&mut strict(basic.clone()), FUND, &command, Reason::ReserveOwed);
-        ok_as(&mut basic, INSURER, command);
+        let mut world = in_debt(world, FUND).after([deposit(FUND, CLAIM)]);
+        assert_blocked(&mut world, FUND, &command, Reason::ReserveOwed);
     }
 }
 

@@ -84,7 +84,7 @@ fn terms_at_their_bounds_are_accepted() {
 
 #[test]
 fn only_the_firm_of_an_open_emitters_account_makes_an_undertaking() {
-    let mut world = market().after([open_account(7)]);
+    let mut world = market().after([open_account(7), unlimited(AccountId(7))]);
     for stranger in [OFFICER, PLEDGEE, "firm/1", "firm/66", "province/42"] {
         let rejection = world.refused_as(stranger, undertake(EMPTY, terms()));
         assert_eq!(rejection.reason, Reason::NotCounterparty, "{stranger}");

@@ -1,8 +1,7 @@
 //! Verification codes, and the parameter `private-pledges`.
 
 use registry_ledger::{
-    BankId, CertificateSubject, Command, ParameterName, PledgeId, ProofCommand, Reason,
-    VerificationCode,
+    BankId, CertificateSubject, Command, PledgeId, ProofCommand, Reason, VerificationCode,
 };
 
 use super::{PLEDGE, SEARCHER, consent_for_today, issue_code};
@@ -46,28 +45,20 @@ fn a_code_has_sixteen_hexadecimal_digits_in_any_case_and_width() {
 #[test]
 fn a_search_consent_opens_a_private_pledge_but_not_its_certificate() {
     let (origin, text) = ("ets/a".to_owned(), "log ets/a\n".to_owned());
-    let public = active().after([Command::Proof(ProofCommand::SetPolicy { origin, text })]);
-    let private = public.clone().after([set(ParameterName::PrivatePledges, "on")]);
+    let private = active().after([Command::Proof(ProofCommand::SetPolicy { origin, text })]);
+
     let allowed = private.clone().after([consent_for_today()]);
     let expired = allowed.clone().later(DAY_MS);
     let certify = || Command::Proof(ProofCommand::Certify(CertificateSubject::Pledge(PLEDGE)));
     let hidden = Some(Reason::NoConsent);
-    for (mut world, read, expected) in [
-        (public, hidden, None),
-        (private, hidden, hidden),
-        (allowed, None, hidden),
-        (expired, hidden, hidden),
-    ] {
+    for (mut world, read) in [(private, hidden), (allowed, None), (expired, hidden)] {
         for actor in [PLEDGOR, PLEDGEE, OFFICER] {
             ok_as(&mut world, actor, certify());
         }
         let checked = world.ledger.check_pledge_reader(BankId(103), PLEDGE, world.ledger.today());
         assert_eq!(checked.err().map(|it| it.reason), read);
         for actor in [SEARCHER, "bank/103-li"] {
-            assert_eq!(
-                world.apply_as(actor, certify()).outcome.err().map(|it| it.reason),
-                expected
-            );
+            assert_eq!(world.apply_as(actor, certify()).outcome.err().map(|it| it.reason), hidden);
         }
     }
 }

@@ -135,7 +135,7 @@ fn nothing_is_free_in_a_blocked_account_or_on_the_last_usable_day() {
 
 #[test]
 fn a_debt_to_the_reserve_is_reported_with_its_security() {
-    let world = strict(default::overdue([cash::fund(ICBC, Fen(TRADE_FEN))], &[purchase(1)]));
+    let world = default::overdue([cash::fund(ICBC, Fen(TRADE_FEN))], &[purchase(1)]);
     assert!(!report(&world, POOR).owes_reserve);
     let world = world.after([fail(&[1])]);
     assert!(report(&world, POOR).owes_reserve);

@@ -1,36 +1,30 @@
 //! Pre-trade figures and reservations. The feed is tested against random markets in
 //! `chaos-tests/tests/model/pre_trade_feed.rs`.
 
-mod golden;
 mod large_snapshot;
 mod orders;
 mod outflows;
-mod proceeds;
+pub(crate) mod proceeds;
 mod reference_exchange;
 mod reservations;
 mod subscriber;
 
 use registry_ledger::{
-    AccountId, Asset, Command, DayState, Fen, ORDERS_CAN_RESERVE, PreTradeCommand, Quantity,
-    Reason, ReleaseScope,
+    AccountId, Asset, Command, DayState, Fen, PreTradeCommand, Quantity, Reason, ReleaseScope,
 };
 
 use crate::fixture::*;
 
-pub(crate) fn version_14(world: World) -> World {
-    at_least(ORDERS_CAN_RESERVE, world)
-}
-
-/// The test market under version 14 or later, with the test day open.
-fn open() -> World {
-    version_14(market()).day("2021-12-16", &[], DayState::Open)
+/// The test market , with the test day open.
+pub(crate) fn open() -> World {
+    at_least(14, market()).day("2021-12-16", &[], DayState::Open)
 }
 
 pub(crate) fn tonnes(quantity: i64) -> Asset {
     Asset::TradingAllowances(cea(), Quantity(quantity))
 }
 
-fn fen(amount: i64) -> Asset {
+pub(crate) fn fen(amount: i64) -> Asset {
     Asset::Money(ICBC, Fen(amount))
 }
 
@@ -38,11 +32,11 @@ pub(crate) fn reserve(account: AccountId, asset: Asset) -> Command {
     Command::PreTrade(PreTradeCommand::Reserve { date: today(), account, asset })
 }
 
-fn release(scope: ReleaseScope) -> Command {
+pub(crate) fn release(scope: ReleaseScope) -> Command {
     Command::PreTrade(PreTradeCommand::Release { date: today(), scope })
 }
 
-fn reserve_order(account: AccountId, order: &str, asset: Asset) -> Command {
+pub(crate) fn reserve_order(account: AccountId, order: &str, asset: Asset) -> Command {
     let (date, order) = (today(), order.to_owned());
     Command::PreTrade(PreTradeCommand::ReserveOrder { date, account, order, asset })
 }
@@ -54,7 +48,7 @@ fn release_order(account: AccountId, order: &str, part: Option<Asset>) -> Comman
 
 pub(crate) const ROWS: &[Row] = &[
     (Reason::OrderExists, "order_id", || {
-        let world = at_least(16, open()).after([reserve_order(BUYER, "A", fen(1))]);
+        let world = open().after([reserve_order(BUYER, "A", fen(1))]);
         (world, reserve_order(BUYER, "A", fen(1)))
     }),
     (Reason::ReservedForOrders, "amount_yuan", || {

@@ -5,7 +5,7 @@ use registry_ledger::{
     PreTradeCommand, Quantity, Reason, ReleaseScope, Reversible, SubstitutionOffer, TradeStatus,
 };
 
-use super::{fen, open, reserve, tonnes, version_14};
+use super::{fen, open, reserve, tonnes};
 use crate::cash::{fee, fund, repay};
 use crate::controls::{reverse, reverse_trade};
 use crate::default::overdue;
@@ -43,7 +43,7 @@ fn assert_respects(world: &World, actor: &str, command: &Command, of: (AccountId
 
 #[test]
 fn a_firms_own_outflows_respect_reservations() {
-    let (world, from) = (version_14(firms()), FreePosition::Trading);
+    let (world, from) = (firms(), FreePosition::Trading);
     let (account, instrument, quantity) = (SELLER, cea(), Quantity(30));
     let (pledge, version) = (registry_ledger::PledgeId(1), 3);
     let addition = registry_ledger::PledgeCommand::Add { pledge, version, from, quantity };
@@ -64,8 +64,8 @@ fn a_firms_own_outflows_respect_reservations() {
 fn both_legs_of_a_repo_respect_the_reservations_of_both_parties() {
     let world = open().after([deposit(SELLER, 1), repo_offer(SELLER, BUYER)]);
     let opening = repo::accept(1, BUYER);
-    assert_respects(&world, OFFICER, &opening, (SELLER, tonnes(100)));
-    assert_respects(&world, OFFICER, &opening, (BUYER, fen(400_000)));
+    assert_respects(&world, "firm/2", &opening, (SELLER, tonnes(100)));
+    assert_respects(&world, "firm/2", &opening, (BUYER, fen(400_000)));
     let refused = world.after([reserve(SELLER, tonnes(GOODS.0))]).refused(opening);
     assert!(!refused.to_string().contains(&GOODS.0.to_string()), "{refused}");
 
@@ -81,11 +81,16 @@ fn both_legs_of_a_repo_respect_the_reservations_of_both_parties() {
 #[test]
 fn fees_repayments_and_reversals_respect_reservations() {
     let wrong_deposit = Reversible::Deposit { account: BUYER, bank: ICBC, amount: Fen(70) };
-    assert_respects(&open(), OFFICER, &fee(BUYER, ICBC, Fen(70)), (BUYER, fen(70)));
+    assert_respects(
+        &open(),
+        OFFICER,
+        &order_of_officers(fee(BUYER, ICBC, Fen(70))),
+        (BUYER, fen(70)),
+    );
     assert_respects(&open(), OFFICER, &reverse(1, wrong_deposit), (BUYER, fen(70)));
 
     let debtor = overdue([fund(ICBC, Fen(430_600))], &[purchase(1)]).after([fail(&[1])]);
-    let next_day = |world: World| version_14(world).day("2021-12-17", &[], DayState::Open);
+    let next_day = |world: World| world.day("2021-12-17", &[], DayState::Open);
     let debtor = next_day(debtor.until(DayState::Final)).after([deposit(POOR, 100)]);
     assert_respects(&debtor, OFFICER, &repay(POOR, ICBC, Fen(70)), (POOR, fen(70)));
 

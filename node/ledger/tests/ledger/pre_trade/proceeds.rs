@@ -10,14 +10,14 @@ use registry_ledger::{
 use super::{fen, open, release, reserve, tonnes};
 use crate::fixture::*;
 
-pub(super) const NET_FEN: i64 = TRADE_FEN - 1_077;
+pub(crate) const NET_FEN: i64 = TRADE_FEN - 1_077;
 
 fn reservations(trades: i64) -> [Command; 2] {
     [reserve(SELLER, tonnes(100 * trades)), reserve(BUYER, fen(TRADE_FEN * trades))]
 }
 
 /// An open day on which firms 1 and 2 have reserved for some trades. Firm 3 can sell 100 t.
-pub(super) fn reserved_for(trades: i64) -> Checked {
+pub(crate) fn reserved_for(trades: i64) -> Checked {
     let world = market().after([
         set(Name::SaleProceeds, "on"),
         set(Name::TradingFee, "0.25"),

@@ -15,11 +15,11 @@ use registry_ledger::{
     TradeStatus,
 };
 
-use super::subscriber::Subscriber;
-use super::{fen, tonnes, version_14};
+use super::{fen, tonnes};
 use crate::fixture::*;
-use crate::opening::{books, load};
+use crate::opening::{balances, books, load};
 use crate::pledge::{offer, offered};
+use crate::pre_trade::subscriber::Subscriber;
 
 const DAYS: u64 = 1_000;
 const STEPS_PER_DAY: usize = 80;
@@ -306,7 +306,8 @@ impl TradingDay<'_> {
                 13..16 => self.firm_acts(),
                 16 => {
                     let account = self.firm();
-                    self.send(OFFICER, deposit(account, 500_000)).unwrap();
+                    let reference = format!("P{}", self.world.log_index);
+                    self.send(PLEDGEE, payment(&reference, deposit(account, 500_000))).unwrap();
                 }
                 _ => drop(self.copy.receive(&mut self.world.ledger)),
             }
@@ -360,11 +361,17 @@ impl Drop for ReplayHint {
 
 /// Runs every day. Returns the totals, or `None` if only one day was replayed.
 fn run(mode: Mode, test: &'static str) -> Option<Totals> {
-    let world = version_14(market()).after([set(ParameterName::TradingFee, "0.05")]);
+    let world = market().after([set(ParameterName::TradingFee, "0.05")]);
     let world = world
         .after((mode == Mode::OrdersAndProceeds).then(|| set(ParameterName::SaleProceeds, "on")));
     let world = world.day("2021-12-16", &[trade(1)], DayState::Final).on(DAY);
     let mut opened = world.after([load(FIRMS.map(books).to_vec()), open_day(date(DAY))]);
+    for account in FIRMS.map(AccountId) {
+        opened.ok(unlimited(account));
+        for (bank, amount) in balances() {
+            opened.ok(Command::Deposit { account, bank, amount });
+        }
+    }
     opened.ledger.take_events();
     let replayed = std::env::var("EXCHANGE_SEED").ok().map(|seed| seed.parse::<u64>().unwrap());
     let mut totals = Totals::default();

@@ -6,7 +6,7 @@ use registry_ledger::{
     PreTradeCommand, Price, Quantity, Reason, ReleaseScope, Restricted, Trade,
 };
 
-use super::{fen, open, release, reserve, tonnes, version_14};
+use super::{fen, open, release, reserve, tonnes};
 use crate::fixture::*;
 use crate::pledge;
 
@@ -51,7 +51,7 @@ fn a_wrong_reservation_is_rejected() {
         assert_eq!(why(&it.refused(reserve(account, asset))), expected, "{asset:?}");
     }
     for (mut world, reason) in [
-        (version_14(market()), Reason::UnknownDay),
+        (market(), Reason::UnknownDay),
         (open().until(DayState::Closed), Reason::DayClosed),
         (open().after([Command::SuspendDay(today())]), Reason::DayState),
     ] {
@@ -95,7 +95,7 @@ fn the_market_has_the_limits_that_trades_are_checked_against() {
 
 #[test]
 fn money_is_reserved_and_spendable_only_together_with_its_fee() {
-    let world = version_14(market()).after([set(ParameterName::TradingFee, "0.05")]);
+    let world = market().after([set(ParameterName::TradingFee, "0.05")]);
     let mut world = world.after([deposit(POOR, 1_000_000)]).day("2021-12-16", &[], DayState::Open);
     let spendable = |it: &World| it.ledger.pre_trade_account(POOR).unwrap().money[0].spendable.0;
     // 9,995.00 yuan and a fee of 5.00 yuan use the whole 10,000.00 yuan.
@@ -125,7 +125,7 @@ fn a_sale_of_collateral_leaves_the_pledgors_reservation() {
     let date = date("2022-10-12");
     let reserve =
         |account, asset| Command::PreTrade(PreTradeCommand::Reserve { date, account, asset });
-    let world = version_14(pledge::enforcing()).after([
+    let world = pledge::enforcing().after([
         reserve(SELLER, tonnes(130)),
         reserve(BUYER, fen(TRADE_FEN + 9)),
         pledge::sell(pledge::sale(7, 100)),
@@ -196,7 +196,7 @@ fn a_release_applies_to_a_part_to_an_account_or_to_all_accounts() {
 fn officers_stop_an_exchange_that_reserves_everything() {
     let everything = || [reserve(SELLER, tonnes(GOODS.0)), reserve(BUYER, fen(MONEY.0))];
     let remedy = [Command::SuspendDay(today()), release(ReleaseScope::AllAccounts)];
-    let mut it = Checked::new(strict(open())).after(everything()).after(remedy);
+    let mut it = Checked::new(open()).after(everything()).after(remedy);
     for again in everything() {
         assert_eq!(it.outcome("exchange/sh", again).unwrap_err().reason, Reason::DayState);
     }

@@ -84,13 +84,12 @@ fn what_was_retired_is_certified_with_its_number() {
 }
 
 #[test]
-fn two_callers_that_alternate_reuse_their_own_certificates_since_version_16() {
-    let events = versions_15_and_16(pledged).map(|mut it| {
-        let before = it.end().event;
-        [PLEDGEE, PLEDGOR, PLEDGEE, PLEDGOR]
-            .map(|actor| event_of(it.outcome(actor, of_pledge(1)).unwrap()) - before)
-    });
-    assert_eq!(events, [[1, 2, 3, 4], [1, 2, 1, 2]]);
+fn two_callers_that_alternate_reuse_their_own_certificates() {
+    let mut it = Checked::new(pledged());
+    let before = it.end().event;
+    let events = [PLEDGEE, PLEDGOR, PLEDGEE, PLEDGOR]
+        .map(|actor| event_of(it.outcome(actor, of_pledge(1)).unwrap()) - before);
+    assert_eq!(events, [1, 2, 1, 2]);
 }
 
 #[test]
@@ -103,26 +102,22 @@ fn a_statement_is_reused_if_only_its_last_event_and_its_number_of_entries_differ
             StatementFigures { from, to, after_event: 0, through_event, entries, goods, cash };
         certify(CertificateSubject::Statement { account: SELLER, figures: Box::new(figures) })
     };
-    let new_events = versions_15_and_16(pledged).map(|mut it| {
-        [statement(1, 5), statement(2, 5), statement(3, 6)]
-            .map(|command| it.events_of(command).len())
-    });
-    assert_eq!(new_events, [[1, 1, 1], [1, 0, 1]]);
+    let mut it = Checked::new(pledged());
+    let new_events = [statement(1, 5), statement(2, 5), statement(3, 6)]
+        .map(|command| it.events_of(command).len());
+    assert_eq!(new_events, [1, 0, 1]);
 }
 
 #[test]
-fn since_version_16_no_certificate_states_a_surrender_of_zero_tonnes() {
+fn no_certificate_states_a_surrender_of_zero_tonnes() {
     let lines = |it: &mut Checked| match it.events_of(of_year(2020)).as_slice() {
         [EventKind::Proof(ProofEvent::ComplianceCertified { surrendered, .. })] => {
             surrendered.clone()
         }
         other => panic!("{other:?}"),
     };
-    let mut it =
-        Checked::new(built_under(15, complied)).after([correct(1, 0), return_excess(1, 300)]);
-    it.play(of_surrender(SELLER, 1));
-    assert_eq!(lines(&mut it), [(cea(), Quantity(0))]);
-    it.play(activation(16));
+    let mut it = Checked::new(complied()).after([correct(1, 0), return_excess(1, 300)]);
+
     assert_eq!(it.refused(of_surrender(SELLER, 1)).reason, Reason::NotSurrendered);
     assert_eq!(lines(&mut it), []);
 }

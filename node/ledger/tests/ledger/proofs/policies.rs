@@ -6,7 +6,7 @@ use super::{of_pledge, pledged, restored, set_policy};
 use crate::cluster::{asked, recovery};
 use crate::fixture::*;
 
-pub(super) fn hand_over(policy_event: u64, checkpoint: &str) -> Command {
+pub(crate) fn hand_over(policy_event: u64, checkpoint: &str) -> Command {
     Command::Proof(ProofCommand::HandOver { policy_event, checkpoint: checkpoint.to_owned() })
 }
 

@@ -1,19 +1,19 @@
 //! Who must sign what, and which key counts where in the log.
 
 use registry_ledger::journal::{EventKind, PledgeEvent, ProofEvent};
-use registry_ledger::{Command, Reason, Receipt, Request, SAFE_BY_DEFAULT, Signed, SigningRole};
+use registry_ledger::{Command, Reason, Receipt, Request, Signed, SigningRole};
 
 use super::{KEY, demand, pledged, register, revoke};
 use crate::fixture::*;
 use crate::pledge::release;
 
-pub(super) fn signed(key: [u8; 32], made_for: Option<&str>) -> Option<Signed> {
+pub(crate) fn signed(key: [u8; 32], made_for: Option<&str>) -> Option<Signed> {
     let made_for = made_for.map(str::to_owned);
     Some(Signed { operation: 43, request: vec![1, 2], key, signature: [4; 64], made_for })
 }
 
 /// The events of a request.
-pub(super) fn send(
+pub(crate) fn send(
     world: &mut World,
     (actor, id): (&str, &str),
     signed: Option<Signed>,
@@ -77,10 +77,10 @@ fn a_wrong_signature_is_refused_and_uses_up_no_request_id() {
 
 #[test]
 fn what_was_answered_is_answered_again_whatever_became_of_keys_and_demands() {
-    for signature in [None, signed(KEY, Some("test"))] {
-        let mut world = with_key();
+    for (mut world, signature) in [(pledged(), None), (with_key(), signed(KEY, Some("test")))] {
         send(&mut world, (PLEDGEE, "a"), signature.clone(), release(3, None)).unwrap();
-        world = world.after([revoke(KEY), demand(SigningRole::Bank, Some("2021-12-16"))]);
+        world.ok(if signature.is_some() { revoke(KEY) } else { register(PLEDGEE, KEY) });
+        world = world.after([demand(SigningRole::Bank, Some("2021-12-16"))]);
         assert_eq!(send(&mut world, (PLEDGEE, "a"), signature, release(3, None)), Ok(vec![]));
     }
 }
@@ -93,8 +93,8 @@ fn a_demand_holds_from_its_day_for_its_role_and_for_what_binds() {
     assert_eq!(unsigned(demanded().later(to_midnight - 1), release(3, None)), None);
     let due = || demanded().later(to_midnight);
     assert_eq!(unsigned(due(), release(3, None)), Some(Reason::SignatureNeeded));
-    let deposit = Command::Deposit { account: BUYER, bank: ICBC, amount: registry_ledger::Fen(1) };
-    assert_eq!(unsigned(due(), deposit), None);
+
+    assert_eq!(unsigned(due(), payment("P1", deposit(BUYER, 1))), None);
     assert_eq!(unsigned(due().after([demand(SigningRole::Bank, None)]), release(3, None)), None);
     let of_firms = pledged().after([demand(SigningRole::Firm, Some("2021-12-16"))]);
     assert_eq!(unsigned(of_firms, release(3, None)), None);
@@ -114,7 +114,7 @@ fn officers_who_lost_their_keys_can_still_waive_the_demand() {
 
 #[test]
 fn an_identity_must_sign_while_it_has_a_key() {
-    let keyed = || restarted(&mut at_least(SAFE_BY_DEFAULT, with_key()));
+    let keyed = || restarted(&mut with_key());
     let unsigned = |mut world| send(&mut world, (PLEDGEE, "a"), None, release(3, None)).map(drop);
     assert_eq!(unsigned(keyed()), Err(Reason::SignatureNeeded));
     assert_eq!(unsigned(keyed().after([revoke(KEY)])), Ok(()));
@@ -123,7 +123,7 @@ fn an_identity_must_sign_while_it_has_a_key() {
 
 #[test]
 fn an_officer_who_has_lost_a_key_can_approve_only_its_revocation() {
-    let mut world = at_least(SAFE_BY_DEFAULT, with_key().after([register(CHECKER, [6; 32])]));
+    let mut world = with_key().after([register(CHECKER, [6; 32])]);
     let refused = controlled(&mut world, revoke(KEY)).unwrap_err();
     assert_eq!(refused.reason, Reason::SignatureNeeded);
     controlled(&mut world, revoke([6; 32])).unwrap();

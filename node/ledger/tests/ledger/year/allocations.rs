@@ -81,12 +81,13 @@ fn an_excess_is_recalled_and_what_is_not_there_stays_pending() {
         !world.apply_row(FinalAllocation, 2025, row(1, 80)).changes,
         "the pending recall counts"
     );
+    // The pending recall has moved 5 t out of trading, which are recalled now.
     // The firm received only 40 t, so the last 10 t go back on record as a deduction.
     let corrected = world.apply_row(FinalAllocation, 2025, row(1, 50));
-    assert_eq!((moved(&corrected), corrected.corrects), ([0, -10, 0, 20, 10], true));
+    assert_eq!((moved(&corrected), corrected.corrects), ([0, -10, 5, 15, 10], true));
     assert_eq!(
         world.ledger.pending_recalls_of(FIRM).collect::<Vec<_>>(),
-        [(instrument, Quantity(25))]
+        [(instrument, Quantity(20))]
     );
     assert_eq!(world.ledger.deduction_remaining(FIRM), Quantity(10));
 }

@@ -15,7 +15,7 @@ const BANK: &str = "bank/102";
 
 /// Returns a firm with two kilns. Kiln A is verified for 2024 and 2025, and has declared two months
 /// of 2026.
-pub(super) fn cement_works() -> World {
+pub(crate) fn cement_works() -> World {
     let policy = ProofCommand::SetPolicy { origin: "log".to_owned(), text: "log log\n".to_owned() };
     let mut world = market_with(&[kiln(), Installation { name: "Kiln B".to_owned(), ..kiln() }])
         .after([Command::Proof(policy)]);
@@ -29,7 +29,7 @@ pub(super) fn cement_works() -> World {
     world
 }
 
-pub(super) fn intensity_consent(until: Option<&str>) -> Command {
+pub(crate) fn intensity_consent(until: Option<&str>) -> Command {
     Command::Emissions(EmissionsCommand::SetIntensityConsent {
         account: FIRM,
         bank: ICBC,
@@ -37,13 +37,13 @@ pub(super) fn intensity_consent(until: Option<&str>) -> Command {
     })
 }
 
-pub(super) fn intensity(of: u32, last_month: u32) -> CertificateSubject {
+pub(crate) fn intensity(of: u32, last_month: u32) -> CertificateSubject {
     let period =
         IntensityPeriod { year: year(of), first_month: 1, last_month, base_year: year(2024) };
     CertificateSubject::Intensity { account: FIRM, period }
 }
 
-pub(super) fn record_measure(base_year: u32) -> Command {
+pub(crate) fn record_measure(base_year: u32) -> Command {
     let measure = Measure {
         installation: "kiln a".to_owned(),
         description: "余热回收".to_owned(),

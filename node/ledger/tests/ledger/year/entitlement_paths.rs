@@ -1,6 +1,6 @@
 //! Every path that gives allowances or changes their holder uses the firm's entitlement.
 
-use registry_ledger::ComplianceStep::{Deductions, FinalAllocation, PreAllocation};
+use registry_ledger::ComplianceStep::{FinalAllocation, PreAllocation};
 use registry_ledger::history::{YearReportQuery, year_report};
 use registry_ledger::{
     AccountId, AllocationKind, CarriedSteps, Command, ComplianceCommand, ControlsCommand,
@@ -8,19 +8,19 @@ use registry_ledger::{
     Succession, TransferCause,
 };
 
-use super::allocations::{moved, verified_market};
-use super::reversals::book_row;
-use super::{FIRM, deduction, row};
+use super::{FIRM, row};
 use crate::compliance::{recall, record};
 use crate::fixture::*;
 use crate::opening::{books, load};
 use crate::served::entrust_of;
+use crate::year::allocations::{moved, verified_market};
+use crate::year::reversals::book_row;
 
 fn vintage() -> InstrumentCode {
     code("CEA-2025")
 }
 
-fn entitlement(world: &World, account: AccountId) -> Entitlement {
+pub(crate) fn entitlement(world: &World, account: AccountId) -> Entitlement {
     world.ledger.entitlement(account, vintage())
 }
 
@@ -45,7 +45,7 @@ fn true_up(tonnes: i64) -> Command {
     })
 }
 
-fn entrust(tonnes: i64) -> Command {
+pub(crate) fn entrust(tonnes: i64) -> Command {
     entrust_of(FIRM, 2025, "CEA-2025", tonnes)
 }
 
@@ -65,7 +65,7 @@ fn pass_on(cause: TransferCause, from: AccountId, tonnes: Option<i64>) -> Comman
 }
 
 /// Returns the market in which the account `EMPTY` was imported with 500 t.
-fn imported_market() -> World {
+pub(crate) fn imported_market() -> World {
     with_import(verified_market())
 }
 
@@ -77,13 +77,12 @@ fn with_import(world: World) -> World {
 }
 
 #[test]
-fn single_commands_respect_a_final_allocation_from_version_16() {
-    let mut world = built_under(15, verified_market);
+fn single_commands_respect_a_final_allocation() {
+    let mut world = verified_market();
     world.apply_row(FinalAllocation, 2025, row(1, 500));
-    let [mut old, mut new] = before_and_under(16, world);
+
     for command in [true_up(1), entrust(1), pre_allocation(FIRM, vintage(), 1)] {
-        old.ok(command.clone());
-        assert_eq!(new.refused(command).reason, Reason::AlreadyAllocated);
+        assert_eq!(world.refused(command).reason, Reason::AlreadyAllocated);
     }
 }
 
@@ -98,32 +97,9 @@ fn single_commands_give_exactly_the_rest_of_a_carried_final_allocation() {
 }
 
 #[test]
-fn an_instruction_is_entrusted_once_under_strict_controls() {
-    let world = built_under(15, || strict(verified_market())).after([entrust(100)]);
-    let [mut old, mut new] = before_and_under(16, world);
-    old.ok(entrust(100));
-    assert_eq!(new.refused(entrust(100)).reason, Reason::DocumentUsed);
-}
-
-#[test]
-fn the_activation_replaces_the_older_records_and_keeps_their_figures() {
-    let mut world = built_under(15, imported_market);
-    world.apply_row(Deductions, 2025, deduction(1, 60));
-    world.apply_row(PreAllocation, 2025, row(1, 300));
-    world.ok(entrust(650));
-    world.apply_row(FinalAllocation, 2025, row(1, 900));
-    let [old, mut new] = before_and_under(16, world);
-    let new = restarted(&mut new);
-    for world in [&old, &new] {
-        let it = entitlement(world, FIRM);
-        let figures = [it.due().unwrap(), it.given(), it.withheld(), it.recalled];
-        assert_eq!(figures, [900, 890, 60, 50].map(Quantity));
-        assert_eq!(world.ledger.deduction_remaining(FIRM), Quantity(0));
-    }
-    let kinds = |world: &World| [85, 86, 112, 114].map(|kind| has_record(world, kind));
-    assert_eq!(kinds(&old), [true, true, false, false]);
-    assert_eq!(kinds(&new), [false, false, true, true]);
-    assert_eq!([FIRM, EMPTY].map(|it| entitlement(&new, it).unexplained.0), [0, 500]);
+fn an_instruction_is_entrusted_once() {
+    let mut world = verified_market().after([entrust(100)]);
+    assert_eq!(world.refused_as(OFFICER, entrust(100)).reason, Reason::DocumentUsed);
 }
 
 #[test]
@@ -215,12 +191,11 @@ fn pending_recall(tonnes: i64) -> Command {
 fn a_repeated_row_pays_nothing_after_a_recall_of_other_holdings() {
     for command in [recall(FIRM, vintage(), 100), pending_recall(100)] {
         for step in [PreAllocation, FinalAllocation] {
-            let world = built_under(15, verified_market)
-                .after([issue_of(FIRM, vintage(), 100), command.clone()]);
-            let paid = before_and_under(16, world).map(|mut world| {
-                [500, 500].map(|tonnes| world.apply_row(step, 2025, row(1, tonnes)).allocated.0)
-            });
-            assert_eq!(paid, [[500, 100], [500, 0]]);
+            let mut world =
+                verified_market().after([issue_of(FIRM, vintage(), 100), command.clone()]);
+            let paid =
+                [500, 500].map(|tonnes| world.apply_row(step, 2025, row(1, tonnes)).allocated.0);
+            assert_eq!(paid, [500, 0]);
         }
     }
 }
@@ -236,7 +211,7 @@ fn an_uncounted_recall_ends_when_it_is_withdrawn_or_explained() {
 }
 
 /// Uploads a pre-allocation for the imported firm, and returns the kinds of its findings.
-fn pre_allocation_findings(world: &mut World, tonnes: i64) -> Vec<FindingKind> {
+pub(crate) fn pre_allocation_findings(world: &mut World, tonnes: i64) -> Vec<FindingKind> {
     let file = world.upload_file(&world.new_header(PreAllocation, 2025, 1), &[row(6, tonnes)]);
     let part = world.ledger.file_part(hubei(), file, 1).unwrap();
     let reviews =
@@ -260,15 +235,8 @@ fn a_pre_allocation_that_repeats_a_passed_advance_stops_the_file() {
 }
 
 #[test]
-fn only_a_known_import_stops_a_file_and_only_under_strict_controls() {
-    let [_, upgraded] = before_and_under(16, built_under(15, imported_market));
-    for (mut world, expected) in [
-        (strict(imported_market()), FindingKind::Implausible),
-        (imported_market(), FindingKind::Notice),
-        (strict(upgraded), FindingKind::Notice),
-    ] {
-        assert_eq!(pre_allocation_findings(&mut world, 100), [expected]);
-    }
+fn a_known_import_stops_a_file() {
+    assert_eq!(pre_allocation_findings(&mut imported_market(), 100), [FindingKind::Implausible]);
 }
 
 #[test]

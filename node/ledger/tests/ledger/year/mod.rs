@@ -2,15 +2,14 @@
 //! All plants are invented.
 
 mod allocations;
-mod certificates;
+pub(crate) mod certificates;
 mod declarations;
-mod entitlement_paths;
+pub(crate) mod entitlement_paths;
 mod files;
 mod forecasts;
-mod golden;
 mod plan;
 mod reversals;
-mod sources;
+pub(crate) mod sources;
 
 use registry_ledger::{
     AccountId, Activity, Command, ComplianceStep, Declaration, EmissionsCommand, Factor,
@@ -22,7 +21,7 @@ use crate::fixture::*;
 pub(crate) use files::ROWS;
 
 /// The firm of most tests. Its province is Hubei.
-const FIRM: AccountId = SELLER;
+pub(crate) const FIRM: AccountId = SELLER;
 const FIRM_KEY: [u8; 32] = [1; 32];
 const ISSUED: i64 = 50_000_000;
 /// The reasons that the tests of this module provoke without a row in `ROWS`.
@@ -36,7 +35,7 @@ pub(crate) const OTHERS: &[Reason] = &[
 
 /// Returns the market in March 2026. Hubei holds allowances of 2025, and the firm has a signing key.
 fn market() -> World {
-    let world = version_15(with_provinces());
+    let world = at_least(15, with_provinces());
     let (holder, document) = ("firm/1".to_owned(), "key".to_owned());
     let key = Command::Proof(ProofCommand::RegisterKey { holder, key: FIRM_KEY, document });
     world.on("2026-03-02").after([issue_of(OWN, code("CEA-2025"), ISSUED), key])
@@ -70,7 +69,7 @@ fn activity(figures: [&str; 4]) -> Activity {
     Activity { emissions, output, heat, hours, exemption: String::new() }
 }
 
-fn row(firm: u32, tonnes: i64) -> FirmRow {
+pub(crate) fn row(firm: u32, tonnes: i64) -> FirmRow {
     FirmRow {
         line: firm + 1,
         uscc: credit_code(firm),
@@ -90,7 +89,7 @@ fn verified(firm: u32, tonnes: i64, figures: &[(&str, Activity)]) -> FirmRow {
     FirmRow { report_sha256: Some([5; 32]), verified, ..row(firm, tonnes) }
 }
 
-fn deduction(firm: u32, tonnes: i64) -> FirmRow {
+pub(crate) fn deduction(firm: u32, tonnes: i64) -> FirmRow {
     FirmRow { reason: "数据不实".to_owned(), ..row(firm, tonnes) }
 }
 
@@ -98,7 +97,7 @@ fn month(installation: &str, month: u32, activity: Activity) -> MonthFigures {
     MonthFigures { installation: installation.to_owned(), month, activity, corrects: 0 }
 }
 
-fn set_factor(name: &str, of: u32, value: &str) -> Command {
+pub(crate) fn set_factor(name: &str, of: u32, value: &str) -> Command {
     Command::Emissions(EmissionsCommand::SetFactor(Factor {
         name: name.to_owned(),
         first_year: year(of),
@@ -114,7 +113,7 @@ fn refusal(result: &RowResult) -> Option<&str> {
 
 impl World {
     /// Builds a header whose document no earlier file has.
-    fn new_header(&self, step: ComplianceStep, of: u32, rows: usize) -> FileHeader {
+    pub(crate) fn new_header(&self, step: ComplianceStep, of: u32, rows: usize) -> FileHeader {
         FileHeader {
             province: hubei(),
             step,
@@ -125,7 +124,7 @@ impl World {
         }
     }
 
-    fn upload_file(&mut self, header: &FileHeader, rows: &[FirmRow]) -> u64 {
+    pub(crate) fn upload_file(&mut self, header: &FileHeader, rows: &[FirmRow]) -> u64 {
         let file = event_of(self.ok(begin_file(header.clone())));
         for (part, rows) in (1..).zip(rows.chunks(PART_ROWS_LIMIT)) {
             self.ok(upload_part(file, part, rows));
@@ -133,7 +132,7 @@ impl World {
         file
     }
 
-    fn file_approval(&self, file: u64) -> Command {
+    pub(crate) fn file_approval(&self, file: u64) -> Command {
         let stored = self.ledger.compliance_file(hubei(), file).unwrap();
         Command::File(FileCommand::Approve {
             file,
@@ -142,14 +141,14 @@ impl World {
         })
     }
 
-    fn file_results(&self, file: u64) -> Vec<RowResult> {
+    pub(crate) fn file_results(&self, file: u64) -> Vec<RowResult> {
         let parts = 1..=self.ledger.compliance_file(hubei(), file).unwrap().uploaded_parts;
         let rows = parts.flat_map(|part| self.ledger.file_part(hubei(), file, part).unwrap().rows);
         rows.map(|it| it.result).collect()
     }
 
     /// Approves and applies a file, and checks that its review predicted each row's result.
-    fn finish_file(&mut self, file: u64) -> Vec<RowResult> {
+    pub(crate) fn finish_file(&mut self, file: u64) -> Vec<RowResult> {
         let reviewed = self.file_results(file);
         self.ok(self.file_approval(file));
         while self.ledger.is_applying_files() {
@@ -172,7 +171,7 @@ impl World {
         self.finish_file(file)
     }
 
-    fn apply_row(&mut self, step: ComplianceStep, of: u32, row: FirmRow) -> RowResult {
+    pub(crate) fn apply_row(&mut self, step: ComplianceStep, of: u32, row: FirmRow) -> RowResult {
         self.apply_file(step, of, &[row]).remove(0)
     }
 

@@ -9,11 +9,7 @@ use registry_ledger::{
 
 use super::*;
 
-fn upgraded(world: World) -> World {
-    exactly(16, world)
-}
-
-fn upload(world: &mut World, step: ComplianceStep, rows: &[FirmRow]) -> u64 {
+pub(crate) fn upload(world: &mut World, step: ComplianceStep, rows: &[FirmRow]) -> u64 {
     world.upload_file(&world.new_header(step, 2025, rows.len()), rows)
 }
 
@@ -22,28 +18,24 @@ fn review(world: &World, file: u64) -> RowReview {
     world.ledger.review_part(world.ledger.compliance_file(hubei(), file).unwrap(), &part).remove(0)
 }
 
-fn kinds(world: &World, file: u64) -> Vec<FindingKind> {
+pub(crate) fn kinds(world: &World, file: u64) -> Vec<FindingKind> {
     review(world, file).findings.iter().map(|it| it.kind).collect()
 }
 
-fn kiln_row(tonnes: i64, exemption: &str) -> FirmRow {
+pub(crate) fn kiln_row(tonnes: i64, exemption: &str) -> FirmRow {
     let figures = activity([&tonnes.to_string(), "1000000", "0", "0"]);
     verified(1, tonnes, &[("Kiln A", Activity { exemption: exemption.to_owned(), ..figures })])
 }
 
-/// Returns a market under version 15 in which the plan gives the firm 97 % of its 1,000,000 t.
-fn cement(exemption: &str) -> World {
-    let mut world = built_under(15, || market_with(&[kiln()])).after([set_factor(
-        "balance/cement",
-        2025,
-        "0.8",
-    )]);
+/// Returns a market in which the plan gives the firm 97 % of its 1,000,000 t.
+pub(crate) fn cement(exemption: &str) -> World {
+    let mut world = market_with(&[kiln()]).after([set_factor("balance/cement", 2025, "0.8")]);
     world.apply_row(VerifiedEmissions, 2025, kiln_row(1_000_000, exemption));
     world
 }
 
 /// Corrects only the total, to 600,000 t. The plan gives 103 % of that.
-fn correct_total(world: &mut World) {
+pub(crate) fn correct_total(world: &mut World) {
     world.ok(Command::Compliance(ComplianceCommand::CorrectEmissions {
         corrects: world.ledger.obligations_of(FIRM).last().unwrap().emissions,
         verified: Quantity(600_000),
@@ -52,27 +44,14 @@ fn correct_total(world: &mut World) {
     }));
 }
 
-fn expected_allocation(world: &World) -> i64 {
+pub(crate) fn expected_allocation(world: &World) -> i64 {
     let plan = world.ledger.allocation_plan(year(2025));
     world.ledger.forecast_input(FIRM, year(2025)).forecast(&plan).allocation.expected.0
 }
 
 #[test]
-fn version_16_computes_nothing_from_superseded_figures() {
-    let mut world = cement("");
-    correct_total(&mut world);
-    let file = upload(&mut world, FinalAllocation, &[row(1, 970_000)]);
-    assert_eq!(world.file_results(file)[0].recomputed, Some(Quantity(970_000)));
-
-    let world = upgraded(world);
-    assert_eq!(world.file_results(file)[0].recomputed, None);
-    assert_eq!(kinds(&world, file), [FindingKind::Implausible]);
-    assert_eq!(expected_allocation(&world), 618_000);
-}
-
-#[test]
 fn a_correction_stops_the_files_that_were_uploaded_before_it() {
-    let mut world = upgraded(cement(""));
+    let mut world = cement("");
     let emissions = upload(&mut world, VerifiedEmissions, &[kiln_row(900_000, "")]);
     let allocation = upload(&mut world, FinalAllocation, &[row(1, 970_000)]);
     correct_total(&mut world);
@@ -87,7 +66,7 @@ fn a_correction_stops_the_files_that_were_uploaded_before_it() {
 
 #[test]
 fn a_paid_allocation_is_unresolved_after_a_correction_until_it_is_confirmed() {
-    let mut world = upgraded(cement(""));
+    let mut world = cement("");
     let paid = upload(&mut world, FinalAllocation, &[row(1, 970_000)]);
     world.finish_file(paid);
     assert_eq!(kinds(&world, paid), []);
@@ -102,16 +81,15 @@ fn a_paid_allocation_is_unresolved_after_a_correction_until_it_is_confirmed() {
 }
 
 #[test]
-fn version_16_skips_a_row_that_a_newer_file_has_superseded() {
-    for (mut world, held) in [(built_under(15, market), 900), (market(), 500)] {
-        let older = upload(&mut world, PreAllocation, &[row(1, 900)]);
-        let newer = upload(&mut world, PreAllocation, &[row(1, 500)]);
-        assert_eq!(kinds(&world, older), [FindingKind::Notice]);
-        world.finish_file(newer);
-        world.finish_file(older);
-        assert_eq!(world.registered_2025(FIRM), held);
-        assert_eq!(review(&world, newer).books_differ, held != 500);
-    }
+fn a_row_that_a_newer_file_has_superseded_is_skipped() {
+    let mut world = market();
+    let older = upload(&mut world, PreAllocation, &[row(1, 900)]);
+    let newer = upload(&mut world, PreAllocation, &[row(1, 500)]);
+    assert_eq!(kinds(&world, older), [FindingKind::Notice]);
+    world.finish_file(newer);
+    world.finish_file(older);
+    assert_eq!(world.registered_2025(FIRM), 500);
+    assert!(!review(&world, newer).books_differ);
 }
 
 #[test]
@@ -129,21 +107,19 @@ fn an_older_list_may_add_installations_but_not_change_them_back() {
 }
 
 #[test]
-fn version_16_grants_no_exemption_for_a_word_for_none() {
+fn a_word_for_none_grants_no_exemption() {
     for word in ["无", "不涉及。", "/", "——", "0", "Ｎ/Ａ", "无豁免情形", "不豁免", "not exempt"]
     {
-        let world = cement(word);
-        assert_eq!(expected_allocation(&world), 1_000_000, "{word}");
-        assert_eq!(expected_allocation(&upgraded(world)), 970_000, "{word}");
+        assert_eq!(expected_allocation(&cement(word)), 970_000, "{word}");
     }
     for reason in ["新投产", "不足2.6万吨", "豁免", "new"] {
-        assert_eq!(expected_allocation(&upgraded(cement(reason))), 1_000_000, "{reason}");
+        assert_eq!(expected_allocation(&cement(reason)), 1_000_000, "{reason}");
     }
 }
 
 #[test]
 fn a_review_has_the_old_and_new_values_with_their_tonnes() {
-    let mut world = upgraded(cement(""));
+    let mut world = cement("");
     let file = upload(&mut world, VerifiedEmissions, &[kiln_row(600_000, "new")]);
     let RowReview { changes, findings, .. } = review(&world, file);
     let changes = changes.iter().map(|it| (it.subject, &*it.old, &*it.new, it.at_stake.unwrap().0));
@@ -183,28 +159,27 @@ fn a_review_finds_similar_names_and_implausible_capacities() {
 
 #[test]
 fn a_waiting_file_that_confirms_the_books_stops_an_older_proposal() {
-    for (mut world, is_stopped) in [(cement(""), false), (upgraded(cement("")), true)] {
-        let older = upload(&mut world, VerifiedEmissions, &[kiln_row(900_000, "")]);
-        let refused = |world: &World| {
-            world
-                .ledger
-                .check_part_for_approval(hubei(), older, 1, Quantity(0))
-                .err()
-                .map(|it| it.reason.code())
-        };
-        assert_eq!(refused(&world), None);
-        let newer = upload(&mut world, VerifiedEmissions, &[kiln_row(1_000_000, "")]);
-        assert_eq!(kinds(&world, newer).contains(&FindingKind::Confirmation), is_stopped);
-        assert_eq!(refused(&world), is_stopped.then_some("ROWS_REFUSED"));
-        world.finish_file(newer);
-        assert_eq!(refused(&world), None);
-        assert_eq!(refusal(&world.finish_file(older)[0]), is_stopped.then_some("FILE_STATE"));
-    }
+    let mut world = cement("");
+    let older = upload(&mut world, VerifiedEmissions, &[kiln_row(900_000, "")]);
+    let refused = |world: &World| {
+        world
+            .ledger
+            .check_part_for_approval(hubei(), older, 1, Quantity(0))
+            .err()
+            .map(|it| it.reason.code())
+    };
+    assert_eq!(refused(&world), None);
+    let newer = upload(&mut world, VerifiedEmissions, &[kiln_row(1_000_000, "")]);
+    assert!(kinds(&world, newer).contains(&FindingKind::Confirmation));
+    assert_eq!(refused(&world), Some("ROWS_REFUSED"));
+    world.finish_file(newer);
+    assert_eq!(refused(&world), None);
+    assert_eq!(refusal(&world.finish_file(older)[0]), Some("FILE_STATE"));
 }
 
 #[test]
 fn a_carried_allocation_is_outdated_after_a_correction_until_it_is_confirmed() {
-    let (mut world, given) = (upgraded(cement("")), Quantity(970_000));
+    let (mut world, given) = (cement(""), Quantity(970_000));
     let lines = vec![CarriedSteps {
         account: FIRM,
         instrument: code("CEA-2025"),
@@ -227,15 +202,11 @@ fn a_carried_allocation_is_outdated_after_a_correction_until_it_is_confirmed() {
 }
 
 #[test]
-fn the_record_of_a_correction_has_the_same_bytes_in_every_release() {
+fn nothing_is_computed_from_superseded_figures() {
     let mut world = cement("");
     correct_total(&mut world);
-    assert!(!has_record(&world, 115));
-    let mut world = upgraded(world);
-    let file = upload(&mut world, VerifiedEmissions, &[kiln_row(900_000, "")]);
-    world.finish_file(file);
-    // The booking is dated by the event that ends the part, which directly precedes the next file.
-    let booked = upload(&mut world, FinalAllocation, &[row(1, 1)]) - 1;
-    let key = format!("73 {:08x} 000007e9", FIRM.0);
-    assert_record(&mut world, &key, &[file, booked].map(unsigned).concat());
+    let file = upload(&mut world, FinalAllocation, &[row(1, 970_000)]);
+    assert_eq!(world.file_results(file)[0].recomputed, None);
+    assert_eq!(kinds(&world, file), [FindingKind::Implausible]);
+    assert_eq!(expected_allocation(&world), 618_000);
 }

@@ -1,11 +1,11 @@
-//! Since version 16, allocations, recalls, surrenders and takings of locks can be reversed.
+//! Allocations, recalls, surrenders and takings of locks can be reversed.
 
 use registry_ledger::ObligationStatus::{InArrears, Met, Open};
 use registry_ledger::{
     AccountId, Command, EntryFilter, LockState, Quantity, Reason, SurrenderState,
 };
 
-use super::{after_mistake, book};
+use super::book;
 use crate::compliance::{allocate, approve, correct, decline, recall, record};
 use crate::controls::excess::return_excess;
 use crate::controls::pending_recalls::pending;
@@ -16,15 +16,15 @@ use crate::holder::{ask_help, give_help};
 use crate::locks::{accept, offer, release, take};
 use crate::served::entrust_of;
 
-const NOT_REVERSIBLE: (Reason, &str) = (Reason::NotReversible, "event");
+pub(crate) const NOT_REVERSIBLE: (Reason, &str) = (Reason::NotReversible, "event");
 
-pub(super) fn entrust(tonnes: i64) -> Command {
+pub(crate) fn entrust(tonnes: i64) -> Command {
     entrust_of(SELLER, 2020, "CEA-2020", tonnes)
 }
 
 /// Firm 1 owes 1,000 t and has 9,700 t registered. Surrender 1 (100 t from firm 2) and surrender 2
 /// (300 t) are pending. Firm 3 has locked all its 100 t.
-pub(super) fn stocked() -> World {
+pub(crate) fn stocked() -> World {
     owing()
         .after([
             issue_of(BUYER, cea(), 100),
@@ -36,7 +36,7 @@ pub(super) fn stocked() -> World {
 }
 
 /// Each booking, with the postings and the events of its reversal.
-fn bookings() -> [(Command, &'static str, &'static [u8]); 9] {
+pub(crate) fn bookings() -> [(Command, &'static str, &'static [u8]); 9] {
     [
         (allocate(BUYER, 70), "4 Registered 70, 2 Registered -70", &[170, 234]),
         (recall(SELLER, cea(), 70), "1 Registered 70, Recalled -70", &[170, 234]),
@@ -76,21 +76,6 @@ fn a_reversal_restores_the_books_and_the_booking_can_be_made_again() {
         assert_rejected(&mut it, OFFICER, reversal, (Reason::AlreadyReversed, "event"));
         it.check_history();
     }
-}
-
-#[test]
-fn version_16_also_reverses_earlier_bookings() {
-    let _rules = pin_rules(15);
-
-    for (booking, postings, _) in bookings() {
-        let mut it = Checked::new(stocked());
-        let reversal = book(&mut it, booking);
-
-        assert_eq!(postings_text(&it.after([activation(16)]).recorded(reversal)[0]), postings);
-    }
-    let (it, without_details) = after_mistake(stocked(), allocate(BUYER, 70));
-
-    assert_rejected(&mut it.after([activation(16)]), OFFICER, without_details, NOT_REVERSIBLE);
 }
 
 #[test]
@@ -219,23 +204,14 @@ fn only_the_part_of_a_pending_recall_that_a_recall_collected_is_pending_again() 
 }
 
 #[test]
-fn a_recall_under_version_15_does_not_record_what_it_collected() {
-    let mut it = Checked::new(built_under(15, owing).after([set_pending_recall(SELLER, 400)]));
-    let reversal = book(&mut it, recall(SELLER, cea(), 300));
-    assert!(!has_record(&it.world, 107));
-    assert_eq!(pending(&it.after([activation(16), reversal])), [100]);
-}
-
-#[test]
 fn a_reversal_frees_the_document_for_one_more_booking() {
     for booking in [allocate(SELLER, 70), recall(SELLER, cea(), 70)] {
-        let mut it = Checked::new(strict(owing()));
+        let (mut it, used) = (Checked::new(owing()), (Reason::DocumentUsed, "document"));
         let reversal = book(&mut it, booking.clone());
-        assert_eq!(it.refused(booking.clone()).reason, Reason::DocumentUsed);
-        assert_eq!(
-            it.after([reversal, booking.clone()]).refused(booking).reason,
-            Reason::DocumentUsed
-        );
+        assert_rejected(&mut it, OFFICER, booking.clone(), used);
+        it.play(reversal);
+        it.outcome(OFFICER, booking.clone()).unwrap();
+        assert_rejected(&mut it, OFFICER, booking, used);
     }
 }
 
@@ -291,12 +267,4 @@ fn a_report_about_an_earlier_date_keeps_reversed_and_returned_surrenders() {
         it.on("2021-12-23").after([correct(1, 0), return_excess(1, 40), return_excess(1, 60)]);
     let world = restarted(&mut it.world);
     assert_eq!([19, 20, 21, 22, 23].map(|day| reported(&world, day)), [0, 900, 0, 300, 200]);
-}
-
-#[test]
-fn an_excess_returned_under_version_15_has_no_record() {
-    let mut it = Checked::new(built_under(15, owing).after([entrust(600), correct(1, 0)]));
-    it.play(return_excess(1, 40));
-    assert!(!has_record(&it.world, 108));
-    assert!(has_record(&it.after([activation(16), return_excess(1, 60)]).world, 108));
 }

@@ -1,4 +1,4 @@
-//! Since version 16, every booking of money at a bank can be reversed.
+//! Every booking of money at a bank can be reversed.
 
 use registry_ledger::journal::{CashEvent, EventKind, FreezeEvent};
 use registry_ledger::{BankEntry, Command, Fen, OPEN_WITHDRAWALS_LIMIT, Reason, WithdrawalFilter};
@@ -13,7 +13,7 @@ use crate::fixture::*;
 const AMOUNT: Fen = Fen(700);
 
 /// The reserve, the fees and the payment S1 in suspense have 9 yuan each. Withdrawal 1 is open.
-fn stocked() -> World {
+pub(crate) fn funded() -> World {
     market().after([
         fund(ICBC, Fen(900)),
         fee(BUYER, ICBC, Fen(900)),
@@ -23,7 +23,7 @@ fn stocked() -> World {
 }
 
 /// Each booking, with the postings and the events of its reversal on the next day.
-fn bookings() -> [(Command, &'static str, &'static [u8]); 9] {
+pub(crate) fn payments() -> [(Command, &'static str, &'static [u8]); 9] {
     let (new, known) = (|it| payment("P1", it), |it| payment("S1", it));
     [
         (new(deposit(POOR, AMOUNT.0)), "3@102 Available -700, 102 Deposited 700", &[170, 228]),
@@ -44,8 +44,8 @@ fn a_reversal_restores_the_books_the_references_and_the_balance_of_the_bookings_
         let payments = ["P1", "S1"].map(|of| it.world.ledger.payment(ICBC, &bank_reference(of)));
         (it.world.ledger.banks(), payments, [BUYER, POOR].map(|of| cash_at(it, of, ICBC)))
     };
-    for (booking, postings, expected) in bookings() {
-        let mut it = Checked::new(stocked());
+    for (booking, postings, expected) in payments() {
+        let mut it = Checked::new(funded());
         let (before, reversal) = (books(&it), book(&mut it, booking.clone()));
         let mut it = it.on("2021-12-17");
         let events = it.recorded(reversal.clone());
@@ -56,18 +56,6 @@ fn a_reversal_restores_the_books_the_references_and_the_balance_of_the_bookings_
         it.play(booking);
         assert_rejected(&mut it, OFFICER, reversal, (Reason::AlreadyReversed, "event"));
         it.check_history();
-    }
-}
-
-#[test]
-fn version_16_also_reverses_earlier_bookings_of_money() {
-    let _rules = pin_rules(15);
-
-    for (booking, ..) in bookings() {
-        let mut it = Checked::new(stocked());
-        let reversal = book(&mut it, booking);
-
-        it.after([activation(16), reversal]);
     }
 }
 
@@ -88,8 +76,7 @@ fn a_reversal_needs_the_whole_amount_and_an_open_account() {
         (confirm(ICBC, 2), close(FUND, None), AccountClosed),
     ];
     for (booking, obstacle, reason) in cases {
-        let mut it =
-            Checked::new(stocked().after([deposit(FUND, 5), withdraw(FUND, ICBC, Fen(5))]));
+        let mut it = Checked::new(funded().after([deposit(FUND, 5), withdraw(FUND, ICBC, Fen(5))]));
         let reversal = book(&mut it, booking.clone());
         assert_eq!(it.after([obstacle]).refused(reversal).reason, reason, "{booking:?}");
     }
@@ -97,7 +84,7 @@ fn a_reversal_needs_the_whole_amount_and_an_open_account() {
 
 #[test]
 fn a_withdrawal_reopens_beyond_the_limit_and_is_held_for_a_frozen_account() {
-    let mut it = Checked::new(stocked());
+    let mut it = Checked::new(funded());
     let reversal = book(&mut it, confirm(ICBC, 1));
     let others = vec![withdraw(BUYER, ICBC, Fen(1)); OPEN_WITHDRAWALS_LIMIT];
     let mut it = it.after(others).after([freeze(BUYER)]).later(HOUR_MS);

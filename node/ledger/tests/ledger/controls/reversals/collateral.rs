@@ -1,9 +1,9 @@
 //! The reversal of a sale of collateral restores the pledge. The claim is 21,000 yuan on 1,000 t,
 //! and a sale of 488 t for 21,013.28 yuan pays it in full.
 
-use registry_ledger::PledgeState::{self, Disposed, Enforcing};
+use registry_ledger::PledgeState::Enforcing;
 use registry_ledger::{
-    Command, DayState, Fen, FreezeTarget, PledgeCommand, PledgeId, Quantity, Reason,
+    Command, DayState, Fen, FreezeTarget, PledgeCommand, PledgeId, PledgeState, Quantity, Reason,
 };
 
 use super::book;
@@ -15,16 +15,16 @@ use crate::pledge::{CLAIM, enforcing, pledge, release, sale, sell};
 const DAY: &str = "2022-10-12";
 
 /// Sells collateral in trade 1, to which the pledgor then objects.
-pub(super) fn sold<T: Plays>(it: T, tonnes: i64) -> T {
+pub(crate) fn sold<T: Plays>(it: T, tonnes: i64) -> T {
     it.after([sell(sale(1, tonnes))]).until(DayState::Final).after([object_on(DAY, SELLER)])
 }
 
-pub(super) fn reversal() -> Command {
+pub(crate) fn reversal() -> Command {
     reverse_trade(DAY, 1)
 }
 
 /// The pledge's state, its tonnes and its unpaid fen.
-fn standing(it: &Checked) -> (PledgeState, i64, i64) {
+pub(crate) fn standing(it: &Checked) -> (PledgeState, i64, i64) {
     let pledge = pledge(&it.world);
     (pledge.state, pledge.quantity.0, pledge.claim.0 - pledge.proceeds.0)
 }
@@ -49,14 +49,6 @@ fn the_bank_returns_its_share_and_gets_all_collateral_back() {
         );
         assert_eq!((standing(&it), pledge(&it.world).version), ((Enforcing, 1_000, CLAIM), 7));
         it.check_history();
-    }
-}
-
-#[test]
-fn the_pledgor_alone_refunds_a_sale_from_before_version_16() {
-    for mut it in versions_15_and_16(|| sold(enforcing(), 488)) {
-        assert_eq!(it.refused(reversal()).reason, Reason::InsufficientCash);
-        assert_eq!(standing(&it.after([deposit(SELLER, CLAIM), reversal()])), (Disposed, 0, 0));
     }
 }
 

@@ -34,8 +34,8 @@ fn a_fee_adjustment_is_golden() {
 #[test]
 fn loans_are_golden() {
     let key = format!("5f 00000003 {DAY_HEX} {FIRST_HEX}");
-    assert_record(&mut short_buyer(TRADE_FEN - 20).after([fail(&[1])]), &key, "66 00 28 00");
-    let secured = &mut strict(short_seller(80)).after([fail(&[1])]);
+    assert_record(&mut short_buyer(TRADE_FEN - 20).after([fail(&[1])]), &key, "66 00 28 01");
+    let secured = &mut short_seller(80).after([fail(&[1])]);
     assert_record(secured, &key, &format!("67 01 {CEA_HEX} 28 01"));
 }
 

@@ -16,13 +16,13 @@ use crate::fixture::*;
 const INTERBANK: &str = "103 Interbank 430600, 102 Interbank -430600";
 
 /// The reserve covers held trades, and firm 3 objects to its statement.
-fn covered(it: Checked, numbers: &[u64]) -> Checked {
+pub(crate) fn covered(it: Checked, numbers: &[u64]) -> Checked {
     it.after([fail(numbers)]).until(DayState::Final).after([object(POOR), resolve(POOR)])
 }
 
 fn two_secured_loans(trade: fn(u64) -> Trade) -> Checked {
     let reserves = tonnes(0, 1_000).into_iter().chain([fund(ICBC, Fen(2 * TRADE_FEN))]);
-    covered(Checked::new(strict(overdue(reserves, &[trade(1), trade(2)]))), &[1, 2])
+    covered(Checked::new(overdue(reserves, &[trade(1), trade(2)])), &[1, 2])
 }
 
 fn owed_tonnes(it: &Checked) -> i64 {
@@ -30,27 +30,15 @@ fn owed_tonnes(it: &Checked) -> i64 {
 }
 
 #[test]
-fn the_refund_repays_the_buyers_loan_since_version_16() {
-    let results = versions_15_and_16(|| short_buyer(600)).map(|it| {
-        let mut it = covered(it, &[1]).after([reversal()]);
-        let money = [available(&it.world, POOR), reserve_debt(&it.world)];
-        (money, it.outcome(OFFICER, withdraw(POOR, ICBC, Fen(1))).err().map(|it| it.reason))
-    });
-    assert_eq!(results, [([TRADE_FEN, 430_000], Some(Reason::ReserveOwed)), ([600, 0], None)]);
-}
-
-#[test]
-fn a_loan_from_before_version_16_is_not_repaid() {
-    let [old, _] = versions_15_and_16(|| short_buyer(600));
-    let mut it = covered(old, &[1]).after([activation(16)]);
-    assert_eq!((kinds(&it.recorded(reversal())), reserve_debt(&it.world)), (vec![187], 430_000));
+fn the_refund_repays_the_buyers_loan() {
+    let mut it = covered(Checked::new(short_buyer(600)), &[1]).after([reversal()]);
+    assert_eq!([available(&it.world, POOR), reserve_debt(&it.world)], [600, 0]);
+    it.play(withdraw(POOR, ICBC, Fen(1)));
 }
 
 #[test]
 fn a_buyer_returns_the_allowances_from_its_security() {
-    let [mut old, mut it] =
-        versions_15_and_16(|| strict(short_buyer(600))).map(|it| covered(it, &[1]));
-    assert_eq!(old.refused(reversal()).reason, Reason::InsufficientHolding);
+    let mut it = covered(Checked::new(short_buyer(600)), &[1]);
     let events = it.recorded(reversal());
     assert_eq!(kinds(&events), [187, 69]);
     let money = "1@103 Available -430600, 3@102 Available 430600";
@@ -65,9 +53,7 @@ fn a_buyer_returns_the_allowances_from_its_security() {
 
 #[test]
 fn a_seller_refunds_its_locked_proceeds_and_returns_the_lent_allowances() {
-    let [mut old, mut it] =
-        versions_15_and_16(|| strict(short_seller(30))).map(|it| covered(it, &[1]));
-    assert_eq!(old.refused(reversal()).reason, Reason::InsufficientCash);
+    let mut it = covered(Checked::new(short_seller(30)), &[1]);
     let events = it.recorded(reversal());
     assert_eq!(kinds(&events), [187, 75]);
     let goods = "2 PendingIn -100, 3 Trading 30, 3 Registered 70";
@@ -81,15 +67,14 @@ fn a_seller_refunds_its_locked_proceeds_and_returns_the_lent_allowances() {
 fn both_loans_of_one_trade_are_repaid() {
     let reserves = tonnes(0, 1_000).into_iter().chain([fund(ICBC, Fen(TRADE_FEN))]);
     let world = overdue(reserves, &[Trade { buyer: SELLER, ..sale(1) }]);
-    for world in [world.clone(), strict(world)] {
-        let mut it = covered(Checked::new(world), &[1]);
-        assert_eq!(kinds(&it.recorded(reversal())), [187, 69, 75]);
-        assert_eq!(
-            (reserve_debt(&it.world), owed_tonnes(&it), cash_at(&it, POOR, ABC)),
-            (0, 0, [0, 0])
-        );
-        assert!(!has_record(&it.world, 95));
-    }
+
+    let mut it = covered(Checked::new(world), &[1]);
+    assert_eq!(kinds(&it.recorded(reversal())), [187, 69, 75]);
+    assert_eq!(
+        (reserve_debt(&it.world), owed_tonnes(&it), cash_at(&it, POOR, ABC)),
+        (0, 0, [0, 0])
+    );
+    assert!(!has_record(&it.world, 95));
 }
 
 #[test]
@@ -140,7 +125,7 @@ fn a_repaid_loan_is_not_confused_with_a_later_debt() {
 fn a_loan_is_unsecured_after_a_seizure() {
     let seized = |world, price, seizure| {
         let traded = Trade { quantity: Quantity(1_000), price: Price(price), ..trade(1) };
-        let it = covered(Checked::new(strict(world)), &[1]);
+        let it = covered(Checked::new(world), &[1]);
         it.day("2021-12-17", &[traded], DayState::Final).on("2021-12-22").after([seizure])
     };
     // The seized 100 t paid 4,000 yuan of the debt, so the buyer keeps that much of the refund.

@@ -37,13 +37,10 @@ fn a_reversed_charge_is_owed_again_and_keeps_the_last_charged_day() {
 }
 
 #[test]
-fn a_charge_that_is_reversed_without_details_stays_charged_as_under_version_15() {
-    for rules in [15, 16] {
-        let world = built_under(rules, || traded(DayState::Final));
-        let (mut it, refund) = after_mistake(world, charge_buyer("2021-12-16"));
-        assert_eq!(kinds(&it.recorded(refund)), [170]);
-        assert_eq!(it.refused(charge_buyer("2021-12-16")).reason, Reason::FeesCharged);
-    }
+fn a_charge_that_is_reversed_without_details_stays_charged() {
+    let (mut it, refund) = after_mistake(traded(DayState::Final), charge_buyer("2021-12-16"));
+    assert_eq!(kinds(&it.recorded(refund)), [170]);
+    assert_eq!(it.refused(charge_buyer("2021-12-16")).reason, Reason::FeesCharged);
 }
 
 #[test]
@@ -58,16 +55,15 @@ fn the_credits_for_reversed_trades_add_up_to_the_rounded_fee_that_was_charged() 
 
 #[test]
 fn a_credit_reduces_later_charges_until_it_is_used_up() {
-    let fees = versions_15_and_16(two_trades).map(|it| {
-        let half = Trade { quantity: Quantity(50), ..trade(1) };
-        let it = it.after([charge_buyer("2021-12-16")]).day("2021-12-17", &[half], DayState::Final);
-        let mut it = it.day("2021-12-20", &[trade(1)], DayState::Final);
-        assert!(it.lean.evicted_day(today()).is_some());
-        it.play(reversal());
-        assert_eq!(it.refused(charge_buyer("2021-12-16")).reason, Reason::FeesCharged);
-        ["2021-12-17", "2021-12-20"].map(|day| charged(&mut it, charge_buyer(day)))
-    });
-    assert_eq!(fees, [[538, 1_077], [0, 538 + 1_077 - 1_076]]);
+    let it = Checked::new(two_trades());
+    let half = Trade { quantity: Quantity(50), ..trade(1) };
+    let it = it.after([charge_buyer("2021-12-16")]).day("2021-12-17", &[half], DayState::Final);
+    let mut it = it.day("2021-12-20", &[trade(1)], DayState::Final);
+    assert!(it.lean.evicted_day(today()).is_some());
+    it.play(reversal());
+    assert_eq!(it.refused(charge_buyer("2021-12-16")).reason, Reason::FeesCharged);
+    let fees = ["2021-12-17", "2021-12-20"].map(|day| charged(&mut it, charge_buyer(day)));
+    assert_eq!(fees, [0, 538 + 1_077 - 1_076]);
 }
 
 #[test]
@@ -79,7 +75,7 @@ fn only_a_positive_adjustment_prevents_a_closure() {
         let sale = Trade { seller: FUND, seller_bank: ICBC, ..trade(1) };
         let mut it = Checked::new(objected_to(world, &[sale]));
         let refund = book(&mut it, charge(FUND, ICBC, "2021-12-16"));
-        let emptied = match is_refund {
+        let mut emptied = match is_refund {
             true => it.after([refund, fee(FUND, ICBC, Fen(TRADE_FEN + 1_077))]),
             false => it.after([
                 reversal(),
@@ -87,8 +83,7 @@ fn only_a_positive_adjustment_prevents_a_closure() {
                 order(FUND, cancel(FUND, cea(), 100)),
             ]),
         };
-        let outcome =
-            emptied.after([set(Name::Controls, "strict")]).outcome(OFFICER, close(FUND, None));
+        let outcome = emptied.outcome(OFFICER, close(FUND, None));
         assert_eq!(
             outcome.err().map(|it| it.to_string().contains("fees")),
             is_refund.then_some(true)
