@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::{Market, enter_calendar, new_firm};
+use registry_chaos_tests::market::{Market, new_firm};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::{Consistency, ListBanksRequest};

@@ -2,7 +2,6 @@
 //! nodes do not.
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
-use registry_chaos_tests::market::enter_calendar;
 use registry_client::proto::event::What;
 use registry_client::proto::{Consistency, GetAccountRequest};
 
@@ -121,8 +120,6 @@ async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_
     let [admitted, seated] = ["NODE_ADMITTED", "NODE_SEATED"];
     let taken_back = [left, confirmed, returning, left, confirmed];
     let replaced = [admitted, seated, admitted, seated, returning, confirmed];
-    let later = (4..=known).map(|_| rules);
-    let expected: Vec<_> = taken_back.into_iter().chain(replaced).chain(later).collect();
-    assert_eq!(changes(&cluster).await?, expected);
+    assert_eq!(changes(&cluster).await?, [&taken_back[..], &replaced].concat());
     Ok(())
 }

@@ -503,7 +503,7 @@ fn lines_that_cannot_be_meant_are_usage_errors() {
 }
 
 /// Each list with two values, and how the program must hold them.
-const LISTS: [(&str, &str, &str); 10] = [
+const LISTS: [(&str, &str, &str); 9] = [
     ("nodes", "failover rebuild --city C --document D --out o.json --nodes", "a:1,b:2"),
     ("renew", "pki signing-keys --dir pki --renew", "sh-1,log"),
     ("endpoints", "bank list --endpoints", "127.0.0.1:1,127.0.0.1:2"),

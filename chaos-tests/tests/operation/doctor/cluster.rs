@@ -64,10 +64,11 @@ fn could_lose(report: &Report) -> [&Value; 2] {
     [0, 1].map(|city| &report.json["city_loss"][city]["could_continue"])
 }
 
-/// Restarts a node with a changed configuration.
+/// Restarts a node with a changed configuration and these arguments.
 async fn restart_with(
     cluster: &mut Cluster,
     id: u64,
+    arguments: &[&str],
     change: impl FnOnce(&mut NodeConfig),
 ) -> Result<()> {
     cluster.stop(id).await?;
@@ -75,7 +76,7 @@ async fn restart_with(
     change(&mut config);
     let file = cluster.plan().work_dir().join(format!("{}.toml", config.node.name));
     fs::write(file, config.to_toml())?;
-    cluster.launch_with(id, &[])
+    cluster.launch_with(id, arguments)
 }
 
 /// Issues an override to Wuhan, which is not the recovery city. The file is not sealed yet.
@@ -200,7 +201,7 @@ async fn doctor_names_each_misconfiguration_of_a_serving_cluster() -> Result<()>
     .await?;
     cluster.answering(12, DEADLINE).await?;
     // wh-2 has the address of sh-3 in its entry for sh-1.
-    restart_with(&mut cluster, 22, |config| config.members[0].peer_address = of_sh_3).await?;
+    restart_with(&mut cluster, 22, &[], |config| config.members[0].peer_address = of_sh_3).await?;
     fs::remove_file(pki.join("nodes/sh-3/log.key"))?;
     fs::copy(pki.join("nodes/wh-1/peer.key"), pki.join("nodes/wh-3/peer.key"))?;
     let (sh_3, wh_1) = (Nodes::Ids(vec![13]), Nodes::Ids(vec![21]));
@@ -238,15 +239,15 @@ async fn doctor_names_what_would_make_the_bootstrap_fail() -> Result<()> {
     let closed = tokio::net::TcpSocket::new_v4()?;
     closed.bind(([127, 0, 0, 1], 0).into())?;
     let closed_port = closed.local_addr()?;
-    restart_with(&mut cluster, 11, |it| it.members[3].peer_address = closed_port).await?;
-    restart_with(&mut cluster, 23, |it| it.cluster_id = "mistyped".to_owned()).await?;
-    restart_with(&mut cluster, 12, |it| drop(it.members.pop())).await?;
+    restart_with(&mut cluster, 11, &[], |it| it.members[3].peer_address = closed_port).await?;
+    restart_with(&mut cluster, 23, &[], |it| it.cluster_id = "mistyped".to_owned()).await?;
+    restart_with(&mut cluster, 12, &[], |it| drop(it.members.pop())).await?;
     // Only sh-3 gets a certificate from a new peer CA, which the other nodes do not trust.
     let other = cluster.plan().work_dir().join("other-pki");
     scratch::copy(&cluster.plan().pki_dir(), &other)?;
     pki::replace_authority(&other, AuthorityOf::Peer)?;
     pki::renew_node(&other, "sh-3", pki::Renewal::default())?;
-    restart_with(&mut cluster, 13, |config| {
+    restart_with(&mut cluster, 13, &[], |config| {
         config.tls.peer_ca = "other-pki/peer-ca.pem".to_owned();
         config.tls.peer_cert = "other-pki/nodes/sh-3/peer.pem".to_owned();
     })

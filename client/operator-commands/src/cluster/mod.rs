@@ -117,10 +117,6 @@ pub struct Bootstrap {
     controls: Option<String>,
 }
 
-/// Explains to an operator why a registry under earlier rules is not safe.
-pub(crate) const BASIC_CONTROLS: &str = "the controls are `basic`, so one officer alone can book a deposit and thereby create money. \
-     Finish the upgrade of all nodes (`registryctl runbook rolling-upgrade`)";
-
 pub(crate) fn controls_name(is_strict: bool) -> &'static str {
     if is_strict { "strict" } else { "basic" }
 }
