@@ -190,11 +190,6 @@ pub use query::views::{
 pub use receipt::{Answer, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult};
 pub use records::{Changes, Loader, Sealed, is_dense, templates};
 pub use rejection::{Reason, Rejection};
-pub use replay::versions::{
-    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS,
-    FREEZES_HAVE_TERMS, NAMED_STAFF, ORDERS_CAN_RESERVE, PERSONS_ARE_LISTED, PROOFS,
-    REVERSALS_ARE_COMPLETE, RULES_V9, TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES,
-};
 pub use repo::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
     RepoCommand, RepoId, RepoShortage, RepoState, RepoTerms,

@@ -11,10 +11,9 @@
 //!    `replay/old_rules.rs`, and ask `Ledger::replays` for that name where the two differ. Move any
 //!    code that only the old behaviour needs to `replay`. Every operation that takes money or
 //!    allowances from an account needs a row in `outflow/table.rs`.
-//! 2. **Wire.** During a rolling upgrade, the leader serves the previous release's version. It must
-//!    keep a new command, field or enum value out of the log until the new version is in force,
-//!    because the older nodes cannot apply it. In a chunk of trades, older nodes silently ignore an
-//!    unknown field, so the ledger must not use such a field under an earlier version.
+//! 2. **Wire.** The leader keeps a new command, field or enum value out of the log until the new
+//!    version is in force (`node/src/operations/schema.rs`). In a chunk of trades, older nodes
+//!    silently ignore an unknown field, so the ledger must not use it under an earlier version.
 //! 3. **Records.** For a new or changed kind of record, also raise `MARK_FORMAT`
 //!    (`node/src/storage/ledger/records.rs`). The new release must read the old form, and write the
 //!    new form only under the new version. Otherwise digests would differ between releases.
@@ -35,7 +34,7 @@ use crate::command::Command;
 /// later version, because its results would differ from those of the other nodes.
 pub const RULES_KNOWN: u32 = 17;
 
-/// The version of the rules with which every new registry starts.
+/// The version of the rules at the genesis. The leader then activates the later versions.
 pub const FIRST_RULES: u32 = 1;
 
 /// The first version in which the controls always apply.

@@ -198,6 +198,10 @@ impl Ledger {
     #[must_use]
     pub fn limits_of(&self, account: AccountId) -> Option<DailyTotals> {
         let own = self.holder(account).and_then(|holder| holder.limits);
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::SecondRepresentative) {
+            return own;
+        }
         own.or_else(|| self.needs_second_person().then(DailyTotals::default))
     }
 

@@ -29,9 +29,9 @@ fn scope(name: ParameterName) -> &'static str {
 fn the_reference_lists_every_parameter() {
     let rows = ParameterName::ALL.iter().map(|&name| {
         let (meaning, scope) = (name.description().to_owned(), scope(name).to_owned());
-        [format!("`{name}`"), meaning, scope, defaults(name), name.since().to_string()]
+        [format!("`{name}`"), meaning, scope, defaults(name)]
     });
-    let table = registry_docs::table(["Name", "Meaning", "Scope", "Default", "Since"], rows);
+    let table = registry_docs::table(["Name", "Meaning", "Scope", "Default"], rows);
     registry_docs::assert_generated("docs/reference/parameters.md", &table);
 }
 
@@ -41,9 +41,8 @@ fn the_market_rules_give_a_source_for_every_parameter() {
         let text = std::fs::read_to_string(registry_docs::repository().join(page)).unwrap();
         for name in ParameterName::ALL {
             let row = text.lines().find(|line| line.starts_with(&format!("| `{name}` |")));
-            let row = row.unwrap_or_else(|| panic!("{page} has no row for {name}"));
-            let since = row.split('|').nth(5).map(str::trim);
-            assert_eq!(since, Some(name.since().to_string().as_str()), "{page}: {name}");
+            let source = row.and_then(|row| row.split('|').nth(5)).map(str::trim);
+            assert!(source.is_some_and(|source| !source.is_empty()), "{page}: {name}");
         }
     }
 }

@@ -3,7 +3,6 @@
 //! Released leaders kept such commands out of the log, so the ledger needs almost no gates.
 
 use super::OldRule;
-use super::versions::{PROOFS, RULES_V9};
 use crate::ledger::Ledger;
 use crate::message::Message;
 use crate::rejection::{Reason, Rejection};
@@ -18,16 +17,10 @@ impl Ledger {
     /// An old log can contain such a trade. The leader stopped scanning a chunk at unknown protobuf
     /// groups that were nested too deeply for it, and the chunk's decoder accepts one more level.
     pub(crate) fn require_auctions(&self) -> Result<(), Rejection> {
-        if self.replays(OldRule::NoAuctions) { Err(later_rules_needed(RULES_V9)) } else { Ok(()) }
+        if !self.replays(OldRule::NoAuctions) {
+            return Ok(());
+        }
+        let message = messages::later_rules_needed(9_u32);
+        Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
     }
-
-    /// # Errors
-    /// Rejects with `RULES_VERSION` before version 11 of the rules.
-    pub fn require_proofs(&self) -> Result<(), Rejection> {
-        if self.rules_version() < PROOFS { Err(later_rules_needed(PROOFS)) } else { Ok(()) }
-    }
-}
-
-fn later_rules_needed(version: u32) -> Rejection {
-    Rejection::new(Reason::RulesVersion, "rules_version", messages::later_rules_needed(version))
 }

@@ -17,7 +17,6 @@ mod repos;
 mod settlement;
 mod surrender;
 mod tables;
-pub(crate) mod versions;
 
 pub(crate) use self::cluster::require_city_in_quorum;
 pub(crate) use self::old_rules::OldRule;

@@ -155,7 +155,7 @@ fn the_defaults_are_those_published_and_values_of_their_parameter() {
         (2099, "2100-12-31 2025-2099 2025-2099 50"),
     ];
     for (of, by_year) in rows {
-        let defaults = Name::ALL.iter().filter(|name| name.since() < 9).map(|name| {
+        let defaults = Name::ALL[..16].iter().map(|name| {
             let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
             let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
             let value = World::founded().ledger.parameter(*name, scope, today());
@@ -178,7 +178,7 @@ fn the_defaults_for_offsets_loans_and_carry_overs_are_those_published() {
         (2026, "2024-01-22", "2025-01-01 2026-12-31 2027-06-10 2024-2025"),
     ];
     for (of, registered_from, carry_over) in rows {
-        let defaults = Name::ALL.iter().filter(|name| name.since() == 9).map(|name| {
+        let defaults = Name::ALL[16..34].iter().map(|name| {
             let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
             let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
             let value = World::founded().ledger.parameter(*name, scope, today());

@@ -1,8 +1,6 @@
 //! A log that spans an activation gives the same state, no matter at which entry a node restarts.
 
-use registry_ledger::{
-    Command, Entry, ParameterName as Name, ProposalId, RULES_V9, Reason, Request,
-};
+use registry_ledger::{Command, Entry, ParameterName as Name, ProposalId, Reason, Request};
 
 use super::*;
 use crate::compliance::{apply, cancel, carry};
@@ -52,10 +50,10 @@ fn a_log_over_the_activation_gives_one_state_wherever_a_node_begins() {
 fn a_log_over_the_ninth_activation_gives_one_state_wherever_a_node_begins() {
     let _rules = pin_rules(1);
     let mut world = at_least(8, with_provinces()).after([open_day(today())]);
-    let proposal = proposal_of(&mut world, &activation(RULES_V9));
+    let proposal = proposal_of(&mut world, &activation(9));
     let commands = [
         submit(1, &[listed(1, 5, 4_301)]),
-        Command::Approve(approval(proposal, activation(RULES_V9))),
+        Command::Approve(approval(proposal, activation(9))),
         auctions::announce(auctions::notice()),
         submit(2, &[auctions::bid(2), listed(3, 0, 4_302)]),
         committed::take_out(GOODS.0),

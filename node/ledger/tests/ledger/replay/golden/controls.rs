@@ -1,6 +1,6 @@
 //! Bytes of the events 170 to 179 and the records 56 to 65, field by field.
 
-use registry_ledger::{Command, DayState, Fen, PROOFS, Sector};
+use registry_ledger::{Command, DayState, Fen, Sector};
 use sha2::{Digest as _, Sha256};
 
 use crate::cash::{repay, report};
@@ -29,7 +29,7 @@ fn with_old_commands(world: World) -> World {
 #[test]
 fn older_commands_write_the_new_records_only_under_version_12() {
     let _rules = pin_rules(1);
-    let old = with_old_commands(built_under(PROOFS, market));
+    let old = with_old_commands(built_under(11, market));
     assert!((56..=65).all(|kind| !has_record(&old, kind)));
 
     let mut world = with_old_commands(at_least(12, market()));
