@@ -295,7 +295,7 @@ mod tests {
         };
         let reference_price = Price(4_316);
         apply(Command::RegisterInstrument { instrument, reference_price });
-        apply(Command::OpenDay { date, topup_window_ms: 1 });
+        apply(Command::OpenDay { date, topup_window_ms: 1_800_000 });
         let mut trade = Trade {
             number: TradeNumber(1),
             kind: TradeKind::Block,

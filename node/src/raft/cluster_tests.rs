@@ -237,11 +237,12 @@ pub(super) async fn within<T>(work: impl Future<Output = T>) -> T {
     tokio::time::timeout(DEADLINE, work).await.expect("this takes less than the deadline")
 }
 
+/// A write that the ledger accepts. The sender is no officer, who would need a second officer.
 pub(super) fn open_bank(bank_id: u32) -> LogCommand {
     let request =
         OpenBankRequest { request_id: format!("bank-{bank_id}"), bank_id, name: "A bank".into() };
     LogCommand {
-        actor: "registry/officer-1".into(),
+        actor: "operator/1".into(),
         command: Some(Command::OpenBank(request)),
         ..Default::default()
     }

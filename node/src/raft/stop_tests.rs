@@ -31,7 +31,7 @@ impl Node {
         let running = start(config.clone(), certificates, &StorageThreads::default()).await;
         let running = Arc::new(running.expect("the node starts"));
         let (serving, config) = (running.clone(), config.clone());
-        tokio::spawn(async move { serving.serve_peer_port(config).await });
+        tokio::spawn(async move { serving.serve_peer_port(config).await.expect("a free port") });
         Self { running }
     }
 
