@@ -1,16 +1,18 @@
-//! Refuses a request that would affect everything only because a value was left out.
+//! Refuses the unsafe requests that only old logs may contain.
 //!
 //! Protocol Buffers cannot tell an omitted value from zero. The decoders still read such a request
-//! as "all", because old logs contain it, so the leader refuses it before it enters the log.
+//! as "all", so the leader refuses it before it enters the log. It also refuses a proposal to switch
+//! a control off, which nobody could approve.
 
-use registry_ledger::{Message, Reason, Rejection};
+use registry_ledger::{Command, Message, Reason, Rejection};
 use registry_proto::registry::controlled_command::Command as Content;
 use registry_proto::storage::log_command::Command as Wire;
 
 use super::{content, messages};
+use crate::decode::parameters;
 
-/// Checks that a request states how much it affects.
-pub(crate) fn check_extent_is_stated(wire: &Wire) -> Result<(), Rejection> {
+/// Checks that a request states how much it affects, and keeps the controls on.
+pub(crate) fn check_is_safe(wire: &Wire) -> Result<(), Rejection> {
     let missing =
         |field, message: Message| Err(Rejection::new(Reason::FieldMissing, field, message));
     match wire {
@@ -29,6 +31,10 @@ pub(crate) fn check_extent_is_stated(wire: &Wire) -> Result<(), Rejection> {
             Some(Content::NonTradeTransfer(order)) if !order.all && order.instrument.is_empty() => {
                 missing("instrument", messages::transfer_without_instrument())
             }
+            Some(Content::ParameterChange(change)) => match parameters::change(&change)? {
+                Command::SetParameter { setting, .. } => setting.check_keeps_controls(),
+                _ => Ok(()),
+            },
             _ => Ok(()),
         },
         _ => Ok(()),
@@ -46,7 +52,7 @@ mod tests {
     use super::*;
 
     fn missing_field(wire: &Wire) -> Option<String> {
-        check_extent_is_stated(wire).err().map(|rejection| rejection.field.to_string())
+        check_is_safe(wire).err().map(|rejection| rejection.field.to_string())
     }
 
     #[test]

@@ -27,7 +27,7 @@ use registry_proto::storage::{LogBatch, LogCommand};
 use crate::decode::fields;
 use crate::decode::settlement::{self, chunk};
 pub(crate) use control::{ProposalAuthority, content};
-pub(crate) use explicit::check_extent_is_stated;
+pub(crate) use explicit::check_is_safe;
 pub(crate) use table::{account_named, caller, takes_long};
 
 /// Converts one command of a log entry into the ledger's `Entry`.

@@ -14,7 +14,7 @@ use registry_wording::{error_texts, text};
 use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
 use crate::operations::schema::{UnknownField, check_known, check_released};
-use crate::operations::{check_extent_is_stated, messages};
+use crate::operations::{check_is_safe, messages};
 
 /// The advice that is appended to each error about unsupported rules.
 const ADVICE: &str = "No data is lost or damaged: install the release that the other nodes run (`registryctl \
@@ -136,7 +136,7 @@ pub(super) fn check_proposal(
         return check_released(command)
             .or_else(|field| refused(field.name, messages::upgrade_unfinished(field.name)));
     }
-    command.command.as_ref().map_or(Ok(()), check_extent_is_stated)
+    command.command.as_ref().map_or(Ok(()), check_is_safe)
 }
 
 #[cfg(test)]

@@ -114,6 +114,16 @@ impl Setting {
     pub fn value(&self) -> &Value {
         &self.value
     }
+
+    /// # Errors
+    /// Rejects an attempt to switch a control off. Setting its safe value changes nothing.
+    pub fn check_keeps_controls(&self) -> Result<(), Rejection> {
+        // A control's default depends on neither the year nor the day.
+        let safe = self.name.is_fixed().then(|| self.name.default_of(0, Date::last_of_year(2026)));
+        let Some(safe) = safe.filter(|safe| *safe != self.value) else { return Ok(()) };
+        let message = messages::control_is_fixed(self.name, &safe);
+        Err(Rejection::new(Reason::OutOfRange, "value", message))
+    }
 }
 
 impl Ledger {
@@ -126,7 +136,9 @@ impl Ledger {
         if let Scope::Instrument(instrument) = setting.scope {
             self.known_instrument(instrument, "instrument")?;
         }
-        self.check_stays_fixed(setting)?;
+        if !self.had_optional_controls(self.today()) {
+            setting.check_keeps_controls()?;
+        }
         self.check_reserve_account(setting)?;
         text::check_line(document, "document")?;
         let valid_from = self.beginning(setting, valid_from)?;
@@ -156,17 +168,6 @@ impl Ledger {
         };
         self.record(what, Vec::new());
         Ok(Receipt::Parameter(Box::new(row)))
-    }
-
-    /// Rejects an attempt to switch a control off. Setting its safe value changes nothing.
-    fn check_stays_fixed(&self, setting: &Setting) -> Result<(), Rejection> {
-        let (name, today) = (setting.name, self.today());
-        let safe = name.default_of(0, today);
-        if !name.is_fixed() || setting.value == safe || self.had_optional_controls(today) {
-            return Ok(());
-        }
-        let message = messages::control_is_fixed(name, &safe);
-        Err(Rejection::new(Reason::OutOfRange, "value", message))
     }
 
     /// Checks that the reserve's account is an institution's. The reserve lends this account's
