@@ -12,6 +12,9 @@ registry_ledger::messages! {
          request formed no cluster: repeat the request on node {holder} to resume that \
          bootstrap, or wait {wait_s} s if it was a mistake";
     bootstrap_foreign(node: Text, why: Text) = "node {node} cannot join the bootstrap: {why}";
+    bootstrap_other_rules(known: Integer) =
+        "no cluster was formed, because a registry always starts with the newest rules, which are \
+         version {known}: omit the version";
     bootstrap_failed(cause: Text) =
         "the bootstrap stopped: {cause}; repeat the request on the same node to resume it";
     admission_unreachable(node_id: Integer, address: Text, why: Text) =

@@ -95,6 +95,8 @@ pub(crate) enum BootstrapError {
     },
     /// A member cannot join the bootstrap.
     Foreign { node: String, why: String },
+    /// The caller asked for a rules version other than the newest, which is `known`.
+    OtherRules { known: u32 },
     /// The bootstrap failed for another reason. A retry resumes it.
     Failed(String),
 }
@@ -111,6 +113,7 @@ impl BootstrapError {
                 messages::bootstrap_promised(node, holder, wait_s)
             }
             Self::Foreign { node, why } => messages::bootstrap_foreign(node, why),
+            Self::OtherRules { known } => messages::bootstrap_other_rules(known),
             Self::Failed(cause) => messages::bootstrap_failed(cause),
         }
     }
@@ -141,10 +144,7 @@ impl Consensus {
         }
         let known = self.inner.config.rules_known;
         if ![0, known].contains(&rules_version) {
-            return Err(self.cannot_take_part(text!(
-                "a registry always starts with the newest rules, which are version {known}, because \
-                 earlier rules let one officer create money: omit the version"
-            )));
+            return Err(BootstrapError::OtherRules { known });
         }
         let recovery_city = self.recovery_city(recovery_city)?;
         let resuming = self.has_log();

@@ -596,6 +596,9 @@ pub(crate) fn bootstrap(error: &BootstrapError) -> Status {
         BootstrapError::Foreign { .. } => {
             status(Code::FailedPrecondition, transport::FOREIGN_MEMBER, &[], message)
         }
+        BootstrapError::OtherRules { .. } => {
+            status(Code::FailedPrecondition, Reason::RulesVersion.code(), &[], message)
+        }
         BootstrapError::Failed(_) => {
             status(Code::Unavailable, transport::BOOTSTRAP_INCOMPLETE, &[], message)
         }
