@@ -3,7 +3,7 @@
 use registry_client::amount::format_fen;
 use registry_client::proto::Reconciliation;
 use registry_presentation::output::{Record, grouped, line};
-use registry_presentation::say;
+use registry_presentation::sentence;
 
 pub(super) struct Finding {
     /// The affected participant or person, as TLS certificates name it, such as `firm/17`.
@@ -61,91 +61,93 @@ pub(super) fn record(finding: Option<&Finding>) -> Record {
 }
 
 impl Problem {
-    /// Returns the code for scripts, and the effect and the remedy in the user's language.
+    /// Returns the code for scripts, the effect and the remedy.
     fn describe(&self) -> (&'static str, String, String) {
         match self {
             Self::FirmAlone => (
                 "firm_alone",
-                say!(
+                sentence!(
                     "The firm has no daily limits and fewer than two known persons, so it cannot withdraw, pledge, lock, surrender, cancel or enter a repo."
                 ),
-                say!(
+                sentence!(
                     "Two officers set its limits with `account limits`, or accept the applications of two persons."
                 ),
             ),
             Self::BankInactive => (
                 "bank_inactive",
-                say!(
+                sentence!(
                     "The bank has no active identity that has ever booked anything. Only the bank can book its incoming money, so its customers may be unable to deposit."
                 ),
-                say!(
+                sentence!(
                     "Give the bank a TLS certificate, and have it report its balance with `cash report`."
                 ),
             ),
             Self::ClerkAlone { clerk } => (
                 "clerk_alone",
-                say!(
+                sentence!(
                     "{clerk} is the bank's only known identity, and cannot release collateral or declare a default without a colleague."
                 ),
-                say!("Two officers accept the application of a second staff member."),
+                sentence!("Two officers accept the application of a second staff member."),
             ),
             Self::MoneyUnconfirmed { fen } => (
                 "money_unconfirmed",
-                say!(
+                sentence!(
                     "Officers booked {} yuan that no balance report of the bank covers. If that money is missing, the bank's next report stops all withdrawals there.",
                     grouped(&format_fen(*fen))
                 ),
-                say!("The bank reports its current balance with `cash report`."),
+                sentence!("The bank reports its current balance with `cash report`."),
             ),
             Self::BankShort { fen, date } => (
                 "bank_short",
-                say!(
+                sentence!(
                     "The reported balance of {date} is {} yuan below the books, so nobody can request a withdrawal at this bank.",
                     grouped(&format_fen(*fen))
                 ),
-                say!(
+                sentence!(
                     "Correct the books or the report, as `registryctl runbook bank-short` describes."
                 ),
             ),
             Self::UnsecuredMoney { yuan, bank } => (
                 "unsecured_money",
-                say!(
+                sentence!(
                     "The firm owes the reserve {} yuan at bank {bank}, and the registry has no security to take. The firm cannot pledge, lock or give away allowances, or enter a repo.",
                     grouped(yuan)
                 ),
-                say!("The firm deposits the money, and repays it with `cash reserve repay`."),
+                sentence!("The firm deposits the money, and repays it with `cash reserve repay`."),
             ),
             Self::UnsecuredAllowances { tonnes, instrument } => (
                 "unsecured_allowances",
-                say!(
+                sentence!(
                     "The firm owes the reserve {tonnes} t of {instrument}, and the registry has no security to take. The firm cannot pledge, lock or give away allowances, or enter a repo."
                 ),
-                say!("The firm buys the allowances, and returns them with `cash return-tonnes`."),
+                sentence!(
+                    "The firm buys the allowances, and returns them with `cash return-tonnes`."
+                ),
             ),
             Self::NoMaximum { pledge } => (
                 "pledge_without_maximum",
-                say!(
+                sentence!(
                     "Pledge {pledge} states no maximum secured amount, so the bank cannot claim more than twice the principal."
                 ),
-                say!(
+                sentence!(
                     "If the pledge must secure more, two officers record a court's ruling with `pledge max-secured` while the pledge is active."
                 ),
             ),
             Self::KeyUnused => (
                 "key_unused",
-                say!(
+                sentence!(
                     "This identity has a registered signing key, but does not sign. Its unsigned approvals, trades and steps of pledges are refused."
                 ),
-                say!(
+                sentence!(
                     "Configure the key in the identity's program, or have two officers revoke it with `signing revoke`."
                 ),
             ),
             Self::ReposOff => (
                 "repos_off",
-                say!(
+                sentence!(
                     "Firms have used repos, which are off by default. Nobody can offer or accept a repo, but open repos are still returned."
                 ),
-                say!(
+                sentence!(
                     "Two officers decide with `parameter set repos on` or `parameter set repos off`."
                 ),
             ),

@@ -20,11 +20,12 @@ use registry_client::proto::{
 };
 use registry_command_context::exit;
 use registry_command_context::global::Global;
+use registry_command_context::operations::is_not_authorised;
 use registry_command_context::progress::bar;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
 use registry_presentation::views::stamp;
-use registry_support::errors::Alarm;
+use registry_support::errors::{Advice, Alarm};
 
 use self::finding::{Finding, Problem};
 use self::history::History;
@@ -41,6 +42,17 @@ pub struct Unprepared;
 
 impl Unprepared {
     pub(crate) async fn run(global: &Global) -> Result<Page> {
+        Self::report(global).await.map_err(|error| {
+            match exit::client_error(&error).is_some_and(is_not_authorised) {
+                true => error.context(Advice(say!(
+                    "use the TLS certificate of a registry officer or an auditor"
+                ))),
+                false => error,
+            }
+        })
+    }
+
+    async fn report(global: &Global) -> Result<Page> {
         let (reads, consistency) = (global.reads()?, global.consistency());
         let history = read_history(&reads, global).await?;
         let accounts = reads.all_accounts(global.freshness()).await?;
