@@ -219,7 +219,11 @@ impl Workload {
             Command::ExpireDue => true,
             _ => false,
         };
-        let request = (!by_leader).then(|| self.new_request(&command));
+        let mut request = (!by_leader).then(|| self.new_request(&command));
+        // The earliest rules recognize a retry only if it is written identically.
+        if let Some(request) = request.as_mut().filter(|_| !model.is_founded()) {
+            request.fingerprint = request.canonical.take().map_or(request.fingerprint, |it| *it);
+        }
         let mut entry = self.stamped(actor, request, command);
         emissions::sign(model, &mut entry);
         if entry.request.is_some() {
