@@ -128,9 +128,11 @@ async fn a_node_with_a_corrupt_ledger_stops_alone_and_recovers_from_its_own_disk
     // This process may still hold the locks of the folder, so the node starts from a copy.
     let mut config = Config::clone(&configs[5]);
     config.node.data_dir = config.node.data_dir.with_extension("copy");
-    let mut copy = std::process::Command::new("cp");
-    let copy = copy.arg("-a").arg(&configs[5].node.data_dir).arg(&config.node.data_dir);
-    assert!(copy.status().expect("cp runs").success());
+    // RocksDB may still be closing the original, so copy it until the copy is consistent.
+    let mut copy = std::process::Command::new("sh");
+    copy.args(["-c", r#"until rm -rf "$1" && cp -a "$0" "$1" && diff -rq "$0" "$1"; do :; done"#]);
+    let copy = copy.arg(&configs[5].node.data_dir).arg(&config.node.data_dir);
+    assert!(copy.status().expect("sh runs").success());
     let restarted = Node::start(&Arc::new(config)).await;
     restarted.applied(closed).await;
     let expected = leader.ledger().read().await.digest;
