@@ -3,7 +3,6 @@
 use registry_ledger::ComplianceStep::{
     Deductions, FinalAllocation, PreAllocation, VerifiedEmissions,
 };
-use registry_ledger::history::Source as _;
 use registry_ledger::{AccountId, FindingKind, Quantity, RULES_KNOWN};
 
 use super::*;
