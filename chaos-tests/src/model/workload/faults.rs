@@ -35,7 +35,12 @@ impl Workload {
             41..45 => self.repo_fault(model),
             _ => self.compliance_fault(model),
         }?;
-        Some((super::repo::asks(&command).unwrap_or(officer), command))
+        let sender = match &command {
+            // An officer's report would be refused before its fault is reached.
+            Command::ReportBalance { bank, .. } => format!("bank/{}", bank.0),
+            _ => super::repo::asks(&command).unwrap_or(officer),
+        };
+        Some((sender, command))
     }
 
     pub(super) fn bad_text(&mut self, max_bytes: usize) -> String {
