@@ -41,7 +41,7 @@ fn describe(is_listed: fn(&Field) -> bool) -> String {
 #[test]
 fn every_field_of_the_last_release_still_exists() {
     if std::env::var_os("WRITE_RELEASED").is_some() {
-        std::fs::write("src/operations/schema/released.txt", describe(|_| true)).unwrap();
+        std::fs::write("src/operations/schema/released.txt", describe(|_| true)).expect("writable");
         return;
     }
     assert_eq!(describe(|field| field.is_released), RELEASED);
@@ -65,7 +65,7 @@ fn a_field_that_the_last_release_lacks_is_found_in_a_request_and_in_a_proposal()
 fn a_field_or_an_enum_value_of_a_later_release_is_found() {
     let unknown = |batch: &[u8]| check_known(batch).err().map(|it| (it.number, it.of));
     let in_command = |bytes: &[u8]| {
-        let length = u8::try_from(bytes.len()).unwrap();
+        let length = u8::try_from(bytes.len()).expect("a short command");
         unknown(&[&[0x08, 0x01, 0x1a, length][..], bytes].concat())
     };
     // Field 14 is a deposit, and its field 3 is the bank.
