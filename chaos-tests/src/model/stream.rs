@@ -282,7 +282,8 @@ mod tests {
         model.bootstrapped = true;
         let mut apply = |command| {
             let proposed_at = LedgerTime(beijing_midnight_ms(date));
-            let actor = "registry/officer-1".to_owned();
+            // An officer would need a second officer.
+            let actor = "exchange/1".to_owned();
             model.apply(&Entry {
                 term: 1,
                 log_index: 1,
