@@ -53,7 +53,7 @@ pub(super) fn generate(users: &[&'static str], seed: u64) -> anyhow::Result<Vec<
     for method in services.flat_map(|service| service.methods().collect::<Vec<_>>()) {
         let row = cells(&format!("| `{}`", rpc(&method)))?;
         let has = |title: &str| titles.iter().zip(&row).any(|(of, it)| *of == title && *it != "–");
-        let is_write = has("Write since");
+        let is_write = has("Write");
         // The other streams of requests are forms of a write, and each write has its own preview.
         let is_stream_of_writes = method.is_client_streaming()
             && method.input().get_field_by_name("consistency").is_none();
