@@ -13,9 +13,6 @@ const _: fn() -> Message = crate::holder::messages::rename_needs_later_rules;
 
 impl Ledger {
     /// Rejects an auction trade before version 9 of the rules.
-    ///
-    /// An old log can contain such a trade. The leader stopped scanning a chunk at unknown protobuf
-    /// groups that were nested too deeply for it, and the chunk's decoder accepts one more level.
     pub(crate) fn require_auctions(&self) -> Result<(), Rejection> {
         if !self.replays(OldRule::NoAuctions) {
             return Ok(());
