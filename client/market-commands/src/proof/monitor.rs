@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use registry_client::proof::{Policy, SignedCheckpoint, Unmet, Witness};
+use registry_command_context::duration::Period;
 use registry_command_context::exit::LOG_BROKEN;
 use registry_presentation::output::{Page, Record};
 use registry_presentation::say;
@@ -18,7 +18,7 @@ use time::OffsetDateTime;
 
 use super::publish::{CHECKPOINT, replace};
 use super::source::{self, Source, broken, outage, tiles_differ};
-use super::{text, verify};
+use super::text;
 
 #[derive(Debug, Args)]
 pub struct Monitor {
@@ -34,8 +34,8 @@ pub struct Monitor {
     state: PathBuf,
     /// Warn if a site's log checkpoint is older than this duration, such as 30m or 24h. The age
     /// counts from its signing.
-    #[arg(long, value_name = "AGE", default_value = "30m", value_parser = verify::age)]
-    max_age: Duration,
+    #[arg(long, value_name = "AGE", default_value = "30m")]
+    max_age: Period,
 }
 
 /// A log checkpoint that the registry has signed, and the site from which it was read.
@@ -161,10 +161,8 @@ impl Monitor {
         failure.map_or(Ok(()), Err)?;
         seen.retain(|it| it.is_accepted);
         let now_s = OffsetDateTime::now_utc().unix_timestamp();
-        let is_old = |it: &&FetchedCheckpoint<'_>| {
-            let age_s = u64::try_from(now_s.saturating_sub(it.at_s)).unwrap_or(0);
-            age_s > self.max_age.as_secs()
-        };
+        let is_old =
+            |it: &&FetchedCheckpoint<'_>| now_s.saturating_sub(it.at_s) > self.max_age.ms() / 1_000;
         alarms.extend(seen.iter().filter(is_old).map(|it| {
             let (place, when) = (it.place, moment(it.at_s.saturating_mul(1_000)));
             outage(say!(
@@ -260,6 +258,6 @@ mod tests {
         let words = ["--from", "log", "--policy", "policy.txt", "--state", "state"];
         let (monitor, _): (Monitor, _) =
             registry_command_context::global::parse_with(words).expect("a command");
-        assert_eq!(monitor.max_age, Duration::from_secs(1_800));
+        assert_eq!(monitor.max_age.ms(), 1_800_000);
     }
 }

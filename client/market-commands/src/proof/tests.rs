@@ -155,14 +155,6 @@ fn a_long_text_takes_several_codes() {
 }
 
 #[test]
-fn an_age_needs_its_unit() {
-    assert_eq!(verify::age(" 24h").map(|age| age.as_secs()), Ok(86_400));
-    for text in ["24", "h", "-1d", "1.5h", "99999999999999999999d"] {
-        assert!(verify::age(text).is_err(), "{text}");
-    }
-}
-
-#[test]
 fn a_log_checkpoint_is_verified_only_on_request_and_only_if_it_is_unchanged() {
     let dir = tempfile::tempdir().expect("a folder");
     let [file, policy] = ["checkpoint", "policy"].map(|name| dir.path().join(name));

@@ -3,12 +3,12 @@
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
 use registry_client::journal::{Event, What};
 use registry_client::proof::{Cosigned, Policy, SignedCheckpoint};
+use registry_command_context::duration::Period;
 use registry_command_context::exit::CERTIFICATE_REFUSED;
 use registry_command_context::files;
 use registry_command_context::node_signed::{NodeSigned, VerifyDocument};
@@ -53,8 +53,8 @@ pub struct Verify {
     /// Reject a proof certificate if the state that it shows is older than this duration, such as
     /// 30m, 24h or 7d. Default: 24h for a pledge certificate or a search report, and no limit for
     /// a certificate of a past fact.
-    #[arg(long, value_name = "AGE", value_parser = age)]
-    max_age: Option<Duration>,
+    #[arg(long, value_name = "AGE")]
+    max_age: Option<Period>,
     /// Accept the inclusion proof of any event, as made by `journal proof`. Such a proof is not a
     /// certificate.
     #[arg(long)]
@@ -70,17 +70,7 @@ pub struct Verify {
 
 /// The default age limit of a certificate whose facts can change at any time. A pledge that was
 /// active last week may have been released since.
-const CURRENT_STATE_MAX_AGE: Duration = Duration::from_secs(24 * 3_600);
-
-pub(super) fn age(text: &str) -> Result<Duration, String> {
-    let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)];
-    let seconds = units.into_iter().find_map(|(unit, seconds)| {
-        text.trim().strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(seconds)
-    });
-    seconds
-        .map(Duration::from_secs)
-        .ok_or_else(|| "must be a number with s, m, h or d, such as 24h".to_owned())
-}
+const CURRENT_STATE_MAX_AGE_MS: i64 = 24 * 3_600_000;
 
 pub(super) fn refused(file: &Path, why: &dyn Display) -> Coded {
     Coded {
@@ -154,9 +144,9 @@ impl Verify {
                 | What::PledgeCertificateIssued { .. }
                 | What::EncumbrancesCertified { .. }
         );
-        let limit = self.max_age.or(shows_current_state.then_some(CURRENT_STATE_MAX_AGE));
+        let default = shows_current_state.then_some(CURRENT_STATE_MAX_AGE_MS);
         let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
-        if limit.is_none_or(|limit| u64::try_from(age_s).unwrap_or(0) <= limit.as_secs()) {
+        if self.max_age.map(Period::ms).or(default).is_none_or(|limit| age_s <= limit / 1_000) {
             return Ok(());
         }
         let when = moment(event.ledger_time_ms);

@@ -44,6 +44,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         input("file", "Certificate file"),
         input("policy", "").from(Source::Policy),
         input("peer-ca", "CA file of the nodes").hint("Only for a notice or a certificate that a single node signed. Get this file from the registry."),
+        input("max-age", "Maximum age").hint("Only to verify a past state. If this is empty, a pledge certificate or a search report must be from the last 24 hours."),
     ]),
     form("journal policy page", "ListPolicies", "Save the offline verifier").except(&[CLEARING_HOUSE]).inputs(&[output("out", "verifier.html")]),
     form("query statement", "GetPeriodStatement", "Save an account statement")

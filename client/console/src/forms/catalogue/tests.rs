@@ -12,7 +12,7 @@ use super::*;
 use crate::parser;
 
 /// Flags that no form needs: alternatives for scripts, and settings that the console chooses.
-const FOR_SCRIPTS: [&str; 21] = [
+const FOR_SCRIPTS: [&str; 20] = [
     "help",
     "applied-until",
     "policy",
@@ -30,7 +30,6 @@ const FOR_SCRIPTS: [&str; 21] = [
     "first-chunk",
     "after",
     "format",
-    "max-age",
     "any-event",
     "checkpoint",
     "out",
