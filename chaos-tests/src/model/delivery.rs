@@ -13,8 +13,8 @@ use super::{Model, Outcome, Planted, Refused, refuse};
 impl Model {
     fn check_deliverable(&self, trade: &Trade) -> Result<(), HeldReason> {
         let (quantity, fen) = (i128::from(trade.quantity.0), amount(trade));
-        let frozen = self.is_frozen(trade.seller) || self.is_frozen(trade.buyer);
-        if frozen && !self.plants(Planted::FrozenAccountTrades) {
+        let is_frozen = |party| self.is_frozen(party) && !self.plants(Planted::FrozenAccountTrades);
+        if is_frozen(trade.seller) {
             return Err(HeldReason::AccountFrozen);
         }
         let has = |position| self.positions.goods(trade.seller, trade.instrument, position);
@@ -31,6 +31,9 @@ impl Model {
                 (_, true) => HeldReason::AccountFrozen,
                 _ => HeldReason::GoodsShort,
             });
+        }
+        if is_frozen(trade.buyer) {
+            return Err(HeldReason::AccountFrozen);
         }
         if cash_short {
             return Err(HeldReason::CashShort);

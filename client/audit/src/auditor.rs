@@ -461,6 +461,7 @@ impl Auditor {
     fn pass_days(&mut self, ledger_time_ms: i64) {
         let ended = beijing_days(self.ledger_time_ms)..beijing_days(ledger_time_ms);
         self.books.strict_day = Some(ended.end).filter(|today| self.parameters.is_strict(*today));
+        self.books.rules_version = self.cluster.rules_version();
         if self.cluster.rules_version() >= FINANCIAL_CONTROLS {
             self.controls.balances.advance(ended.start, ended.end, &self.books);
         }

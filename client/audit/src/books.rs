@@ -12,6 +12,7 @@ use super::journal::posting::Posting;
 use super::journal::trade::TradeLine;
 use super::state::daily_sums::DailySums;
 use super::state::stored_books::kept;
+use crate::cluster::NO_MODES;
 use crate::finding::label;
 
 /// The number of an account's daily net sales at which they are moved to a compact list.
@@ -40,6 +41,8 @@ pub(crate) struct Books {
     /// The day of the event that is being checked, in days since 1970-01-01. `None` unless strict
     /// controls are in force on that day.
     pub(crate) strict_day: Option<i64>,
+    /// The version of the rules under which the event that is being checked was made.
+    pub(crate) rules_version: u32,
     /// The trades that the event being checked has delivered.
     pub(crate) just_delivered: Vec<TradeLine>,
     /// The net tonnes sold on earlier days, by account and instrument.
@@ -49,7 +52,7 @@ pub(crate) struct Books {
 kept!(
     Books: accounts, instruments, banks, pending_in, frozen, interbank_fen, trading_day, loaded_as,
     margin_prices, past_sales;
-    without strict_day, just_delivered
+    without strict_day, rules_version, just_delivered
 );
 
 /// The balances of one account.
@@ -375,9 +378,10 @@ impl Books {
     }
 
     /// Returns the reason why a trade cannot deliver now, if any. The seller's leg is checked
-    /// before the buyer's.
+    /// before the buyer's. Until version 16 of the rules, the buyer's freeze came first.
     pub(crate) fn short_leg(&self, trade: &TradeLine) -> Option<TradeStatus> {
-        if self.is_frozen(trade.seller) || self.is_frozen(trade.buyer) {
+        let is_buyer_frozen = self.is_frozen(trade.buyer);
+        if self.is_frozen(trade.seller) || (is_buyer_frozen && self.rules_version < NO_MODES) {
             return Some(TradeStatus::HeldForFreeze);
         }
         let (buyer_bank, part) = (trade.buyer_bank.into(), CashPart::Available);
@@ -393,6 +397,9 @@ impl Books {
             } else {
                 TradeStatus::HeldForGoods
             });
+        }
+        if is_buyer_frozen {
+            return Some(TradeStatus::HeldForFreeze);
         }
         let paid = self.fen(trade.buyer, buyer_bank, part);
         (trade.amount_fen().is_none_or(|fen| paid < fen)).then_some(TradeStatus::HeldForCash)

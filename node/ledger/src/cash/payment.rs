@@ -117,13 +117,6 @@ impl Ledger {
         self.cash.payments.find(record::Payment(PaymentKey::of(bank, reference))).map(|it| *it)
     }
 
-    /// Returns whether any payment was booked under a bank reference. If so, the store has a kind
-    /// of record that older releases cannot read.
-    #[must_use]
-    pub fn has_payments(&self) -> bool {
-        self.cash.payments.search(|_| true).is_some()
-    }
-
     /// Executes `booking`, which books a payment or moves it out of suspense, and records the
     /// result under the bank's `reference`.
     pub(crate) fn book_payment(

@@ -243,6 +243,8 @@ old_rules! {
         UnopenedDaysAreNotAwaited,
     }
     Version(17) => {
+        /// A trade was held for its buyer's freeze even if the seller was short.
+        BuyersFreezeComesFirst,
         /// Emissions could be recorded for a future year.
         FutureEmissions,
         /// An identity that had a signing key could omit the signature.

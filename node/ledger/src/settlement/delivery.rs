@@ -9,9 +9,10 @@ use crate::ledger::{Ledger, READ_AHEAD};
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding, Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
+use crate::replay::OldRule;
 use crate::settlement::day::{Day, DayHead, Slot};
 use crate::settlement::limits::DELIVERY_STEP_LIMIT;
-use crate::types::{Date, DayState, Fen, HeldReason, Quantity, Trade, TradeStatus};
+use crate::types::{AccountId, Date, DayState, Fen, HeldReason, Quantity, Trade, TradeStatus};
 
 /// The buyer's and the seller's balances as they will be after a trade. They are computed before
 /// anything moves.
@@ -193,8 +194,11 @@ impl Ledger {
 
     /// Returns whether a court freeze of the seller's or the buyer's account blocks the delivery.
     pub(crate) fn is_delivery_blocked(&self, trade: &Trade) -> bool {
-        let is_blocked = |party| self.blocker(Outflow::new(party, Purpose::Delivery)).is_some();
-        is_blocked(trade.seller) || is_blocked(trade.buyer)
+        self.blocks_delivery(trade.seller) || self.blocks_delivery(trade.buyer)
+    }
+
+    fn blocks_delivery(&self, party: AccountId) -> bool {
+        self.blocker(Outflow::new(party, Purpose::Delivery)).is_some()
     }
 
     /// Computes both parties' balances as they will be after a trade, without changing any state.
@@ -204,12 +208,18 @@ impl Ledger {
 
     /// Computes both parties' balances after a trade, like `legs`, but first adds the money or
     /// allowances that `help` supplies.
+    ///
+    /// All causes on the seller's side come before those on the buyer's side. Otherwise a short
+    /// seller that is not told of its own shortage would know that its buyer is frozen.
     pub(crate) fn legs_with(
         &self,
         trade: &Trade,
         help: SettlementSupport,
     ) -> Result<Legs, HeldReason> {
-        if self.is_delivery_blocked(trade) {
+        let is_buyer_frozen = self.blocks_delivery(trade.buyer);
+        if self.blocks_delivery(trade.seller)
+            || (is_buyer_frozen && self.replays(OldRule::BuyersFreezeComesFirst))
+        {
             return Err(HeldReason::AccountFrozen);
         }
         let (goods, cash) = (HeldReason::GoodsShort, HeldReason::CashShort);
@@ -227,6 +237,9 @@ impl Ledger {
             seller_holding.trading.checked_add(help.from_pledge).ok_or(goods)?;
         if seller_holding.trading < trade.quantity {
             return Err(shortage(&seller_holding, trade.quantity));
+        }
+        if is_buyer_frozen {
+            return Err(HeldReason::AccountFrozen);
         }
         if buyer_cash.available < amount {
             return Err(cash);

@@ -25,9 +25,9 @@ pub(super) async fn get(
     match answer.outcome {
         Ok(_) => reply.set_outcome(RequestOutcome::Applied),
         Err(rejection) => {
-            let message = status::visible_message(&rejection);
+            let (reason, message) = status::visible(&rejection);
             reply.set_outcome(RequestOutcome::Rejected);
-            rejection.reason.code().clone_into(&mut reply.reason);
+            reason.code().clone_into(&mut reply.reason);
             (reply.refusal, reply.refusal_parts) =
                 (message.to_string(), status::message_parts(&message));
         }

@@ -184,20 +184,20 @@ pub(crate) fn is_not_known_here(status: &Status) -> bool {
     status.source().is_some_and(|source| source.is::<NotKnownHere>())
 }
 
-/// Returns the message that the caller sees. Some of the ledger's messages are replaced, because
-/// they name another party or reveal its balance.
-pub(in crate::services) fn visible_message(rejection: &Rejection) -> Message {
-    match (rejection.reason, &*rejection.field) {
+/// Returns the reason and the message that the caller sees. Some of the ledger's messages are
+/// replaced, because they name another party or reveal its balance.
+pub(in crate::services) fn visible(rejection: &Rejection) -> (Reason, Message) {
+    // Only a sale requires this state, and the exchange may not learn the pledge's actual state.
+    if rejection.message.id() == Some("pledge.wrong_state")
+        && rejection
+            .message
+            .arguments()
+            .any(|(name, it)| name == "needed" && it.to_string() == "ENFORCING")
+    {
+        return (Reason::PledgeNotActive, messages::pledge_not_for_sale());
+    }
+    let message = match (rejection.reason, &*rejection.field) {
         (Reason::NotCounterparty, "pledge_id") => messages::pledge_step_of_other_party(),
-        // Only a sale requires this state, and the exchange may not learn the pledge's actual state.
-        _ if rejection.message.id() == Some("pledge.wrong_state")
-            && rejection
-                .message
-                .arguments()
-                .any(|(name, it)| name == "needed" && it.to_string() == "ENFORCING") =>
-        {
-            messages::pledge_not_for_sale()
-        }
         (Reason::NotMaker, _) => messages::proposal_of_other_user(),
         (Reason::GoodsShort, "repo_id") => messages::repo_allowances_short(),
         (Reason::CashShort, "repo_id") => messages::repo_money_short(),
@@ -207,17 +207,18 @@ pub(in crate::services) fn visible_message(rejection: &Rejection) -> Message {
         }
         (Reason::CashShort, "trade.buyer_account") => messages::trade_money_short(),
         _ => rejection.message.clone(),
-    }
+    };
+    (rejection.reason, message)
 }
 
 fn rejection_status(rejection: &Rejection, mut metadata: BTreeMap<String, String>) -> Status {
     if !rejection.field.is_empty() {
         metadata.insert("field".to_owned(), rejection.field.clone());
     }
-    let code = code(rejection.reason);
+    let (reason, message) = visible(rejection);
+    let code = code(reason);
     let wrong_field = (code == Code::InvalidArgument).then_some(&*rejection.field);
-    let reason = rejection.reason.code();
-    with_message(code, reason, metadata, &visible_message(rejection), wrong_field)
+    with_message(code, reason.code(), metadata, &message, wrong_field)
 }
 
 /// Builds a status whose metadata also has the message's id and arguments.

@@ -122,7 +122,7 @@ fn a_start_reads_neither_finished_days_nor_payments_but_a_restore_does() {
         let (database, mut books) = written_books(folder.path());
         books.lean = database.load_quickly().expect("intact").ledger;
         assert_eq!(books.check(), [day(0), day(1)]);
-        assert!(books.lean.has_payments() && books.lean.entries_in_memory() == 0);
+        assert_eq!(books.lean.entries_in_memory(), 0);
 
         change_last_byte(&database, &[RECORD_PREFIX, kind]);
         let started = database.load_quickly().expect("the record is skipped").ledger;

@@ -22,12 +22,15 @@ use super::calls::{Call, rpc};
 /// The values of each field, by the field's path, in all messages of a response or in its error.
 pub(super) type Answer = BTreeMap<String, Vec<String>>;
 
-const CONCURRENT_CALLS: usize = 4;
 /// Fields that tell a node's progress, or that depend on its keys and its random salts.
 const IGNORED: [&str; 7] =
     ["stamp", "through_event", "cursor", "root_sha256", "checkpoint", "policy", "canonical"];
 
-pub(super) async fn collect(cluster: &Cluster, calls: &[Call]) -> anyhow::Result<Vec<Answer>> {
+pub(super) async fn collect(
+    cluster: &Cluster,
+    calls: &[Call],
+    at_once: usize,
+) -> anyhow::Result<Vec<Answer>> {
     let (leader, mut channels) = (cluster.leader().await?.node_id, BTreeMap::new());
     for call in calls {
         if !channels.contains_key(call.user) {
@@ -37,12 +40,12 @@ pub(super) async fn collect(cluster: &Cluster, calls: &[Call]) -> anyhow::Result
     }
     let last_event = cluster.registry()?.reads().get_journal(Default::default()).await?.event_count;
     let answers = calls.iter().map(|call| answer(channels[call.user].clone(), call, last_event));
-    stream::iter(answers).buffered(CONCURRENT_CALLS).try_collect().await
+    stream::iter(answers).buffered(at_once).try_collect().await
 }
 
 async fn answer(channel: Channel, call: &Call, last_event: u64) -> anyhow::Result<Answer> {
     let mut answer = Answer::new();
-    let ended = if call.is_write {
+    let ended = if call.is_preview {
         let (method, request) = (rpc(&call.method), call.request.encode_to_vec().into());
         let mut previews = PreviewServiceClient::new(channel);
         previews.preview(PreviewRequest { method, request }).await.map(drop)

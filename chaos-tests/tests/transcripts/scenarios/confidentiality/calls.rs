@@ -27,8 +27,19 @@ pub(super) struct Call {
     pub(super) user: &'static str,
     pub(super) method: MethodDescriptor,
     pub(super) request: DynamicMessage,
-    /// A write is only previewed, so that the calls do not influence each other.
-    pub(super) is_write: bool,
+    /// Writes are previewed at first, so that the calls do not influence each other.
+    pub(super) is_preview: bool,
+}
+
+impl Call {
+    /// Returns the previewed write itself, under a request id of its own.
+    pub(super) fn executed(&self, number: usize) -> Self {
+        let mut request = self.request.clone();
+        if let Some(id) = request.get_field_by_name_mut("request_id") {
+            *id = Value::String(format!("executed-{number}"));
+        }
+        Self { user: self.user, method: self.method.clone(), request, is_preview: false }
+    }
 }
 
 impl fmt::Display for Call {
@@ -68,7 +79,8 @@ pub(super) fn generate(users: &[&'static str], seed: u64) -> anyhow::Result<Vec<
             let drawn = (0..if has(role) { DRAWS } else { 0 })
                 .map(|_| generator.message(&method.input()))
                 .filter(|request| seen.insert(request.encode_to_vec()));
-            let call = |request| Call { user, method: method.clone(), request, is_write };
+            let call =
+                |request| Call { user, method: method.clone(), request, is_preview: is_write };
             calls.extend(drawn.take(limit).map(call));
         }
     }
@@ -161,6 +173,8 @@ impl<'a> Generator<'a> {
                 _,
             ) => vec![],
             _ if name.starts_with("after_") || name.starts_with("before_") => vec![],
+            ("buyer_account", _) if self.role != "firm" => vec!["2"],
+            ("seller_account", _) if self.role != "firm" => vec!["1"],
             ("house_account_id", _) => vec!["5"],
             ("account_id" | "pledgor_account", _) if self.role == "firm" => {
                 vec![self.name, self.name, self.name, "1"]
@@ -169,6 +183,7 @@ impl<'a> Generator<'a> {
             _ if ends("account_id") || ends("_account") => vec!["1", own("firm", "2")],
             _ if ends("bank_id") || ends("_bank") => match self.role {
                 "bank" => vec![self.name],
+                _ if field.parent_message().name() == "Trade" => vec!["103", "104"],
                 _ => vec!["0", "103", "104"],
             },
             ("province", _) => vec![own("province", "0"), own("province", "42")],

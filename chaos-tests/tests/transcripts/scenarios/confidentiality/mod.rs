@@ -14,6 +14,9 @@ use futures::future::try_join_all;
 use self::answers::Answer;
 use self::calls::Call;
 use super::runner;
+use crate::session::Session;
+
+const CONCURRENT_READS: usize = 4;
 
 /// The firm whose secrets differ. It must see each difference, or the test would prove nothing.
 const OWNER: &str = "firm-1";
@@ -115,23 +118,43 @@ impl Disclosure {
     }
 }
 
-/// Builds a registry, and returns its answer to each call.
-async fn observe(variation: Option<&Variation>, calls: &[Call]) -> anyhow::Result<Vec<Answer>> {
+async fn build(variation: Option<&Variation>) -> anyhow::Result<Session> {
     let (name, changed) = variation.map_or(("first", &[][..]), |it| (it.name, it.secrets));
     let secrets = SECRETS.iter().chain(changed);
     let mut steps: Vec<_> =
         secrets.map(|(key, value)| format!("let secret-{key} {value}")).collect();
     steps.push("include firm_with_secrets".to_owned());
-    let session = runner::prepare(&format!("confidentiality-{name}"), &steps).await?;
-    answers::collect(&session.cluster, calls).await
+    runner::prepare(&format!("confidentiality-{name}"), &steps).await
+}
+
+/// Returns the answers of the first registry and of each variation. The writes that all registries
+/// accept in a preview are then executed, and are added to `calls`.
+async fn observe(calls: &mut Vec<Call>) -> anyhow::Result<Vec<Vec<Answer>>> {
+    let registries = [None].into_iter().chain(VARIATIONS.iter().map(Some));
+    let registries = try_join_all(registries.map(|it| Box::pin(build(it)))).await?;
+    let ask = async |calls: &[Call], at_once| {
+        let asked = registries.iter().map(|it| answers::collect(&it.cluster, calls, at_once));
+        try_join_all(asked).await
+    };
+    let mut answers = ask(calls, CONCURRENT_READS).await?;
+    let is_accepted = |place: usize| answers.iter().all(|of| !of[place].contains_key("error"));
+    let writes = calls.iter().enumerate();
+    let writes =
+        writes.filter(|(place, it)| it.is_preview && it.user != OWNER && is_accepted(*place));
+    let writes: Vec<_> = writes.map(|(place, it)| it.executed(place)).collect();
+    ensure!(!writes.is_empty(), "no write is accepted");
+    for (earlier, later) in answers.iter_mut().zip(ask(&writes, 1).await?) {
+        earlier.extend(later);
+    }
+    calls.extend(writes);
+    Ok(answers)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_firm_s_secrets_change_no_answer_to_an_outsider() -> anyhow::Result<()> {
     let seed = std::env::var("SEED").map_or(Ok(1), |seed| seed.parse())?;
-    let (calls, disclosures) = (calls::generate(&CALLERS, seed)?, Disclosure::all()?);
-    let registries = [None].into_iter().chain(VARIATIONS.iter().map(Some));
-    let answers = try_join_all(registries.map(|it| Box::pin(observe(it, &calls)))).await?;
+    let (mut calls, disclosures) = (calls::generate(&CALLERS, seed)?, Disclosure::all()?);
+    let answers = Box::pin(observe(&mut calls)).await?;
 
     let (mut faults, mut leaks, mut used) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
     for (variation, others) in VARIATIONS.iter().zip(&answers[1..]) {

@@ -1,6 +1,6 @@
 //! Purchases, loans, fees and payment instructions that were open at an upgrade.
 
-use registry_ledger::{Command, DayState, Price};
+use registry_ledger::{Command, DayState, HeldReason, Price, Trade, TradeNumber, TradeStatus};
 
 use super::*;
 use crate::compact_records::{bought_by, changed_by_opening, tonnes, two_buyers};
@@ -11,6 +11,7 @@ use crate::controls::instructions::{open_repo, received};
 use crate::controls::repos::instructed;
 use crate::fees::{LATER_DAYS, charge, charged, traded, trading_on};
 use crate::fixture::*;
+use crate::freeze::freeze_account;
 use crate::repo;
 
 #[test]
@@ -71,4 +72,17 @@ fn the_days_from_before_accrual_are_charged_once() {
         assert_eq!(charged(&mut it, charge(BUYER, ICBC, "2021-12-22")), 3 * 1_077);
         assert_eq!(charged(&mut it, charge(SELLER, ABC, "2021-12-22")), 4 * 1_077);
     }
+}
+
+#[test]
+fn a_short_seller_s_trade_is_held_for_the_buyer_s_freeze_only_before_version_17() {
+    let statuses = before_and_under(17, built_under(16, World::open)).map(|mut world| {
+        world.stream(&[Trade { seller: POOR, seller_bank: ABC, ..trade(1) }, trade(2)]);
+        freeze_account(&mut world, BUYER);
+        world.advance(DayState::Delivered);
+        [1, 2].map(|number| world.ledger.trade(today(), TradeNumber(number)).unwrap().status)
+    });
+    let [frozen, short] =
+        [HeldReason::AccountFrozen, HeldReason::GoodsShort].map(TradeStatus::Held);
+    assert_eq!(statuses, [[frozen, frozen], [short, frozen]]);
 }
