@@ -6,9 +6,10 @@
 use std::fmt;
 use std::sync::Arc;
 
-use prost::encoding::{DecodeContext, decode_key, skip_field};
+use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use registry_core::ids::new_request_id;
 use registry_wording::text;
+use rust_decimal::Decimal;
 use sha2::{Digest as _, Sha256};
 
 use crate::error::ClientError;
@@ -48,7 +49,38 @@ pub(crate) fn choose(
              request_id in every attempt"
         )));
     };
-    source.0(Sha256::new_with_prefix(call).chain_update([0]).chain_update(body).finalize().into())
+    source.0(Sha256::new_with_prefix(call).chain_update(content_hash(body)).finalize().into())
+}
+
+/// Hashes an encoded value, so that the amounts `402` and `402.00` give the same hash at any depth.
+///
+/// Two different writes may get one hash, if they differ only in a text that looks like a number.
+/// The registry then refuses the second write, which is safer than booking a write twice.
+fn content_hash(value: &[u8]) -> [u8; 32] {
+    let number = str::from_utf8(value).ok().and_then(|text| Decimal::from_str_exact(text).ok());
+    if let Some(number) = number {
+        return Sha256::digest(number.normalize().to_string()).into();
+    }
+    let (mut hash, mut rest) = (Sha256::new(), value);
+    while !rest.is_empty() {
+        let start = rest;
+        let Some((number, mut field, wire_type)) = next_field(&mut rest) else {
+            return Sha256::digest(value).into();
+        };
+        match wire_type == WireType::LengthDelimited && decode_varint(&mut field).is_ok() {
+            true => hash.update([&number.to_be_bytes()[..], &content_hash(field)].concat()),
+            false => hash.update(&start[..start.len() - rest.len()]),
+        }
+    }
+    hash.finalize().into()
+}
+
+/// Consumes a field of an encoded message, and returns its number, its bytes and its wire type.
+fn next_field<'a>(message: &mut &'a [u8]) -> Option<(u32, &'a [u8], WireType)> {
+    let (number, wire_type) = decode_key(message).ok()?;
+    let start = *message;
+    skip_field(wire_type, number, message, DecodeContext::default()).ok()?;
+    Some((number, &start[..start.len() - message.len()], wire_type))
 }
 
 fn has_natural_key(call: &str, body: &[u8]) -> bool {
@@ -64,22 +96,15 @@ fn has_natural_key(call: &str, body: &[u8]) -> bool {
 
 /// Returns whether an encoded message has a field. Protobuf leaves out an empty text.
 fn has_field(mut message: &[u8], number: u32) -> bool {
-    while let Ok((found, wire_type)) = decode_key(&mut message) {
-        if found == number {
-            return true;
-        }
-        if skip_field(wire_type, found, &mut message, DecodeContext::default()).is_err() {
-            break;
-        }
-    }
-    false
+    std::iter::from_fn(|| next_field(&mut message)).any(|(found, ..)| found == number)
 }
 
 #[cfg(test)]
 mod tests {
     use std::time::Duration;
 
-    use registry_proto::registry::{DepositRequest, RequestWithdrawalRequest};
+    use prost::Message as _;
+    use registry_proto::registry::{DepositRequest, ProposeRequest, RequestWithdrawalRequest};
 
     use super::*;
     use crate::transport::fake_node::{FakeNode, Script};
@@ -108,6 +133,23 @@ mod tests {
         assert!(!needs_id(client.deposit(referenced).await));
         let previewed = WriteTracker::until_first_write(client.request_withdrawal(withdrawal()));
         assert!(previewed.await.is_none());
+    }
+
+    #[test]
+    fn the_spelling_of_an_amount_does_not_change_the_hash_of_a_write_or_its_proposal() {
+        let hashes = |amount: &str, account_id| {
+            let amount_yuan = amount.to_owned();
+            let write = RequestWithdrawalRequest { account_id, amount_yuan, ..Default::default() };
+            let content = write.encode_to_vec();
+            let proposal = ProposeRequest { content: content.clone().into(), ..Default::default() };
+            [content, proposal.encode_to_vec()].map(|body| content_hash(&body))
+        };
+        for same in ["402.0", "402.00", "0402"] {
+            assert_eq!(hashes(same, 1), hashes("402", 1), "{same}");
+        }
+        for other in [hashes("402.01", 1), hashes("4020", 1), hashes("402", 2)] {
+            assert!(other.iter().all(|hash| !hashes("402", 1).contains(hash)));
+        }
     }
 
     #[test]
