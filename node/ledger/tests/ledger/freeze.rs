@@ -57,8 +57,9 @@ fn nothing_leaves_a_frozen_account() {
     freeze_account(&mut world, SELLER);
     let refused = world.refused(settle(trade(1)));
     assert_eq!(why(&refused), (Reason::AccountFrozen, "trade.seller_account"));
-    let back = Trade { buyer: SELLER, seller: BUYER, ..trade(1) };
-    let refused = world.refused(settle(back));
+    let mut with_frozen_buyer = World::open();
+    freeze_account(&mut with_frozen_buyer, BUYER);
+    let refused = with_frozen_buyer.refused(settle(trade(1)));
     assert_eq!(why(&refused), (Reason::AccountFrozen, "trade.buyer_account"));
     let refused = world.refused(to_trading(SELLER, Quantity(1)));
     assert_eq!(why(&refused), (Reason::AccountFrozen, "account_id"));

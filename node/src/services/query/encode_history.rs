@@ -25,9 +25,29 @@ pub(super) fn balances(found: &AccountBalances, bank: Option<BankId>) -> proto::
     }
 }
 
+/// Encodes a page of an account's statement. `next` is the first entry of the following page.
+pub(super) fn entries(
+    page: &[AccountEntry],
+    next: Option<&AccountEntry>,
+    audience: Audience,
+) -> Vec<proto::StatementEntry> {
+    let is_hidden = |it: &AccountEntry, next: &AccountEntry| match (&it.about, &next.about) {
+        (About::Trade(_, record), About::Trade(_, later)) if record.trade == later.trade => {
+            view::trade::is_hidden_step(audience, (record, it.log_index), next.log_index)
+        }
+        _ => false,
+    };
+    let following = page.iter().skip(1).map(Some).chain([next]);
+    let shown = page
+        .iter()
+        .zip(following)
+        .filter(|(it, next)| !next.is_some_and(|next| is_hidden(it, next)));
+    shown.filter_map(|(it, _)| entry(it, audience)).collect()
+}
+
 /// Encodes an entry of an account's statement. A bank gets only the entries that move money at that
 /// bank.
-pub(super) fn entry(entry: &AccountEntry, audience: Audience) -> Option<proto::StatementEntry> {
+fn entry(entry: &AccountEntry, audience: Audience) -> Option<proto::StatementEntry> {
     let postings = view::event::postings(audience, &entry.postings);
     let about = about(entry, audience);
     if postings.is_empty() && (audience.bank().is_some() || about.is_none()) {
@@ -72,7 +92,18 @@ fn dated_trade(
     Some(proto::AccountTrade { date: date.to_string(), record })
 }
 
-pub(super) fn step(step: &TradeStep, audience: Audience) -> proto::TradeStep {
+pub(super) fn steps(steps: &[&TradeStep], audience: Audience) -> Vec<proto::TradeStep> {
+    let is_hidden = |place: usize, it: &TradeStep| {
+        let next = steps.get(place + 1).map(|next| next.log_index);
+        next.is_some_and(|next| {
+            view::trade::is_hidden_step(audience, (&it.trade, it.log_index), next)
+        })
+    };
+    let shown = steps.iter().enumerate().filter(|(place, it)| !is_hidden(*place, it));
+    shown.map(|(_, it)| step(it, audience)).collect()
+}
+
+fn step(step: &TradeStep, audience: Audience) -> proto::TradeStep {
     proto::TradeStep {
         event: step.event,
         log_index: step.log_index,

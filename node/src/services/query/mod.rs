@@ -332,7 +332,7 @@ impl Queries {
             reversal,
             stamp: Some(stamp),
             date: date.to_string(),
-            steps: steps.into_iter().map(|step| encode_history::step(step, audience)).collect(),
+            steps: encode_history::steps(&steps, audience),
         })
     }
 

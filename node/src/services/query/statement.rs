@@ -32,7 +32,9 @@ pub(super) fn page(
     let found = history::entries_after(source, account, at.place, through, limit)?;
     let last = found.entries.last().filter(|_| found.more).map(|entry| entry.place);
     let next_cursor = last.map(|place| Cursor { place, ..at }.to_text()).unwrap_or_default();
-    let entries = found.entries.iter().filter_map(|one| encode_history::entry(one, asked.audience));
+    let next = last.map(|place| history::entries_after(source, account, place, through, 1));
+    let next = next.transpose()?.and_then(|next| next.entries.into_iter().next());
+    let entries = encode_history::entries(&found.entries, next.as_ref(), asked.audience);
     let former =
         last.is_none().then(|| history::former_code_and_name(source, end, account, through));
     let (former_uscc, former_name) = former.transpose()?.flatten().unwrap_or_default();
@@ -42,7 +44,7 @@ pub(super) fn page(
         after_event: at.after_event,
         through_event: through,
         opening,
-        entries: entries.collect(),
+        entries,
         closing: if last.is_none() { balances(through)? } else { None },
         next_cursor,
         former_uscc,

@@ -42,6 +42,20 @@ pub(in crate::services) fn record(
     })
 }
 
+/// Returns whether a step of a trade is hidden, given its log index and that of the trade's next
+/// step. The reserve pays only after a further attempt in the same log entry, so that attempt would
+/// tell a seller that its buyer had to borrow.
+pub(in crate::services) fn is_hidden_step(
+    audience: Audience,
+    step: (&TradeRecord, u64),
+    next: u64,
+) -> bool {
+    let (record, log_index) = step;
+    audience != Audience::Registry
+        && matches!(record.status, TradeStatus::Held(_))
+        && log_index == next
+}
+
 fn terms_for(firm: AccountId, trade: &Trade) -> proto::Trade {
     // The parties of a block trade have agreed on it with each other.
     let is_agreed = trade.kind == TradeKind::Block;
