@@ -337,6 +337,9 @@ pub(crate) fn for_reason(
             "do not rely on this result, because the record may still exist. Retry without \
              --stale-ok, and list the nodes of both cities in --endpoints"
         }
+        "UNKNOWN_PLEDGE" | "PLEDGE_NOT_ACTIVE" if asked.task == Task::SettleTrade => {
+            "ask the lender for the pledge's number, and whether the registry has approved its enforcement"
+        }
         "UNKNOWN_PLEDGE" => "list the pledges: `pledge list`",
         "COVER_BELOW_CONTRACT" => {
             "release fewer allowances or offer more collateral, and check the cover: `pledge verify`"
@@ -578,16 +581,14 @@ fn short(reason: &str, asked: &AdviceContext) -> &'static str {
              top up the trading position, then send the trade again under a new request id"
         }
         (true, false, _) => {
-            "the trade was not settled and will not be retried: have the registry book a \
-             deposit for the buyer, then send the trade again under a new request id"
+            "the trade was not settled and will not be retried: have the buyer's bank book a \
+             deposit, then send the trade again under a new request id"
         }
         (false, true, true) => {
             "add allowances to the seller's trading position with `account move`, then run `day \
              retry-held`"
         }
-        (false, false, true) => {
-            "book a deposit for the buyer with `cash deposit`, then run `day retry-held`"
-        }
+        (false, false, true) => "have the buyer's bank book a deposit, then run `day retry-held`",
         (false, true, false) => {
             "the seller must top up its allowances; the registry then retries the held trades"
         }
@@ -627,6 +628,7 @@ mod tests {
             ("CLAIM_EXCEEDED", Task::Write, "firm", "`pledge verify`", "reconciliation"),
             ("ACCOUNT_RESTRICTED", Task::Submit, "exchange", "registry", "account get"),
             ("CASH_SHORT", Task::SettleTrade, "exchange", "new request id", "retry-held"),
+            ("UNKNOWN_PLEDGE", Task::SettleTrade, "exchange", "ask the lender", "pledge list"),
             ("CASH_SHORT", Task::Write, "registry", "retry-held", "new request id"),
             ("UNKNOWN_TRADE", Task::Write, "exchange", "`day trades`", "day held"),
             ("UNKNOWN_TRADE", Task::Read, "firm", "number and date", "day trades"),

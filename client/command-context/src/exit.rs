@@ -406,8 +406,8 @@ fn restore_hint(reason: &str) -> &'static str {
             "in every node's configuration, set a cluster_id that this registry has never used"
         }
         _ => {
-            "check that --node-config is the node's configuration file and that --node-program \
-             runs on this machine"
+            "check the paths of the backup and the archive, that --node-config is the node's \
+             configuration file, and that --node-program runs on this machine"
         }
     }
 }

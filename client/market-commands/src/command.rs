@@ -430,6 +430,7 @@ impl MarketCommand {
             Self::Bank(BankCommand::Import(import)) if import.dry_run => Task::Read,
             Self::Bank(BankCommand::Import(_)) => Task::Import,
             Self::Pledge(pledge) if pledge.is_read() => Task::Read,
+            Self::Pledge(PledgeCommand::Sell(_)) => Task::SettleTrade,
             Self::Freeze(FreezeCommand::List(_)) => Task::Read,
             Self::Account(AccountCommand::Load(_)) | Self::LoadPopulation(_) => Task::Load,
             Self::Compliance(command) if command.is_read() => Task::Read,

@@ -20,7 +20,7 @@ use crate::commands::man::Man;
 
 /// Command-line client for the two-city carbon registry.
 #[derive(Debug, Parser)]
-#[command(name = "registryctl", version, propagate_version = true)]
+#[command(name = "registryctl", version)]
 pub(crate) struct Cli {
     #[command(flatten)]
     pub(crate) global: Global,

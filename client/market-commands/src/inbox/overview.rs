@@ -1,7 +1,7 @@
 //! The items that a firm finds in the overview of its account.
 
 use anyhow::Result;
-use registry_client::proto::{GetOverviewRequest, LockedProceeds, TonnesOwed};
+use registry_client::proto::{GetOverviewRequest, LockedProceeds, ReserveClaim, TonnesOwed};
 use registry_presentation::sentence;
 use registry_presentation::words::grouped;
 
@@ -21,6 +21,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         || overview.held_trade_count > overview.held_trades.len() as u64;
     let mut items = held_trades::of_firm(&overview);
     items.extend(overview.tonnes_owed.iter().map(|it| reserve_debt(it, &overview.locked_proceeds)));
+    items.extend(overview.claims.iter().map(reserve_claim));
     items.extend(overview.surrenders.into_iter().filter_map(|it| surrenders::item(it, role)));
     items.extend(overview.obligations.iter().filter_map(obligations::of_firm));
     let objections = overview.objections.into_iter();
@@ -44,4 +45,18 @@ fn reserve_debt(debt: &TonnesOwed, proceeds: &[LockedProceeds]) -> Item {
         .about(instrument)
         .due(last_day.and_then(end_of))
         .with_actions([action.flag("quantity", debt.owed_tco2e)])
+}
+
+/// Returns the item for money that the reserve has paid in place of the firm.
+fn reserve_claim(claim: &ReserveClaim) -> Item {
+    let (yuan, bank) = (grouped(&claim.claim_yuan), claim.bank_id);
+    let what = match claim.repay_by_date.as_str() {
+        "" => sentence!("you must repay {yuan} yuan to the reserve at bank {bank}"),
+        date => sentence!("you must repay {yuan} yuan to the reserve at bank {bank} by {date}"),
+    };
+    let action = Action::new(&["cash", "reserve", "repay"]).flag("bank", bank);
+    Item::new(List::ForMe, "reserve_debt", what)
+        .about(bank)
+        .due(end_of(&claim.repay_by_date))
+        .with_actions([action.flag("amount", &claim.claim_yuan)])
 }

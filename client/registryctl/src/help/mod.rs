@@ -19,7 +19,7 @@ use std::ffi::OsString;
 
 use clap::builder::Resettable;
 use clap::error::ErrorKind;
-use clap::{Arg, ArgAction, Command, CommandFactory as _, FromArgMatches as _};
+use clap::{Arg, Command, CommandFactory as _, FromArgMatches as _};
 use registry_presentation::language::{self, Language};
 
 use crate::args::Cli;
@@ -150,7 +150,6 @@ fn read(mut command: Command, line: &[OsString]) -> Result<Cli, clap::Error> {
 
 /// Completes a command and its subcommands in `scope`. `path` leads from the root to the command.
 fn complete(command: Command, path: &[&str], scope: Scope<'_>, help: Option<Language>) -> Command {
-    let command = with_own_version(command);
     let command = match help {
         Some(language) => with_help(command, path, language),
         None => command,
@@ -183,17 +182,6 @@ fn with_help(command: Command, path: &[&str], language: Language) -> Command {
         Language::En => command,
         Language::Zh => told::in_chinese(command),
     }
-}
-
-/// Removes clap's built-in `--version` from a command that defines its own flag of that name, as
-/// pledge commands do. `-V` still prints the program's version.
-fn with_own_version(command: Command) -> Command {
-    if !command.get_arguments().any(|argument| argument.get_id() == "version") {
-        return command;
-    }
-    let program = Arg::new("program_version").short('V').action(ArgAction::Version);
-    let command = command.disable_version_flag(true).version(env!("CARGO_PKG_VERSION"));
-    command.arg(program.help("Print version"))
 }
 
 /// Sets how a flag appears in help. Global flags are listed by `registryctl --help`, but not by

@@ -45,7 +45,7 @@ fn option_row(argument: &Arg) -> [String; 2] {
 
 fn options(command: &Command, is_root: bool) -> String {
     let is_listed = |argument: &&Arg| {
-        let is_built_in = ["help", "program_version"].contains(&argument.get_id().as_str())
+        let is_built_in = argument.get_id() == "help"
             || matches!(argument.get_action(), clap::ArgAction::Version);
         argument.is_global_set() == is_root && !argument.is_hide_set() && !is_built_in
     };

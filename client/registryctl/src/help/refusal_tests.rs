@@ -122,6 +122,13 @@ fn the_form_of_the_answer_is_known_even_if_the_line_is_not_understood() {
 }
 
 #[test]
+fn a_command_without_a_version_refuses_that_flag_instead_of_doing_nothing() {
+    let refusal =
+        help::parse("registryctl pledge sell --version 5".split(' ')).expect_err("refused");
+    assert!(matches!(refusal, Refusal::Usage { .. }));
+}
+
+#[test]
 fn help_that_was_asked_for_is_no_error() {
     for (line, code) in [("--help", 0), ("day open -h", 0), ("--version", 0), ("cash", 2), ("", 2)]
     {

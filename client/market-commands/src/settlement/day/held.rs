@@ -116,8 +116,8 @@ fn ended(results: &[TradeResult]) -> (String, Vec<String>) {
     let notes = [
         (
             delivered > 0,
-            "the reserve delivered allowances for a seller, who now owes them: see `query \
-             overview`, and return the allowances with `cash return-tonnes`",
+            "a seller's shortage may have been covered from its registered position or by the \
+             reserve: `query overview` shows any debt, which `cash return-tonnes` repays",
         ),
         (
             covered > 0,
