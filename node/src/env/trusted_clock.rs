@@ -91,6 +91,8 @@ pub(crate) struct TrustedTime {
     pub(crate) reading: ClockReading,
     /// Whether the node has a reference. Without a reference, the time is the wall clock's time.
     pub(crate) is_confirmed: bool,
+    /// How far the trusted time is ahead of the time that the recorded offset gives.
+    pub(crate) deviation_ms: i64,
 }
 
 impl TrustedTime {
@@ -110,9 +112,11 @@ impl TrustedClock {
     }
 
     pub(super) fn time(&self, reading: ClockReading) -> TrustedTime {
-        let followed = self.0.lock().as_mut().map(|reference| reference.follow(reading));
-        let now_ms = followed.unwrap_or(reading.wall_ms);
-        TrustedTime { now_ms, reading, is_confirmed: followed.is_some() }
+        let followed = self.0.lock().as_mut().map(|it| {
+            (it.follow(reading), it.trusted_offset_ms.saturating_sub(it.expected_offset_ms))
+        });
+        let (now_ms, deviation_ms) = followed.unwrap_or((reading.wall_ms, 0));
+        TrustedTime { now_ms, reading, is_confirmed: followed.is_some(), deviation_ms }
     }
 
     pub(crate) fn reference(&self) -> Option<Reference> {

@@ -435,7 +435,12 @@ async fn query_peer_clock(
     let (is_fenced, took) = (hello.lacks.is_some(), asked.elapsed());
     let took_ms = i64::try_from(took.as_millis()).unwrap_or(i64::MAX);
     let apart = ClockOffset::found(asked_ms, took_ms, hello.clock_ms);
-    let peer = PeerClock { later_ms: apart.other_ms(), step_ms: hello.clock_step_ms, trust };
+    let peer = PeerClock {
+        later_ms: apart.other_ms(),
+        step_ms: hello.clock_step_ms,
+        deviation_ms: hello.clock_deviation_ms,
+        trust,
+    };
     let answer = Answer { node_id, storage_id, is_fenced, took, rules_known, stops };
     // Treat a malformed watermark as unknown.
     let own_held = wire::optional_log_id(hello.you_held).ok().flatten();

@@ -43,7 +43,16 @@ pub(super) struct PeerClock {
     pub(super) later_ms: i64,
     /// How far the peer's wall clock is ahead of the peer's trusted time.
     pub(super) step_ms: i64,
+    /// How far the peer's trusted time is ahead of the peer's reference.
+    pub(super) deviation_ms: i64,
     pub(super) trust: ClockTrust,
+}
+
+impl PeerClock {
+    /// Returns how far the peer's reference is ahead of this node's trusted time.
+    pub(super) fn reference_ms(self) -> i64 {
+        self.later_ms.saturating_sub(self.deviation_ms)
+    }
 }
 
 /// The clock offset from each node's latest response.
@@ -176,7 +185,10 @@ mod tests {
             if let Some(later) = later {
                 offsets.found(id, ClockOffset::found(5_000_000, 40, 5_000_020 + later));
                 let trust = ClockTrust::Confirmed;
-                offsets.describe(id, PeerClock { later_ms: *later, step_ms: 0, trust });
+                offsets.describe(
+                    id,
+                    PeerClock { later_ms: *later, step_ms: 0, deviation_ms: 0, trust },
+                );
             }
         }
         offsets
@@ -237,7 +249,12 @@ mod tests {
     #[test]
     fn blocked_nodes_do_not_make_a_correct_clock_look_slow() {
         let mut offsets = offsets(&[Some(600_000), Some(600_000)]);
-        let blocked = PeerClock { later_ms: 600_000, step_ms: 0, trust: ClockTrust::Blocked };
+        let blocked = PeerClock {
+            later_ms: 600_000,
+            step_ms: 0,
+            deviation_ms: 0,
+            trust: ClockTrust::Blocked,
+        };
         offsets.describe(12, blocked);
         offsets.describe(13, blocked);
         assert_eq!(offsets.behind_ms(LIMIT_MS), None);

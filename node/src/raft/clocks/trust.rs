@@ -16,7 +16,10 @@
 //! returns if its wall clock and the trusted times of confirmed peers form a majority of the voters.
 //! The steady clock was wrong in that case, as after a pause of a virtual machine.
 //!
-//! In both cases, the node writes the new reference to the file `clock` before it uses that
+//! A node that takes its time from peers also takes their reference. Otherwise each node would start
+//! a new allowance at the limit of its peers' allowance, and a slow error could grow without bound.
+//!
+//! When a hold ends, the node writes the new reference to the file `clock` before it uses that
 //! reference. Otherwise, a restart could bring back the wrong time after its alarm has ended.
 
 use std::io;
@@ -67,9 +70,10 @@ pub(in crate::raft) struct Trust {
     boot_id: String,
     data_dir: PathBuf,
     approvals: Mutex<Vec<Approval>>,
-    /// The reading that the latest comparison has verified during a hold. The hold ends when
+    /// The reading that the latest comparison has verified during a hold, and how far the peers'
+    /// reference is ahead of its wall clock. The hold ends when
     /// [`store`] has persisted it, so that a slow disk does not delay the comparisons.
-    verified: Mutex<Option<TrustedTime>>,
+    verified: Mutex<Option<(TrustedTime, i64)>>,
     /// Held while the file `clock` is written, so that no older reference overwrites a newer one.
     file_lock: Mutex<()>,
 }
@@ -144,33 +148,33 @@ impl Trust {
         }
     }
 
-    /// Returns the reference that makes the trusted time equal to the wall clock of `time` plus
-    /// `correction_ms`.
+    /// Returns the reference whose trusted time is `trusted_ms` ahead of the wall clock of `time`,
+    /// and whose expected time is `expected_ms` ahead of that clock.
     ///
     /// The reference comes from the reading that was verified and not from a new reading, because
     /// the wall clock may have stepped since.
-    fn reference_from(&self, time: TrustedTime, correction_ms: i64) -> Reference {
-        let offset_ms = time.reading.offset_ms() + correction_ms - self.rehearsed_offset_ms;
+    fn reference_from(&self, time: TrustedTime, trusted_ms: i64, expected_ms: i64) -> Reference {
+        let offset_ms = time.reading.offset_ms() - self.rehearsed_offset_ms;
         Reference {
             limit_ms: self.step_limit_ms,
-            expected_offset_ms: offset_ms,
-            trusted_offset_ms: offset_ms,
+            expected_offset_ms: offset_ms.saturating_add(expected_ms),
+            trusted_offset_ms: offset_ms.saturating_add(trusted_ms),
             steady_ms: time.reading.steady_ms,
         }
     }
 
     /// Gives a node its first reference. It can be persisted later, because a node that restarts
     /// without a reference finds one in the same way again.
-    fn confirm(&self, time: TrustedTime, correction_ms: i64) {
-        let reference = self.reference_from(time, correction_ms);
+    fn confirm(&self, time: TrustedTime, trusted_ms: i64, expected_ms: i64) {
+        let reference = self.reference_from(time, trusted_ms, expected_ms);
         env::with_trusted_clock(|clock| clock.set_reference(reference));
     }
 
-    /// Persists the wall clock of `time` as the reference, and then uses it. Blocks on the disk.
+    /// Persists the wall clock of `time` as the trusted time, and then uses it. Blocks on the disk.
     /// The caller holds `file_lock`.
-    fn adopt_wall_clock(&self, time: TrustedTime) -> io::Result<()> {
+    fn adopt_wall_clock(&self, time: TrustedTime, expected_ms: i64) -> io::Result<()> {
         *self.verified.lock() = None;
-        let reference = self.reference_from(time, 0);
+        let reference = self.reference_from(time, 0, expected_ms);
         let adopted = TrustedTime { now_ms: time.reading.wall_ms, ..time };
         stored::write(&self.data_dir, &self.file_content(reference, adopted))?;
         env::with_trusted_clock(|clock| clock.set_reference(reference));
@@ -187,10 +191,10 @@ impl Trust {
         if peer.trust != ClockTrust::Confirmed || time().is_confirmed {
             return;
         }
-        if self.agree(peer.later_ms, 0) {
-            self.confirm(asked, 0);
-        } else if self.agree(peer.later_ms.saturating_add(peer.step_ms), 0) {
-            self.confirm(asked, peer.later_ms);
+        if self.agree(peer.later_ms, 0) || self.agree(peer.later_ms.saturating_add(peer.step_ms), 0)
+        {
+            // The node follows its wall clock from now on if that clock is within the allowance.
+            self.confirm(asked, peer.later_ms, peer.reference_ms());
         }
     }
 
@@ -198,8 +202,12 @@ impl Trust {
     pub(super) fn conclude(&self, asked: TrustedTime, offsets: &Offsets, own: u64) {
         let mut agreeing = offsets.voting_peers();
         agreeing.retain(|peer| self.agree(peer.later_ms, asked.step_ms()));
+        let expected_ms = |peer: &PeerClock| peer.reference_ms().saturating_sub(asked.step_ms());
         let is_trusted = if asked.is_confirmed {
-            agreeing.retain(|peer| peer.trust == ClockTrust::Confirmed);
+            agreeing.retain(|peer| {
+                peer.trust == ClockTrust::Confirmed
+                    && expected_ms(peer).saturating_abs() <= self.step_limit_ms
+            });
             asked.step_ms() != 0 && !agreeing.is_empty()
         } else {
             // A node without a guard must not confirm a time that its peers' guards refuse.
@@ -208,9 +216,10 @@ impl Trust {
         };
         let is_verified = is_trusted && offsets.is_most_with(own, agreeing.len());
         if asked.is_confirmed {
-            *self.verified.lock() = is_verified.then_some(asked);
+            let farthest = agreeing.iter().map(expected_ms).max_by_key(|ms| ms.saturating_abs());
+            *self.verified.lock() = is_verified.then_some(asked).zip(farthest);
         } else if is_verified {
-            self.confirm(asked, 0);
+            self.confirm(asked, 0, 0);
         }
     }
 
@@ -250,7 +259,7 @@ impl Trust {
         let approved_by: Vec<String> = approvals.iter().map(|it| it.operator.clone()).collect();
         if outcome == TimeAcceptance::Accepted {
             let _writing = self.file_lock.lock();
-            self.adopt_wall_clock(now)?;
+            self.adopt_wall_clock(now, 0)?;
             let step_ms = now.step_ms();
             tracing::warn!(?approved_by, step_ms, "two operators have accepted this node's clock");
             approvals.clear();
@@ -280,8 +289,8 @@ impl Trust {
     fn persist(&self) -> io::Result<Option<StoredClock>> {
         let _writing = self.file_lock.lock();
         let verified = *self.verified.lock();
-        if let Some(time) = verified {
-            self.adopt_wall_clock(time)?;
+        if let Some((time, expected_ms)) = verified {
+            self.adopt_wall_clock(time, expected_ms)?;
         }
         let Some(content) = self.to_store() else { return Ok(None) };
         stored::write(&self.data_dir, &content)?;

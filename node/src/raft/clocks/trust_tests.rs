@@ -117,7 +117,7 @@ fn store(trust: &Trust) {
 }
 
 fn peer(trust: ClockTrust, later_ms: i64, step_ms: i64) -> PeerClock {
-    PeerClock { later_ms, step_ms, trust }
+    PeerClock { later_ms, step_ms, deviation_ms: 0, trust }
 }
 
 /// Runs one comparison, in which this node and `peers` are the voters.
@@ -142,6 +142,38 @@ fn a_step_that_all_voters_share_is_not_followed() {
     ] {
         compare(&trust, peers);
         assert_eq!(machine.error_ms(), 0, "{peers:?}");
+    }
+}
+
+/// Describes a peer whose clocks have the same history as this node's clocks.
+fn twin() -> PeerClock {
+    let (step_ms, deviation_ms) = (time().step_ms(), time().deviation_ms);
+    PeerClock { later_ms: 0, step_ms, deviation_ms, trust: ClockTrust::Confirmed }
+}
+
+#[test]
+fn a_gradual_error_of_all_clocks_is_bounded_although_the_nodes_compare_and_reboot() {
+    for (step_ms, reboots) in [(2_000, false), (-2_000, false), (9_000, false), (2_000, true)] {
+        let (machine, mut trust) = Machine::running();
+        for step in 1..=200 {
+            // The peers still show their time from before the step.
+            let before = twin();
+            machine.pass(500);
+            machine.wrong_ms.set(step * step_ms);
+            let earlier =
+                PeerClock { later_ms: time().step_ms() - before.step_ms - step_ms, ..before };
+            compare(&trust, &[earlier; 2]);
+            store(&trust);
+            compare(&trust, &[twin(); 2]);
+            store(&trust);
+            if reboots {
+                let peer = PeerClock { later_ms: -time().step_ms(), ..twin() };
+                trust = machine.reboot(0, step * step_ms);
+                compare(&trust, &[peer; 2]);
+            }
+            assert!(machine.error_ms().abs() <= 61_000, "{step} steps of {step_ms} ms");
+        }
+        assert_ne!(time().step_ms(), 0, "the node holds");
     }
 }
 

@@ -408,6 +408,7 @@ impl RaftService for PeerService {
             storage_id: self.directory().own_storage_id(),
             clock_ms: time.now_ms,
             clock_step_ms: time.step_ms(),
+            clock_deviation_ms: time.deviation_ms,
             clock_trust: inner.clock.trust.level(time).into(),
             rules_known: self.config.rules_known,
             version: env!("CARGO_PKG_VERSION").to_owned(),
