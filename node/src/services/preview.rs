@@ -24,6 +24,7 @@ use crate::raft::{Refusal, Unavailable, now_ms};
 use crate::security::{Caller, Port, Role};
 use crate::services::controls::maker_checker::check_before_approval;
 use crate::services::messages;
+use crate::services::quota::CallQuota;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::scheduler::QueryKind;
@@ -73,6 +74,9 @@ impl Previews {
         let denied = || caller.denied(&registry_wording::text!("call {rpc}", rpc = rule.rpc));
         let scope = rule.scope_of(caller.principal.role).ok_or_else(denied)?;
         extensions.insert(Caller { scope, ..caller });
+        if let Some(quota) = extensions.get::<CallQuota>() {
+            quota.carry(rule.rpc, &request).map_err(|limit| status::refused_at_limit(&limit))?;
+        }
 
         let slot = Arc::default();
         let handler = call.run(Request::from_parts(metadata, extensions, request));

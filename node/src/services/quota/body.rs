@@ -6,10 +6,12 @@ use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use http_body::Frame;
+use parking_lot::Mutex;
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::HeaderMap;
 
+use super::decoded_size::Shape;
 use super::{Identity, LimitReached, Permit, Quotas, Resource};
 use crate::services::rpc::status;
 
@@ -31,6 +33,10 @@ pub(in crate::services) struct CallQuota(Arc<OpenCall>);
 struct OpenCall {
     call: Permit,
     _stream: Option<Permit>,
+    /// The bytes of the last request message, once its body has ended.
+    received: Mutex<Option<Permit>>,
+    /// The lists of the last decoded request.
+    lists: Mutex<Option<Permit>>,
 }
 
 impl CallQuota {
@@ -43,14 +49,33 @@ impl CallQuota {
     ) -> Result<Self, LimitReached> {
         let call = quotas.acquire(caller, Resource::Calls, 1)?;
         let stream = is_stream.then(|| quotas.acquire(caller, Resource::Streams, 1)).transpose()?;
-        Ok(Self(Arc::new(OpenCall { call, _stream: stream })))
+        let (received, lists) = Default::default();
+        Ok(Self(Arc::new(OpenCall { call, _stream: stream, received, lists })))
     }
 
-    /// Wraps a request body, so that the message being received counts against the caller's byte
-    /// limit.
-    pub(in crate::services) fn request(&self, body: Body) -> Body {
-        let framing = Framing::default();
-        Body::new(RequestBody { body, call: self.clone(), framing, message: None })
+    /// Wraps the body of a request to the method `rpc`, so that the message being received counts
+    /// against the caller's byte limit. The last message counts until the call ends.
+    pub(in crate::services) fn request(&self, rpc: &str, body: Body) -> Body {
+        let (call, shape) = (self.clone(), Shape::of_request(rpc));
+        let (framing, message, incomplete) = Default::default();
+        Body::new(RequestBody { body, call, framing, message, shape, incomplete })
+    }
+
+    /// Counts a request to the method `rpc` that this call carries, before that request is decoded.
+    pub(in crate::services) fn carry(&self, rpc: &str, request: &[u8]) -> Result<(), LimitReached> {
+        Shape::of_request(rpc).map_or(Ok(()), |shape| self.count_lists(shape, request))
+    }
+
+    fn count_lists(&self, shape: &Shape, request: &[u8]) -> Result<(), LimitReached> {
+        let (bytes, mut lists) = (shape.list_bytes(request), self.0.lists.lock());
+        *lists = None;
+        let is_exempt = bytes <= SMALL_MESSAGE_BYTES;
+        let permit = self.reserve(bytes, is_exempt)?;
+        // A reservation may pass the limit once. Lists can be far larger than any message, so they
+        // must fit completely.
+        self.reserve(0, is_exempt)?;
+        *lists = Some(permit);
+        Ok(())
     }
 
     /// Wraps a response body, so that each part counts against the caller's byte limit until HTTP/2
@@ -113,6 +138,16 @@ struct RequestBody {
     /// The quota permit for the bytes of the latest message, which the decoder or the handler still
     /// has in memory.
     message: Option<Permit>,
+    /// `None` if the request has no lists, so that its bytes are all that it takes.
+    shape: Option<&'static Shape>,
+    /// The start of a message with lists whose end has not arrived.
+    incomplete: Vec<u8>,
+}
+
+impl Drop for RequestBody {
+    fn drop(&mut self) {
+        *self.call.0.received.lock() = self.message.take();
+    }
 }
 
 impl RequestBody {
@@ -125,6 +160,23 @@ impl RequestBody {
         match &mut self.message {
             Some(message) => message.merge(permit),
             None => self.message = Some(permit),
+        }
+        self.shape.map_or(Ok(()), |shape| self.count_complete_messages(shape, data))
+    }
+
+    /// Counts the lists of each message that `data` completes, before the decoder gets `data`.
+    fn count_complete_messages(&mut self, shape: &Shape, data: &[u8]) -> Result<(), LimitReached> {
+        self.incomplete.extend_from_slice(data);
+        let mut rest = &self.incomplete[..];
+        while let Some(([_, length @ ..], after)) = rest.split_first_chunk::<PREFIX_BYTES>()
+            && let Some((message, after)) =
+                after.split_at_checked(u32::from_be_bytes(*length) as usize)
+        {
+            self.call.count_lists(shape, message)?;
+            rest = after;
+        }
+        if rest.len() < self.incomplete.len() {
+            self.incomplete = rest.to_vec();
         }
         Ok(())
     }

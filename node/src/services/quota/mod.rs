@@ -7,6 +7,7 @@
 
 mod body;
 mod connections;
+mod decoded_size;
 #[cfg(test)]
 mod tests;
 

@@ -104,19 +104,42 @@ async fn unread_responses_end_a_stream_but_never_the_small_result_of_a_write() {
 async fn unfinished_requests_count_and_finished_messages_of_a_stream_do_not() {
     let (quotas, bank) = (quotas(), caller(Role::Bank, "102"));
     let call = CallQuota::admit(&quotas, &bank, true).expect("admitted");
-    let mut stream = call.request(body(vec![message(60 * KIB); 10]));
+    let mut stream = call.request("", body(vec![message(60 * KIB); 10]));
     for _ in 0..10 {
         stream.frame().await.expect("a frame").expect("within the limit");
     }
     assert_eq!(quotas.total_used(Resource::Bytes), (60 << 10) + 5);
 
     let parts = message(900 * KIB).chunks(30 * KIB).map(<[u8]>::to_vec).collect();
-    let mut large = call.request(body(parts));
+    let mut large = call.request("", body(parts));
     for _ in 0..2 {
         large.frame().await.expect("a frame").expect("within the limit");
     }
     let refused = large.frame().await.expect("a frame").expect_err("beyond the limit");
     assert!(refused.message().contains("bank/102"), "{refused}");
+}
+
+#[tokio::test]
+async fn a_request_counts_with_its_decoded_lists_until_its_call_ends() {
+    let (quotas, firm) = (quotas(), caller(Role::Firm, "1"));
+    let send = async |months: usize| {
+        let call = CallQuota::admit(&quotas, &firm, false).expect("admitted");
+        let mut bytes = message(2 * months);
+        bytes[5..].copy_from_slice(&[0x1a, 0].repeat(months));
+        let parts = bytes.chunks(3).map(<[u8]>::to_vec).collect();
+        let mut request =
+            call.request("registry.v1.EmissionsService/PreviewDeclarations", body(parts));
+        for _ in bytes.chunks(3) {
+            request.frame().await.expect("a frame")?;
+        }
+        Ok::<_, Status>(call)
+    };
+    let refused = send(5_000).await.err().expect("10 kB that grow beyond the limit");
+    assert!(refused.message().contains("buffered_bytes"), "{refused}");
+    let call = send(100).await.expect("within the limit");
+    assert!(quotas.total_used(Resource::Bytes) > 100 * 24);
+    drop(call);
+    assert_eq!(quotas.total_used(Resource::Bytes), 0);
 }
 
 #[test]

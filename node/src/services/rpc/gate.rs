@@ -252,10 +252,11 @@ where
         let is_stream = self.requests.as_ref().is_some_and(|requests| requests.is_stream(place));
         let watched = is_stream.then(|| self.suspendable(&caller.principal)).flatten();
         let watched = watched.map(|(replica, actor)| (replica.clone(), actor));
-        request.extensions_mut().insert(caller);
         if let Some(quota) = &quota {
-            request = request.map(|body| quota.request(body));
+            request = request.map(|body| quota.request(caller.rpc, body));
+            request.extensions_mut().insert(quota.clone());
         }
+        request.extensions_mut().insert(caller);
         let call = self.requests.as_ref().map(|requests| Call::begin(requests, place));
         let answer = Counted::new(fault_on_panic(self.services.call(request)), call);
         Box::pin(async move {
