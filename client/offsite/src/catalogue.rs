@@ -13,7 +13,7 @@ use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
 
 use crate::Store;
-use crate::bucket::{CONCURRENT_REQUESTS, Listed};
+use crate::bucket::{Archived, CONCURRENT_REQUESTS, Listed};
 use crate::record::{Content, SUFFIX};
 use crate::times::Times;
 
@@ -123,6 +123,8 @@ pub struct Catalogue {
     pub incomplete: Vec<Folder>,
     /// The backups with an invalid record, each with the error.
     pub invalid: Vec<(Folder, anyhow::Error)>,
+    /// The backups in an archive storage class, whose records cannot be read, each with the error.
+    pub archived: Vec<(Folder, anyhow::Error)>,
 }
 
 impl Catalogue {
@@ -143,6 +145,7 @@ impl Catalogue {
                 Ok(Some(backup)) => catalogue.complete.push(backup),
                 Ok(None) => catalogue.incomplete.push(folder),
                 Err(error) if error.is::<BackupError>() => catalogue.invalid.push((folder, error)),
+                Err(error) if error.is::<Archived>() => catalogue.archived.push((folder, error)),
                 Err(error) => return Err(error),
             }
         }
@@ -152,10 +155,10 @@ impl Catalogue {
         Ok(catalogue)
     }
 
-    /// Returns the newest complete backup. If there are only invalid backups, fails with the error
-    /// of the last invalid backup.
+    /// Returns the newest complete backup. If there are only invalid or archived backups, fails
+    /// with the error of such a backup.
     pub fn into_newest(mut self, store: &Store) -> Result<Backup> {
-        self.complete.pop().ok_or_else(|| match self.invalid.pop() {
+        self.complete.pop().ok_or_else(|| match self.invalid.pop().or(self.archived.pop()) {
             Some((_, error)) => error,
             None => no_backup(store, FOLDER),
         })
@@ -163,7 +166,7 @@ impl Catalogue {
 }
 
 /// Returns the backup with this name, or without a name the newest backup. Fails if a later backup
-/// is invalid, so that tampering never silently selects an older backup.
+/// is invalid or archived, so that tampering never silently selects an older backup.
 pub async fn choose(store: &Store, name: Option<&str>) -> Result<Backup> {
     if let Some(name) = name {
         let path = format!("{FOLDER}/{name}");
@@ -177,6 +180,7 @@ pub async fn choose(store: &Store, name: Option<&str>) -> Result<Backup> {
         return read_backup(store, &folder).await?.ok_or_else(|| no_backup(store, &path));
     }
     let mut catalogue = Catalogue::read(store).await?;
+    catalogue.invalid.append(&mut catalogue.archived);
     let is_later =
         |folder: &Folder| catalogue.complete.last().is_none_or(|it| folder.may_follow(it));
     match catalogue.invalid.iter().rposition(|(folder, _)| is_later(folder)) {

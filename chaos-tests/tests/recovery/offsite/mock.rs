@@ -48,6 +48,8 @@ pub(super) struct Bucket {
     pub(super) fault: Option<Fault>,
     /// A lock protects each object whose name contains one of these texts.
     pub(super) locked: Vec<String>,
+    /// Each object whose name contains one of these texts is in an archive storage class.
+    pub(super) archived: Vec<String>,
     /// The access key may not send requests with this method.
     pub(super) denied_method: &'static str,
     pub(super) refuses_md5: bool,
@@ -185,6 +187,9 @@ impl Bucket {
                 ok(format!("<VersioningConfiguration>{status}</VersioningConfiguration>"))
             }
             ("GET", _) if key.is_empty() => self.list(query),
+            ("GET", _) if self.archived.iter().any(|text| key.contains(text)) => {
+                error(403, "InvalidObjectState")
+            }
             ("GET", _) => self.get(key, headers.get("range")),
             ("PUT", _) => self.put(request),
             ("POST", None) => {

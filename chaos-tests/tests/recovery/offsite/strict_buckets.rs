@@ -66,6 +66,31 @@ async fn no_object_is_written_twice_and_a_lock_keeps_a_backup_with_its_log() -> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_archived_backup_blocks_only_itself_and_keeps_its_log() -> Result<()> {
+    let (cluster, store, site) = start("bucket-archived").await?;
+    let oldest = site.create().await?;
+    let middle = back_up_and_archive(&cluster, &site).await?;
+    let newest = back_up_and_archive(&cluster, &site).await?;
+    store.bucket().archived = vec![oldest.clone()];
+    let listed = site.run("list").await?;
+    assert_eq!(backups(&listed, "backups"), [&*middle, &*newest]);
+    assert_eq!(backups(&listed, "archived_backups"), [&*oldest]);
+    site.run("verify").await?;
+    site.run("follow --once").await?;
+    refused(site.run(&format!("verify --backup {oldest}")).await, "STORE_FAILED", 1);
+
+    let log = store.names("/log/");
+    let pruned = site.run("prune --keep-days 0 --keep-last 1").await?;
+    assert_eq!(backups(&pruned, "expired_backups"), [middle]);
+    assert_eq!(store.names("/log/"), log);
+
+    // An older backup is never chosen silently.
+    store.bucket().archived = vec![newest];
+    refused(site.run("verify").await, "STORE_FAILED", 1);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn every_request_survives_a_fault() -> Result<()> {
     let (cluster, store, site) = start("bucket-faults").await?;
     for fault in [Fault::Busy, Fault::LostResponse, Fault::CutBody, Fault::DamagedRequest] {

@@ -24,7 +24,8 @@ use registry_client::backup::BackupError;
 use registry_support::errors::Advice;
 use reqwest::Url;
 
-use self::refusal::{Refusal, describe};
+pub(crate) use self::refusal::Archived;
+use self::refusal::{Refusal, archived, describe};
 use self::transport::{Backoff, Transport};
 use crate::settings::{ChecksumKind, Credentials, Settings};
 
@@ -164,6 +165,9 @@ impl Bucket {
         let found = match request_from(&s3, &path, offset).await {
             Ok(found) => found,
             Err(object_store::Error::NotFound { .. }) => return Ok(None),
+            Err(error) if Refusal::behind(&error).is_some_and(|it| it.is_archived()) => {
+                return Err(archived(&self.url(name)));
+            }
             Err(error) => return Err(failed(error)),
         };
         // The library reports a missing time as 1970.

@@ -1,6 +1,7 @@
 //! Interprets the errors of an object store.
 
 use std::error::Error;
+use std::fmt;
 
 use object_store::RetryError;
 use registry_support::errors::Coded;
@@ -52,6 +53,11 @@ impl Refusal {
         codes.contains(&self.code.as_str())
     }
 
+    /// Returns whether the object is in an archive storage class, from which it cannot be read.
+    pub(super) fn is_archived(&self) -> bool {
+        self.code == "InvalidObjectState"
+    }
+
     /// Returns whether a retention period protects the object. Servers share no code for that, and
     /// some use the code of a missing permission, so the message counts too.
     pub(super) fn is_lock(&self) -> bool {
@@ -60,6 +66,24 @@ impl Refusal {
         ["Immutable", "Locked", "Worm"].iter().any(|part| self.code.contains(part))
             || words.any(|word| ["immutable", "lock", "retention", "worm"].contains(&word))
     }
+}
+
+/// Marks the error about an object in an archive storage class.
+#[derive(Debug)]
+pub(crate) struct Archived;
+
+impl fmt::Display for Archived {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("InvalidObjectState")
+    }
+}
+
+pub(super) fn archived(url: &str) -> anyhow::Error {
+    anyhow::Error::msg(Archived).context(Coded {
+        reason: STORE_FAILED,
+        text: text!("{url} is in an archive storage class, so it cannot be read"),
+        hint: "restore the object with the store's own tools, or choose another backup with --backup",
+    })
 }
 
 /// Describes a failed request with its innermost cause, such as a refused connection.

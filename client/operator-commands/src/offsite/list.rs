@@ -29,6 +29,7 @@ impl List {
         let page = Page::default()
             .many("backups", catalogue.complete.iter().map(row).collect())
             .many("incomplete_uploads", incomplete.collect())
+            .many("archived_backups", catalogue.archived.iter().map(|it| named(&it.0)).collect())
             .many("invalid_backups", invalid.collect());
         if catalogue.invalid.is_empty() {
             return Ok(page);

@@ -42,7 +42,8 @@ pub struct Prune {
 impl Prune {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let store = Store::open(&self.store, global.timeout)?;
-        let Catalogue { complete, mut incomplete, mut invalid } = Catalogue::read(&store).await?;
+        let Catalogue { complete, mut incomplete, mut invalid, archived } =
+            Catalogue::read(&store).await?;
         // An invalid record may only mean a wrong CA. Its backup would still need its segments.
         if let Some((_, error)) = invalid.pop() {
             return Err(refused(error));
@@ -58,7 +59,11 @@ impl Prune {
         });
         let probes: Vec<_> =
             probes.iter().map(|it| format!("{}/{}", probe::FOLDER, it.name)).collect();
-        let archive = store.bucket.list(log::FOLDER, "").await?;
+        // The log that an archived backup needs is unknown, so the whole log is kept.
+        let archive = match archived.is_empty() {
+            true => store.bucket.list(log::FOLDER, "").await?,
+            false => Vec::new(),
+        };
         let mut unneeded = retention::unneeded_in_log(&archive, &kept);
         let (mut locked, mut locked_objects) = (Vec::new(), 0);
         let counts = [expired.len(), incomplete.len(), probes.len(), unneeded.len()];
@@ -83,6 +88,7 @@ impl Prune {
         let record = Record::default()
             .with("dry_run", self.dry_run)
             .with("kept_backups", kept.len())
+            .with("archived_backups", archived.len())
             .with("expired_uploads", incomplete.len())
             .with("expired_segments", unneeded.iter().filter(|it| !it.ends_with(SUFFIX)).count())
             .with("locked_objects", locked_objects);
