@@ -18,7 +18,7 @@ use crate::raft::snapshots::receive::{self, Arrival};
 use crate::security::Principal;
 use crate::services::rpc::status;
 use crate::storage::ledger::pages;
-use crate::storage::recovery::epoch::RecoveryEpochRecord;
+use crate::storage::recovery::epoch::{RecoveryEpochRecord, Standing};
 use crate::storage::{SnapshotStore, decode_entry};
 
 /// Decodes a client's request as the node does before proposing it.
@@ -94,7 +94,8 @@ pub fn peer_message(kind: usize, bytes: &[u8]) -> Option<Vec<u8>> {
                 node_id: begun.said_by,
                 plan: begun.plan.encode_to_vec().into(),
                 approved_by: begun.approved_by,
-                recorded: begun.recorded,
+                recorded: begun.standing > Standing::Unrecorded,
+                is_unused: begun.standing == Standing::Unused,
                 evidence: begun.evidence,
             };
             Some(statement.encode_to_vec())

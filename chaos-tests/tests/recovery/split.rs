@@ -6,7 +6,7 @@ use registry_chaos_tests::link::Command;
 use registry_chaos_tests::market::credit_code;
 use serde_json::Value;
 
-use super::{lose, recover, start};
+use super::{DEADLINE, await_superseded, lose, recover, start};
 
 /// Runs a command against the nodes of one city.
 async fn in_city(
@@ -41,12 +41,19 @@ async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Resul
 /// Fails over in each city while the other city is down, and opens another account in each ledger.
 /// Leaves the link between the cities cut, and returns Wuhan's nodes, which are down.
 async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<Vec<u64>> {
+    fail_over_twice_with(cluster, &[201]).await
+}
+
+/// Does the same, and opens accounts in Wuhan only for these firms.
+async fn fail_over_twice_with(cluster: &mut Cluster, firms: &[u64]) -> anyhow::Result<Vec<u64>> {
     let sealed = cluster.path_argument("sealed.json");
     cluster.issue_override("shanghai", "vault", &sealed).await?;
     cluster.registryctl("operator-1", ["failover", "seal", &sealed]).await?;
     let shanghai = lose(cluster, "shanghai")?;
     recover(cluster, "shanghai", &[]).await?;
-    open_account(cluster, "wuhan", 201, &[]).await?;
+    for firm in firms {
+        open_account(cluster, "wuhan", *firm, &[]).await?;
+    }
     let wuhan = lose(cluster, "wuhan")?;
     cluster.links()?.apply(&Command::cut("shanghai", "wuhan"));
     cluster.start_all(&shanghai).await?;
@@ -109,4 +116,41 @@ async fn the_recovery_city_continues_if_it_meets_its_rival_while_it_starts() -> 
     await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
     await_alarm(&cluster, "wuhan", "RIVAL_LEDGER").await?;
     open_account(&cluster, "wuhan", 204, &[]).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failover_without_bookings_yields_to_the_ledger_that_has_some() -> anyhow::Result<()> {
+    let mut cluster = start("split-unused", &[]).await?;
+    let wuhan = fail_over_twice_with(&mut cluster, &[]).await?;
+    cluster.start_all(&wuhan).await?;
+    cluster.links()?.heal();
+    for id in wuhan {
+        let status = await_superseded(&cluster, id).await?;
+        assert!(status.alarm_list.iter().all(|alarm| alarm.code != "LEDGER_SPLIT"), "{status:?}");
+    }
+    open_account(&cluster, "shanghai", 203, &[]).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_that_missed_both_failovers_does_not_hinder_the_comparison() -> anyhow::Result<()> {
+    let mut cluster = start("split-with-absentee", &[]).await?;
+    let sealed = cluster.path_argument("sealed.json");
+    cluster.issue_override("shanghai", "vault", &sealed).await?;
+    cluster.registryctl("operator-1", ["failover", "seal", &sealed]).await?;
+    cluster.agreed_state(DEADLINE).await?;
+    let shanghai = lose(&mut cluster, "shanghai")?;
+    cluster.kill(21)?;
+    recover(&cluster, "shanghai", &[]).await?;
+    open_account(&cluster, "wuhan", 201, &[]).await?;
+    cluster.kill_each(&[22, 23])?;
+    cluster.start_all(&shanghai).await?;
+    recover(&cluster, "wuhan", &["--override", &sealed, "--accept-loss"]).await?;
+    open_account(&cluster, "shanghai", 202, &[]).await?;
+    cluster.start_all(&[21, 22, 23]).await?;
+    await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
+    // A node shows its bookings only once it has applied them again.
+    open_account(&cluster, "wuhan", 203, &[]).await?;
+    let names: Vec<_> = differing_accounts(&cluster).await?.into_iter().map(|it| it.1).collect();
+    assert_eq!(names, ["wuhan", "wuhan", "shanghai"]);
+    Ok(())
 }

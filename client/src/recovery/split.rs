@@ -26,6 +26,15 @@ pub enum SplitError {
         /// The number of different recovery epochs among the responding nodes.
         ledgers: usize,
     },
+    /// More than two ledgers have events of their own.
+    #[error(
+        "the nodes {nodes} each have a different ledger: compare the continuing ledger with each \
+         other ledger, by listing two of these nodes in --endpoints"
+    )]
+    TooManyLedgers {
+        /// The name of one node of each ledger.
+        nodes: String,
+    },
     /// A node failed.
     #[error(transparent)]
     Client(#[from] ClientError),
@@ -78,14 +87,16 @@ impl OperatorClient {
             }
         }
         let unreachable = failures.keys().cloned().collect();
-        let branches =
-            <[Branch; 2]>::try_from(branches(replies)).map_err(|found| {
-                match failures.into_values().next().filter(|_| found.len() < 2) {
-                    Some(error) => SplitError::Client(error),
-                    None => SplitError::NotTwoLedgers { ledgers: found.len() },
-                }
-            })?;
-        let common_events = self.common_events(&branches).await?;
+        let branches = self.without_ancestors(branches(replies)).await?;
+        let branches = <[Branch; 2]>::try_from(branches).map_err(|found| {
+            let nodes: Vec<_> = found.iter().map(|it| it.node_name.as_str()).collect();
+            match failures.into_values().next() {
+                _ if found.len() > 2 => SplitError::TooManyLedgers { nodes: nodes.join(", ") },
+                Some(error) => SplitError::Client(error),
+                None => SplitError::NotTwoLedgers { ledgers: found.len() },
+            }
+        })?;
+        let common_events = self.common_events(&branches[0], &branches[1]).await?;
         Ok(Comparison { common_events, branches, unreachable })
     }
 
@@ -111,9 +122,29 @@ impl OperatorClient {
         Ok(events)
     }
 
+    /// Removes branches whose events another branch has too, until two branches remain. A node that
+    /// missed a failover has such a journal.
+    async fn without_ancestors(
+        &self,
+        mut branches: Vec<Branch>,
+    ) -> Result<Vec<Branch>, ClientError> {
+        let mut by_length = branches.clone();
+        by_length.sort_by_key(|branch| branch.event_count);
+        for (place, shorter) in by_length.iter().enumerate() {
+            for longer in &by_length[place + 1..] {
+                if branches.len() > 2
+                    && self.common_events(shorter, longer).await? == shorter.event_count
+                {
+                    branches.retain(|branch| branch.endpoint != shorter.endpoint);
+                }
+            }
+        }
+        Ok(branches)
+    }
+
     /// Finds the number of shared events by binary search. The ledgers never share an event after
     /// they have diverged, because each event has its log position, its time and a salt.
-    async fn common_events(&self, [one, other]: &[Branch; 2]) -> Result<u64, ClientError> {
+    async fn common_events(&self, one: &Branch, other: &Branch) -> Result<u64, ClientError> {
         let (mut shared, mut at_most) = (0, one.event_count.min(other.event_count));
         while shared < at_most {
             let middle = shared + (at_most - shared).div_ceil(2);

@@ -16,8 +16,9 @@
 //! - If two plans have the same epoch number, the plan that the ledger recorded wins. Unless a loss
 //!   was accepted, any two plans share a survivor. A node begins only one plan, so at most one plan
 //!   can be recorded.
-//! - If both cities have failed over, both plans were recorded. [`precedence`] then decides, and
-//!   the module `split` makes sure that the two sides meet.
+//! - If both cities have failed over, both plans were recorded. A side without bookings of its own
+//!   yields to a side that has some (see `standing`). Otherwise [`precedence`] decides.
+//!   The module `split` makes sure that the two sides meet.
 //! - If the operators accept a loss, the voters that are missing from the plan could run a recovery
 //!   of their own. Survivors therefore refuse the plan while a missing voter responds, and the plan
 //!   names the missing voters.
@@ -43,7 +44,7 @@ use tonic::Request;
 use crate::config::Config;
 use crate::raft::consensus::Consensus;
 use crate::security::signed::{SignError, sign};
-use crate::storage::recovery::epoch::{self, EpochId, FORMAT, RecoveryEpochRecord};
+use crate::storage::recovery::epoch::{self, EpochId, FORMAT, RecoveryEpochRecord, Standing};
 use crate::storage::{LogEnd, StorageError};
 
 /// The label that is signed together with an epoch statement, so that the signature cannot be
@@ -105,7 +106,7 @@ impl Epochs {
                 None
             }
             // The node decided to yield when it stored the file, so the precedence is not checked.
-            later => later?.filter(|later| is_later(later, own.as_ref(), false)),
+            later => later?.filter(|later| is_later(later, own.as_ref(), Standing::Unrecorded)),
         };
         let later = later.filter(|later| match check(later.document.clone(), config) {
             Ok(_) => true,
@@ -159,18 +160,20 @@ impl Epochs {
         state.later.iter().try_for_each(|later| epoch::write_later(data, later))
     }
 
-    /// Returns the proof of the latest recovery epoch that this node knows of. `recorded` is true
-    /// if the local ledger has recorded this node's epoch.
+    /// Returns the proof of the latest recovery epoch that this node knows of. `standing` is that of
+    /// this node's own epoch.
     pub(in crate::raft) fn proof(
         &self,
-        recorded: bool,
+        standing: Standing,
     ) -> Result<Option<SignedDocument>, SignError> {
         let (own, later) = (self.own(), self.later());
         match (later, own) {
             (Some(later), _) => Ok(Some(later.document.clone())),
-            (None, Some(own)) if recorded && own.names(self.config.node.id) => {
+            (None, Some(own))
+                if standing > Standing::Unrecorded && own.names(self.config.node.id) =>
+            {
                 let (plan, evidence) = (own.plan.encode_to_vec(), own.evidence.clone());
-                state(&self.config, plan, own.approved_by.clone(), evidence, true).map(Some)
+                state(&self.config, plan, own.approved_by.clone(), evidence, standing).map(Some)
             }
             (None, own) => Ok(own.map(|own| own.document.clone())),
         }
@@ -195,7 +198,7 @@ impl Epochs {
             return Err(needed(text!("{why}; requesting a newly signed proof from the survivors")));
         }
         let (plan, evidence) = (own.plan.encode_to_vec(), own.evidence.clone());
-        let anew = state(config, plan, own.approved_by.clone(), evidence, own.recorded);
+        let anew = state(config, plan, own.approved_by.clone(), evidence, own.standing);
         let anew = anew.map_err(|error| needed(error.to_string()))?;
         let anew = check(anew, config).map_err(|error| needed(error.to_string()))?;
         self.replace_own(anew).map_err(|error| needed(error.to_string()))
@@ -233,13 +236,13 @@ impl Epochs {
     /// Verifies a peer's proof of a recovery epoch, and stores it if that epoch is later than this
     /// node's epoch.
     ///
-    /// `log` is the end of this node's log, or `None` if the log is empty. `is_recorded` is true if
-    /// the local ledger has recorded this node's epoch.
+    /// `log` is the end of this node's log, or `None` if the log is empty. `standing` is that of
+    /// this node's own epoch.
     fn take(
         &self,
         document: SignedDocument,
         log: Option<LogEnd>,
-        is_recorded: bool,
+        standing: Standing,
     ) -> anyhow::Result<()> {
         let begun = check(document, &self.config)?;
         if let Some(own) = self.own().filter(|own| own.id == begun.id)
@@ -251,8 +254,8 @@ impl Epochs {
         let mut state = self.state.write();
         let own = state.own.as_ref().map_or_else(EpochId::default, |own| own.id);
         let supersedes = match state.later.as_deref() {
-            Some(later) => begun.id != own && is_later(&begun, Some(later), later.recorded),
-            None => is_later(&begun, state.own.as_deref(), is_recorded),
+            Some(later) => begun.id != own && is_later(&begun, Some(later), later.standing),
+            None => is_later(&begun, state.own.as_deref(), standing),
         };
         if !supersedes {
             return Ok(());
@@ -268,7 +271,8 @@ impl Epochs {
             return Ok(());
         };
         anyhow::ensure!(
-            begun.recorded || !old_epoch_continued(&begun.plan, self.config.node.id, &log),
+            begun.standing > Standing::Unrecorded
+                || !old_epoch_continued(&begun.plan, self.config.node.id, &log),
             text!(
                 "node {} began a recovery (epoch {epoch}) that was never completed, and the cluster \
              has continued in the old epoch since then: replace that node (`registryctl runbook \
@@ -301,10 +305,12 @@ pub(in crate::raft) fn state(
     plan: Vec<u8>,
     approved_by: Vec<String>,
     evidence: Option<Evidence>,
-    recorded: bool,
+    standing: Standing,
 ) -> Result<SignedDocument, SignError> {
     let (format, node_id, plan) = (FORMAT, config.node.id, plan.into());
-    let statement = EpochStatement { format, node_id, plan, approved_by, recorded, evidence };
+    let (recorded, is_unused) = (standing > Standing::Unrecorded, standing == Standing::Unused);
+    let statement =
+        EpochStatement { format, node_id, plan, approved_by, recorded, evidence, is_unused };
     sign(&config.tls, PURPOSE, statement.encode_to_vec())
 }
 
@@ -321,20 +327,20 @@ fn old_epoch_continued(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
     }
 }
 
-/// Returns whether the recovery epoch `begun` supersedes the epoch `than`. `is_recorded` is true if
-/// a ledger has recorded `than`.
+/// Returns whether the recovery epoch `begun` supersedes the epoch `than`, which has this
+/// `standing`.
 ///
-/// If their numbers are equal, an epoch whose plan a ledger recorded wins. If both were recorded,
-/// the ledger has split, and their precedence decides.
+/// If their numbers are equal, the epoch that has come further wins. If both were recorded and have
+/// come equally far, their precedence decides.
 fn is_later(
     begun: &RecoveryEpochRecord,
     than: Option<&RecoveryEpochRecord>,
-    is_recorded: bool,
+    standing: Standing,
 ) -> bool {
     let Some(than) = than else { return begun.id.number > 0 };
     let wins_tie = begun.id != than.id
-        && begun.recorded
-        && (!is_recorded || precedence(begun) > precedence(than));
+        && begun.standing > Standing::Unrecorded
+        && (begun.standing, precedence(begun)) > (standing, precedence(than));
     begun.id.number > than.id.number || (begun.id.number == than.id.number && wins_tie)
 }
 
@@ -464,9 +470,7 @@ pub(in crate::raft) fn accept(consensus: &Consensus, document: Bytes) -> anyhow:
     let directory = consensus.directory();
     // A node that is being refilled has a past, so it must not adopt the epoch as a new node does.
     let log = (consensus.has_log() || consensus.is_repairing()).then(|| consensus.log_end());
-    // Its empty ledger does not show that its epoch is unrecorded, so it yields only by precedence.
-    let is_recorded = consensus.may_have_served_in_epoch() || consensus.is_repairing();
-    directory.epochs().take(document, log, is_recorded)?;
+    directory.epochs().take(document, log, consensus.defended_standing())?;
     step_down_if_superseded(consensus);
     Ok(())
 }

@@ -5,6 +5,7 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::raft::cluster_tests::configs;
+use crate::storage::recovery::epoch::Standing::{Unrecorded, Used};
 
 /// It ends where the plans say.
 const WITH_A_LOG: Option<LogEnd> = Some(LogEnd {
@@ -43,7 +44,7 @@ fn maker_and_checker() -> Vec<String> {
 }
 
 fn signed(by: &Config, plan: &RecoveryPlan) -> SignedDocument {
-    state(by, plan.encode_to_vec(), maker_and_checker(), None, false).expect("signed")
+    state(by, plan.encode_to_vec(), maker_and_checker(), None, Unrecorded).expect("signed")
 }
 
 fn epochs(config: &Arc<Config>) -> Epochs {
@@ -55,12 +56,12 @@ fn only_a_survivor_of_an_approved_plan_proves_an_epoch() {
     let (_folder, six) = six();
     let (plan, old) = (plan(&six), epochs(&six[0]));
     let refused = |document: SignedDocument| {
-        old.take(document, WITH_A_LOG, true).expect_err("no proof").to_string()
+        old.take(document, WITH_A_LOG, Used).expect_err("no proof").to_string()
     };
     let not_named = refused(signed(&six[5], &plan));
     assert!(not_named.contains("not a survivor in the recovery plan"), "{not_named}");
     let by_one = vec!["operator/1".to_owned(); 2];
-    let by_one = state(&six[3], plan.encode_to_vec(), by_one, None, false).expect("signed");
+    let by_one = state(&six[3], plan.encode_to_vec(), by_one, None, Unrecorded).expect("signed");
     assert!(refused(by_one).contains("two people"));
     let elsewhere = RecoveryPlan { cluster_id: "other".to_owned(), ..plan.clone() };
     assert!(refused(signed(&six[3], &elsewhere)).contains("another cluster"));
@@ -69,10 +70,10 @@ fn only_a_survivor_of_an_approved_plan_proves_an_epoch() {
     assert!(refused(changed).contains("signature"));
     assert_eq!(old.later(), None, "a refusal changed something");
 
-    old.take(signed(&six[3], &plan), WITH_A_LOG, true).expect("a proof");
+    old.take(signed(&six[3], &plan), WITH_A_LOG, Used).expect("a proof");
     assert_eq!(old.later().map(|later| later.id.number), Some(1));
     assert_eq!(epochs(&six[0]).later(), old.later(), "it is remembered over a restart");
-    assert_eq!(epochs(&six[0]).proof(true).expect("told on"), Some(signed_of(&old)));
+    assert_eq!(epochs(&six[0]).proof(Used).expect("told on"), Some(signed_of(&old)));
 }
 
 fn signed_of(epochs: &Epochs) -> SignedDocument {
@@ -89,11 +90,11 @@ fn of_two_plans_of_one_number_the_recorded_one_went_on() {
     epoch::write(&six[5].node.data_dir, &begun).expect("written");
     let alone = epochs(&six[5]);
     assert!(!alone.met(21, &with_two_id(&six)), "another epoch");
-    alone.take(signed(&six[3], &with_two), WITH_A_LOG, false).expect("read");
+    alone.take(signed(&six[3], &with_two), WITH_A_LOG, Unrecorded).expect("read");
     assert_eq!(alone.later(), None, "either may go on yet");
     let recorded =
-        state(&six[3], with_two.encode_to_vec(), maker_and_checker(), None, true).expect("signed");
-    alone.take(recorded, WITH_A_LOG, false).expect("a proof");
+        state(&six[3], with_two.encode_to_vec(), maker_and_checker(), None, Used).expect("signed");
+    alone.take(recorded, WITH_A_LOG, Unrecorded).expect("a proof");
     assert_eq!(alone.later().map(|later| later.plan.clone()), Some(with_two));
 }
 
@@ -104,7 +105,7 @@ fn recovered(config: &Arc<Config>, plan: RecoveryPlan) -> (Epochs, SignedDocumen
     epoch::write(&config.node.data_dir, &begun.expect("a statement")).expect("written");
     let _ = fs::remove_file(config.node.data_dir.join("recovery.later"));
     let epochs = epochs(config);
-    let proof = epochs.proof(true).expect("signed").expect("it has an epoch");
+    let proof = epochs.proof(Used).expect("signed").expect("it has an epoch");
     (epochs, proof)
 }
 
@@ -127,7 +128,7 @@ fn exactly_one_of_two_recorded_failovers_stops_and_it_stays_stopped() {
         for (epochs, _) in &sides {
             // A peer on the node's own side sends the node's own epoch, also after the node stopped.
             for (_, proof) in sides.iter().chain(&sides) {
-                epochs.take(proof.clone(), WITH_A_LOG, true).expect("a proof");
+                epochs.take(proof.clone(), WITH_A_LOG, Used).expect("a proof");
             }
         }
         let stopped = [0, 1].map(|side| sides[side].0.later().is_some());
@@ -145,17 +146,17 @@ fn a_recovery_that_was_never_finished_stops_nobody_who_has_gone_on_since() {
         Some(LogEnd { last_index, committed_index, ..LogEnd::default() })
     };
     for (node, log) in [(&lost, end(1, 1)), (&survivor, end(1, 0))] {
-        let refused = node.take(signed(&six[3], &plan(&six)), log, true).expect_err("it went on");
+        let refused = node.take(signed(&six[3], &plan(&six)), log, Used).expect_err("it went on");
         assert!(refused.to_string().contains("replace that node"), "{refused}");
         assert_eq!(node.later(), None);
     }
     // What the lost one alone has was never acknowledged.
-    lost.take(signed(&six[3], &plan(&six)), end(1, 0), true).expect("a proof");
+    lost.take(signed(&six[3], &plan(&six)), end(1, 0), Used).expect("a proof");
     assert!(lost.later().is_some());
     // A majority of the survivors began it all the same: they are right.
-    let recorded = state(&six[3], plan(&six).encode_to_vec(), maker_and_checker(), None, true)
+    let recorded = state(&six[3], plan(&six).encode_to_vec(), maker_and_checker(), None, Used)
         .expect("signed");
-    survivor.take(recorded, end(1, 0), true).expect("a proof");
+    survivor.take(recorded, end(1, 0), Used).expect("a proof");
     assert!(survivor.later().is_some());
 }
 
@@ -167,7 +168,7 @@ fn with_two_id(six: &[Arc<Config>]) -> String {
 fn an_empty_node_joins_the_epoch_that_is_proven_to_it() {
     let (_folder, six) = six();
     let new = epochs(&six[0]);
-    new.take(signed(&six[4], &plan(&six)), None, true).expect("a proof");
+    new.take(signed(&six[4], &plan(&six)), None, Used).expect("a proof");
     assert_eq!((new.own_id().number, new.later()), (1, None));
     assert_eq!(epochs(&six[0]).own_id(), new.own_id(), "after a restart as well");
     assert!(new.met(21, &new.own_id().to_string()));
@@ -226,8 +227,8 @@ fn an_epoch_is_said_anew_under_a_new_peer_authority() {
     assert_eq!(survivor.check_proof(), Ok(()), "it says so anew");
     let told = later.check_proof().expect_err("it has another node's word only");
     assert!(told.contains("requesting a newly signed proof"), "{told}");
-    let proof = survivor.proof(true).expect("signed").expect("it has one");
-    later.take(proof, WITH_A_LOG, true).expect("a proof");
+    let proof = survivor.proof(Used).expect("signed").expect("it has one");
+    later.take(proof, WITH_A_LOG, Used).expect("a proof");
     assert_eq!(later.check_proof(), Ok(()));
     for config in [&six[3], &six[0]] {
         assert_eq!(epochs(config).own_id(), begun.id, "believed at the next start");

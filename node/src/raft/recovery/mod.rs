@@ -4,4 +4,5 @@ pub(crate) mod epochs;
 pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(super) mod split;
+mod standing;
 pub(crate) mod survivors;

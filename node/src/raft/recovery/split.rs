@@ -16,6 +16,7 @@ use registry_proto::peer::{EpochProofReply, EpochProofRequest};
 use super::epochs;
 use crate::raft::consensus::Consensus;
 use crate::security::signed::SignError;
+use crate::storage::recovery::epoch::Standing;
 
 /// Interval between the calls to retired nodes while a city is out of the quorum.
 const CONTACT_INTERVAL: Duration = Duration::from_secs(1);
@@ -47,7 +48,11 @@ impl Consensus {
         let retired = self.retired_members();
         let descends = later.id.number > own_epoch
             && !later.plan.survivors.iter().any(|survivor| retired.contains(&survivor.node_id));
-        if !descends && own_epoch > 0 && self.may_have_served_in_epoch() {
+        if !descends
+            && own_epoch > 0
+            && self.may_have_served_in_epoch()
+            && self.defended_standing() == Standing::Used
+        {
             return Some(Split::RivalFailover);
         }
         let has_more = later.id.number == own_epoch + 1
@@ -89,7 +94,7 @@ impl Consensus {
     }
 
     fn encoded_epoch_proof(&self) -> Result<bytes::Bytes, SignError> {
-        let proof = self.directory().epochs().proof(self.directory().is_epoch_recorded())?;
+        let proof = self.directory().epochs().proof(self.claimed_standing())?;
         Ok(proof.map(|proof| proof.encode_to_vec()).unwrap_or_default().into())
     }
 

@@ -60,6 +60,18 @@ impl FromStr for EpochId {
     }
 }
 
+/// How far a recovery has come. Of two recoveries with the same epoch number, the one that has come
+/// further continues.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Standing {
+    /// No ledger is known to have recorded the recovery.
+    #[default]
+    Unrecorded,
+    /// The ledger has recorded the recovery, but has no booking since then.
+    Unused,
+    Used,
+}
+
 /// A recovery epoch, with the signed statement in which a survivor declared that the epoch began.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct RecoveryEpochRecord {
@@ -73,9 +85,8 @@ pub(crate) struct RecoveryEpochRecord {
     /// The id of the node that signed the recovery epoch's statement, as the statement itself
     /// claims.
     pub(crate) said_by: u64,
-    /// Whether the ledger has recorded this recovery. If so, no other recovery plan with the same
-    /// epoch number can succeed.
-    pub(crate) recorded: bool,
+    /// How far the recovery had come when the statement was signed.
+    pub(crate) standing: Standing,
     /// The signed document, with purpose "recovery-epoch" and an `EpochStatement` as content.
     pub(crate) document: SignedDocument,
 }
@@ -89,9 +100,21 @@ impl RecoveryEpochRecord {
             number: plan.recovery_epoch,
             plan_sha256: Sha256::digest(&statement.plan).into(),
         };
-        let EpochStatement { format, node_id: said_by, approved_by, recorded, evidence, .. } =
-            statement;
-        Ok(Self { id, plan, approved_by, format, evidence, said_by, recorded, document })
+        let EpochStatement {
+            format,
+            node_id: said_by,
+            approved_by,
+            recorded,
+            evidence,
+            is_unused,
+            ..
+        } = statement;
+        let standing = match (recorded, is_unused) {
+            (false, _) => Standing::Unrecorded,
+            (true, true) => Standing::Unused,
+            (true, false) => Standing::Used,
+        };
+        Ok(Self { id, plan, approved_by, format, evidence, said_by, standing, document })
     }
 
     /// Returns whether the recovery plan lists `node_id` as a survivor.
