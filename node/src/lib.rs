@@ -86,15 +86,24 @@ pub fn run(config: Config) -> anyhow::Result<()> {
     // If this node is already running, the second process must fail before it touches a file or
     // calls a peer.
     check_ports_are_free(&config)?;
-    let _lock = data_dir::lock(&config.node.data_dir)?;
     let config = Arc::new(config);
     loop {
+        // Lock the folder for each run, because the last run may have ended with its deletion.
+        let _lock = data_dir::lock(&config.node.data_dir)?;
         let threads = StorageThreads::default();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
         let ended = runtime.block_on(serve(config.clone(), &threads, listen_for_stop));
         // Dropping the runtime ends every task that could still use the storage.
         drop(runtime);
         threads.join_when_idle();
+        let ended = ended.or_else(|error| {
+            // A command that needs a damaged record stops the node, and so does a damaged log entry.
+            let damage = RepairFolders::of(&config.node.data_dir).requested();
+            damage
+                .filter(|_| raft::has_peers(&config))
+                .map(|it| Some(Closed::Repair(it)))
+                .ok_or(error)
+        });
         let Some(closed) = ended? else { return Ok(()) };
         if !with_storage_closed(&config, closed)? {
             return Ok(());
@@ -135,8 +144,8 @@ fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> 
             }
             Ok(true)
         }
-        Closed::Repair(cause) => {
-            RepairFolders::of(data).request(&cause)?;
+        Closed::Repair(damage) => {
+            RepairFolders::of(data).request(&damage)?;
             tracing::warn!("restarting, to replace the damaged data with a copy from a peer");
             Ok(true)
         }
@@ -296,9 +305,11 @@ async fn serve_until(
         },
     }
     metrics.shutdown().await;
-    // A damaged ledger may fail its last flush, which must not prevent its repair.
-    let is_damaged = matches!(closed, Some(Closed::Repair(_)));
-    running.stop().await.or_else(|error| if is_damaged { Ok(()) } else { Err(error) })?;
+    match closed {
+        // A damaged ledger is not flushed, because it will be replaced and the flush could fail.
+        Some(Closed::Repair(_)) => running.abandon().await,
+        _ => running.stop().await?,
+    }
     tracing::info!("node stopped");
     Ok(closed)
 }

@@ -118,13 +118,12 @@ async fn a_node_that_lost_its_disk_is_refused_under_its_old_id_and_the_others_go
     let leader = cluster.leader().await?;
     let wiped = follower(&cluster).await?;
     cluster.kill(wiped)?;
-    // Its log alone: it may have voted, and does not start, however often it is tried.
+    // Without its log alone, the node is still known by its storage id, and its peers refill it.
     std::fs::remove_dir_all(cluster.data_dir(wiped)?.join("log"))?;
-    for _ in 0..2 {
-        cluster.launch_with(wiped, &[])?;
-        assert_ne!(cluster.exit_code(wiped, DEADLINE).await?, 0);
-        assert!(cluster.log(wiped)?.contains("the log that belongs to it is missing"));
-    }
+    cluster.restart(wiped).await?;
+    cluster.agreed_state(DEADLINE).await?;
+    assert!(cluster.log(wiped)?.contains("the log that belongs to it is missing"));
+    cluster.kill(wiped)?;
     cluster.wipe(wiped)?;
     let empty = cluster.restart(wiped).await?;
     assert!(!empty.bootstrapped, "it remembers what was on the lost disk");

@@ -11,7 +11,7 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::GetStatusReply;
 
-use super::{DEADLINE, RTT, lose, probe, rebuild, start};
+use super::{DEADLINE, RTT, lose, probe, rebuild, recovery_report, start};
 
 /// Inverts a byte in the first third of the largest file whose name has this ending.
 fn flip(cluster: &Cluster, id: u64, folder: &str, ending: &str) -> Result<()> {
@@ -172,11 +172,12 @@ async fn a_running_node_repairs_itself_from_memory_or_when_it_can_be_spared() ->
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_damaged_majority_exits_with_the_released_code_and_names_the_runbook() -> Result<()> {
+async fn a_majority_without_logs_exits_with_the_released_code_and_names_the_runbook() -> Result<()>
+{
     let (mut cluster, followers) = three_nodes("damaged-majority").await?;
     for id in followers {
         cluster.kill(id)?;
-        flip(&cluster, id, "ledger", "CURRENT")?;
+        flip(&cluster, id, "log", "CURRENT")?;
     }
     followers.iter().try_for_each(|id| cluster.launch_with(*id, &[]))?;
     for id in followers {
@@ -185,4 +186,80 @@ async fn a_damaged_majority_exits_with_the_released_code_and_names_the_runbook()
         assert!(!was_refilled(&cluster, id)?);
     }
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_with_intact_logs_copy_a_ledger_without_a_leader_or_a_quorum() -> Result<()> {
+    let (mut cluster, [damaged, other]) = three_nodes("damaged-ledgers").await?;
+    let writer = probe(&cluster, &cluster.config(damaged)?.node.city)?;
+    assert!(writer.more(20, DEADLINE).await);
+    let written = writer.stop().await.context("the probe")?;
+    cluster.agreed_state(DEADLINE).await?;
+    let (leader, all) = (cluster.leader().await?.node_id, cluster.node_ids());
+    cluster.kill_each(&all)?;
+    flip(&cluster, damaged, "ledger", "CURRENT")?;
+    flip(&cluster, leader, "ledger", "CURRENT")?;
+    cluster.start_all(&[damaged, other]).await?;
+    cluster.status_when(damaged, "the refill", |status| status.bootstrapped).await?;
+    cluster.start_all(&[leader]).await?;
+    cluster.agreed_state(DEADLINE).await?;
+    assert!(was_refilled(&cluster, damaged)? && was_refilled(&cluster, leader)?);
+    cluster.stop(other).await?;
+    cluster.has_everything_of(&written).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_running_node_whose_files_are_deleted_is_refilled_in_its_process() -> Result<()> {
+    let (mut cluster, [damaged, other]) = three_nodes("deleted-files").await?;
+    for (count, folder) in (1..).zip(["", "log", "ledger"]) {
+        fs::remove_dir_all(cluster.data_dir(damaged)?.join(folder))?;
+        let refilled = eventually("the refill", DEADLINE, || async {
+            let refills = cluster.log(damaged)?.matches("the damaged data was replaced").count();
+            Ok((refills == count).then_some(()))
+        });
+        cluster.with_logs(refilled.await)?;
+        cluster.agreed_state(DEADLINE).await?;
+    }
+    cluster.stop(other).await?;
+    let writer = probe(&cluster, &cluster.config(damaged)?.node.city)?;
+    assert!(writer.more(3, DEADLINE).await);
+    writer.stop().await.context("the probe").map(drop)
+}
+
+/// Damages the ledgers of two of Wuhan's nodes after Shanghai is lost, and fails over.
+async fn fail_over_with_one_intact_ledger(name: &str, is_noticed: bool) -> Result<()> {
+    let mut cluster = start(name, &[]).await?;
+    cluster.registryctl("operator-1", ["failover", "switchover", "--to", "shanghai"]).await?;
+    let writer = probe(&cluster, "shanghai")?;
+    assert!(writer.more(20, DEADLINE).await);
+    let written = writer.stop().await.context("the probe")?;
+    lose(&mut cluster, "shanghai")?;
+    for id in [21, 22] {
+        flip(&cluster, id, "ledger", "CURRENT")?;
+    }
+    if is_noticed {
+        doctor(&cluster).await;
+        for id in [21, 22] {
+            let is_well = |status: &GetStatusReply| {
+                was_refilled(&cluster, id).unwrap_or(false)
+                    && !has_alarm(status, "NODE_REPAIRING", "")
+            };
+            cluster.status_when(id, "the refill", is_well).await?;
+        }
+    }
+    let report = recovery_report(&cluster, "shanghai", &[]).await?;
+    assert_eq!(report["rpo_entries"], 0, "{report}");
+    cluster.agreed_state(DEADLINE).await?;
+    assert!(was_refilled(&cluster, 21)? && was_refilled(&cluster, 22)?);
+    cluster.has_everything_of(&written).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failover_finishes_although_its_restart_reveals_two_damaged_ledgers() -> Result<()> {
+    fail_over_with_one_intact_ledger("failover-unnoticed-damage", false).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damaged_ledgers_are_repaired_for_a_failover_without_the_lost_leader() -> Result<()> {
+    fail_over_with_one_intact_ledger("failover-noticed-damage", true).await
 }

@@ -97,6 +97,7 @@ pub(crate) use recovery::plan::{RecoveryError, TERM_STEP};
 pub(crate) use recovery::split::Split;
 pub(crate) use recovery::survivors::Closed;
 pub(crate) use repair::DataCondition;
+pub(crate) use repair::open::has_peers;
 pub(crate) use replica::Replica;
 pub(crate) use response_quota::HeavyCaller;
 pub(crate) use rules::LaterRules;

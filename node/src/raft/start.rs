@@ -358,6 +358,11 @@ impl Running {
         }
     }
 
+    /// Shuts down Raft without a flush. An error changes nothing, because the stores will be replaced.
+    pub(crate) async fn abandon(&self) {
+        drop(self.consensus.raft().shutdown().await);
+    }
+
     /// Flushes the applied ledger to disk and shuts down Raft. After the flush, the next start has
     /// few log entries to apply again.
     pub(crate) async fn stop(&self) -> anyhow::Result<()> {

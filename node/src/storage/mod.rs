@@ -203,18 +203,33 @@ impl StorageError {
             }
             Self::Io { what, error, .. } => {
                 matches!(error.kind(), ErrorKind::NotFound | ErrorKind::UnexpectedEof)
-                    || (*what == "read" && error.raw_os_error() == Some(libc::EIO))
+                    || (["read", "open", "list"].contains(what)
+                        && error.raw_os_error().is_some_and(|code| UNREADABLE.contains(&code)))
             }
-            Self::Rocks { error, .. } => {
-                // RocksDB passes the operating system's error on only as text.
-                let says = |text| error.as_ref().contains(text);
-                let is_read = says("While pread") || says("While read");
-                says("No such file or directory") || (is_read && says("Input/output error"))
-            }
+            Self::Rocks { error, .. } => says_lost(error.as_ref()),
             _ => false,
         };
         is_lost.then(|| self.to_string())
     }
+}
+
+/// The errors with which Linux reports unreadable data. A disk's medium error is `ENODATA` in a
+/// direct read and `EIO` in a cached read, its failed integrity check is `EILSEQ`, and its other
+/// permanent errors are `EREMOTEIO` (`blk_errors` in `block/blk-core.c`). Ext4 and XFS report their
+/// own damaged structures as `EBADMSG` and `EUCLEAN`.
+const UNREADABLE: [i32; 6] =
+    [libc::EIO, libc::ENODATA, libc::EILSEQ, libc::EREMOTEIO, libc::EBADMSG, libc::EUCLEAN];
+
+/// Returns whether an error of RocksDB reports a missing or unreadable file. RocksDB passes the
+/// operating system's error on only as text.
+fn says_lost(text: &str) -> bool {
+    let names = |code: i32| {
+        let description = std::io::Error::from_raw_os_error(code).to_string();
+        description.split(" (").next().is_some_and(|it| text.contains(it))
+    };
+    let is_read = ["While pread", "While read", "While open"];
+    let is_read = is_read.iter().any(|start| text.contains(start));
+    names(libc::ENOENT) || (is_read && UNREADABLE.into_iter().any(names))
 }
 
 impl From<StorageError> for std::io::Error {

@@ -16,6 +16,7 @@ use super::data_dir::remove_if_present;
 use super::ledger::write_behind::with_replacements;
 use super::log::durability_watermark::DurabilityWatermark;
 use super::log::simulated_disk::simulated;
+use super::scrub::{Damage, FileKind};
 use super::{RefilledLog, StorageError, io_error, sync_folder};
 use crate::consensus_types::{LeaderId, LogId};
 
@@ -25,6 +26,9 @@ pub(super) const WORK: &str = "repair";
 pub(super) const SET_ASIDE: &str = "damaged";
 const LOG: &str = "log";
 const SNAPSHOTS: &str = "snapshots";
+/// Names of the files that report damage. Each contains a description.
+const LOG_REQUEST: &str = "requested";
+const LEDGER_REQUEST: &str = "requested-for-ledger";
 
 /// The folders of a repair in one data folder.
 #[derive(Clone)]
@@ -41,21 +45,43 @@ impl RepairFolders {
         self.data.join(WORK).join(name)
     }
 
-    /// Makes the node's next start repair it, although its files may still open.
-    pub(crate) fn request(&self, cause: &str) -> Result<(), StorageError> {
-        let path = self.work("requested");
+    /// Reports damage. A running node repairs it as soon as it can, and so does the node's next
+    /// start, although its files may still open.
+    pub(crate) fn request(&self, damage: &Damage) -> Result<(), StorageError> {
+        let is_log = damage.kind.is_part_of_log();
+        let path = self.work(if is_log { LOG_REQUEST } else { LEDGER_REQUEST });
         fs::create_dir_all(self.data.join(WORK))
-            .and_then(|()| fs::write(&path, cause))
+            .and_then(|()| fs::write(&path, &damage.cause))
             .map_err(|e| io_error("write", &path, e))
+    }
+
+    /// Reports damage of the ledger or its snapshot, for a caller that can do nothing about a failure.
+    pub(crate) fn report_ledger(&self, cause: String) {
+        self.report(&Damage { kind: FileKind::Ledger, cause });
+    }
+
+    fn report(&self, damage: &Damage) {
+        if let Err(error) = self.request(damage) {
+            tracing::error!(%error, cause = damage.cause, "the repair could not be requested");
+        }
+    }
+
+    /// Returns the damage that was reported. Damage of the log comes first, because it is worse.
+    pub(crate) fn requested(&self) -> Option<Damage> {
+        let requests = [(LOG_REQUEST, FileKind::Log), (LEDGER_REQUEST, FileKind::Ledger)];
+        requests.into_iter().find_map(|(name, kind)| {
+            let cause = fs::read(self.work(name)).ok()?;
+            Some(Damage { kind, cause: String::from_utf8_lossy(&cause).into_owned() })
+        })
     }
 
     /// Removes the request for a repair, and returns its cause. A request counts only once, so a
     /// node whose repair cannot proceed can be restarted from its own files.
     pub(crate) fn take_request(&self) -> Result<Option<String>, StorageError> {
-        let path = self.work("requested");
-        let cause = fs::read(&path).ok();
-        remove_if_present(&path)?;
-        Ok(cause.map(|cause| String::from_utf8_lossy(&cause).into_owned()))
+        let cause = self.requested().map(|damage| damage.cause);
+        remove_if_present(&self.work(LOG_REQUEST))?;
+        remove_if_present(&self.work(LEDGER_REQUEST))?;
+        Ok(cause)
     }
 
     /// Returns the node's last vote, from the copy outside the log's database. Returns `None` if
@@ -144,13 +170,12 @@ impl RepairFolders {
     }
 }
 
-/// Requests a repair if `error` shows that the database in `folder` is damaged. It is called before
-/// the process aborts, because the next start may not read the damaged file.
+/// Requests a repair if `error` shows that the log or the ledger in `folder` is damaged. Every read
+/// and write of a running node's databases reports its failure here.
 pub(super) fn request_if_damaged(folder: &Path, error: &StorageError) {
-    if let Some((data, cause)) = folder.parent().zip(error.damage())
-        && let Err(error) = RepairFolders::of(data).request(&cause)
-    {
-        tracing::error!(%error, "the repair could not be requested");
+    if let Some((data, cause)) = folder.parent().zip(error.damage()) {
+        let kind = if folder.ends_with(LOG) { FileKind::Log } else { FileKind::Ledger };
+        RepairFolders::of(data).report(&Damage { kind, cause });
     }
 }
 
@@ -223,9 +248,15 @@ mod tests {
     #[test]
     fn a_failed_write_is_no_reason_for_a_repair_but_an_unreadable_sector_is() {
         let data = tempfile::tempdir().expect("a folder");
-        for (what, is_requested) in [("write", false), ("sync", false), ("read", true)] {
-            let error = io_error(what, data.path(), std::io::Error::from_raw_os_error(libc::EIO));
-            request_if_damaged(&data.path().join(LOG), &error);
+        let reads = super::super::UNREADABLE.map(|code| ("read", code, true));
+        let others = [("write", libc::EIO), ("sync", libc::EIO), ("read", libc::EMFILE)];
+        for (what, code, is_requested) in
+            others.map(|it| (it.0, it.1, false)).into_iter().chain(reads)
+        {
+            let error = std::io::Error::from_raw_os_error(code);
+            let of_rocks = format!("IO error: While {what} offset 0: 7.sst: {error}");
+            assert_eq!(super::super::says_lost(&of_rocks), is_requested, "{of_rocks}");
+            request_if_damaged(&data.path().join(LOG), &io_error(what, data.path(), error));
             let request = RepairFolders::of(data.path()).take_request().expect("read");
             assert_eq!(request.is_some(), is_requested, "{what}");
         }
@@ -235,7 +266,7 @@ mod tests {
     fn a_request_counts_for_one_start() {
         let data = tempfile::tempdir().expect("a folder");
         let folders = RepairFolders::of(data.path());
-        folders.request("a table").expect("requested");
+        folders.report_ledger("a table".to_owned());
         assert_eq!(folders.take_request().expect("read").as_deref(), Some("a table"));
         assert_eq!(folders.take_request().expect("read"), None);
     }

@@ -52,10 +52,13 @@ fn make(folder: &Path) -> Result<[u8; 16], StorageError> {
     Ok(id)
 }
 
-/// Stores the storage id durably. A running node also calls this to replace a damaged file.
+/// Stores the storage id durably. A running node also calls this to replace a damaged file, or a
+/// deleted folder.
 pub(crate) fn write(folder: &Path, id: [u8; 16]) -> Result<(), StorageError> {
     let path = folder.join(FILE);
-    registry_core::folder::replace_file(&path, &id).map_err(|e| io_error("write", &path, e))
+    fs::create_dir_all(folder)
+        .and_then(|()| registry_core::folder::replace_file(&path, &id))
+        .map_err(|e| io_error("write", &path, e))
 }
 
 #[cfg(test)]

@@ -11,9 +11,9 @@ use tokio::sync::watch;
 
 use crate::env::blocking;
 use crate::raft::consensus::{Consensus, Unavailable};
-use crate::raft::snapshots::send;
 use crate::raft::state_machine::BackupCheckpoint;
 use crate::security::signed::SignError;
+use crate::storage::repair::RepairFolders;
 use crate::storage::{BackupStore, LogPage, StorageError};
 
 /// Why a backup or a log export failed.
@@ -66,12 +66,13 @@ impl Consensus {
         let files = blocking(move || {
             // A problem with the previous snapshot must not fail this backup.
             let before = snapshots.latest().ok().flatten();
-            match BackupStore::seal(&staging, of_files, before.as_ref(), &config.cluster_id) {
-                // The copy shares its files with the live ledger, so the live ledger is corrupt
-                // too.
-                Err(StorageError::Corrupt { what, why }) => send::stop(&what, &why),
-                files => files,
+            let files = BackupStore::seal(&staging, of_files, before.as_ref(), &config.cluster_id);
+            // The copy shares its files with the live ledger, so the live ledger is corrupt too.
+            if let Err(error @ StorageError::Corrupt { .. }) = &files {
+                let cause = error.damage().unwrap_or_default();
+                RepairFolders::of(&config.node.data_dir).report_ledger(cause);
             }
+            files
         });
         let files = files.await??;
         Ok(BackupCopy { mark, ledger_time, event_count, root_sha256, files })

@@ -56,6 +56,7 @@ use crate::raft::snapshots::send;
 use crate::raft::snapshots::stuck::StuckSnapshots;
 use crate::security::{Certificates, Port};
 use crate::storage::SnapshotFolder;
+use crate::storage::repair::RepairFolders;
 
 /// Size limit of a peer message. A replication message has at most 2 MiB of entries, or a single
 /// larger entry.
@@ -143,7 +144,6 @@ pub(crate) struct Peers {
     unreachable: Arc<Mutex<BTreeSet<u64>>>,
     pace: SnapshotRateLimiter,
     pub(in crate::raft) timing: Arc<ElectionTiming>,
-    #[cfg(feature = "planted")]
     pub(in crate::raft) config: Arc<Config>,
     certificates: Arc<Certificates>,
     list_exchange: Arc<ListExchange>,
@@ -178,7 +178,6 @@ impl Peers {
             unreachable: Arc::default(),
             pace,
             timing: Arc::new(ElectionTiming::new(&config.raft)),
-            #[cfg(feature = "planted")]
             config: config.clone(),
             list_exchange: Arc::new(ListExchange::new(certificates.clone())),
             certificates,
@@ -665,7 +664,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let why = status.message();
             tracing::warn!(target, why, log_index, "the snapshot transfer failed; retrying");
             if status.code() == Code::DataLoss {
-                send::stop_if_damaged(folder).await;
+                let folders = RepairFolders::of(&self.peers.config.node.data_dir);
+                send::report_if_damaged(folder, folders).await;
             }
             tokio::time::sleep(SNAPSHOT_RETRY_INTERVAL).await;
         }

@@ -40,7 +40,8 @@ use crate::raft::recovery::plan::{
     check_whole, decode_plan,
 };
 use crate::storage::LogEnd;
-use crate::storage::recovery::epoch::{EpochId, RecoveryEpochRecord};
+use crate::storage::recovery::epoch::{EpochId, RecoveryEpochRecord, Standing};
+use crate::storage::scrub::Damage;
 
 /// A node that does not respond within this time counts as down.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -79,8 +80,8 @@ pub(crate) enum Closed {
     Recover(Box<RecoveryEpochRecord>),
     /// Delete the node's data and exit.
     Wipe,
-    /// Start again without the data, to be refilled. The text describes the damage.
-    Repair(String),
+    /// Start again without the data, to be refilled.
+    Repair(Damage),
     /// Replace the damaged data with the copy from a peer.
     Refilled,
 }
@@ -253,9 +254,14 @@ impl Consensus {
             return Err(RecoveryError::Approvals(so_far.to_owned()));
         }
         let (plan_bytes, evidence) = (bytes.to_vec(), Some(self.evidence()));
-        let document =
-            epochs::state(&self.inner.config, plan_bytes, approved_by.clone(), evidence, false)
-                .map_err(|error| RecoveryError::NotSigned(error.to_string()))?;
+        let document = epochs::state(
+            &self.inner.config,
+            plan_bytes,
+            approved_by.clone(),
+            evidence,
+            Standing::Unrecorded,
+        )
+        .map_err(|error| RecoveryError::NotSigned(error.to_string()))?;
         let begun = RecoveryEpochRecord::of(document).map_err(RecoveryError::NotSigned)?;
         tracing::warn!(
             ?approved_by,

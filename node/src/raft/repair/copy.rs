@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use registry_proto::peer::{DescribeSnapshotRequest, FetchEntriesRequest, FetchSnapshotRequest};
 use registry_wording::text;
 use tokio::time::{Instant, sleep, timeout};
@@ -19,7 +19,7 @@ use crate::raft::consensus::Consensus;
 use crate::raft::peers::network::PeerClient;
 use crate::raft::snapshots::receive;
 use crate::raft::state_machine::read_mark;
-use crate::storage::{RefilledLog, SnapshotFolder, SnapshotStore, data_dir};
+use crate::storage::{LogStore, RefilledLog, SnapshotFolder, SnapshotStore, data_dir};
 
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// How long the node tries to resume an interrupted copy before it leaves the donor.
@@ -29,18 +29,25 @@ const MAX_OFFERS: u32 = 10;
 /// Timeout for one call to the donor, except for the snapshot's stream.
 const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// Where the entries of the new log come from.
+pub(super) enum Source {
+    Donor(Plan),
+    /// The node's intact log. The donor supplies only the entries between its snapshot and that log.
+    OwnLog(LogStore),
+}
+
 /// Copies the data, resumes after interruptions, and returns whether the copy is complete.
 pub(super) async fn from_donor(
     consensus: &Consensus,
     donor: u64,
     client: PeerClient,
-    plan: &Plan,
+    source: &Source,
 ) -> bool {
     let mut transfer = Transfer { consensus, donor, client, offers: 0 };
     let mut resumes_until = Instant::now();
     loop {
         let offers_before = transfer.offers;
-        let Err(error) = Box::pin(transfer.attempt(plan)).await else { return true };
+        let Err(error) = Box::pin(transfer.attempt(source)).await else { return true };
         let why = format!("{error:#}");
         consensus
             .inner
@@ -75,8 +82,8 @@ struct Transfer<'a> {
 }
 
 impl Transfer<'_> {
-    /// Copies the donor's snapshot, and its log up to the plan's target.
-    async fn attempt(&mut self, plan: &Plan) -> anyhow::Result<()> {
+    /// Copies the donor's snapshot, and builds the log that follows it.
+    async fn attempt(&mut self, source: &Source) -> anyhow::Result<()> {
         let (store, arrived) = self.copy_snapshot().await?;
         let (folders, listed) = (self.consensus.repair_folders(), store.clone());
         // An earlier attempt may have kept a newer snapshot. The node will start from the newest.
@@ -86,15 +93,30 @@ impl Transfer<'_> {
             last = last.max(read_mark(&snapshot.mark)?.0);
         }
         let mut log = blocking(move || folders.new_log(last)).await??;
-        while log.last() < plan.target {
-            log = copy_entries(&mut self.client, log).await?;
-        }
+        let (vote, cosigned) = match source {
+            Source::Donor(plan) => {
+                while log.last() < plan.target {
+                    log = copy_entries(&mut self.client, log, u64::MAX).await?;
+                }
+                (Some(plan.vote), plan.cosigned.clone())
+            }
+            Source::OwnLog(own) => {
+                // The donor's later entries may be uncommitted, and differ from this node's.
+                while let Some(purged) = own.purged().filter(|it| log.last() < Some(*it)) {
+                    log = copy_entries(&mut self.client, log, purged.index).await?;
+                }
+                let (own, cosigned) = (own.clone(), own.cosigned()?);
+                let vote = own.voted_for();
+                log = blocking(move || append_own_entries(&own, log)).await??;
+                (vote, cosigned)
+            }
+        };
+        let vote = vote.or(log.last().map(|last| last.leader_id)).context("its log is empty")?;
         // Until the snapshot is kept, the next attempt reuses its files.
         if let Some(arrived) = arrived {
             blocking(move || store.keep(&arrived.path)).await??;
         }
         let log_index = log.last().map_or(0, |last| last.index);
-        let (vote, cosigned) = (plan.vote, plan.cosigned.clone());
         blocking(move || log.finish(vote, &cosigned)).await??;
         tracing::info!(donor = self.donor, log_index, "the copy of a peer's data is complete");
         Ok(())
@@ -127,16 +149,31 @@ impl Transfer<'_> {
     }
 }
 
-/// Appends the donor's next entries.
+/// Appends the entries of the node's own log that follow the copy. If the copy is ahead of that log,
+/// it has all of that log's entries that can ever be committed.
+fn append_own_entries(own: &LogStore, mut log: RefilledLog) -> anyhow::Result<RefilledLog> {
+    while log.last() < own.end() {
+        let entries = own.successors(log.last())?.filter(|entries| !entries.is_empty());
+        log.append(
+            &entries.context("its snapshot does not fit this node's log")?,
+            own.committed(),
+        )?;
+    }
+    Ok(log)
+}
+
+/// Appends the donor's next entries, but none after `last_index`.
 async fn copy_entries(
     client: &mut PeerClient,
     mut log: RefilledLog,
+    last_index: u64,
 ) -> anyhow::Result<RefilledLog> {
     let request = FetchEntriesRequest { after: log.last().as_ref().map(wire::log_id_out) };
     let reply = timeout(CALL_TIMEOUT, client.fetch_entries(request)).await??.into_inner();
-    ensure!(!reply.entries.is_empty(), "its log lacks entries that another node has");
     let committed = wire::optional_log_id(reply.committed)?;
-    let entries: Vec<_> =
+    let mut entries: Vec<_> =
         reply.entries.into_iter().map(wire::entry_in).collect::<Result<_, _>>()?;
+    entries.retain(|entry| entry.log_id.index <= last_index);
+    ensure!(!entries.is_empty(), "its log lacks entries that another node has");
     Ok(blocking(move || log.append(&entries, committed).map(|()| log)).await??)
 }

@@ -2,7 +2,8 @@
 //!
 //! Such a node still has all of its data in memory or in intact files, and it may be needed for a
 //! quorum. It therefore keeps running until a repair is possible and the other voters can commit
-//! without it. Several damaged nodes go one at a time, in the order of their ids.
+//! without it. Several damaged nodes go one at a time, in the order of their ids. Only a node whose
+//! log was deleted leaves at once, because its acknowledgements are no longer true.
 
 use std::time::Duration;
 
@@ -13,9 +14,12 @@ use tokio::time::{sleep, timeout};
 use super::open::has_peers;
 use super::plan::{Obstacle, Report, Round, plan};
 use super::survey::Survey;
+use crate::env::blocking;
 use crate::raft::Closed;
 use crate::raft::consensus::Consensus;
 use crate::raft::quorum::is_quorum;
+use crate::storage::repair::RepairFolders;
+use crate::storage::scrub::{FileKind, Presence, Scope};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(3);
@@ -35,19 +39,29 @@ pub(super) enum Delay {
 /// Waits for damage that needs a refill, and then for the moment to restart the node.
 pub(super) async fn run(consensus: Consensus) {
     let repair = &consensus.inner.repair;
-    let mut was_ready = false;
+    let (mut was_ready, mut was_present) = (false, Presence::Complete);
     loop {
         sleep(CHECK_INTERVAL).await;
-        let Some(cause) = repair.scrubber.cause_for_refill() else {
+        let data = consensus.inner.config.node.data_dir.clone();
+        let looked = blocking(move || (Presence::of(&data), RepairFolders::of(&data).requested()));
+        let Ok((presence, reported)) = looked.await else { return };
+        *repair.scrubber.reported.lock() = reported;
+        if std::mem::replace(&mut was_present, presence) != presence {
+            repair.scrubber.request(Scope::Metadata);
+        }
+        let Some(damage) = repair.scrubber.cause_for_refill() else {
             repair.set_obstacle(repair.scrubber.rewrite_failure());
             was_ready = false;
             continue;
         };
-        let delay = check(&consensus).await.err();
+        if presence == Presence::LogDeleted {
+            return consensus.close_for(Closed::Repair(damage));
+        }
+        let delay = check(&consensus, damage.kind).await.err();
         repair.set_obstacle(delay.as_ref().map(ToString::to_string));
         // Check twice. A peer that decided at the same moment has left by the second check.
         if delay.is_none() && was_ready {
-            return consensus.close_for(Closed::Repair(cause));
+            return consensus.close_for(Closed::Repair(damage));
         }
         was_ready = delay.is_none();
         if was_ready {
@@ -57,7 +71,7 @@ pub(super) async fn run(consensus: Consensus) {
     }
 }
 
-async fn check(consensus: &Consensus) -> Result<(), Delay> {
+async fn check(consensus: &Consensus, kind: FileKind) -> Result<(), Delay> {
     let config = &consensus.inner.config;
     // A fenced or superseded node must be replaced, and a refill must not hide that.
     if !has_peers(config) || consensus.serves().is_err() {
@@ -65,7 +79,9 @@ async fn check(consensus: &Consensus) -> Result<(), Delay> {
     }
     let mut survey = Survey::new(consensus);
     let (first, second) = (survey.round().await, survey.round().await);
-    plan(config.node.id, consensus.inner.log.voted_for(), &first, &second)?;
+    if kind.is_part_of_log() {
+        plan(config.node.id, consensus.inner.log.voted_for(), &first, &second)?;
+    }
     check_turn(config.node.id, &second)
 }
 
@@ -82,5 +98,8 @@ pub(super) fn check_turn(own: u64, round: &Round) -> Result<(), Delay> {
     let has_donor = round.reports.values().any(|report| report.condition == Condition::Intact);
     let newest = round.newest().filter(|_| has_donor).ok_or(Obstacle::TooFewIntact)?;
     let votes = |id: u64| round.reports.get(&id).is_some_and(Report::has_its_log);
-    if is_quorum(&newest.voter_sets, votes) { Ok(()) } else { Err(Delay::Needed) }
+    // If writes have stopped anyway, as after the loss of a city, waiting would only delay a failover.
+    let is_needed = !is_quorum(&newest.voter_sets, votes)
+        && is_quorum(&newest.voter_sets, |id| id == own || votes(id));
+    if is_needed { Err(Delay::Needed) } else { Ok(()) }
 }

@@ -1,7 +1,8 @@
 //! Finds damaged files while the node runs, and repairs them without an operator (decision 16).
 //!
 //! - `scrubber` checks the files periodically, and rewrites those that the node has in memory.
-//! - `handover` restarts a node with any other damage, when the cluster can do without it.
+//! - `handover` notices deleted files and the damage that reads have met. It restarts a node with
+//!   damage that memory cannot repair, when the cluster can do without that node.
 //! - `open` starts a damaged node on empty stores. It then neither votes nor acknowledges.
 //! - `later_members` keeps the addresses of the peers that the configuration does not list.
 //! - `survey` asks the peers for their state, and `plan` decides which log is safe to copy.

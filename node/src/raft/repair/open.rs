@@ -28,6 +28,8 @@ pub(in crate::raft) struct Stores {
 pub(in crate::raft) struct LostData {
     /// A description of the damage.
     pub(super) cause: String,
+    /// The node's log, if only its ledger or its snapshot is damaged.
+    pub(super) intact_log: Option<LogStore>,
     /// The node's last vote, unless both of its copies are lost.
     pub(super) vote: Option<LeaderId>,
     /// The ids and peer addresses of the members that the configuration does not list.
@@ -35,7 +37,7 @@ pub(in crate::raft) struct LostData {
 }
 
 /// Returns whether the configuration names another node, from which a repair could begin.
-pub(super) fn has_peers(config: &Config) -> bool {
+pub(crate) fn has_peers(config: &Config) -> bool {
     config.members.len() > 1
 }
 
@@ -46,10 +48,10 @@ pub(in crate::raft) fn open_stores(
     let data = &config.node.data_dir;
     let folders = RepairFolders::of(data);
     folders.finish_install()?;
-    storage_id::check_log_is_there(data)?;
+    let mut own_log = None;
     let cause = match folders.take_request()?.filter(|_| has_peers(config)) {
         Some(cause) => cause,
-        None => match open_own(config, threads) {
+        None => match open_own(config, threads, &mut own_log) {
             Ok(stores) => return folders.clean_up().map(|()| stores),
             Err(error) => error.damage().filter(|_| has_peers(config)).ok_or(error)?,
         },
@@ -62,7 +64,10 @@ pub(in crate::raft) fn open_stores(
          from its peers (`registryctl runbook data-damaged`)"
     );
     let later_members = LaterMembers::read(data);
-    let lost = Some(LostData { cause, vote: folders.surviving_vote(), later_members });
+    let vote = folders.surviving_vote();
+    let intact_log =
+        own_log.or_else(|| open_log(config, threads).ok()).filter(|log| !log.is_empty());
+    let lost = Some(LostData { cause, intact_log, vote, later_members });
     let empty = folders.begin()?;
     let snapshots = SnapshotStore::open(&empty.join("snapshots"))?;
     let log = LogStore::open(&empty.join("log"), threads)?;
@@ -70,13 +75,25 @@ pub(in crate::raft) fn open_stores(
     Ok(Stores { storage_id, snapshots, log, store, opened, lost })
 }
 
-fn open_own(config: &Config, threads: &StorageThreads) -> Result<Stores, StorageError> {
+/// Opens the node's log, which reads every entry and compares the end with the acknowledgements.
+fn open_log(config: &Config, threads: &StorageThreads) -> Result<LogStore, StorageError> {
+    let data = &config.node.data_dir;
+    storage_id::check_log_is_there(data)?;
+    recovery::finish(data, config.node.id)?;
+    LogStore::open(&data.join("log"), threads)
+}
+
+/// Opens the node's own stores. It leaves the log in `log` even if another store fails.
+fn open_own(
+    config: &Config,
+    threads: &StorageThreads,
+    log: &mut Option<LogStore>,
+) -> Result<Stores, StorageError> {
     let data = &config.node.data_dir;
     // Open the snapshot store first. Doing so deletes leftover files, and opening the log may need
     // that disk space.
     let snapshots = SnapshotStore::open(&data.join("snapshots"))?.of_cluster(&config.cluster_id);
-    recovery::finish(data, config.node.id)?;
-    let log = LogStore::open(&data.join("log"), threads)?;
+    let log = log.insert(open_log(config, threads)?).clone();
     let storage_id = storage_id::open(data, log.is_empty())?;
     let (store, opened) = LedgerStore::open(&data.join("ledger"), threads)?;
     check_log_was_kept(&log, &opened, data)?;

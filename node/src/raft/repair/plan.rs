@@ -1,5 +1,5 @@
-//! Decides whether a damaged node can be refilled safely, and from which log. Decision 16 has the
-//! argument in full.
+//! Decides whether a node that has lost its log can be refilled safely, and from which log. Decision
+//! 16 has the argument in full.
 //!
 //! The node may have acknowledged any entry to any leader up to its last vote. Its new log must
 //! contain every such entry that is committed, or that a leader could still commit by counting that
@@ -74,9 +74,25 @@ impl Round {
             None => members.iter().copied().all(is_useless),
         }
     }
+
+    /// Returns the peers from which node `own`, whose log is intact, can copy a ledger, the best
+    /// first. A snapshot has only committed entries, so any peer of the same cluster will do.
+    pub(super) fn ledger_donors(&self, own: u64, storage_id: &Bytes) -> Vec<u64> {
+        let mut donors: Vec<_> = self.reports.iter().collect();
+        donors.retain(|(_, it)| it.members.get(&own) == Some(storage_id));
+        donors.sort_by_key(|(_, it)| (it.condition == Condition::Damaged, Reverse(it.end)));
+        donors.into_iter().map(|(id, _)| *id).collect()
+    }
+
+    /// Returns whether every other member is being refilled, so that none has a ledger to copy.
+    pub(super) fn has_no_ledger(&self, own: u64, members: &BTreeSet<u64>) -> bool {
+        let is_refilled = |report: &Report| report.condition == Condition::Repairing;
+        self.reports.values().all(is_refilled)
+            && members.iter().all(|id| *id == own || self.reports.contains_key(id))
+    }
 }
 
-/// What a damaged node must copy.
+/// What a node that has lost its log must copy.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Plan {
     /// The new log must reach this log id.

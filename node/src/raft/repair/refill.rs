@@ -1,5 +1,8 @@
 //! Refills a damaged node with a peer's snapshot and log, and then restarts the node.
 //!
+//! A node whose log is intact keeps its entries and its vote. It has broken no promise, so it needs
+//! only one peer with a ledger, and neither a leader nor a quorum.
+//!
 //! The node copies the data itself, before it takes part in Raft again. A leader therefore never
 //! sees the node's log shrink, and needs no knowledge of the repair.
 
@@ -8,7 +11,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use super::copy;
+use super::copy::{self, Source};
 use super::plan::{Obstacle, Round, plan};
 use super::survey::Survey;
 use crate::consensus_types::LeaderId;
@@ -25,6 +28,8 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
     let (config, repair) = (&consensus.inner.config, &consensus.inner.repair);
     let later = repair.lost.iter().flat_map(|lost| &lost.later_members).map(|(id, _)| *id);
     let members: BTreeSet<u64> = config.members.iter().map(|it| it.id).chain(later).collect();
+    let intact_log = repair.lost.as_ref().and_then(|lost| lost.intact_log.clone());
+    let (own, storage_id) = (config.node.id, consensus.directory().own_storage_id());
     let (mut failures, mut hopeless_since) = (0, None);
     let mut hopeless_round = Round::default();
     loop {
@@ -34,23 +39,35 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
         let (first, second) = (survey.round().await, survey.round().await);
         // A damaged peer that has reached the same verdict exits. Its silence is no reason for hope.
         hopeless_round = second.with_repairing_of(&hopeless_round);
-        if !hopeless_round.is_hopeless(config.node.id, &members) {
+        let is_hopeless = match intact_log {
+            Some(_) => hopeless_round.has_no_ledger(own, &members),
+            None => hopeless_round.is_hopeless(own, &members),
+        };
+        if !is_hopeless {
             (hopeless_since, hopeless_round) = (None, Round::default());
         } else if hopeless_since.get_or_insert_with(Instant::now).elapsed() >= HOPELESS_TIMEOUT {
             // Nothing else sets this value.
             let _ = repair.impossible.set(Obstacle::TooFewIntact.to_string());
             return;
         }
-        match plan(config.node.id, own_vote, &first, &second) {
+        let planned = match &intact_log {
+            Some(log) => Some(second.ledger_donors(own, &storage_id))
+                .filter(|donors| !donors.is_empty())
+                .map(|donors| (donors, Source::OwnLog(log.clone())))
+                .ok_or(Obstacle::TooFewIntact),
+            None => plan(own, own_vote, &first, &second)
+                .map(|plan| (plan.donors.clone(), Source::Donor(plan))),
+        };
+        match planned {
             Err(obstacle) => repair.set_obstacle(Some(obstacle.to_string())),
-            Ok(plan) => {
+            Ok((donors, source)) => {
                 if failures == 0 {
                     repair.set_obstacle(None);
                 }
                 // The donor's own files may be damaged, so a failed copy moves on to the next donor.
-                let donor = plan.donors[failures % plan.donors.len()];
+                let donor = donors[failures % donors.len()];
                 if let Some(client) = survey.client(donor)
-                    && copy::from_donor(&consensus, donor, client, &plan).await
+                    && copy::from_donor(&consensus, donor, client, &source).await
                 {
                     return consensus.close_for(Closed::Refilled);
                 }

@@ -33,6 +33,8 @@ const SNAPSHOT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 #[derive(Default)]
 pub(super) struct Scrubber {
     scopes: [ScopeState; 2],
+    /// The damage that a read or a write has met.
+    pub(super) reported: Mutex<Option<Damage>>,
     pub(super) local_repairs: AtomicU64,
 }
 
@@ -55,23 +57,27 @@ struct Findings {
 
 impl Scrubber {
     pub(super) fn damage(&self) -> Vec<Damage> {
-        self.scopes.iter().flat_map(|scope| scope.findings.lock().damage.clone()).collect()
+        let found = self.scopes.iter().flat_map(|scope| scope.findings.lock().damage.clone());
+        found.chain(self.reported.lock().clone()).collect()
     }
 
-    /// Returns a damage that only a copy from a peer can repair, if there is any.
-    pub(super) fn cause_for_refill(&self) -> Option<String> {
-        let is_refilled = |it: &&Damage| {
+    /// Returns a damage that only a copy from a peer can repair, if there is any. Damage of the log
+    /// comes first, because it is worse.
+    pub(super) fn cause_for_refill(&self) -> Option<Damage> {
+        let mut damage = Vec::from_iter(self.reported.lock().clone());
+        for scope in &self.scopes {
+            let findings = scope.findings.lock();
+            damage.extend(
+                findings.damage.iter().filter(|it| findings.lasting.contains(&it.kind)).cloned(),
+            );
+        }
+        damage.retain(|it| {
             !matches!(
                 it.kind,
                 FileKind::StorageId | FileKind::RecoveryEpoch | FileKind::LaterMembers
             )
-        };
-        self.scopes.iter().find_map(|scope| {
-            let findings = scope.findings.lock();
-            let mut lasting =
-                findings.damage.iter().filter(|it| findings.lasting.contains(&it.kind));
-            lasting.find(is_refilled).map(|damage| damage.cause.clone())
-        })
+        });
+        damage.into_iter().min_by_key(|it| !it.kind.is_part_of_log())
     }
 
     /// Returns why a repair from memory has failed, if one has.
@@ -137,8 +143,13 @@ async fn scrub_and_heal(
     let mut damage = scrub(consensus, snapshots, scope).await?;
     let (mut rewritten, mut rewrite_failure) = (0, None);
     state.findings.lock().damage.clone_from(&damage);
+    // A log that must be replaced anyway could fail the writes of a repair from memory.
+    let is_log_lost = damage.iter().any(|it| it.kind == FileKind::Log);
     for Damage { kind, cause } in &damage {
         tracing::error!(cause, "a stored file is damaged (`registryctl runbook data-damaged`)");
+        if is_log_lost && kind.is_part_of_log() {
+            continue;
+        }
         match rewrite(consensus, snapshots, *kind).await {
             Ok(is_rewritten) => rewritten += u64::from(is_rewritten),
             Err(error) => {
@@ -206,7 +217,7 @@ async fn rewrite(
         FileKind::Snapshot => {
             timeout(SNAPSHOT_TIMEOUT, replace_snapshot(consensus, snapshots)).await??
         }
-        FileKind::Database => return Ok(false),
+        FileKind::Log | FileKind::Ledger => return Ok(false),
     }
     Ok(true)
 }
@@ -236,6 +247,6 @@ mod tests {
         findings.lock().lasting = vec![FileKind::LaterMembers];
         assert_eq!(scrubber.cause_for_refill(), None);
         findings.lock().lasting = kinds.into();
-        assert_eq!(scrubber.cause_for_refill().as_deref(), Some("WriteAhead"));
+        assert_eq!(scrubber.cause_for_refill().map(|it| it.kind), Some(FileKind::WriteAhead));
     }
 }

@@ -25,6 +25,7 @@ use crate::consensus_types::wire;
 use crate::env::{blocking, spawn_busy};
 use crate::raft::Snapshot;
 use crate::raft::snapshots::pace::SnapshotRateLimiter;
+use crate::storage::repair::RepairFolders;
 use crate::storage::{MANIFEST, SnapshotFolder, StorageError};
 
 /// Size of the parts in which a snapshot is sent. This size keeps both the overhead per part and
@@ -83,16 +84,16 @@ pub(in crate::raft) fn paced(
     })
 }
 
-/// Verifies this node's snapshot after the receiver reported corruption, and aborts this node if
-/// the snapshot is damaged here too. The live ledger shares the snapshot's files, so it cannot be
-/// trusted.
-pub(in crate::raft) async fn stop_if_damaged(snapshot: SnapshotFolder) {
+/// Verifies this node's snapshot after the receiver reported corruption, and requests a repair if
+/// the snapshot is damaged here too. The live ledger shares the snapshot's files.
+pub(in crate::raft) async fn report_if_damaged(snapshot: SnapshotFolder, folders: RepairFolders) {
     let path = snapshot.path.display().to_string();
-    match blocking(move || damage(&snapshot)).await {
-        Ok(Ok(None)) | Err(_) => {}
-        Ok(Ok(Some(changed))) => stop(&path, &changed),
-        Ok(Err(error)) => tracing::error!(path, %error, "cannot verify this node's own snapshot"),
-    }
+    let _ = blocking(move || match damage(&snapshot) {
+        Ok(None) => {}
+        Ok(Some(changed)) => folders.report_ledger(text!("{path} is corrupt: {changed}")),
+        Err(error) => tracing::error!(path, %error, "cannot verify this node's own snapshot"),
+    })
+    .await;
 }
 
 fn damage(snapshot: &SnapshotFolder) -> Result<Option<String>, StorageError> {
@@ -100,17 +101,6 @@ fn damage(snapshot: &SnapshotFolder) -> Result<Option<String>, StorageError> {
         None => snapshot.unreadable(),
         damaged => Ok(damaged),
     }
-}
-
-/// Aborts the process because stored data is corrupt on disk.
-pub(in crate::raft) fn stop(path: &str, changed: &str) -> ! {
-    tracing::error!(
-        path,
-        changed,
-        "a file of this node's snapshot is corrupt on disk; stopping this node: start it \
-         again, and it repairs itself (`registryctl runbook data-damaged`)"
-    );
-    std::process::abort();
 }
 
 /// Streams the data that the receiver is missing, reading it on a separate thread. A read error

@@ -133,7 +133,7 @@ impl LedgerDatabase {
         *self.0.db.write() = None;
     }
 
-    /// Reads the database for the ledger. Damage makes the node's next start repair it.
+    /// Reads the database for the ledger. Damage requests a repair.
     fn read<T>(&self, read: impl FnOnce(&DB) -> Result<T, StorageError>) -> Result<T, String> {
         let db = self.0.db.read();
         read(db.as_ref().ok_or("the ledger database is closed")?).map_err(|error| {

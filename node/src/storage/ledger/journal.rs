@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
+use std::path::Path;
 use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
@@ -13,7 +14,7 @@ use tokio::sync::watch;
 
 use super::day_events::DayEvents;
 use super::tiles::RecentTiles;
-use crate::storage::StorageError;
+use crate::storage::{StorageError, repair};
 
 /// The column family of the events.
 pub(in crate::storage) const JOURNAL_FAMILY: &str = "journal";
@@ -34,6 +35,8 @@ pub(in crate::storage) type SharedDb = Arc<RwLock<Option<DB>>>;
 #[derive(Clone)]
 pub(crate) struct Journal {
     db: SharedDb,
+    /// The database's folder, if damage in it can be repaired. A read-only copy has none.
+    repair_folder: Option<Arc<Path>>,
     tail: Arc<Mutex<Tail>>,
     last: watch::Sender<u64>,
     pub(in crate::storage) recent_tiles: Arc<RecentTiles>,
@@ -69,7 +72,19 @@ pub(crate) struct StoredEvent {
 impl Journal {
     pub(in crate::storage) fn new(db: SharedDb, last: u64) -> Self {
         let (tail, recent_tiles, day_events) = Default::default();
-        Self { db, tail, last: watch::Sender::new(last), recent_tiles, day_events }
+        Self {
+            db,
+            repair_folder: None,
+            tail,
+            last: watch::Sender::new(last),
+            recent_tiles,
+            day_events,
+        }
+    }
+
+    /// Makes a damaged event request the repair of the database in `folder`.
+    pub(super) fn repairing(self, folder: &Path) -> Self {
+        Self { repair_folder: Some(folder.into()), ..self }
     }
 
     /// Appends the events that the ledger has just produced and hashed.
@@ -274,7 +289,9 @@ impl Journal {
                 why: "the ledger database is closed".into(),
             });
         };
-        look(db, family(db)?)
+        look(db, family(db)?).inspect_err(|error| {
+            self.repair_folder.iter().for_each(|folder| repair::request_if_damaged(folder, error));
+        })
     }
 }
 

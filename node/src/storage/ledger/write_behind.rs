@@ -63,7 +63,8 @@ impl LedgerStore {
         #[cfg(feature = "planted")]
         let opened = without_requests(opened, crate::planted::Bug::AnswersForgotten);
         let (jobs, receiver) = channel(QUEUE);
-        let journal = Journal::new(database.shared(), opened.ledger.journal().leaves());
+        let journal =
+            Journal::new(database.shared(), opened.ledger.journal().leaves()).repairing(folder);
         let writer = Writer {
             folder: folder.to_owned(),
             database: database.clone(),

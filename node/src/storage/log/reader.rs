@@ -13,7 +13,7 @@ use registry_proto::peer;
 use super::store::{LogStore, Shared};
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, LogId, TypeConfig, Vote};
-use crate::storage::StorageError;
+use crate::storage::{StorageError, repair};
 
 /// Maximum size of one replication message, so that a huge message never stalls a slow link.
 const MESSAGE_BYTES: usize = 2 << 20;
@@ -27,7 +27,12 @@ impl LogReader {
     fn read(&self, range: Range<u64>, limit_bytes: usize) -> Result<Vec<Entry>, StorageError> {
         loop {
             let truncations = self.shared.cache.read().truncations();
-            let entries = self.read_once(range.clone(), limit_bytes)?;
+            let entries = self.read_once(range.clone(), limit_bytes).inspect_err(|error| {
+                self.shared
+                    .repair_folder
+                    .iter()
+                    .for_each(|it| repair::request_if_damaged(it, error));
+            })?;
             // Retry if the log was truncated during the read. Otherwise the result could mix old
             // entries from disk with their replacements from the cache.
             if self.shared.cache.read().truncations() == truncations {
@@ -126,6 +131,11 @@ impl LogStore {
             && entries.first().is_none_or(|first| first.log_id.index == next)
             && self.shared.cache.read().truncations() == truncations;
         Ok(continues.then_some(entries))
+    }
+
+    /// Returns the last entry that was removed because a snapshot covers it.
+    pub(crate) fn purged(&self) -> Option<LogId> {
+        *self.shared.purged.lock()
     }
 
     /// Returns the last entry that this node knows to be committed.

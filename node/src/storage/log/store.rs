@@ -2,7 +2,7 @@
 //! entry.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -57,6 +57,8 @@ pub(in crate::storage) struct Shared {
     pub(in crate::storage) last_log_id: Mutex<Option<LogId>>,
     pub(in crate::storage) purged: Mutex<Option<LogId>>,
     pub(in crate::storage) committed: Mutex<Option<LogId>>,
+    /// The folder, if damage in it can be repaired. A log that is only looked at has none.
+    pub(in crate::storage) repair_folder: Option<PathBuf>,
 }
 
 /// The log of one node. Clones share it.
@@ -93,7 +95,7 @@ impl LogStore {
         // which would fail to detect a later loss of entries. Sync it in any case, because an older
         // release did not sync its vote there.
         mark.write_durably(found)?;
-        let shared = Arc::new(shared);
+        let shared = Arc::new(Shared { repair_folder: Some(folder.to_owned()), ..shared });
         let (jobs, receiver) = unbounded_channel();
         let writer = shared.clone();
         threads
@@ -375,6 +377,7 @@ pub(in crate::storage) fn load(
         last_log_id: Mutex::new(last),
         purged: Mutex::new(purged),
         committed: Mutex::new(committed),
+        repair_folder: None,
     };
     Ok((shared, found))
 }

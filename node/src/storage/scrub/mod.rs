@@ -47,8 +47,17 @@ pub(crate) enum FileKind {
     AcknowledgementMark,
     WriteAhead,
     Snapshot,
-    /// A table or a manifest of the log or the ledger.
-    Database,
+    /// A table or a manifest of the log.
+    Log,
+    /// A table or a manifest of the ledger.
+    Ledger,
+}
+
+impl FileKind {
+    /// Returns whether such a file holds a part of what the node has acknowledged or voted for.
+    pub(crate) fn is_part_of_log(self) -> bool {
+        matches!(self, Self::AcknowledgementMark | Self::WriteAhead | Self::Log)
+    }
 }
 
 /// One damaged file.
@@ -79,7 +88,7 @@ impl Scrubbed {
         let completed = match (simulated(&self.data.join("log")), scope) {
             (Some(disk), Scope::Tables) => {
                 let cause = disk.verify().err().and_then(|error| error.damage());
-                found.extend(cause.map(|cause| Damage { kind: FileKind::Database, cause }));
+                found.extend(cause.map(|cause| Damage { kind: FileKind::Log, cause }));
                 Ok(())
             }
             (Some(_), Scope::Metadata) => Ok(()),
@@ -120,7 +129,7 @@ impl Scrubbed {
             durability_watermark::decode_file(&read_whole(&path, pace)?, &path).map(drop)
         })?;
         for database in [Database::Log, Database::Ledger] {
-            check(FileKind::Database, &|pace| {
+            check(database.kind(), &|pace| {
                 records::verify_manifest(&database.folder(&self.data)?, pace)
             })?;
         }
@@ -138,6 +147,31 @@ impl Scrubbed {
             }
         }
         Ok(confirm(FileKind::Snapshot, pace, |pace| snapshot::verify(&self.snapshots, pace))?.err())
+    }
+}
+
+/// Which of the files that a running node always has are in its data folder.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Presence {
+    Complete,
+    Incomplete,
+    /// The node writes its log to deleted files, so nothing that it acknowledges is durable.
+    LogDeleted,
+}
+
+impl Presence {
+    /// Looks for the files without reading them, so it can run every second. A deletion causes no
+    /// error otherwise, because open files stay usable.
+    pub(crate) fn of(data: &Path) -> Self {
+        let is_missing = |name: &str| data.join(name).try_exists().is_ok_and(|exists| !exists);
+        let lacks_write_ahead = || records::write_ahead_files(&data.join("log")).is_err();
+        match () {
+            () if simulated(&data.join("log")).is_some() => Self::Complete,
+            () if is_missing("log/CURRENT") => Self::LogDeleted,
+            () if is_missing(storage_id::FILE) || is_missing("ledger/CURRENT") => Self::Incomplete,
+            () if lacks_write_ahead() => Self::Incomplete,
+            () => Self::Complete,
+        }
     }
 }
 

@@ -6,7 +6,7 @@
 //! (1 byte) and a payload. The CRC covers the type and the payload.
 
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crc_fast::CrcAlgorithm;
 
@@ -33,15 +33,20 @@ pub(super) fn verify_manifest(folder: &Path, pace: &mut Pace) -> Result<(), Stor
     }
 }
 
-/// Verifies all write-ahead files of the open database in `folder`.
-pub(super) fn verify_write_ahead_files(folder: &Path, pace: &mut Pace) -> Result<(), StorageError> {
+/// Lists the write-ahead files of the open database in `folder`, which always has at least one.
+pub(super) fn write_ahead_files(folder: &Path) -> Result<Vec<PathBuf>, StorageError> {
     let mut paths: Vec<_> = entries(folder)?.iter().map(std::fs::DirEntry::path).collect();
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "log"));
     paths.sort();
     if paths.is_empty() {
         return Err(io_error("read", &folder.join("*.log"), ErrorKind::NotFound.into()));
     }
-    paths.iter().try_for_each(|path| match verify_file(path, pace) {
+    Ok(paths)
+}
+
+/// Verifies all write-ahead files of the open database in `folder`.
+pub(super) fn verify_write_ahead_files(folder: &Path, pace: &mut Pace) -> Result<(), StorageError> {
+    write_ahead_files(folder)?.iter().try_for_each(|path| match verify_file(path, pace) {
         // RocksDB deletes a write-ahead file once its records are in tables.
         Err(StorageError::Io { error, .. }) if error.kind() == ErrorKind::NotFound => Ok(()),
         verified => verified,

@@ -44,6 +44,13 @@ impl Database {
         }
     }
 
+    pub(super) fn kind(self) -> FileKind {
+        match self {
+            Self::Log => FileKind::Log,
+            Self::Ledger => FileKind::Ledger,
+        }
+    }
+
     fn families(self) -> Vec<(&'static str, Options)> {
         match self {
             Self::Log => rocks::families(),
@@ -67,7 +74,7 @@ impl Database {
             let mut next = Some(Vec::new());
             while let Some(from) = next {
                 let read = |pace: &mut Pace| self.read_slice(data, family, &from, pace);
-                match confirm(FileKind::Database, pace, read)? {
+                match confirm(self.kind(), pace, read)? {
                     Ok(rest) => next = rest,
                     Err(damage) => return Ok(Some(damage)),
                 }

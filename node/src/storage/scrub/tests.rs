@@ -73,7 +73,7 @@ fn flip(path: &Path, percent: u64) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_flipped_byte_is_found_in_every_kind_of_file() {
-    use FileKind::{AcknowledgementMark, Database, Snapshot, StorageId, WriteAhead};
+    use FileKind::{AcknowledgementMark, Ledger, Log, Snapshot, StorageId, WriteAhead};
     use Scope::{Metadata, Tables};
 
     let node = node().await;
@@ -84,13 +84,13 @@ async fn a_flipped_byte_is_found_in_every_kind_of_file() {
         (node.file("log", ".mark"), 50, Metadata, AcknowledgementMark),
         (node.file("log", ".log"), 40, Metadata, WriteAhead),
         (node.file("log", ".log"), 99, Metadata, WriteAhead),
-        (node.file("log", "CURRENT"), 80, Metadata, Database),
-        (node.file("log", "MANIFEST"), 50, Metadata, Database),
-        (node.file("ledger", "MANIFEST"), 50, Metadata, Database),
-        (node.file("log", ".sst"), 1, Tables, Database),
+        (node.file("log", "CURRENT"), 80, Metadata, Log),
+        (node.file("log", "MANIFEST"), 50, Metadata, Log),
+        (node.file("ledger", "MANIFEST"), 50, Metadata, Ledger),
+        (node.file("log", ".sst"), 1, Tables, Log),
         // This byte lies beyond the first slice.
-        (node.file("log", ".sst"), 90, Tables, Database),
-        (node.file("ledger", ".sst"), 1, Tables, Database),
+        (node.file("log", ".sst"), 90, Tables, Log),
+        (node.file("ledger", ".sst"), 1, Tables, Ledger),
         (node.file(&snapshot, "MANIFEST"), 50, Tables, Snapshot),
         (node.file(&snapshot, MANIFEST), 10, Tables, Snapshot),
     ];
@@ -118,7 +118,7 @@ async fn a_failed_write_of_the_later_members_is_damage_until_it_is_repeated() {
 async fn a_missing_table_and_a_cut_write_ahead_file_are_found() {
     let node = node().await;
     fs::remove_file(node.file("log", ".sst")).expect("removed");
-    assert_eq!(node.scrub(Scope::Tables), [FileKind::Database]);
+    assert_eq!(node.scrub(Scope::Tables), [FileKind::Log]);
     let file = OpenOptions::new().write(true).open(node.file("log", ".log")).expect("a file");
     file.set_len(file.metadata().expect("a file").len() - 5).expect("cut");
     assert_eq!(node.scrub(Scope::Metadata), [FileKind::WriteAhead]);
