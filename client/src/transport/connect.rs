@@ -108,8 +108,8 @@ impl Cluster {
     /// Takes request ids from your own function, for a program that stores its ids in one place.
     ///
     /// The function is called for each write that needs an id and has an empty `request_id`. It gets
-    /// a hash of the call and its content. It must store the id before it returns, and must return
-    /// the same id when a restarted program repeats the operation.
+    /// a hash of the write's values, which different writes can share. It must store the id before it
+    /// returns, and must return the same id when a restarted program repeats an unfinished write.
     #[must_use]
     pub fn with_request_ids(
         self,

@@ -49,30 +49,37 @@ pub(crate) fn choose(
              request_id in every attempt"
         )));
     };
-    source.0(Sha256::new_with_prefix(call).chain_update(content_hash(body)).finalize().into())
+    source.0(content_hash(body))
 }
 
-/// Hashes an encoded value, so that the amounts `402` and `402.00` give the same hash at any depth.
+/// Hashes the values in an encoded request, but neither their places nor their spelling. A write
+/// and its proposal therefore have the same hash, and so have the amounts `402` and `402.00`.
 ///
-/// Two different writes may get one hash, if they differ only in a text that looks like a number.
-/// The registry then refuses the second write, which is safer than booking a write twice.
-fn content_hash(value: &[u8]) -> [u8; 32] {
+/// Two different writes with the same values get one hash too. The registry then refuses the second
+/// write under the first write's id, which is safer than booking a write twice.
+fn content_hash(body: &[u8]) -> [u8; 32] {
+    let mut values = value_hashes(body);
+    values.sort_unstable();
+    Sha256::digest(values.as_flattened()).into()
+}
+
+/// Returns the hash of a number or a text, or the hashes of all values in a message.
+fn value_hashes(value: &[u8]) -> Vec<[u8; 32]> {
     let number = str::from_utf8(value).ok().and_then(|text| Decimal::from_str_exact(text).ok());
     if let Some(number) = number {
-        return Sha256::digest(number.normalize().to_string()).into();
+        return vec![Sha256::digest(number.normalize().to_string()).into()];
     }
-    let (mut hash, mut rest) = (Sha256::new(), value);
+    let (mut hashes, mut rest) = (Vec::new(), value);
     while !rest.is_empty() {
-        let start = rest;
-        let Some((number, mut field, wire_type)) = next_field(&mut rest) else {
-            return Sha256::digest(value).into();
+        let Some((_, mut field, wire_type)) = next_field(&mut rest) else {
+            return vec![Sha256::digest(value).into()];
         };
         match wire_type == WireType::LengthDelimited && decode_varint(&mut field).is_ok() {
-            true => hash.update([&number.to_be_bytes()[..], &content_hash(field)].concat()),
-            false => hash.update(&start[..start.len() - rest.len()]),
+            true => hashes.extend(value_hashes(field)),
+            false => hashes.push(Sha256::digest(field).into()),
         }
     }
-    hash.finalize().into()
+    hashes
 }
 
 /// Consumes a field of an encoded message, and returns its number, its bytes and its wire type.
@@ -136,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn the_spelling_of_an_amount_does_not_change_the_hash_of_a_write_or_its_proposal() {
+    fn a_write_has_the_hash_of_its_proposal_however_its_amount_is_spelled() {
         let hashes = |amount: &str, account_id| {
             let amount_yuan = amount.to_owned();
             let write = RequestWithdrawalRequest { account_id, amount_yuan, ..Default::default() };
@@ -144,6 +151,8 @@ mod tests {
             let proposal = ProposeRequest { content: content.clone().into(), ..Default::default() };
             [content, proposal.encode_to_vec()].map(|body| content_hash(&body))
         };
+        let [write, proposal] = hashes("402", 1);
+        assert_eq!(write, proposal);
         for same in ["402.0", "402.00", "0402"] {
             assert_eq!(hashes(same, 1), hashes("402", 1), "{same}");
         }
