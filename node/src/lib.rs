@@ -90,20 +90,23 @@ pub fn run(config: Config) -> anyhow::Result<()> {
     loop {
         // Lock the folder for each run, because the last run may have ended with its deletion.
         let _lock = data_dir::lock(&config.node.data_dir)?;
+        let folders = RepairFolders::of(&config.node.data_dir);
+        let was_requested = folders.requested().is_some();
         let threads = StorageThreads::default();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
         let ended = runtime.block_on(serve(config.clone(), &threads, listen_for_stop));
         // Dropping the runtime ends every task that could still use the storage.
         drop(runtime);
         threads.join_when_idle();
-        let ended = ended.or_else(|error| {
-            // A command that needs a damaged record stops the node, and so does a damaged log entry.
-            let damage = RepairFolders::of(&config.node.data_dir).requested();
-            damage
-                .filter(|_| raft::has_peers(&config))
-                .map(|it| Some(Closed::Repair(it)))
-                .ok_or(error)
-        });
+        // A command that needs a damaged record stops the node, and so does a damaged log entry. A
+        // run that fails although it began with that report must end the process, or it would repeat.
+        let ended = match (ended, folders.requested()) {
+            (Err(error), Some(damage)) if !was_requested && raft::has_peers(&config) => {
+                tracing::error!(error = format!("{error:#}"), "damaged data has stopped this node");
+                Ok(Some(Closed::Repair(damage)))
+            }
+            (ended, _) => ended,
+        };
         let Some(closed) = ended? else { return Ok(()) };
         if !with_storage_closed(&config, closed)? {
             return Ok(());

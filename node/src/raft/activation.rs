@@ -22,6 +22,8 @@ use super::consensus::Consensus;
 /// The newest rules version of release 1.0.0. A rolling upgrade starts from that release, so every
 /// member supports this version.
 pub(super) const RELEASED_RULES: u32 = 16;
+/// The start of the names under which the leader activates rules after an upgrade.
+pub(super) const UPGRADE_ACTOR: &str = "registry/upgrade";
 /// How long a command is retried while the cluster has no leader or no quorum.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval between the checks whether newer rules can be activated.
@@ -83,7 +85,7 @@ impl Consensus {
             Occasion::Founding { operator } => {
                 ("registry/founding", operator, "founding of the registry")
             }
-            Occasion::Upgrade => ("registry/upgrade", "members", "upgrade of the nodes"),
+            Occasion::Upgrade => (UPGRADE_ACTOR, "members", "upgrade of the nodes"),
         };
         let maker = format!("{prefix}/node/{}", self.inner.config.node.id);
         let proposing = (self.rules().in_force + 1..=through).map(async |rules_version| {

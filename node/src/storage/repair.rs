@@ -75,13 +75,13 @@ impl RepairFolders {
         })
     }
 
-    /// Removes the request for a repair, and returns its cause. A request counts only once, so a
+    /// Removes the request for a repair, and returns its damage. A request counts only once, so a
     /// node whose repair cannot proceed can be restarted from its own files.
-    pub(crate) fn take_request(&self) -> Result<Option<String>, StorageError> {
-        let cause = self.requested().map(|damage| damage.cause);
+    pub(crate) fn take_request(&self) -> Result<Option<Damage>, StorageError> {
+        let damage = self.requested();
         remove_if_present(&self.work(LOG_REQUEST))?;
         remove_if_present(&self.work(LEDGER_REQUEST))?;
-        Ok(cause)
+        Ok(damage)
     }
 
     /// Returns the node's last vote, from the copy outside the log's database. Returns `None` if
@@ -267,7 +267,7 @@ mod tests {
         let data = tempfile::tempdir().expect("a folder");
         let folders = RepairFolders::of(data.path());
         folders.report_ledger("a table".to_owned());
-        assert_eq!(folders.take_request().expect("read").as_deref(), Some("a table"));
+        assert_eq!(folders.take_request().expect("read").expect("a request").cause, "a table");
         assert_eq!(folders.take_request().expect("read"), None);
     }
 }

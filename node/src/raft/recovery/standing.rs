@@ -1,55 +1,85 @@
 //! Decides whether this node's ledger has bookings of its own since its failover. If the ledger has
 //! split, a side without bookings yields to a side that has them.
+//!
+//! The verdict comes from the journal, which all nodes of a side share. If one node could claim
+//! bookings that its peers deny, the other side would yield to that node while its peers yield to
+//! the other side, and no ledger would serve.
 
 use prost::Message as _;
+use registry_ledger::SAFE_BY_DEFAULT;
+use registry_ledger::journal::Event;
 use registry_proto::storage::LogBatch;
 
 use crate::consensus_types::{Entry, EntryContent};
+use crate::raft::activation::UPGRADE_ACTOR;
 use crate::raft::consensus::Consensus;
 use crate::storage::recovery::epoch::Standing;
 
-/// A log that has grown by more entries than this counts as used without being read.
-const MAX_ENTRIES_READ: u64 = 1_000;
+/// A journal that has grown by more events than this counts as used.
+const MAX_EVENTS_READ: usize = 1_000;
 
 impl Consensus {
-    /// Returns the standing that this node states to the other side, which may yield to it. Only a
-    /// committed booking counts, because the other nodes of this side may never get another one.
+    /// Returns the standing that this node states to the other side, which may yield to it. Only an
+    /// applied booking counts, because the other nodes of this side may never get another one.
     pub(super) fn claimed_standing(&self) -> Standing {
-        match self.directory().is_epoch_recorded() {
-            true => self.standing_through(self.log_end().committed_index),
-            false => Standing::Unrecorded,
+        match () {
+            () if !self.directory().is_epoch_recorded() => Standing::Unrecorded,
+            () if self.is_journal_unused() => Standing::Unused,
+            () => Standing::Used,
         }
     }
 
-    /// Returns the standing by which this node decides whether it yields. Any booking in its log
-    /// counts, because that booking may have been acknowledged.
+    /// Returns the standing by which this node decides whether it yields. A booking that is only in
+    /// its log counts too, because that booking may have been acknowledged.
     pub(super) fn defended_standing(&self) -> Standing {
         match () {
             // The empty stores of a refill say nothing about the node's past.
             () if self.is_repairing() => Standing::Used,
-            () if self.may_have_served_in_epoch() => self.standing_through(u64::MAX),
-            () => Standing::Unrecorded,
+            () if !self.may_have_served_in_epoch() => Standing::Unrecorded,
+            // Read the journal again last, because entries move from the log's tail into it.
+            () if self.is_journal_unused() && self.is_tail_unused() && self.is_journal_unused() => {
+                Standing::Unused
+            }
+            () => Standing::Used,
         }
     }
 
-    /// In any doubt, the ledger counts as used.
-    fn standing_through(&self, last_index: u64) -> Standing {
-        let Some(begun) = self.survived() else { return Standing::Used };
-        let (log, rules, from) = (&self.inner.log, self.rules(), begun.plan.last_log_index());
-        // A node of an earlier release would not yield by the same rule.
-        let is_unused = rules.in_force == rules.known
-            && log.purged().is_none_or(|purged| purged.index <= from)
-            && self.log_end().last_index.saturating_sub(from) <= MAX_ENTRIES_READ
-            && log.entries_after_index(from).is_ok_and(|entries| {
-                !entries.iter().any(|entry| entry.log_id.index <= last_index && is_booking(entry))
-            });
-        if is_unused { Standing::Unused } else { Standing::Used }
+    /// Returns the index of the last log entry before this node's recovery epoch.
+    fn failover_index(&self) -> u64 {
+        self.directory().epochs().own().map_or(0, |begun| begun.plan.last_log_index())
+    }
+
+    fn is_journal_unused(&self) -> bool {
+        // Nodes of release 1.0.0, which serve the earlier rules, would not yield by the same rule.
+        if self.rules().in_force < SAFE_BY_DEFAULT {
+            return false;
+        }
+        let (journal, from) = (&self.inner.applied.journal, self.failover_index());
+        let last = *journal.last().borrow();
+        for number in (1..=last).rev().take(MAX_EVENTS_READ) {
+            match journal.event(number).ok().and_then(|it| Event::from_bytes(&it.bytes).ok()) {
+                Some(event) if event.log_index <= from => return true,
+                Some(event) if is_node(&event.actor) => {}
+                _ => return false,
+            }
+        }
+        false
+    }
+
+    /// Returns whether the log entries that are not applied yet have no booking since the failover.
+    fn is_tail_unused(&self) -> bool {
+        let after = self.failover_index().max(*self.inner.applied.index.borrow());
+        self.inner.log.entries_after_index(after).is_ok_and(|tail| !tail.iter().any(has_booking))
     }
 }
 
-/// Returns whether an entry has a command that a person or a client sent, and not a node.
-fn is_booking(entry: &Entry) -> bool {
+/// Returns whether the nodes act under this name. An expiry has no actor.
+fn is_node(actor: &str) -> bool {
+    actor.is_empty() || actor.starts_with("node/") || actor.starts_with(UPGRADE_ACTOR)
+}
+
+fn has_booking(entry: &Entry) -> bool {
     let EntryContent::Normal(payload) = &entry.payload else { return false };
     let Ok(batch) = LogBatch::decode(payload.0.clone()) else { return true };
-    batch.commands.iter().any(|command| !command.actor.starts_with("node/"))
+    batch.commands.iter().any(|command| !is_node(&command.actor))
 }

@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::{Code, Status};
 
 use super::plan::Plan;
-use crate::consensus_types::wire;
+use crate::consensus_types::{LeaderId, wire};
 use crate::env::blocking;
 use crate::raft::consensus::Consensus;
 use crate::raft::peers::network::PeerClient;
@@ -33,7 +33,8 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) enum Source {
     Donor(Plan),
     /// The node's intact log. The donor supplies only the entries between its snapshot and that log.
-    OwnLog(LogStore),
+    /// The vote is the peers' highest vote, in case the disk was rolled back without notice.
+    OwnLog(LogStore, Option<LeaderId>),
 }
 
 /// Copies the data, resumes after interruptions, and returns whether the copy is complete.
@@ -100,13 +101,13 @@ impl Transfer<'_> {
                 }
                 (Some(plan.vote), plan.cosigned.clone())
             }
-            Source::OwnLog(own) => {
+            Source::OwnLog(own, peers_vote) => {
                 // The donor's later entries may be uncommitted, and differ from this node's.
                 while let Some(purged) = own.purged().filter(|it| log.last() < Some(*it)) {
                     log = copy_entries(&mut self.client, log, purged.index).await?;
                 }
                 let (own, cosigned) = (own.clone(), own.cosigned()?);
-                let vote = own.voted_for();
+                let vote = own.voted_for().max(*peers_vote);
                 log = blocking(move || append_own_entries(&own, log)).await??;
                 (vote, cosigned)
             }

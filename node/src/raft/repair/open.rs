@@ -49,11 +49,12 @@ pub(in crate::raft) fn open_stores(
     let folders = RepairFolders::of(data);
     folders.finish_install()?;
     let mut own_log = None;
-    let cause = match folders.take_request()?.filter(|_| has_peers(config)) {
-        Some(cause) => cause,
+    let (cause, may_keep_log) = match folders.take_request()?.filter(|_| has_peers(config)) {
+        // A log that was found damaged may still open, for example with a shorter tail.
+        Some(damage) => (damage.cause, !damage.kind.is_part_of_log()),
         None => match open_own(config, threads, &mut own_log) {
             Ok(stores) => return folders.clean_up().map(|()| stores),
-            Err(error) => error.damage().filter(|_| has_peers(config)).ok_or(error)?,
+            Err(error) => (error.damage().filter(|_| has_peers(config)).ok_or(error)?, true),
         },
     };
     // The peers know the node by its storage id, so a node without that id cannot be repaired.
@@ -65,8 +66,8 @@ pub(in crate::raft) fn open_stores(
     );
     let later_members = LaterMembers::read(data);
     let vote = folders.surviving_vote();
-    let intact_log =
-        own_log.or_else(|| open_log(config, threads).ok()).filter(|log| !log.is_empty());
+    let open = || may_keep_log.then(|| open_log(config, threads).ok()).flatten();
+    let intact_log = own_log.or_else(open).filter(|log| !log.is_empty() && log.cosigned().is_ok());
     let lost = Some(LostData { cause, intact_log, vote, later_members });
     let empty = folders.begin()?;
     let snapshots = SnapshotStore::open(&empty.join("snapshots"))?;

@@ -84,6 +84,10 @@ impl Round {
         donors.into_iter().map(|(id, _)| *id).collect()
     }
 
+    pub(super) fn highest_vote(&self) -> Option<LeaderId> {
+        self.reports.values().filter_map(|report| report.vote).max()
+    }
+
     /// Returns whether every other member is being refilled, so that none has a ledger to copy.
     pub(super) fn has_no_ledger(&self, own: u64, members: &BTreeSet<u64>) -> bool {
         let is_refilled = |report: &Report| report.condition == Condition::Repairing;

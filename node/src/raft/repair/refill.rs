@@ -17,6 +17,8 @@ use super::survey::Survey;
 use crate::consensus_types::LeaderId;
 use crate::raft::Closed;
 use crate::raft::consensus::Consensus;
+use crate::raft::progress::durability::Durability;
+use crate::storage::LogStore;
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a repair must look impossible before the node exits. Starting peers are unusable for up
@@ -28,8 +30,13 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
     let (config, repair) = (&consensus.inner.config, &consensus.inner.repair);
     let later = repair.lost.iter().flat_map(|lost| &lost.later_members).map(|(id, _)| *id);
     let members: BTreeSet<u64> = config.members.iter().map(|it| it.id).chain(later).collect();
-    let intact_log = repair.lost.as_ref().and_then(|lost| lost.intact_log.clone());
     let (own, storage_id) = (config.node.id, consensus.directory().own_storage_id());
+    // A log that was rolled back has intact checksums, but lacks entries that it acknowledged.
+    let is_whole = |log: &LogStore| {
+        Durability::open(own, consensus.epoch_id(), log.clone())
+            .is_ok_and(|it| it.lacks().is_none())
+    };
+    let mut intact_log = repair.lost.as_ref().and_then(|it| it.intact_log.clone()).filter(is_whole);
     let (mut failures, mut hopeless_since) = (0, None);
     let mut hopeless_round = Round::default();
     loop {
@@ -53,7 +60,7 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
         let planned = match &intact_log {
             Some(log) => Some(second.ledger_donors(own, &storage_id))
                 .filter(|donors| !donors.is_empty())
-                .map(|donors| (donors, Source::OwnLog(log.clone())))
+                .map(|donors| (donors, Source::OwnLog(log.clone(), second.highest_vote())))
                 .ok_or(Obstacle::TooFewIntact),
             None => plan(own, own_vote, &first, &second)
                 .map(|plan| (plan.donors.clone(), Source::Donor(plan))),
@@ -72,6 +79,10 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
                     return consensus.close_for(Closed::Refilled);
                 }
                 failures += 1;
+                // Reading the node's own log may have revealed damage in it.
+                if consensus.repair_folders().take_request().is_ok_and(|it| it.is_some()) {
+                    intact_log = None;
+                }
             }
         }
         sleep(RETRY_INTERVAL).await;
