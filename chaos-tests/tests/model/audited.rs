@@ -11,8 +11,8 @@ use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, Trade
 use registry_client::proto;
 use registry_ledger::{
     Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, FileCommand,
-    InclusiveCommand, Ledger, PledgeCommand, ProofCommand, RULES_KNOWN, Receipt, TradeKind,
-    TradeRecord,
+    InclusiveCommand, Ledger, PledgeCommand, ProofCommand, RULES_KNOWN, Receipt, Recovery,
+    TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -79,6 +79,8 @@ struct Audited {
     signed: BTreeSet<u32>,
     /// Whether a signed deed came after its pledge had changed: before the request, and by it.
     changed_first: [bool; 2],
+    /// The series and the number of each thing that the events have created.
+    numbers: Vec<(&'static str, u64)>,
 }
 
 impl Audited {
@@ -93,6 +95,7 @@ impl Audited {
             signers: BTreeSet::new(),
             signed: BTreeSet::new(),
             changed_first: [false; 2],
+            numbers: Vec::new(),
         }
     }
 
@@ -161,6 +164,23 @@ impl Audited {
         self.apply(&Entry { request: None, command: approve, actor, ..entry });
     }
 
+    /// Records a failover with an override. The model does not follow it, so the workload's later
+    /// commands also name the numbers that the ledger has skipped.
+    fn fail_over(&mut self, at: &Entry) {
+        let recovery = Recovery {
+            recovery_epoch: 1,
+            lost_city: "wuhan".to_owned(),
+            survivors: vec![11, 12, 13],
+            approved_by: vec!["operator/1".to_owned(), "operator/2".to_owned()],
+            last_log_index: at.log_index,
+            with_override: true,
+            with_possible_loss: false,
+        };
+        let command = Command::Cluster(ClusterCommand::RecordRecovery(recovery));
+        let entry = Entry { actor: "node/11".to_owned(), request: None, command, ..at.clone() };
+        self.ledger.apply(&entry).outcome.expect("a failover");
+    }
+
     fn apply(&mut self, entry: &Entry) -> Option<Receipt> {
         let signed = self.signed(entry);
         let is_of_earlier_version = matches!(signed.as_ref().unwrap_or(entry).command,
@@ -175,6 +195,7 @@ impl Audited {
                 .auditor
                 .read(&event.bytes)
                 .unwrap_or_else(|e| panic!("{e}: {entry:?}{}", replay(self.seed)));
+            self.numbers.extend(new_number(&read.what));
             match read.what {
                 What::RequestSigned { operation, .. } => {
                     self.signed.insert(operation);
@@ -245,6 +266,51 @@ pub(super) fn file_approval_bytes(command: &Command) -> Option<Vec<u8>> {
     let approval = proto::FileApproval { file_id: *file, header: Some(header), rows_sha256 };
     let command = Some(proto::controlled_command::Command::FileApproval(approval));
     Some(proto::ControlledCommand { command }.encode_to_vec())
+}
+
+fn new_number(what: &What) -> Option<(&'static str, u64)> {
+    Some(match what {
+        What::AccountOpened { account, .. } => ("account", *account),
+        What::WithdrawalRequested { withdrawal } => ("withdrawal", *withdrawal),
+        What::Proposed { proposal, .. } => ("proposal", *proposal),
+        What::PledgeProposed { pledge, .. } => ("pledge", *pledge),
+        What::LockOffered { parties, .. } => ("lock", parties.lock),
+        What::RepoProposed { repo, .. } => ("repo", *repo),
+        What::Allocated { allocation, .. } => ("allocation", *allocation),
+        What::EmissionsRecorded { emissions, .. } => ("emissions", *emissions),
+        What::SurrenderApplied { surrender, .. } => ("surrender", *surrender),
+        What::UnitsCancelled { cancellation, .. } => ("cancellation", *cancellation),
+        What::OffsetReceived { offset, .. } => ("offset", *offset),
+        What::InclusiveAccountsOpened { first, .. } => ("personal account", *first),
+        What::VoucherIssued { voucher, .. } => ("voucher", *voucher),
+        _ => return None,
+    })
+}
+
+#[test]
+fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
+    let mut series = BTreeSet::new();
+    for seed in 1..=12 {
+        let (mut audited, mut workload) = (Audited::new(seed), Workload::new(seed));
+        for count in 0..COMMANDS {
+            let entry = with_encoded_file_approval(workload.next_entry(&audited.model), &workload);
+            if count == COMMANDS / 2 {
+                audited.fail_over(&entry);
+                audited.numbers.clear();
+            }
+            audited.play(entry);
+        }
+        for (name, number) in &audited.numbers {
+            assert!(*number > 100_000, "{name} {number}{}", replay(seed));
+            series.insert(*name);
+        }
+        let ledger = &audited.ledger;
+        let loaded = Ledger::load(ledger.records()).expect("records with gaps");
+        loaded.check_invariants().expect("a sound ledger");
+        assert_eq!(loaded.state_digest(), ledger.state_digest());
+        assert_eq!(loaded.accounts_after(0, usize::MAX).len(), ledger.account_count() as usize);
+    }
+    assert_eq!(series.len(), 13, "{series:?}");
 }
 
 /// How to see the same market again.

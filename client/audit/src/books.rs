@@ -14,6 +14,7 @@ use super::state::daily_sums::DailySums;
 use super::state::stored_books::kept;
 use crate::cluster::NO_MODES;
 use crate::finding::label;
+use crate::numbering::{Numbered, follows};
 
 /// The number of an account's daily net sales at which they are moved to a compact list.
 const RECENT_SALES_LIMIT: usize = 16;
@@ -22,8 +23,7 @@ const RECENT_SALES_LIMIT: usize = 16;
 /// names the balance.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Books {
-    /// The books of each account. Account 1 is at index 0.
-    accounts: Vec<AccountBooks>,
+    pub(crate) accounts: Numbered<AccountBooks>,
     pub(crate) instruments: BTreeMap<Instrument, InstrumentBooks>,
     pub(crate) banks: BTreeMap<u64, BankBooks>,
     /// The accounts that may hold purchased allowances that are not tradable yet (`pending_in`).
@@ -162,14 +162,12 @@ fn check_not_negative(what: impl Fn() -> String, is: i64) -> CheckResult {
 }
 
 impl Books {
-    /// Returns the number of accounts, which is also the number of the last account.
     pub(crate) fn account_count(&self) -> u64 {
         self.accounts.len() as u64
     }
 
     pub(crate) fn account(&self, account: u64) -> CheckResult<&AccountBooks> {
-        let place = account.checked_sub(1).and_then(|place| usize::try_from(place).ok());
-        place.and_then(|place| self.accounts.get(place)).ok_or_else(|| {
+        self.accounts.find(account).ok_or_else(|| {
             let known = text!("one of the {} accounts", self.accounts.len());
             Violation::new("account", known, account)
         })
@@ -189,12 +187,12 @@ impl Books {
 
     /// Returns all accounts with their numbers.
     pub(crate) fn accounts(&self) -> impl Iterator<Item = (u64, &AccountBooks)> {
-        (1..).zip(&self.accounts)
+        self.accounts.with_numbers()
     }
 
     fn account_mut(&mut self, account: u64) -> CheckResult<&mut AccountBooks> {
         self.account(account)?;
-        let place = usize::try_from(account - 1).unwrap_or(usize::MAX);
+        let place = self.accounts.index_of(account).unwrap_or(usize::MAX);
         Ok(&mut self.accounts[place])
     }
 
@@ -210,8 +208,8 @@ impl Books {
 
     /// Opens an account. Its number must be the next in sequence.
     pub(crate) fn open_account(&mut self, account: u64, holder: Option<Holder>) -> CheckResult {
-        same("number of a new account", self.account_count() + 1, account)?;
-        self.accounts.push(AccountBooks { holder, ..AccountBooks::default() });
+        follows("number of a new account", self.accounts.last_number(), account)?;
+        self.accounts.push(account, AccountBooks { holder, ..AccountBooks::default() });
         Ok(())
     }
 
@@ -562,7 +560,8 @@ impl Books {
 #[test]
 fn past_sales_are_compact_and_can_still_be_summed_and_reversed() {
     let (day, code) = (|day| Date::from_days(day).expect("a date"), Instrument::of_vintage(2025));
-    let mut books = Books { accounts: vec![AccountBooks::default()], ..Books::default() };
+    let mut books = Books::default();
+    books.open_account(1, None).expect("the first account");
     books.instruments.insert(code, InstrumentBooks::default());
     for number in 20_001..=20_100 {
         books.trading_day = Some(day(number));

@@ -48,6 +48,7 @@ use super::journal::event::{Event, EventKind};
 use super::journal::posting::Posting;
 use super::state::stored_books::kept;
 use crate::finding::label;
+use crate::numbering::{Numbered, follows};
 
 /// The compliance state derived from the events so far.
 #[derive(Clone, Debug, Default)]
@@ -58,7 +59,7 @@ pub(crate) struct Compliance {
     pub(crate) allocators: BTreeSet<u64>,
     allocations: u64,
     emissions: u64,
-    surrenders: Vec<Application>,
+    surrenders: Numbered<Application>,
     cancellations: u64,
     carry_overs: u64,
     reorganisations: u64,
@@ -192,7 +193,7 @@ impl Compliance {
         }
     }
 
-    pub(crate) fn allocation_count(&self) -> u64 {
+    pub(crate) fn last_allocation(&self) -> u64 {
         self.allocations
     }
 
@@ -336,7 +337,7 @@ fn given(event: &Event) -> Vec<Posting> {
 }
 
 fn next(what: &str, last: &mut u64, number: u64) -> CheckResult {
-    same(label!("number of a new {what}"), *last + 1, number)?;
+    follows(label!("number of a new {what}"), *last, number)?;
     *last = number;
     Ok(())
 }

@@ -20,6 +20,7 @@ use super::journal::terms::{FreezeTarget, PledgeParties};
 use super::pledge::{Pledges, must_post};
 use super::state::stored_books::kept;
 use crate::finding::label;
+use crate::numbering::follows;
 
 /// An active freeze.
 #[derive(Clone, Debug)]
@@ -104,7 +105,7 @@ impl Auditor {
         else {
             return Ok(Vec::new());
         };
-        same("number of a new freeze", self.freezes.imposed + 1, *freeze)?;
+        follows("number of a new freeze", self.freezes.imposed, *freeze)?;
         self.freezes.imposed = *freeze;
         let has_terms = self.cluster.rules_version() >= FREEZES_HAVE_TERMS;
         let queueable = if has_terms { self.freezes.amount_held(*target) } else { 0 };

@@ -11,6 +11,7 @@ use super::journal::event::{Event, EventKind, topic_events};
 use super::state::stored_books::kept;
 use crate::controls::actors::institution;
 use crate::finding::label;
+use crate::numbering::{Numbered, follows, may_follow};
 use registry_core::amount::format_fen;
 
 topic_events! {
@@ -44,14 +45,12 @@ const GRAMS_PER_FEN: i64 = 5;
 /// events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Persons {
-    /// The platforms. Platform 1 is at index 0.
-    platforms: Vec<PlatformBooks>,
-    /// Number of personal accounts, which is also the number of the last account.
+    platforms: Numbered<PlatformBooks>,
+    /// How many personal accounts there are.
     accounts: u64,
     /// The batches of accounts opened together, in order of account number.
     opened: Vec<Opened>,
-    /// The vouchers. Voucher 1 is at index 0.
-    vouchers: Vec<VoucherBooks>,
+    vouchers: Numbered<VoucherBooks>,
 }
 
 kept!(Persons: platforms, accounts, opened, vouchers);
@@ -129,12 +128,12 @@ impl Persons {
                 self.grant(*platform, name, *grams)
             }
             EventKind::InclusiveAccountsOpened { platform, first, count, owners_sha256 } => {
-                same("number of a new personal account", self.accounts + 1, *first)?;
+                follows("number of a new personal account", self.last_account(), *first)?;
                 let books = self.platform(*platform)?;
                 by_platform(books, event)?;
                 books.accounts += count;
                 self.accounts += count;
-                let (last, sha256) = (self.accounts, *owners_sha256);
+                let (last, sha256) = (first + count - 1, *owners_sha256);
                 self.opened.push(Opened { platform: *platform, first: *first, last, sha256 });
                 Ok(())
             }
@@ -193,8 +192,7 @@ impl Persons {
     /// Checks that `count` more accounts leave a platform a whole kilogram of quota for each
     /// account.
     pub(crate) fn check_quota_allows(&self, platform: u64, count: u64) -> CheckResult {
-        let mut own = (1..).zip(&self.platforms).filter(|(id, _)| *id == platform);
-        own.try_for_each(|(_, books): (u64, _)| {
+        self.platforms.find(platform).into_iter().try_for_each(|books| {
             let what = label!("number of personal accounts on platform {}", books.name);
             at_most(what, books.quota_grams / 1_000, (books.accounts + count).cast_signed())
         })
@@ -202,10 +200,11 @@ impl Persons {
 
     fn grant(&mut self, platform: u64, name: &str, grams: i64) -> CheckResult {
         positive("quota granted to the platform, in grams", grams)?;
-        if platform == self.platforms.len() as u64 + 1 {
+        if may_follow(self.platforms.last_number(), platform) {
             let known = self.platforms.iter().any(|books| books.name == name);
             same(label!("whether {name} was admitted before"), false, known)?;
-            self.platforms.push(PlatformBooks { name: name.to_owned(), ..Default::default() });
+            self.platforms
+                .push(platform, PlatformBooks { name: name.to_owned(), ..Default::default() });
         }
         let books = self.platform(platform)?;
         same("name of the platform", books.name.as_str(), name)?;
@@ -227,7 +226,7 @@ impl Persons {
         else {
             return Ok(());
         };
-        same("number of a new voucher", self.vouchers.len() as u64 + 1, voucher)?;
+        follows("number of a new voucher", self.vouchers.last_number(), voucher)?;
         let of = self.platform_of(account)?;
         same(label!("platform of account {account}"), of, platform)?;
         let books = self.platform(platform)?;
@@ -249,39 +248,54 @@ impl Persons {
         let issued_at_ms = event.ledger_time_ms;
         same("whether the voucher expires after it is issued", true, expires_at_ms > issued_at_ms)?;
         let mark = VoucherState::Issued;
-        self.vouchers.push(VoucherBooks {
-            account,
-            platform,
-            bank,
-            grams,
-            issued_at_ms,
-            expires_at_ms,
-            mark,
-            closed_at_ms: 0,
-        });
+        self.vouchers.push(
+            voucher,
+            VoucherBooks {
+                account,
+                platform,
+                bank,
+                grams,
+                issued_at_ms,
+                expires_at_ms,
+                mark,
+                closed_at_ms: 0,
+            },
+        );
         Ok(())
     }
 
     fn platform(&mut self, platform: u64) -> CheckResult<&mut PlatformBooks> {
-        let known = text!("a number from 1 to {}", self.platforms.len());
-        let place = platform.checked_sub(1).and_then(|place| usize::try_from(place).ok());
-        let books = place.and_then(|place| self.platforms.get_mut(place));
+        let known = text!("a number from 1 to {}", self.platforms.last_number());
+        let books = self.platforms.find_mut(platform);
         books.ok_or_else(|| Violation::new("platform", known, platform))
     }
 
     fn open_voucher(&mut self, voucher: u64) -> CheckResult<&mut VoucherBooks> {
-        let place = voucher.checked_sub(1).and_then(|place| usize::try_from(place).ok());
-        let books = place.and_then(|place| self.vouchers.get_mut(place));
+        let books = self.vouchers.find_mut(voucher);
         let open = books.filter(|books| books.mark == VoucherState::Issued);
         open.ok_or_else(|| {
             Violation::new("voucher", "a voucher that is neither redeemed nor expired", voucher)
         })
     }
 
+    fn last_account(&self) -> u64 {
+        self.opened.last().map_or(0, |opened| opened.last)
+    }
+
+    /// Returns the number of the personal account that follows an account, or 0.
+    fn account_after(&self, account: u64) -> u64 {
+        let later = self.opened.partition_point(|opened| opened.last <= account);
+        self.opened.get(later).map_or(0, |opened| opened.first).max(account + 1)
+    }
+
+    pub(crate) fn voucher_count(&self) -> u64 {
+        self.vouchers.len() as u64
+    }
+
     fn opening_of(&self, account: u64) -> CheckResult<&Opened> {
         let place = self.opened.partition_point(|opened| opened.last < account);
         let found = self.opened.get(place).filter(|opened| opened.first <= account);
-        let known = || text!("a number from 1 to {}", self.accounts);
+        let known = || text!("a number from 1 to {}", self.last_account());
         found.ok_or_else(|| Violation::new("personal account", known(), account))
     }
 
@@ -301,9 +315,9 @@ impl Persons {
     /// Compares the node's complete list of platforms with the books.
     pub(crate) fn compare_platforms(&self, found: &[wire::Platform]) -> CheckResult {
         same("number of platforms on the node", self.platforms.len(), found.len())?;
-        for ((id, books), platform) in (1_u32..).zip(&self.platforms).zip(found) {
+        for ((id, books), platform) in self.platforms.with_numbers().zip(found) {
             let what = |of: &str| text!("{of} of platform {id}");
-            same(what("number"), id, platform.platform_id)?;
+            same(what("number"), id, platform.platform_id.into())?;
             same(what("name"), &books.name, &platform.platform)?;
             same(what("quota"), books.quota_grams, platform.quota_grams)?;
             same(what("total credited in grams"), books.credited_grams, platform.credited_grams)?;
@@ -318,8 +332,8 @@ impl Persons {
         Ok(())
     }
 
-    /// Compares the next page of a node's vouchers with the books. `compared` is the number of
-    /// vouchers on earlier pages. Returns that number plus the vouchers on this page.
+    /// Compares the next page of a node's vouchers with the books. `compared` is the number of the
+    /// last voucher on earlier pages. Returns the number of the last voucher on this page.
     pub(crate) fn compare_vouchers(
         &self,
         compared: u64,
@@ -327,12 +341,9 @@ impl Persons {
     ) -> CheckResult<u64> {
         let mut id = compared;
         for voucher in found {
-            id += 1;
+            id = self.vouchers.number_after(id);
             same("next voucher on the node", id, voucher.voucher_id.into())?;
-            let books = usize::try_from(compared)
-                .ok()
-                .and_then(|_| self.vouchers.get(usize::try_from(id - 1).unwrap_or(usize::MAX)));
-            let Some(books) = books else {
+            let Some(books) = self.vouchers.find(id) else {
                 return Err(Violation::new(
                     "number of vouchers on the node",
                     self.vouchers.len(),
@@ -358,7 +369,11 @@ impl Persons {
 
     /// Checks, after the last page, that no voucher is missing.
     pub(crate) fn all_vouchers(&self, compared: u64) -> CheckResult {
-        same("number of vouchers on the node", self.vouchers.len() as u64, compared)
+        same(
+            "number of vouchers on the node",
+            self.vouchers.len(),
+            self.vouchers.count_through(compared),
+        )
     }
 }
 
@@ -366,6 +381,7 @@ impl Persons {
 #[derive(Clone, Debug)]
 pub(crate) struct PersonsCompared {
     pub(crate) accounts: u64,
+    pub(crate) last_account: u64,
     /// Total balance in grams, by platform.
     held: Vec<i128>,
     owners: Sha256,
@@ -374,7 +390,7 @@ pub(crate) struct PersonsCompared {
 impl PersonsCompared {
     pub(crate) fn new(persons: &Persons) -> Self {
         let held = vec![0; persons.platform_count()];
-        Self { accounts: 0, held, owners: Sha256::new() }
+        Self { accounts: 0, last_account: 0, held, owners: Sha256::new() }
     }
 
     /// Compares the next account, and checks that its owner is the person for whom it was opened.
@@ -384,8 +400,8 @@ impl PersonsCompared {
         found: &wire::InclusiveAccount,
     ) -> CheckResult {
         let id = u64::from(found.inclusive_account_id);
-        same("next personal account on the node", self.accounts + 1, id)?;
-        self.accounts = id;
+        same("next personal account on the node", persons.account_after(self.last_account), id)?;
+        (self.accounts, self.last_account) = (self.accounts + 1, id);
         let opened = persons.opening_of(id)?;
         let what = label!("platform of personal account {id}");
         same(what, opened.platform, found.platform_id.into())?;
@@ -397,7 +413,7 @@ impl PersonsCompared {
                 grams,
             ));
         }
-        let place = usize::try_from(opened.platform - 1).unwrap_or(usize::MAX);
+        let place = persons.platforms.index_of(opened.platform).unwrap_or(usize::MAX);
         self.held.resize(self.held.len().max(persons.platform_count()), 0);
         if let Some(held) = self.held.get_mut(place) {
             *held += i128::from(grams);

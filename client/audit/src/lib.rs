@@ -32,6 +32,7 @@ mod journal;
 mod lists;
 mod live;
 mod lock;
+mod numbering;
 mod parameters;
 mod pledge;
 mod postings;

@@ -110,7 +110,7 @@ impl Row for Allocation {
     }
     /// Only some entrusted surrenders add an allocation, so the events cannot be counted by kind.
     fn count(auditor: &Auditor) -> u64 {
-        auditor.compliance.allocation_count()
+        auditor.lists.allocations.0.len() as u64
     }
 }
 
@@ -223,9 +223,9 @@ impl Lists {
 
 impl Auditor {
     /// Compares the next page of a node's list with the rebuilt rows, and returns the number of
-    /// rows compared so far.
+    /// its last row.
     ///
-    /// `compared` is the number of rows on earlier pages. If `is_last` is set, the page must end
+    /// `compared` is the number of the last earlier row. If `is_last` is set, the page must end
     /// with the last rebuilt row.
     pub(crate) fn compare_rows<T: Row>(
         &self,
@@ -233,11 +233,11 @@ impl Auditor {
         found: &[T],
         is_last: bool,
     ) -> CheckResult<u64> {
-        let made = T::count(self);
+        let (made, rows) = (T::count(self), T::rows(&self.lists));
         for mut found in found.iter().cloned() {
-            compared += 1;
+            compared = rows.0.range(compared + 1..).next().map_or(compared + 1, |(next, _)| *next);
             found.take_derived_fields(self)?;
-            match T::rows(&self.lists).get(compared) {
+            match rows.get(compared) {
                 Some(row) if *row == found => {}
                 Some(row) => {
                     return Err(Violation::new(T::LIST, format!("{row:?}"), format!("{found:?}")));
@@ -248,7 +248,7 @@ impl Auditor {
             }
         }
         if is_last {
-            same(T::LIST, made, compared)?;
+            same(T::LIST, made, rows.0.range(..=compared).count() as u64)?;
         }
         Ok(compared)
     }

@@ -221,7 +221,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         let mut compared = Comparison::default();
         loop {
             let request = ListAccountsRequest {
-                after_account_id: compared.accounts,
+                after_account_id: compared.last_account,
                 page_size: PAGE_SIZE,
                 consistency,
             };
@@ -320,7 +320,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
             compared = self.check(self.auditor.compare_pledges(compared, &page.pledges))?;
             if page.next_after_pledge_id == 0 || page.pledges.is_empty() {
                 self.check(self.auditor.all_pledges(compared))?;
-                return Ok(compared);
+                return Ok(self.auditor.pledges.all.len() as u64);
             }
         }
     }
@@ -363,7 +363,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
             compared = self.check(self.auditor.repos.compare(compared, &page.repos))?;
             if page.next_after_repo_id == 0 || page.repos.is_empty() {
                 self.check(self.auditor.repos.all(compared))?;
-                return Ok(compared);
+                return Ok(self.auditor.repos.count());
             }
         }
     }
@@ -389,7 +389,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
             compared = self.check(persons.compare_vouchers(compared, &page.vouchers))?;
             if page.next_after_voucher_id == 0 || page.vouchers.is_empty() {
                 self.check(self.auditor.persons.all_vouchers(compared))?;
-                return Ok((found.platforms.len() as u64, compared));
+                return Ok((found.platforms.len() as u64, self.auditor.persons.voucher_count()));
             }
         }
     }
@@ -403,7 +403,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
             let mut first = None;
             loop {
                 let request = ListInclusiveAccountsRequest {
-                    after_inclusive_account_id: u32::try_from(compared.accounts)
+                    after_inclusive_account_id: u32::try_from(compared.last_account)
                         .unwrap_or(u32::MAX),
                     page_size: PERSONS_PER_PAGE,
                     consistency: self.consistency,

@@ -16,6 +16,7 @@ use crate::journal::event::{Event, EventKind, topic_events};
 use crate::journal::posting::Posting;
 use crate::journal::terms::LockParties;
 use crate::lists::Rows;
+use crate::numbering::follows;
 use crate::postings::check_net_postings;
 use crate::state::stored_books::kept;
 
@@ -58,7 +59,7 @@ impl Locks {
         match event.what {
             EventKind::LockOffered { parties, instrument, tonnes, .. } => {
                 let LockParties { lock, holder, house } = parties;
-                same("number of a new lock", self.offered + 1, lock)?;
+                follows("number of a new lock", self.offered, lock)?;
                 by_firm(event, holder)?;
                 books.must_be_of_kind(house, HolderKind::Institution)?;
                 books.must_not_be_frozen(holder)?;

@@ -28,6 +28,7 @@ use super::journal::terms::{OtherTonnes, PledgeParties, PledgeTerms};
 use super::journal::trade::TradeLine;
 use super::state::stored_books::{kept, kept_variants};
 use crate::finding::label;
+use crate::numbering::Numbered;
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -83,10 +84,10 @@ kept!(
     activated_at_ms
 );
 
-/// All pledges. Pledge `n` is at index `n - 1` of `all`.
+/// All pledges.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pledges {
-    pub(crate) all: Vec<Pledge>,
+    pub(crate) all: Numbered<Pledge>,
     /// The numbers of each pledgor's pledges.
     pub(crate) by_pledgor: BTreeMap<u64, Vec<u64>>,
     /// The pledged quantity by account and instrument. It includes offered collateral and security
@@ -193,14 +194,13 @@ pub(crate) fn must_post(event: &Event, expected: &[Posting]) -> CheckResult {
 
 impl Pledges {
     pub(crate) fn get(&self, pledge: u64) -> CheckResult<&Pledge> {
-        let place = pledge.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let known = || Violation::new("pledge", "an existing pledge", pledge);
-        place.and_then(|place| self.all.get(place)).ok_or_else(known)
+        self.all.find(pledge).ok_or_else(known)
     }
 
     pub(crate) fn get_mut(&mut self, pledge: u64) -> CheckResult<&mut Pledge> {
         self.get(pledge)?;
-        let place = usize::try_from(pledge - 1).unwrap_or(usize::MAX);
+        let place = self.all.index_of(pledge).unwrap_or(usize::MAX);
         Ok(&mut self.all[place])
     }
 

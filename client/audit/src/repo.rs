@@ -11,6 +11,7 @@ use super::journal::code::{
 use super::journal::event::{Event, EventKind, topic_events};
 use super::journal::posting::Posting;
 use crate::finding::label;
+use crate::numbering::{Numbered, follows};
 use registry_core::amount::format_fen;
 
 topic_events! {
@@ -72,9 +73,9 @@ super::journal::bytes::wire_struct!(RepoTerms:
     seller, buyer, seller_bank, buyer_bank, instrument, tonnes, opening_price_fen,
     return_price_fen, return_date, grace_ms);
 
-/// All repos. Repo 1 is at index 0.
+/// All repos.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Repos(Vec<RepoBooks>);
+pub(crate) struct Repos(Numbered<RepoBooks>);
 
 impl Wire for Repos {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
@@ -161,19 +162,22 @@ impl Repos {
         let now = event.ledger_time_ms;
         match &event.what {
             EventKind::RepoProposed { repo, terms, expires_at_ms } => {
-                same("number of a new repo", self.0.len() as u64 + 1, *repo)?;
+                follows("number of a new repo", self.0.last_number(), *repo)?;
                 check_terms(terms, now)?;
                 by_firm(principal, &[terms.seller])?;
                 same("whether the offer expires after it is made", true, *expires_at_ms > now)?;
-                self.0.push(RepoBooks {
-                    terms: *terms,
-                    mark: RepoState::Proposed,
-                    proposed_at_ms: now,
-                    expires_at_ms: *expires_at_ms,
-                    opened_at_ms: 0,
-                    shortage: None,
-                    closed_at_ms: 0,
-                });
+                self.0.push(
+                    *repo,
+                    RepoBooks {
+                        terms: *terms,
+                        mark: RepoState::Proposed,
+                        proposed_at_ms: now,
+                        expires_at_ms: *expires_at_ms,
+                        opened_at_ms: 0,
+                        shortage: None,
+                        closed_at_ms: 0,
+                    },
+                );
                 Ok(())
             }
             EventKind::RepoOpened { repo, seller, buyer } => {
@@ -265,7 +269,7 @@ impl Repos {
     }
 
     pub(crate) fn terms(&self, repo: u64) -> Option<&RepoTerms> {
-        Some(&self.0.get(usize::try_from(repo.checked_sub(1)?).ok()?)?.terms)
+        Some(&self.0.find(repo)?.terms)
     }
 
     /// Returns the tonnes that `buyer` bought under repos and had not returned by the end of the
@@ -305,8 +309,7 @@ impl Repos {
         mark: RepoState,
         parties: (u64, u64),
     ) -> CheckResult<&mut RepoBooks> {
-        let place = repo.checked_sub(1).and_then(|place| usize::try_from(place).ok());
-        let books = place.and_then(|place| self.0.get_mut(place));
+        let books = self.0.find_mut(repo);
         let books = books.ok_or_else(|| Violation::new("repo", "an existing repo", repo))?;
         same(label!("state of repo {repo}"), mark, books.mark)?;
         let of = (books.terms.seller, books.terms.buyer);
@@ -314,15 +317,14 @@ impl Repos {
         Ok(books)
     }
 
-    /// Compares the next page of a node's repos with the books. `compared` is the number of repos
-    /// on earlier pages. Returns that number plus the repos on this page.
+    /// Compares the next page of a node's repos with the books. `compared` is the number of the
+    /// last repo on earlier pages. Returns the number of the last repo on this page.
     pub(crate) fn compare(&self, compared: u64, found: &[wire::Repo]) -> CheckResult<u64> {
         let mut id = compared;
         for repo in found {
-            id += 1;
+            id = self.0.number_after(id);
             same("next repo on the node", id, repo.repo_id)?;
-            let place = usize::try_from(id - 1).unwrap_or(usize::MAX);
-            let Some(books) = self.0.get(place) else {
+            let Some(books) = self.0.find(id) else {
                 return Err(Violation::new("number of repos on the node", self.0.len(), id));
             };
             let (expected, found) = (format!("{:?}", books.listed(id)), format!("{repo:?}"));
@@ -333,7 +335,11 @@ impl Repos {
 
     /// Checks, after the last page, that no repo is missing.
     pub(crate) fn all(&self, compared: u64) -> CheckResult {
-        same("number of repos on the node", self.0.len() as u64, compared)
+        same("number of repos on the node", self.0.len(), self.0.count_through(compared))
+    }
+
+    pub(crate) fn count(&self) -> u64 {
+        self.0.len() as u64
     }
 
     /// Returns the terms of the repos whose return leg is still to come.

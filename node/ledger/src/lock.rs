@@ -8,6 +8,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use crate::claims::{Claim, ClaimCheck, Claimant};
+use crate::cluster::Series;
 use crate::collections::number_index::NumberIndex;
 use crate::compliance::{less_of, more_of};
 use crate::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
@@ -200,6 +201,10 @@ impl Claimant for LockTables {
 }
 
 impl Ledger {
+    pub(crate) fn last_lock_number(&self) -> u64 {
+        self.lock.locks.entries.numbers().last()
+    }
+
     pub(crate) fn execute_lock_command(
         &mut self,
         command: &LockCommand,
@@ -247,8 +252,7 @@ impl Ledger {
         }
         text::check_line(reference, "reference")?;
 
-        let (number, reference) =
-            (self.lock.locks.entries.count().saturating_add(1), reference.to_owned());
+        let (number, reference) = (self.next_number(Series::Lock), reference.to_owned());
         let postings = vec![
             less_of(account, instrument, Position::Registered, quantity),
             more_of(account, instrument, Position::PendingOut, quantity),
@@ -491,10 +495,10 @@ impl Table<record::Lock> for Locks {
     }
 
     fn load(&mut self, record::Lock(number): record::Lock, lock: Lock) -> Result<(), Problem> {
-        let last = self.entries.count();
-        if lock.number != number || last.checked_add(1) != Some(number) {
-            return Err(crate::diagnostic!("lock {} follows lock {last}", lock.number));
+        if lock.number != number {
+            return Err(crate::diagnostic!("is lock {}", lock.number));
         }
+        self.entries.numbers().check_next(number, "lock")?;
         self.put(record::Lock(number), lock);
         Ok(())
     }

@@ -13,6 +13,7 @@ use crate::journal::code::{CashPart, Instrument};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
 use crate::journal::trade::TradeLine;
+use crate::numbering::follows;
 use crate::state::stored_books::kept;
 use registry_core::amount::format_fen;
 
@@ -47,7 +48,7 @@ impl Dues {
     pub(crate) fn take(&mut self, event: &Event) -> CheckResult {
         match &event.what {
             EventKind::WithdrawalRequested { withdrawal } => {
-                same("number of a new withdrawal", self.asked + 1, *withdrawal)?;
+                follows("number of a new withdrawal", self.asked, *withdrawal)?;
                 self.asked = *withdrawal;
                 let money = money(event, CashPart::PendingOut)?;
                 self.withdrawals.insert(*withdrawal, Asked { money, at_ms: event.ledger_time_ms });

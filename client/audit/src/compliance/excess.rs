@@ -21,7 +21,7 @@ impl Compliance {
     /// Returns an approved surrender that uses no offset, with its index in `surrenders`.
     pub(super) fn approved_surrender(&self, number: u64) -> CheckResult<(usize, Application)> {
         let is_returnable = !self.declined.contains(&number) && !self.offsets.has_surrender(number);
-        let place = usize::try_from(number.wrapping_sub(1)).unwrap_or(usize::MAX);
+        let place = self.surrenders.index_of(number).unwrap_or(usize::MAX);
         let found =
             self.surrenders.get(place).filter(|it| is_returnable && it.stage == Stage::Decided);
         let none = || {

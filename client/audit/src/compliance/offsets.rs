@@ -18,6 +18,7 @@ use crate::holder::Holders;
 use crate::journal::code::{Date, HolderKind, InstructionKind, Instrument, OffsetRefusal};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::terms::OffsetItem;
+use crate::numbering::follows;
 use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
@@ -172,7 +173,8 @@ impl Compliance {
         item: &OffsetItem,
         refusal: Option<OffsetRefusal>,
     ) -> CheckResult {
-        same("number of a new offset", self.offsets.items.len() as u64 + 1, number)?;
+        let last = self.offsets.items.last_key_value().map_or(0, |(last, _)| *last);
+        follows("number of a new offset", last, number)?;
         between("quantity of the frozen reductions, in tonnes", (1, i64::MAX), item.tonnes)?;
         if !self.offsets.references.insert(item.reference.clone()) {
             return Err(Violation::new(

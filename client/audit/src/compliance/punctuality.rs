@@ -39,8 +39,10 @@ impl Compliance {
             let due = if has_grace { deadline.max(parameters.end_of_grace(day)) } else { deadline };
             demands.push((due, least));
         }
-        let own =
-            (1..).zip(&self.surrenders).filter(|(_, it)| (it.account, it.year) == (account, year));
+        let own = self
+            .surrenders
+            .with_numbers()
+            .filter(|(_, it)| (it.account, it.year) == (account, year));
         let mut spans = Vec::new();
         for (number, _) in own {
             let is_excused = self.refused_help.contains(&number);

@@ -21,7 +21,7 @@ impl Compliance {
     }
 
     pub(crate) fn has_surrender(&self, number: u64) -> bool {
-        (1..=self.surrenders.len() as u64).contains(&number)
+        self.surrenders.find(number).is_some()
     }
 
     /// Returns whether the account is the firm or the helper of an undecided surrender.
@@ -59,7 +59,7 @@ impl Compliance {
         let Some((owed, deadline)) = self.owed.get(&(year, account)).zip(deadline) else {
             return false;
         };
-        let in_time = (1..).zip(&self.surrenders).filter(|(number, one)| {
+        let in_time = self.surrenders.with_numbers().filter(|(number, one)| {
             (one.account, one.year) == (account, year)
                 && one.stage != Stage::Asked
                 && !self.declined.contains(number)

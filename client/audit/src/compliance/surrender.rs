@@ -11,6 +11,7 @@ use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::code::{Instrument, PositionPart};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
+use crate::numbering::follows;
 use crate::parameters::share_rounded_down;
 use crate::settlement::day::State;
 use crate::state::stored_books::{kept, kept_variants};
@@ -144,15 +145,15 @@ impl Compliance {
 
     /// Records a new surrender. All kinds of surrender share one sequence of numbers.
     pub(super) fn add_surrender(&mut self, number: u64, new: Application) -> CheckResult {
-        same("number of a new surrender", self.surrenders.len() as u64 + 1, number)?;
+        follows("number of a new surrender", self.surrenders.last_number(), number)?;
         let what = label!("province of account {}", new.account);
         same(what, self.province_of(new.account)?, new.province)?;
-        self.surrenders.push(new);
+        self.surrenders.push(number, new);
         Ok(())
     }
 
     pub(super) fn application(&self, number: u64) -> Option<&Application> {
-        self.surrenders.get(usize::try_from(number.checked_sub(1)?).ok()?)
+        self.surrenders.find(number)
     }
 
     /// Checks that the province which received an application decides it, either directly or with a
@@ -175,8 +176,7 @@ impl Compliance {
         from: Stage,
         to: Stage,
     ) -> CheckResult<Application> {
-        let place = number.checked_sub(1).and_then(|place| usize::try_from(place).ok());
-        let found = place.and_then(|place| self.surrenders.get_mut(place));
+        let found = self.surrenders.find_mut(number);
         let Some(asked) = found.filter(|asked| asked.stage == from) else {
             let expected = match from {
                 Stage::Asked => "a surrender that awaits the other holder's response",

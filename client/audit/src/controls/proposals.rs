@@ -9,6 +9,7 @@ use super::awaited::Awaited;
 use super::bank_orders::check_staff;
 use crate::finding::{CheckResult, Violation, label, same};
 use crate::journal::event::{Event, EventKind};
+use crate::numbering::follows;
 
 /// The open proposals, each with its maker and its expiry time.
 #[derive(Clone, Debug, Default)]
@@ -134,7 +135,7 @@ impl Proposals {
     pub(crate) fn take(&mut self, event: &Event) -> CheckResult {
         match &event.what {
             EventKind::Proposed { proposal, expires_at_ms, content_sha256 } => {
-                same("number of a new proposal", self.made + 1, *proposal)?;
+                follows("number of a new proposal", self.made, *proposal)?;
                 self.made = *proposal;
                 self.contents.insert(*proposal, *content_sha256);
                 self.open.insert(*proposal, (event.actor.clone(), *expires_at_ms));

@@ -21,7 +21,7 @@ impl Auditor {
         if let Some(day) = &mut self.day {
             day.limit_topups(now_ms);
         }
-        for pledge in &mut self.pledges.all {
+        for pledge in self.pledges.all.iter_mut() {
             let latest_ms = now_ms.saturating_add(pledge.terms.cure_period_ms);
             pledge.cure_deadline_ms = pledge.cure_deadline_ms.min(Some(latest_ms));
         }

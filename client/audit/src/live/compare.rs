@@ -21,6 +21,7 @@ const ACCOUNT_RECORD_FORMAT: u8 = 1;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Comparison {
     pub(crate) accounts: u64,
+    pub(crate) last_account: u64,
     pub(crate) holdings: u64,
     pub(crate) cash_balances: u64,
     /// Running hash of the import batch that is being compared.
@@ -36,9 +37,13 @@ impl Comparison {
     /// reached.
     pub(crate) fn account(&mut self, auditor: &Auditor, found: &Account) -> CheckResult {
         let id = found.account_id;
-        same("next account on the node", self.accounts + 1, id)?;
+        same(
+            "next account on the node",
+            auditor.books.accounts.number_after(self.last_account),
+            id,
+        )?;
         let audited = auditor.books.account(id)?;
-        self.accounts = id;
+        (self.accounts, self.last_account) = (self.accounts + 1, id);
         if let Some(holder) = &audited.holder {
             let kind = holder.kind.unwrap_or_else(|| kind_of(found));
             let expected = format!("{:?} {kind:?}", holder.called);

@@ -25,8 +25,8 @@ macro_rules! same_fields {
 }
 
 impl Auditor {
-    /// Compares the next page of a node's pledges with the books. `compared` is the number of
-    /// pledges on earlier pages. Returns that number plus the pledges on this page.
+    /// Compares the next page of a node's pledges with the books. `compared` is the number of the
+    /// last pledge on earlier pages. Returns the number of the last pledge on this page.
     pub(crate) fn compare_pledges(
         &self,
         compared: u64,
@@ -34,11 +34,10 @@ impl Auditor {
     ) -> CheckResult<u64> {
         let mut id = compared;
         for with_value in found {
-            id += 1;
+            id = self.pledges.all.number_after(id);
             let found = with_value.pledge.clone().unwrap_or_default();
             same("next pledge on the node", id, found.pledge_id)?;
-            let place = usize::try_from(id - 1).unwrap_or(usize::MAX);
-            let Some(pledge) = self.pledges.all.get(place) else {
+            let Some(pledge) = self.pledges.all.find(id) else {
                 return Err(Violation::new(
                     "number of pledges on the node",
                     self.pledges.all.len(),
@@ -60,7 +59,11 @@ impl Auditor {
 
     /// Checks, after the last page, that no pledge is missing.
     pub(crate) fn all_pledges(&self, compared: u64) -> CheckResult {
-        same("number of pledges on the node", self.pledges.all.len() as u64, compared)
+        same(
+            "number of pledges on the node",
+            self.pledges.all.len(),
+            self.pledges.all.count_through(compared),
+        )
     }
 
     /// Compares one page of a node's active freezes with the books. The page starts after the

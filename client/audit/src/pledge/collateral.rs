@@ -11,6 +11,7 @@ use crate::finding::{CheckResult, Violation, same};
 use crate::journal::code::{Date, Instrument, PositionPart, beijing_days};
 use crate::journal::event::{Event, EventKind};
 use crate::journal::terms::{OtherTonnes, PledgeParties};
+use crate::numbering::follows;
 
 /// First rules version in which a partial release after a default must leave cover for the claim.
 const COLLATERAL_COVERS_CLAIM: u32 = 16;
@@ -30,7 +31,7 @@ impl Pledges {
         else {
             return Ok(());
         };
-        same("number of a new pledge", self.all.len() as u64 + 1, *id)?;
+        follows("number of a new pledge", self.all.last_number(), *id)?;
         holds(
             "whether the pledgee is an admitted settlement bank",
             books.banks.contains_key(pledgee),
@@ -61,25 +62,28 @@ impl Pledges {
         check_offer_lifetime(event, *expires_at_ms)?;
         let way = (PositionPart::from(*from), PositionPart::Pledged);
         must_post(event, &moved(*pledgor, *instrument, way, *tonnes))?;
-        self.all.push(Pledge {
-            parties: PledgeParties { pledge: *id, pledgor: *pledgor, pledgee: *pledgee },
-            instrument: *instrument,
-            tonnes: *tonnes,
-            agreed_tonnes: *tonnes,
-            from: *from,
-            terms: terms.clone(),
-            stage: Stage::Proposed,
-            version: 1,
-            expires_at_ms: *expires_at_ms,
-            filing_reference: String::new(),
-            activated_log_index: 0,
-            activated_at_ms: None,
-            cure_deadline_ms: None,
-            stays: 0,
-            claim_fen: 0,
-            proceeds_fen: 0,
-            other: None,
-        });
+        self.all.push(
+            *id,
+            Pledge {
+                parties: PledgeParties { pledge: *id, pledgor: *pledgor, pledgee: *pledgee },
+                instrument: *instrument,
+                tonnes: *tonnes,
+                agreed_tonnes: *tonnes,
+                from: *from,
+                terms: terms.clone(),
+                stage: Stage::Proposed,
+                version: 1,
+                expires_at_ms: *expires_at_ms,
+                filing_reference: String::new(),
+                activated_log_index: 0,
+                activated_at_ms: None,
+                cure_deadline_ms: None,
+                stays: 0,
+                claim_fen: 0,
+                proceeds_fen: 0,
+                other: None,
+            },
+        );
         self.by_pledgor.entry(*pledgor).or_default().push(*id);
         self.hold(*pledgor, *instrument, *tonnes);
         Ok(())

@@ -85,8 +85,8 @@ impl Auditor {
                 let open = Undertaking { terms: terms.clone(), is_allocated: false };
                 self.pledges.undertakings.insert((account, event.number), open);
                 if self.cluster.rules_version() >= COMPLETE_REVERSALS {
-                    let count = self.compliance.allocation_count();
-                    self.controls.allowances.before_undertakings.insert(event.number, count);
+                    let last = self.compliance.last_allocation();
+                    self.controls.allowances.before_undertakings.insert(event.number, last);
                 }
             }
             EventKind::UndertakingPostponed { undertaking, account, .. } => {

@@ -27,7 +27,8 @@ impl Auditor {
         if self.day.as_ref().is_some_and(|day| day.state != State::Delivered) {
             let count = self.books.account_count();
             let step = count.div_ceil(SAMPLE_SIZE);
-            accounts.extend((1..=count).filter(|id| id % step == self.event_count() % step));
+            let ids = self.books.accounts().map(|(id, _)| id);
+            accounts.extend(ids.filter(|id| id % step == self.event_count() % step));
         }
         accounts
     }

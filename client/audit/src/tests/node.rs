@@ -188,7 +188,7 @@ pub(super) fn script(held: &Held) -> Script {
             let page: Vec<_> = behind.filter(wanted).take(7).cloned().collect();
             let last = page.last().map_or(0, |event| event.event);
             let next_after_event = if page.len() >= 6 { last } else { 0 };
-            wire::ListEventsReply { stamp, events: page, next_after_event }
+            wire::ListEventsReply { stamp, events: page, next_after_event, history: String::new() }
         }),
         get_journal: Box::new(move || journal.clone()),
         ..Script::default()

@@ -56,7 +56,12 @@ async fn a_thousand_events_with_a_trade_each_cost_two_round_trips() {
             of_events.fetch_add(1, Ordering::Relaxed);
             let last = EVENTS.min(request.after_event + u64::from(request.page_size));
             let events = (request.after_event + 1..=last).map(settled).collect();
-            wire::ListEventsReply { stamp, events, next_after_event: last % EVENTS }
+            wire::ListEventsReply {
+                stamp,
+                events,
+                next_after_event: last % EVENTS,
+                history: String::new(),
+            }
         }),
         list_trades: Box::new(move |request| {
             of_trades.fetch_add(1, Ordering::Relaxed);

@@ -23,7 +23,7 @@ impl Ledger {
             )
         })?;
         let pending_in: DenseSet = self.balances.pending_in.iter().map(|id| id.0).collect();
-        for (number, stored) in (1_u32..).zip(self.balances.accounts.iter()) {
+        for (number, stored) in self.balances.accounts.iter() {
             count(&mut report.accounts);
             // The index `pending_in` must list every account whose balances must be rewritten when
             // the next day opens. It may also list accounts that need no rewrite, for two reasons.

@@ -20,8 +20,7 @@ use smallvec::SmallVec;
 
 use self::cash::CashByBank;
 pub(crate) use self::tables::{BalancesTables, record};
-use crate::collections::segmented::Segmented;
-use crate::holder::account::place;
+use crate::collections::numbered::Numbered;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::{Marked, Opens};
@@ -139,13 +138,13 @@ impl Ledger {
     }
 
     pub(crate) fn balances_at(&self, id: AccountId) -> Option<BalancesView<'_>> {
-        Some(self.balances.accounts.get(place(id)?)?.on(self.days_opened()))
+        Some(self.balances.accounts.get(id.0)?.on(self.days_opened()))
     }
 
     /// Iterates over the number and balances of every account.
     pub(crate) fn all_balances(&self) -> impl Iterator<Item = (u32, BalancesView<'_>)> {
         let days = self.days_opened();
-        (1_u32..).zip(self.balances.accounts.iter().map(move |balances| balances.on(days)))
+        self.balances.accounts.iter().map(move |(number, balances)| (number, balances.on(days)))
     }
 
     /// Prefetches the balances of `accounts` into the CPU cache.
@@ -153,7 +152,7 @@ impl Ledger {
     /// Pass dozens of accounts per call. Most of the delay is address translation, and the CPU
     /// translates many addresses in about the time that it needs for one.
     pub(crate) fn read_ahead(&self, accounts: impl Iterator<Item = AccountId> + Clone) {
-        let all = accounts.filter_map(|id| self.balances.accounts.get(place(id)?));
+        let all = accounts.filter_map(|id| self.balances.accounts.get(id.0));
         all.clone().for_each(|balances| prefetch_index(std::slice::from_ref(balances), 0));
         all.for_each(|balances| prefetch_index(balances.summed.as_slice(), 0));
     }
@@ -164,11 +163,11 @@ impl Ledger {
     pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {
         let (days, says_day) =
             (self.days_opened(), !self.replays(OldRule::OpeningRewritesBalances));
-        if place(id).is_none_or(|at| at >= self.balances.accounts.len()) {
+        if self.balances.accounts.numbers().index_of(id.0.into()).is_none() {
             self.report_missing(id);
         }
         let marked = self.mark(record::Balances(id));
-        let balances = self.balances.accounts.open(&marked).get_mut(place(id)?)?;
+        let balances = self.balances.accounts.open(&marked).get_mut(id.0)?;
         if balances.on(days).is_released {
             balances.release();
         }
@@ -188,7 +187,7 @@ impl Ledger {
     /// opens.
     pub(crate) fn release_pending_in(&mut self) {
         for id in std::mem::take(&mut *self.balances.pending_in) {
-            let stored = place(id).and_then(|at| self.balances.accounts.get(at));
+            let stored = self.balances.accounts.get(id.0);
             if stored.is_some_and(Balances::needs_release_on_opening)
                 && let Some(balances) = self.balances_mut(id)
             {
@@ -206,10 +205,11 @@ impl Ledger {
     /// Appends the balances of a new account.
     pub(crate) fn push_balances(
         &mut self,
-        marked: &Marked<impl Opens<Segmented<Balances>>>,
+        marked: &Marked<impl Opens<Numbered<Balances>>>,
+        id: AccountId,
         balances: Balances,
     ) {
-        self.balances.accounts.open(marked).push(balances);
+        self.balances.accounts.open(marked).push(id.0, balances);
     }
 
     /// Returns the total holdings of all accounts in an instrument, as of the last seal.

@@ -5,7 +5,6 @@
 
 use super::{Balances, record};
 use crate::encoding::codec::{Problem, Reader, Writer};
-use crate::holder::account::place;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::{Marked, Record, TYPICAL_RECORD_BYTES};
@@ -18,7 +17,7 @@ const FORMAT_WITH_DAY: u8 = 3;
 
 impl Record for record::Balances {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-        let balances = ledger.balances.accounts.get(place(self.0)?)?;
+        let balances = ledger.balances.accounts.get(self.0.0)?;
         if balances.changed_on > 0 && balances.has_pending_in() {
             writer.u8(FORMAT_WITH_DAY);
             writer.short_count(usize::try_from(balances.changed_on).unwrap_or(usize::MAX));
@@ -40,14 +39,14 @@ impl Record for record::Balances {
 
     fn load(self, ledger: &mut Ledger, value: &[u8], hash: &[u8; 32]) -> Result<(), Problem> {
         let all = ledger.balances.accounts.open(&Marked::NOTHING);
-        let balances = place(self.0).and_then(|at| all.get_mut(at));
+        let balances = all.get_mut(self.0.0);
         let balances = balances.ok_or("its account is missing")?;
         *balances = Balances { summed: *hash, ..read(value)? };
         Ok(())
     }
 
     fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
-        (1..=ledger.account_count()).map(|number| Self(AccountId(number)))
+        ledger.account_ids_after(0).map(Self)
     }
 
     fn expected_bytes(self, _: &Ledger) -> usize {
@@ -127,7 +126,7 @@ impl Ledger {
     /// totals. The hash is all zeros if the balances have already changed since the last seal.
     pub(crate) fn take_balances_hash(&mut self, id: AccountId) -> Option<[u8; 32]> {
         let days = self.days_opened();
-        let balances = self.balances.accounts.open(&Marked::NOTHING).get_mut(place(id)?)?;
+        let balances = self.balances.accounts.open(&Marked::NOTHING).get_mut(id.0)?;
         let old = std::mem::take(&mut balances.summed);
         if old != [0; 32] {
             self.balances.totals.subtract(balances.on(days));
@@ -145,7 +144,7 @@ impl Ledger {
     ) -> bool {
         let days = self.days_opened();
         let all = self.balances.accounts.open(&Marked::NOTHING);
-        let Some(balances) = place(id).and_then(|at| all.get_mut(at)) else { return false };
+        let Some(balances) = all.get_mut(id.0) else { return false };
         balances.summed = hash;
         self.balances.totals.add(balances.on(days));
         let before = std::mem::replace(&mut balances.changes_round, round.unwrap_or_default());
@@ -155,7 +154,7 @@ impl Ledger {
     /// Rebuilds the totals and the list of accounts with pending purchases, after loading.
     pub(crate) fn rebuild_balance_indexes(&mut self) {
         let days = self.days_opened();
-        for (number, balances) in (1..).zip(self.balances.accounts.iter()) {
+        for (number, balances) in self.balances.accounts.iter() {
             #[cfg(feature = "planted")]
             if crate::planted::is(crate::planted::Bug::TotalsForgotten) {
                 self.balances.totals.subtract(balances.on(days));

@@ -2,7 +2,7 @@
 
 use super::Balances;
 use crate::claims::{ClaimCheck, Claimant};
-use crate::collections::segmented::Segmented;
+use crate::collections::numbered::Numbered;
 use crate::collections::shared::{Share as _, Shared};
 use crate::query::totals::PositionTotals;
 use crate::records::{Marked, Opens, Recorded, tables};
@@ -15,9 +15,9 @@ tables! {
     Balances(account: AccountId), by hand;
 
     + {
-        /// The accounts' balances, indexed like `accounts`. They are stored separately, because every
+        /// The accounts' balances. They are stored separately from the holders, because every
         /// trade reads and writes them.
-        accounts: Recorded<Segmented<Balances>>,
+        accounts: Recorded<Numbered<Balances>>,
         /// Index of the accounts whose balances must be rewritten when the next day opens. It may
         /// contain duplicates.
         pending_in: Shared<Vec<AccountId>>,
@@ -31,7 +31,7 @@ impl Claimant for BalancesTables {
 }
 
 // A trade updates two entries in place, and each entry caches its hash.
-impl Opens<Segmented<Balances>> for record::Balances {}
+impl Opens<Numbered<Balances>> for record::Balances {}
 
 impl BalancesTables {
     /// Lets a fork that changes a few balances copy only their segments.

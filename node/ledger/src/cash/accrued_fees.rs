@@ -131,7 +131,7 @@ impl Ledger {
     /// Checks every accrued fee against the trades.
     pub(crate) fn check_accrued_fees(&self) -> Result<(), BrokenInvariant> {
         let Some(last) = *self.cash.fees_accrued else { return Ok(()) };
-        for account in (1..=self.account_count()).map(AccountId) {
+        for account in self.account_ids_after(0) {
             let charged = self.cash.fees_charged.get(&account).copied();
             let (accrued, summed) =
                 (self.accrued_fee(account), self.summed_fees(account, charged, last));

@@ -63,7 +63,7 @@ impl Ledger {
     /// Also checks that every debt to the reserve belongs to a known account and bank.
     pub(crate) fn check_withdrawals(&self) -> Result<(), BrokenInvariant> {
         let mut asked: BTreeMap<_, i128> = BTreeMap::new();
-        let last = self.withdrawals_requested();
+        let last = self.last_withdrawal();
         for withdrawal in self.cash.withdrawals.iter() {
             let number = withdrawal.number;
             ensure((1..=last).contains(&number) && withdrawal.amount.0 > 0, || {

@@ -7,6 +7,7 @@ use super::{
     CashEvent, ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting,
     into_control_account, messages, minus, plus, record,
 };
+use crate::cluster::Series;
 use crate::collections::number_index::NumberIndex;
 use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, FreezeEvent};
@@ -117,8 +118,9 @@ impl Ledger {
         self.cash.withdrawals.after(filter, after, limit)
     }
 
-    /// Returns the number of withdrawals ever requested, which is also the last number assigned.
-    pub(crate) fn withdrawals_requested(&self) -> u64 {
+    /// Returns the last withdrawal's number. Each bank stores how many numbers its withdrawals have
+    /// used up, including any skipped numbers before them.
+    pub(crate) fn last_withdrawal(&self) -> u64 {
         // Cannot overflow: each withdrawal needed a command in the log.
         self.cash.banks.iter().fold(0, |sum, (_, bank)| sum.saturating_add(bank.own.withdrawals))
     }
@@ -139,10 +141,10 @@ impl Ledger {
                 messages::too_many_withdrawals(account.0, open, OPEN_WITHDRAWALS_LIMIT),
             ));
         }
-        let asked = self.known_bank(bank, "bank_id")?.own.withdrawals.checked_add(1);
+        let number = self.next_number(Series::Withdrawal);
+        let used_up = number.saturating_sub(self.last_withdrawal());
+        let asked = self.known_bank(bank, "bank_id")?.own.withdrawals.checked_add(used_up);
         let asked = asked.ok_or_else(|| overflow("bank_id"))?;
-        let number =
-            self.withdrawals_requested().checked_add(1).ok_or_else(|| overflow("bank_id"))?;
         let after = CashBalance {
             available: minus(before.available, amount)?,
             pending_out: plus(before.pending_out, amount)?,
@@ -263,7 +265,7 @@ impl Ledger {
 
     pub(crate) fn is_withdrawal_closed(&self, number: u64) -> bool {
         self.cash.withdrawals.get(record::Withdrawal(number)).is_none()
-            && (1..=self.withdrawals_requested()).contains(&number)
+            && self.is_assigned(Series::Withdrawal, number)
     }
 
     /// Opens a withdrawal again, whose money a reversal has just returned to `pending_out`.

@@ -10,6 +10,7 @@ mod events;
 mod genesis;
 pub(crate) mod messages;
 mod notes;
+mod numbering;
 mod records;
 mod recovery;
 mod restoration;
@@ -19,6 +20,7 @@ mod topology;
 mod voters;
 
 pub use self::events::ClusterEvent;
+pub(crate) use self::numbering::Series;
 pub(crate) use self::tables::{ClusterTables, record};
 
 pub use command::{ClusterCommand, NodeDescription, Recovery};

@@ -100,6 +100,12 @@ impl Ledger {
         if matches!(command, ClusterCommand::RecordRecovery(of) if of.with_possible_loss) {
             self.void_policies();
         }
+        if let ClusterCommand::RecordRecovery(recovery) = command
+            && (recovery.with_override || recovery.with_possible_loss)
+            && !self.replays(OldRule::FailoversReuseNumbers)
+        {
+            self.skip_numbers(&after);
+        }
         if after.rules_version != self.rules_version() {
             self.keep_delays_under(after.rules_version);
         }

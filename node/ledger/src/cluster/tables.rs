@@ -1,5 +1,6 @@
 //! The state of the topic `cluster`, and the records that store it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Restoration, Topology};
@@ -16,6 +17,8 @@ tables! {
     Topology(), by hand;
     /// The origin of the registry, if it was restored from a backup.
     Restoration() in restoration: Option<Restoration>;
+    /// The last number that a failover has skipped, by series and last number before the gap.
+    SkippedNumbers(series: u32, after: u64) in skipped: BTreeMap<(u32, u64), u64>;
 
     + {
         genesis: Recorded<Option<Genesis>>,

@@ -3,6 +3,7 @@
 pub(crate) mod dense_set;
 pub(crate) mod digest;
 pub(crate) mod number_index;
+pub(crate) mod numbered;
 pub(crate) mod segmented;
 pub(crate) mod sha256;
 pub(crate) mod shared;

@@ -4,6 +4,7 @@ use super::{
     Allocation, AllocationKind, ComplianceEvent, ComplianceReceipt, ProvinceCode, QUANTITY,
     into_control_account, less_of, messages, minus, more_of, plus, record,
 };
+use crate::cluster::Series;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -50,7 +51,7 @@ impl Ledger {
             more_of(account, instrument, Position::Registered, quantity),
         ];
         let allocation = self.note_allocation(Allocation {
-            number: self.compliance.books.allocations.next(),
+            number: self.next_number(Series::Allocation),
             province,
             account,
             instrument,
@@ -116,7 +117,7 @@ impl Ledger {
             into_control_account(instrument, GoodsControl::Recalled, quantity),
         ];
         let allocation = self.note_allocation(Allocation {
-            number: self.compliance.books.allocations.next(),
+            number: self.next_number(Series::Allocation),
             province,
             account,
             instrument,

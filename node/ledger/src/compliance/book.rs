@@ -111,14 +111,9 @@ impl<T> Default for Book<T> {
 }
 
 impl<T: Entry + Evictable> Book<T> {
-    /// Returns the number of the last entry, which equals the count of entries.
+    /// Returns the number of the last entry, or 0.
     pub(crate) fn last(&self) -> u64 {
-        self.entries.count()
-    }
-
-    /// Returns the number that the next entry will get.
-    pub(crate) fn next(&self) -> u64 {
-        self.last().saturating_add(1)
+        self.entries.numbers().last()
     }
 
     /// Returns an entry, reading it from the store if it is evicted.

@@ -3,6 +3,7 @@
 use super::{
     Cancellation, ComplianceEvent, ComplianceReceipt, into_control_account, less_of, minus, record,
 };
+use crate::cluster::Series;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -27,7 +28,7 @@ impl Ledger {
         let after = Holding { registered: minus(holding.registered, quantity)?, ..holding };
 
         let cancellation = Cancellation {
-            number: self.compliance.books.cancellations.next(),
+            number: self.next_number(Series::Cancellation),
             account,
             instrument,
             quantity,

@@ -9,6 +9,7 @@ use super::{
     QUANTITY, Sector, into_control_account, less_of, messages, minus, more_of, plus, record,
 };
 use crate::calendar::{beijing_day_number, day_number};
+use crate::cluster::Series;
 use crate::holder::account::{overflow, positive_quantity};
 use crate::instrument::from_issuance;
 use crate::journal::{GoodsControl, Position};
@@ -77,7 +78,7 @@ impl Ledger {
         let net_sold = i64::try_from(net_sold).map_err(|_| overflow("sold_to_date"))?;
 
         let carry_over = CarryOver {
-            number: self.compliance.books.carry_overs.next(),
+            number: self.next_number(Series::CarryOver),
             account,
             from,
             to,

@@ -9,6 +9,7 @@ use super::{
     CarryOver, CarryOverApplication, CarryOverCommand, CarryOverLimit, CarryOverState,
     ComplianceEvent, QUANTITY, into_control_account, less_of, messages, more_of, plus, record,
 };
+use crate::cluster::Series;
 use crate::instrument::from_issuance;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -76,7 +77,7 @@ impl Ledger {
         }
 
         let mut application = CarryOverApplication {
-            number: self.compliance.books.applications.next(),
+            number: self.next_number(Series::CarryOverApplication),
             account,
             from,
             to,
@@ -181,7 +182,7 @@ impl Ledger {
         let today = self.today();
         let limit = self.compliance.carry_over_limits.get(&(account, to));
         let carry_over = CarryOver {
-            number: self.compliance.books.carry_overs.next(),
+            number: self.next_number(Series::CarryOver),
             account,
             from,
             to,

@@ -3,6 +3,7 @@
 use super::{
     ComplianceEvent, ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode, messages, record,
 };
+use crate::cluster::Series;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -33,7 +34,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::EmissionsRecorded, "year", message));
         }
         Ok(self.note_emissions(Emissions {
-            number: self.compliance.books.emissions.next(),
+            number: self.next_number(Series::Emissions),
             account,
             province,
             year,
@@ -78,7 +79,7 @@ impl Ledger {
         text::check_line(document, "document")?;
         self.note_corrected_figures(account, year, self.next_event());
         Ok(self.note_emissions(Emissions {
-            number: self.compliance.books.emissions.next(),
+            number: self.next_number(Series::Emissions),
             account,
             province,
             year,

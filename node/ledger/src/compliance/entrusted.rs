@@ -10,6 +10,7 @@ use super::{
     Giver, ProvinceCode, QUANTITY, Surrender, SurrenderState, into_control_account, less_of,
     messages, minus, more_of, plus, record,
 };
+use crate::cluster::Series;
 use crate::journal::{GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -60,7 +61,7 @@ impl Ledger {
         ];
         let mut allocation = 0;
         if surplus.0 > 0 {
-            allocation = self.compliance.books.allocations.next();
+            allocation = self.next_number(Series::Allocation);
             self.set_holding(account, instrument, more);
             self.note_allocation(Allocation {
                 number: allocation,

@@ -12,6 +12,7 @@ use super::{
     ComplianceEvent, ComplianceReceipt, ComplianceYear, Giver, InstructionKind, Offset,
     OffsetCommand, OffsetItem, OffsetRefusal, QUANTITY, Surrender, messages, minus, record,
 };
+use crate::cluster::Series;
 use crate::holder::account::positive_quantity;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -62,7 +63,7 @@ impl Ledger {
         self.require_bridge()?;
         check_item(item).map_err(|refused| refused.inside("item"))?;
 
-        let (number, refusal) = (self.compliance.books.offsets.next(), self.refusal_of(item));
+        let (number, refusal) = (self.next_number(Series::Offset), self.refusal_of(item));
         let mut offset = Offset {
             number,
             item: item.clone(),

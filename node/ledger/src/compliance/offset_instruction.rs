@@ -5,6 +5,7 @@ use super::{
     ComplianceEvent, ComplianceReceipt, InstructionKind, InstructionState, Offset,
     OffsetInstruction, Surrender, SurrenderState, messages, record,
 };
+use crate::cluster::Series;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
@@ -55,7 +56,7 @@ impl Ledger {
     ) -> OffsetInstruction {
         offset.parts = offset.parts.saturating_add(1);
         let instruction = OffsetInstruction {
-            number: self.compliance.books.instructions.next(),
+            number: self.next_number(Series::OffsetInstruction),
             offset: offset.number,
             reference: offset.item.reference.clone(),
             part: offset.parts,

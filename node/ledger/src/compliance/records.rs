@@ -142,14 +142,14 @@ macro_rules! books {
             }
 
             fn keys(&self) -> impl Iterator<Item = record::$record> {
-                (1..=self.$book.last()).map(record::$record)
+                self.$book.entries.numbers_after(0).map(record::$record)
             }
 
             fn load(&mut self, key: record::$record, entry: $record) -> Result<(), Problem> {
-                if entry.number != key.0 || self.$book.next() != key.0 {
-                    let last = self.$book.last();
-                    return Err(format!("entry {} follows entry {last}", entry.number));
+                if entry.number != key.0 {
+                    return Err(format!("is entry {}", entry.number));
                 }
+                self.$book.entries.numbers().check_next(key.0, "entry")?;
                 #[cfg(feature = "planted")]
                 self.count_twice(&entry);
                 self.put(key, entry);

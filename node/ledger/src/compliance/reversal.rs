@@ -7,6 +7,7 @@ use super::{
     Allocation, AllocationKind, ComplianceEvent, ComplianceStep, Surrender, SurrenderState,
     into_control_account, messages, minus, more_of, negative, plus, record,
 };
+use crate::cluster::Series;
 use crate::controls::{AllowanceBooking, AllowanceRecords, UndoneBooking};
 use crate::journal::{EventKind, GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
@@ -212,8 +213,7 @@ impl Ledger {
     /// Appends the negative entry for an allocation or a recall, and returns its event.
     fn cancel_allocation(&mut self, entry: Allocation) -> EventKind {
         let Allocation { number: reverses, account, instrument, .. } = entry;
-        let (number, quantity) =
-            (self.compliance.books.allocations.next(), negative(entry.quantity));
+        let (number, quantity) = (self.next_number(Series::Allocation), negative(entry.quantity));
         let opposite = Allocation { number, quantity, decided_at: self.now(), ..entry };
         self.change_entitlement(account, instrument, |it| it.count_entry(&opposite));
         self.limit_uncounted_recalls(account, instrument);

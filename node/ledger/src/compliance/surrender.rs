@@ -6,6 +6,7 @@ use super::{
     Surrender, SurrenderQuantities, SurrenderState, YearLine, help, into_control_account, less_of,
     messages, minus, more_of, negative, plus, record,
 };
+use crate::cluster::Series;
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -244,7 +245,7 @@ impl Ledger {
         quantity: Quantity,
     ) -> Surrender {
         Surrender {
-            number: self.compliance.books.surrenders.next(),
+            number: self.next_number(Series::Surrender),
             account,
             province,
             year,

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use super::bank_orders::check_bank_deciders;
 use super::{ControlsEvent, messages, record};
 use crate::calendar::DAY_MS;
+use crate::cluster::Series;
 use crate::collections::digest::Digest;
 use crate::collections::sha256::Sha256;
 use crate::command::Command;
 use crate::controls::proposals::Share;
 use crate::entry::Entry;
-use crate::holder::account::overflow;
 use crate::holder::is_of_another_firm;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -72,6 +72,10 @@ pub(crate) struct Counters {
 }
 
 impl Ledger {
+    pub(crate) fn last_proposal_number(&self) -> u64 {
+        self.controls.counters.proposals
+    }
+
     pub(crate) fn propose(
         &mut self,
         entry: &Entry,
@@ -97,8 +101,7 @@ impl Ledger {
         if !self.replays(OldRule::NoLimitPerMaker) {
             self.check_makers_share(maker, content.len(), FIELD)?;
         }
-        let number =
-            self.controls.counters.proposals.checked_add(1).ok_or_else(|| overflow(FIELD))?;
+        let number = self.next_number(Series::Proposal);
         let id = ProposalId(number);
         let content_sha256 = Sha256::digest(content);
         let expires_at = LedgerTime(self.now().0.saturating_add(time_to_live_ms));
@@ -327,7 +330,7 @@ impl Ledger {
     /// Returns whether this id was ever assigned to a proposal.
     #[must_use]
     pub fn was_proposed(&self, id: ProposalId) -> bool {
-        (1..=self.controls.counters.proposals).contains(&id.0)
+        self.is_assigned(Series::Proposal, id.0)
     }
 
     /// Returns the proposal with this id, if it is open.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use super::store::decode;
 use super::{RecordStore, lost};
+use crate::collections::numbered::Numbers;
 use crate::encoding::codec::CorruptRecord;
 use crate::encoding::stored::Stored;
 
@@ -16,19 +17,19 @@ pub(crate) trait Evictable: Stored + Clone {
     fn has_ended(&self) -> bool;
 }
 
-/// Entries that are numbered from 1 without gaps.
+/// Entries that are numbered in ascending order.
 #[derive(Clone, Debug)]
 pub(crate) struct Entries<T> {
     /// The open entries, and the ended entries that are not evicted. They are boxed, because the
     /// nodes of a map are often half empty.
     in_memory: BTreeMap<u64, Box<T>>,
-    count: u64,
+    numbers: Numbers,
     store: Option<RecordStore>,
 }
 
 impl<T> Default for Entries<T> {
     fn default() -> Self {
-        Self { in_memory: BTreeMap::new(), count: 0, store: None }
+        Self { in_memory: BTreeMap::new(), numbers: Numbers::default(), store: None }
     }
 }
 
@@ -87,9 +88,8 @@ impl<T> EntryPage<T> {
 }
 
 impl<T: Evictable> Entries<T> {
-    /// Returns the number of entries, which is also the last number assigned.
-    pub(crate) fn count(&self) -> u64 {
-        self.count
+    pub(crate) fn numbers(&self) -> &Numbers {
+        &self.numbers
     }
 
     /// Returns an entry, reading it from the store if it is evicted.
@@ -114,13 +114,13 @@ impl<T: Evictable> Entries<T> {
     }
 
     fn handle(&self, number: u64) -> Option<Handle<T>> {
-        let store = self.store.clone().filter(|_| (1..=self.count).contains(&number))?;
+        let store = self.store.clone().filter(|_| self.numbers.index_of(number).is_some())?;
         Some(Handle { store, key: T::key(number), decode: decode::<T> })
     }
 
     /// Iterates over all entries in order, reading every evicted entry.
     pub(crate) fn iter(&self) -> impl Iterator<Item = Cow<'_, T>> {
-        (1..=self.count()).filter_map(|number| self.get(number))
+        self.numbers.after(0).filter_map(|number| self.get(number))
     }
 
     pub(crate) fn in_memory(&self) -> usize {
@@ -129,7 +129,7 @@ impl<T: Evictable> Entries<T> {
 
     /// Iterates over the numbers of all entries after `after`.
     pub(crate) fn numbers_after(&self, after: u64) -> impl Iterator<Item = u64> + use<T> {
-        (after..self.count()).map(|before| before.saturating_add(1))
+        self.numbers.after(after)
     }
 
     /// Makes a page of the entries with these numbers.
@@ -146,8 +146,7 @@ impl<T: Evictable> Entries<T> {
         let number = entry.number();
         let before = self.get(number).map(Cow::into_owned);
         if before.is_none() {
-            self.count = self.count.saturating_add(1);
-            assert_eq!(number, self.count, "entries are numbered without gaps");
+            self.numbers.push(number);
         }
         self.in_memory.insert(number, Box::new(entry));
         before

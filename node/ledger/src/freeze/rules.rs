@@ -3,9 +3,10 @@
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
 use super::{FreezeEvent, messages, record};
 use crate::cash::{release_money, reserve_money};
+use crate::cluster::Series;
 use crate::correction::Correction;
 use crate::facts::Facts;
-use crate::holder::account::{insufficient_holding, overflow, positive_quantity};
+use crate::holder::account::{insufficient_holding, positive_quantity};
 use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::Purpose;
@@ -131,8 +132,7 @@ impl Ledger {
         terms.expires_on.map_or(Ok(()), |expires_on| self.check_expiry(expires_on))?;
         text::check_line(court, "court")?;
         text::check_line(document, "document")?;
-        let number =
-            self.last_freeze_number().checked_add(1).ok_or_else(|| overflow("account_id"))?;
+        let number = self.next_number(Series::Freeze);
         let (id, was_frozen) = (FreezeId(number), self.is_frozen(account));
 
         plan.offers.iter().for_each(|offer| self.end_offer(*offer, PledgeState::Declined));

@@ -2,7 +2,8 @@
 
 use super::{HolderEvent, messages, record};
 use crate::balances::{Balances, BalancesView};
-use crate::collections::segmented::Segmented;
+use crate::cluster::Series;
+use crate::collections::numbered::Numbered;
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::Outflow;
@@ -40,7 +41,7 @@ impl Holding {
 
 impl Ledger {
     pub(crate) fn account_at(&self, id: AccountId) -> Option<&Account> {
-        self.holder.accounts.get(place(id)?)
+        self.holder.accounts.get(id.0)
     }
 
     /// Stores an account's holding of an instrument.
@@ -154,9 +155,7 @@ impl Ledger {
         });
         let code_changes = account.uscc != known.uscc;
         let marked = self.mark(record::Account(id));
-        if let Some(holder) =
-            place(id).and_then(|at| self.holder.accounts.open(&marked).get_mut(at))
-        {
+        if let Some(holder) = self.holder.accounts.open(&marked).get_mut(id.0) {
             *holder = account;
         }
         if code_changes {
@@ -186,9 +185,10 @@ impl Ledger {
 
     /// Returns the id of the first of `count` new accounts.
     pub(crate) fn next_account(&self, count: usize) -> Result<AccountId, Rejection> {
-        let last = self.holder.accounts.len().checked_add(count);
-        match last.and_then(|last| u32::try_from(last).ok()) {
-            Some(_) => Ok(AccountId(self.account_count().saturating_add(1))),
+        let first = self.next_number(Series::Account);
+        let last = first.saturating_add(count as u64).saturating_sub(1);
+        match u32::try_from(last).and(u32::try_from(first)).ok() {
+            Some(first) => Ok(AccountId(first)),
             None => Err(Rejection::new(Reason::OutOfRange, "", messages::account_numbers_used())),
         }
     }
@@ -202,7 +202,7 @@ impl Ledger {
     /// Like `add_account`, for a caller that has already marked the account's records as changed.
     pub(crate) fn push_account(
         &mut self,
-        marked: &(Marked<impl Opens<Segmented<Account>>>, Marked<impl Opens<Segmented<Balances>>>),
+        marked: &(Marked<impl Opens<Numbered<Account>>>, Marked<impl Opens<Numbered<Balances>>>),
         id: AccountId,
         account: Account,
         balances: Balances,
@@ -210,8 +210,8 @@ impl Ledger {
         if account.kind == AccountKind::Province {
             self.holder.provincial_accounts.insert(id);
         }
-        self.holder.accounts.open(&marked.0).push(account);
-        self.push_balances(&marked.1, balances);
+        self.holder.accounts.open(&marked.0).push(id.0, account);
+        self.push_balances(&marked.1, id, balances);
         self.holder.by_uscc.insert(id, &self.holder.accounts);
     }
 
@@ -253,7 +253,17 @@ impl Ledger {
         Ok(Receipt::Holding(instrument, after))
     }
 
-    /// Returns the number of accounts ever opened, which is also the last number assigned.
+    /// Returns the last account's number, or 0.
+    pub(crate) fn last_account(&self) -> u32 {
+        self.holder.accounts.last()
+    }
+
+    /// Iterates over the accounts whose numbers are greater than `after`.
+    pub(crate) fn account_ids_after(&self, after: u32) -> impl Iterator<Item = AccountId> + use<> {
+        self.holder.accounts.numbers_after(after).map(AccountId)
+    }
+
+    /// Returns the number of accounts ever opened.
     #[must_use]
     pub fn account_count(&self) -> u32 {
         u32::try_from(self.holder.accounts.len()).unwrap_or(u32::MAX)
@@ -328,11 +338,6 @@ pub(crate) fn insufficient_holding(
 
 fn unknown_account(id: AccountId, field: &str) -> Rejection {
     Rejection::new(Reason::UnknownAccount, field, messages::unknown_account(id.0))
-}
-
-/// Returns the index of an account in the per-account lists.
-pub(crate) fn place(id: AccountId) -> Option<usize> {
-    usize::try_from(id.0.checked_sub(1)?).ok()
 }
 
 pub(crate) fn positive_quantity(quantity: Quantity, field: &str) -> Result<(), Rejection> {

@@ -4,7 +4,7 @@ use std::hash::{DefaultHasher, Hasher as _};
 
 use hashbrown::HashTable;
 
-use crate::collections::segmented::Segmented;
+use crate::collections::numbered::Numbered;
 use crate::holder::account::Account;
 use crate::types::AccountId;
 use crate::uscc;
@@ -21,22 +21,21 @@ pub(crate) struct CodeIndex {
 }
 
 impl CodeIndex {
-    pub(crate) fn get(&self, code: &Code, accounts: &Segmented<Account>) -> Option<AccountId> {
+    pub(crate) fn get(&self, code: &Code, accounts: &Numbered<Account>) -> Option<AccountId> {
         let is_it = |number: &u32| code_of(*number, accounts) == Some(code);
         self.numbers.find(hash(code), is_it).copied().map(AccountId)
     }
 
     /// Indexes an account that is already in `accounts`.
-    pub(crate) fn insert(&mut self, id: AccountId, accounts: &Segmented<Account>) {
+    pub(crate) fn insert(&mut self, id: AccountId, accounts: &Numbered<Account>) {
         let Some(code) = code_of(id.0, accounts) else { return };
         let rehash = |number: &u32| code_of(*number, accounts).map_or(0, hash);
         self.numbers.insert_unique(hash(code), id.0, rehash);
     }
 }
 
-fn code_of(number: u32, accounts: &Segmented<Account>) -> Option<&Code> {
-    let place = usize::try_from(number.checked_sub(1)?).ok()?;
-    accounts.get(place).map(|account| &account.uscc)
+fn code_of(number: u32, accounts: &Numbered<Account>) -> Option<&Code> {
+    accounts.get(number).map(|account| &account.uscc)
 }
 
 /// Hashes a credit code without a random seed, so the result is the same on every node.

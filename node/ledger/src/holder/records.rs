@@ -7,7 +7,6 @@ use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
 use crate::ledger::Ledger;
 use crate::records::{FORMAT, Marked, Record};
-use crate::types::AccountId;
 
 impl Account {
     /// Returns the encoded value of the account's record.
@@ -40,10 +39,7 @@ impl Record for record::Account {
                 kind: Stored::read(reader)?,
             })
         })?;
-        let before = ledger.holder.accounts.len();
-        if before.checked_add(1) != usize::try_from(self.0.0).ok() {
-            return Err(format!("follows account {before}"));
-        }
+        ledger.holder.accounts.numbers().check_next(self.0.0.into(), "account")?;
         if let Some(other) = ledger.holder.by_uscc.get(&account.uscc, &ledger.holder.accounts) {
             return Err(format!("its credit code has account {} already", other.0));
         }
@@ -53,6 +49,6 @@ impl Record for record::Account {
     }
 
     fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
-        (1..=ledger.account_count()).map(|number| Self(AccountId(number)))
+        ledger.account_ids_after(0).map(Self)
     }
 }

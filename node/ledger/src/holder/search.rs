@@ -96,11 +96,10 @@ impl Ledger {
         look_at: u32,
         is_shown: impl Fn(AccountId) -> bool,
     ) -> FoundAccounts {
-        let last = self.account_count();
-        let end = after.saturating_add(look_at).min(last);
+        let (last, mut end) = (self.last_account(), after);
         let (mut found, mut name) = (FoundAccounts::default(), String::new());
-        for number in after.saturating_add(1)..=end {
-            let id = AccountId(number);
+        for id in self.account_ids_after(after).take(look_at as usize) {
+            end = id.0;
             let Some(account) = self.account_at(id) else { break };
             normalize_into(&account.name, &mut name);
             if !name.contains(&text.0) || !is_shown(id) {
@@ -108,7 +107,7 @@ impl Ledger {
             }
             found.accounts.push(id);
             if found.accounts.len() >= limit {
-                found.next_after = (number < last).then_some(number);
+                found.next_after = (end < last).then_some(end);
                 return found;
             }
         }

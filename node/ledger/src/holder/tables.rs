@@ -6,7 +6,7 @@ use super::account::Account;
 use super::code_index::CodeIndex;
 use super::{Holders, Reorganisation};
 use crate::claims::{Claim, ClaimCheck, Claimant};
-use crate::collections::segmented::Segmented;
+use crate::collections::numbered::Numbered;
 use crate::collections::shared::Shared;
 use crate::records::by_account_and_bank::ByAccountAndBank;
 use crate::records::{Opens, Recorded, tables};
@@ -26,8 +26,7 @@ tables! {
     Consent(account: AccountId, bank: BankId) in consents: ByAccountAndBank<Date>;
 
     + {
-        /// The accounts. An account's index is its number minus one.
-        accounts: Recorded<Segmented<Account>>,
+        accounts: Recorded<Numbered<Account>>,
         /// Index from a legal entity's credit code to its account.
         by_uscc: Shared<CodeIndex>,
         /// Index of the accounts of provincial authorities. The seller of every trade is looked up in
@@ -41,4 +40,4 @@ impl Claimant for HolderTables {
         &[(Claim::Restriction, |ledger, account| !ledger.restrictions(account).is_empty())];
 }
 
-impl Opens<Segmented<Account>> for record::Account {}
+impl Opens<Numbered<Account>> for record::Account {}

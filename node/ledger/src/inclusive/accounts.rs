@@ -7,6 +7,7 @@ use super::{
     Grams, InclusiveAccountId, InclusiveEvent, InclusiveReceipt, OwnerId, check_count, messages,
     record,
 };
+use crate::cluster::Series;
 use crate::collections::sha256::Sha256;
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
@@ -26,7 +27,8 @@ impl Ledger {
         const FIELD: &str = "owner_ids";
         let platform = self.known_platform(platform)?;
         let count = check_count(owners.len(), FIELD)?;
-        let last = self.inclusive.books.account_count();
+        let last = self.next_number(Series::InclusiveAccount).saturating_sub(1);
+        let last = u32::try_from(last).map_err(|_| overflow(FIELD))?;
         last.checked_add(count).ok_or_else(|| overflow(FIELD))?;
         if let Some(view) = self
             .inclusive

@@ -21,6 +21,10 @@ pub struct VoucherFilter {
 }
 
 impl Ledger {
+    pub(crate) fn inclusive_books(&self) -> &super::state::Inclusive {
+        &self.inclusive.books
+    }
+
     /// Returns the personal account of a platform's user.
     ///
     /// # Errors
@@ -53,8 +57,8 @@ impl Ledger {
     /// Returns a page of personal accounts with numbers greater than `after`.
     #[must_use]
     pub fn inclusive_accounts_after(&self, after: u32, limit: usize) -> Vec<InclusiveAccountView> {
-        let Some(first) = after.checked_add(1) else { return Vec::new() };
-        (first..=self.inclusive.books.account_count())
+        let numbers = self.inclusive.books.accounts.numbers_after(after);
+        numbers
             .take(limit)
             .filter_map(|number| self.inclusive_account(InclusiveAccountId(number)))
             .collect()
@@ -63,7 +67,7 @@ impl Ledger {
     /// Returns all platforms, in the order in which they were admitted.
     #[must_use]
     pub fn platforms(&self) -> Vec<PlatformView> {
-        let all = (1..=self.inclusive.books.platform_count()).map(PlatformId);
+        let all = self.inclusive.books.platform_ids();
         all.filter_map(|id| self.inclusive.books.view(id)).collect()
     }
 

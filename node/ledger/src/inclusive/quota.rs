@@ -5,6 +5,7 @@ use super::{
     Grams, InclusiveEvent, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, messages,
     positive_grams, record,
 };
+use crate::cluster::Series;
 use crate::holder::account::overflow;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -24,14 +25,19 @@ impl Ledger {
         text::check_line(document, "document")?;
         // The sum of all platforms' quotas must fit in an `i64`. Every later sum of grams is
         // smaller, and so cannot overflow.
-        let mut quotas = self.inclusive.books.platforms.iter().map(|platform| platform.quota);
-        let all = quotas.try_fold(grams, Grams::checked_add);
+        let all = self
+            .inclusive
+            .books
+            .platforms
+            .iter()
+            .map(|(_, platform)| platform.quota)
+            .try_fold(grams, Grams::checked_add);
         all.ok_or_else(|| overflow(FIELD))?;
         let known = self.inclusive.books.platform_named(name);
         let platform = match known {
             Some(known) => known,
             None => {
-                let next = self.inclusive.books.platform_count().checked_add(1);
+                let next = u16::try_from(self.next_number(Series::Platform)).ok();
                 PlatformId(next.ok_or_else(|| overflow("platform"))?)
             }
         };

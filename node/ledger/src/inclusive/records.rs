@@ -1,9 +1,7 @@
 //! The stored form and the invariants of platforms, personal accounts and vouchers.
 
 use super::state::{PersonAccount, Platform};
-use super::{
-    Grams, InclusiveAccountId, InclusiveReceipt, PlatformView, Voucher, VoucherId, VoucherStatus,
-};
+use super::{Grams, InclusiveAccountId, InclusiveReceipt, PlatformView, Voucher, VoucherStatus};
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::invariants::BrokenInvariant;
@@ -73,14 +71,14 @@ impl Ledger {
         let inclusive = &self.inclusive.books;
         let broken = |problem: String| Err(BrokenInvariant(problem));
         let mut sums = vec![(0_u32, 0_i128, 0_i128); inclusive.platforms.len()];
-        for (number, account) in (1..).zip(inclusive.accounts.iter()) {
+        for (number, account) in inclusive.accounts.iter() {
             let id = InclusiveAccountId(number);
             if account.balance.0 < 0
                 || inclusive.account_of(account.platform, account.owner) != Some(id)
             {
                 return broken(format!("account {number} of a person is {account:?}"));
             }
-            let place = super::state::place_of(account.platform.0.into());
+            let place = inclusive.platforms.numbers().index_of(account.platform.0.into());
             let Some((accounts, held, _)) = place.and_then(|place| sums.get_mut(place)) else {
                 return broken(format!("account {number} is of platform {}", account.platform.0));
             };
@@ -88,11 +86,12 @@ impl Ledger {
             *held = held.saturating_add(account.balance.0.into());
         }
         let mut open: usize = 0;
-        for (number, voucher) in (1..).zip(inclusive.vouchers.iter()) {
+        for (number, voucher) in inclusive.vouchers.numbers_after(0).zip(inclusive.vouchers.iter())
+        {
             let of = inclusive.account(voucher.account).map(|account| account.platform);
             let is_open = voucher.status == VoucherStatus::Issued;
             let listed = inclusive.due().contains(&(voucher.expires_at, voucher.id));
-            let sound = voucher.id == VoucherId(number)
+            let sound = u64::from(voucher.id.0) == number
                 && of == Some(voucher.platform)
                 && voucher.grams.0 > 0
                 && voucher.grams.0.checked_rem(Grams::PER_FEN) == Some(0)
@@ -104,7 +103,7 @@ impl Ledger {
                 return broken(format!("voucher {number} is {voucher:?}"));
             }
             open = open.saturating_add(is_open.into());
-            let place = super::state::place_of(voucher.platform.0.into());
+            let place = inclusive.platforms.numbers().index_of(voucher.platform.0.into());
             if let Some((.., burned)) = place.and_then(|place| sums.get_mut(place)) {
                 *burned = burned.saturating_add(voucher.grams.0.into());
             }
@@ -112,7 +111,7 @@ impl Ledger {
         if open != inclusive.due().len() {
             return broken(format!("{open} vouchers are open, {} are due", inclusive.due().len()));
         }
-        for (platform, (accounts, held, burned)) in inclusive.platforms.iter().zip(sums) {
+        for ((_, platform), (accounts, held, burned)) in inclusive.platforms.iter().zip(sums) {
             let credited = i128::from(platform.credited.0);
             let sound = platform.accounts == accounts
                 && i128::from(platform.burned.0) == burned

@@ -12,7 +12,7 @@ use super::types::{
     Grams, InclusiveAccountId, OwnerId, PlatformId, PlatformView, Voucher, VoucherId, VoucherStatus,
 };
 use crate::collections::number_index::NumberIndex;
-use crate::collections::segmented::Segmented;
+use crate::collections::numbered::Numbered;
 use crate::encoding::codec::Problem;
 use crate::eviction::{Entries, Evictable, evicts_ended_entries};
 use crate::records::{RecordKey, TYPICAL_RECORD_BYTES, Table};
@@ -30,7 +30,7 @@ pub(crate) struct PersonAccount {
 
 const _: () = assert!(size_of::<PersonAccount>() == 32);
 
-/// A carbon inclusion platform. Platform `n` is stored at index `n - 1`.
+/// A carbon inclusion platform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Platform {
     pub(crate) name: String,
@@ -44,9 +44,8 @@ pub(crate) struct Platform {
 /// All platforms, personal accounts and vouchers, with their indexes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Inclusive {
-    /// The accounts. Account `n` is at index `n - 1`.
-    pub(crate) accounts: Segmented<PersonAccount>,
-    pub(crate) platforms: Vec<Platform>,
+    pub(crate) accounts: Numbered<PersonAccount>,
+    pub(crate) platforms: Numbered<Platform>,
     pub(crate) vouchers: Entries<Voucher>,
     /// Index of account numbers by platform and user's pseudonym.
     by_owner: HashTable<u32>,
@@ -80,32 +79,13 @@ impl Evictable for Voucher {
     }
 }
 
-/// Converts a number that counts from 1 to a list index.
-pub(crate) fn place_of(number: u32) -> Option<usize> {
-    usize::try_from(number.checked_sub(1)?).ok()
-}
-
-/// Converts a list's length to `u32`. Items are numbered from 1, so this is also the last item's
-/// number.
-fn count_of(length: usize) -> u32 {
-    u32::try_from(length).unwrap_or(u32::MAX)
-}
-
 impl Inclusive {
-    pub(crate) fn account_count(&self) -> u32 {
-        count_of(self.accounts.len())
-    }
-
-    pub(crate) fn voucher_count(&self) -> u32 {
-        u32::try_from(self.vouchers.count()).unwrap_or(u32::MAX)
-    }
-
-    pub(crate) fn platform_count(&self) -> u16 {
-        u16::try_from(self.platforms.len()).unwrap_or(u16::MAX)
+    pub(crate) fn platform_ids(&self) -> impl Iterator<Item = PlatformId> + use<> {
+        self.platforms.numbers_after(0).filter_map(|number| number.try_into().ok().map(PlatformId))
     }
 
     pub(crate) fn account(&self, id: InclusiveAccountId) -> Option<&PersonAccount> {
-        self.accounts.get(place_of(id.0)?)
+        self.accounts.get(id.0)
     }
 
     /// Returns a voucher with any status. An ended voucher may have to be read from the disk.
@@ -114,13 +94,12 @@ impl Inclusive {
     }
 
     pub(crate) fn platform(&self, id: PlatformId) -> Option<&Platform> {
-        self.platforms.get(place_of(id.0.into())?)
+        self.platforms.get(id.0.into())
     }
 
     /// Finds a platform by name. A linear search suffices, because there are few platforms.
     pub(crate) fn platform_named(&self, name: &str) -> Option<PlatformId> {
-        let found = (1..).zip(&self.platforms).find(|(_, platform)| platform.name == name);
-        found.map(|(number, _)| PlatformId(number))
+        self.platform_ids().find(|id| self.platform(*id).is_some_and(|it| it.name == name))
     }
 
     pub(crate) fn view(&self, id: PlatformId) -> Option<PlatformView> {
@@ -181,16 +160,20 @@ impl Table<record::InclusiveAccount> for Inclusive {
         self.account(id)
     }
 
-    fn put(&mut self, _: record::InclusiveAccount, account: PersonAccount) {
-        self.accounts.push(account);
+    fn put(
+        &mut self,
+        record::InclusiveAccount(id): record::InclusiveAccount,
+        account: PersonAccount,
+    ) {
+        self.accounts.push(id.0, account);
         let accounts = &self.accounts;
         let rehash = |number: &u32| key_of(accounts, *number).map_or(0, hash);
         let key = (account.platform, account.owner);
-        self.by_owner.insert_unique(hash(key), count_of(accounts.len()), rehash);
+        self.by_owner.insert_unique(hash(key), id.0, rehash);
     }
 
     fn keys(&self) -> impl Iterator<Item = record::InclusiveAccount> {
-        let numbers = 1..=self.account_count();
+        let numbers = self.accounts.numbers_after(0);
         numbers.map(|number| record::InclusiveAccount(InclusiveAccountId(number)))
     }
 
@@ -199,7 +182,7 @@ impl Table<record::InclusiveAccount> for Inclusive {
         record::InclusiveAccount(id): record::InclusiveAccount,
         change: impl FnOnce(&mut PersonAccount),
     ) {
-        if let Some(account) = place_of(id.0).and_then(|at| self.accounts.get_mut(at)) {
+        if let Some(account) = self.accounts.get_mut(id.0) {
             change(account);
         }
     }
@@ -209,7 +192,7 @@ impl Table<record::InclusiveAccount> for Inclusive {
         key: record::InclusiveAccount,
         account: PersonAccount,
     ) -> Result<(), Problem> {
-        follows(key.0.0, self.account_count(), "account")?;
+        self.accounts.numbers().check_next(key.0.0.into(), "account")?;
         if let Some(other) = self.account_of(account.platform, account.owner) {
             return Err(crate::diagnostic!("its person already has account {}", other.0));
         }
@@ -244,11 +227,12 @@ impl Table<record::Voucher> for Inclusive {
     }
 
     fn keys(&self) -> impl Iterator<Item = record::Voucher> {
-        (1..=self.voucher_count()).map(|number| record::Voucher(VoucherId(number)))
+        let numbers = self.vouchers.numbers_after(0).filter_map(|number| number.try_into().ok());
+        numbers.map(|number| record::Voucher(VoucherId(number)))
     }
 
     fn load(&mut self, key: record::Voucher, voucher: Voucher) -> Result<(), Problem> {
-        follows(key.0.0, self.voucher_count(), "voucher")?;
+        self.vouchers.numbers().check_next(key.0.0.into(), "voucher")?;
         if voucher.id != key.0 {
             return Err(crate::diagnostic!("is voucher {}", voucher.id.0));
         }
@@ -265,12 +249,12 @@ impl Table<record::InclusivePlatform> for Inclusive {
     }
 
     /// Admits the platform with the next number.
-    fn put(&mut self, _: record::InclusivePlatform, platform: Platform) {
-        self.platforms.push(platform);
+    fn put(&mut self, key: record::InclusivePlatform, platform: Platform) {
+        self.platforms.push(key.0.0.into(), platform);
     }
 
     fn keys(&self) -> impl Iterator<Item = record::InclusivePlatform> {
-        (1..=self.platform_count()).map(|number| record::InclusivePlatform(PlatformId(number)))
+        self.platform_ids().map(record::InclusivePlatform)
     }
 
     fn change(
@@ -278,28 +262,20 @@ impl Table<record::InclusivePlatform> for Inclusive {
         record::InclusivePlatform(id): record::InclusivePlatform,
         change: impl FnOnce(&mut Platform),
     ) {
-        if let Some(platform) = place_of(id.0.into()).and_then(|at| self.platforms.get_mut(at)) {
+        if let Some(platform) = self.platforms.get_mut(id.0.into()) {
             change(platform);
         }
     }
 
     fn load(&mut self, key: record::InclusivePlatform, platform: Platform) -> Result<(), Problem> {
-        follows(key.0.0.into(), self.platform_count().into(), "platform")?;
+        self.platforms.numbers().check_next(key.0.0.into(), "platform")?;
         self.put(key, platform);
         Ok(())
     }
 }
 
-/// Checks that `number` is the next number after `count`.
-fn follows(number: u32, count: u32, what: &str) -> Result<(), Problem> {
-    if count.checked_add(1) == Some(number) {
-        return Ok(());
-    }
-    Err(crate::diagnostic!("follows {what} {count}"))
-}
-
-fn key_of(accounts: &Segmented<PersonAccount>, number: u32) -> Option<(PlatformId, OwnerId)> {
-    let account = accounts.get(place_of(number)?)?;
+fn key_of(accounts: &Numbered<PersonAccount>, number: u32) -> Option<(PlatformId, OwnerId)> {
+    let account = accounts.get(number)?;
     Some((account.platform, account.owner))
 }
 

@@ -5,6 +5,7 @@ use super::{
     Grams, InclusiveEvent, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId,
     VoucherStatus, messages, positive_grams, record,
 };
+use crate::cluster::Series;
 use crate::holder::account::overflow;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -39,7 +40,7 @@ impl Ledger {
         let balance = before.checked_sub(grams).ok_or_else(|| overflow(FIELD))?;
         let burned = self.inclusive.books.view(platform).and_then(|p| p.burned.checked_add(grams));
         let burned = burned.ok_or_else(|| overflow(FIELD))?;
-        let next = self.inclusive.books.voucher_count().checked_add(1);
+        let next = u32::try_from(self.next_number(Series::Voucher)).ok();
         let id = VoucherId(next.ok_or_else(|| overflow(FIELD))?);
         let expires_at = LedgerTime(self.now().0.saturating_add(valid_for_ms));
         let voucher = Voucher {

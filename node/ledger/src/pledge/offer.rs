@@ -2,7 +2,8 @@
 
 use super::{PledgeEvent, messages, record};
 use crate::calendar::{DAY_MS, beijing_day_number, day_number};
-use crate::holder::account::{overflow, positive_quantity};
+use crate::cluster::Series;
+use crate::holder::account::positive_quantity;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -71,12 +72,7 @@ impl Ledger {
             after
         };
         let after = after?;
-        let number = self
-            .pledge
-            .numbers
-            .pledges
-            .checked_add(1)
-            .ok_or_else(|| overflow("pledgor_account"))?;
+        let number = self.next_number(Series::Pledge);
         let id = PledgeId(number);
         let expires_at = LedgerTime(self.now().0.saturating_add(offer.time_to_live_ms));
         let terms = offer.terms.clone();

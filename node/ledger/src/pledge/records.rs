@@ -16,6 +16,10 @@ stored_struct!(PledgeRef: id, pledgor, pledgee);
 stored_struct!(PledgeNumbers: pledges, freezes);
 
 impl Ledger {
+    pub(crate) fn last_pledge_number(&self) -> u64 {
+        self.pledge.numbers.pledges
+    }
+
     /// Returns the last freeze number, which is stored in one record with the last pledge number.
     pub(crate) fn last_freeze_number(&self) -> u64 {
         self.pledge.numbers.freezes

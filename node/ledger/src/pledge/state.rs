@@ -358,13 +358,10 @@ impl Table<record::Pledge> for Pledges {
     }
 
     fn load(&mut self, key: record::Pledge, pledge: Pledge) -> Result<(), Problem> {
-        let last = self.entries.count();
         if pledge.id != key.0 {
             return Err(crate::diagnostic!("is pledge {}", pledge.id.0));
         }
-        if last.checked_add(1) != Some(pledge.id.0) {
-            return Err(crate::diagnostic!("entry {} follows entry {last}", pledge.id.0));
-        }
+        self.entries.numbers().check_next(pledge.id.0, "entry")?;
         self.put(key, pledge);
         Ok(())
     }

@@ -8,6 +8,7 @@ use super::{
     PledgeTerms, messages, record,
 };
 use crate::calendar::{DAY_MS, beijing_midnight};
+use crate::cluster::Series;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::holder::account::positive_quantity;
@@ -281,7 +282,7 @@ impl Ledger {
         let (firm, offer) = (format!("firm/{}", account.0), self.offer_of(account, terms)?);
         let command = PledgeCommand::Propose(Box::new(offer.clone()));
         self.check_requested_outflows(&command.facts(self, &firm))?;
-        let pledge = PledgeId(self.pledge.numbers.pledges.saturating_add(1));
+        let pledge = PledgeId(self.next_number(Series::Pledge));
         self.record(
             PledgeEvent::UndertakingFulfilled {
                 undertaking: id,

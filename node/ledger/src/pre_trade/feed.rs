@@ -182,9 +182,8 @@ impl PreTradeFeed {
 
     /// Iterates over the accounts that the current pass has not read yet, in order.
     fn unread(&self, ledger: &Ledger) -> impl Iterator<Item = AccountId> {
-        let last = if self.position.is_snapshot { ledger.account_count() } else { 0 };
-        let of_snapshot = (self.position.after_account..last).map(|it| it.saturating_add(1));
-        of_snapshot.map(AccountId).chain(self.current.iter().copied())
+        let after = if self.position.is_snapshot { self.position.after_account } else { u32::MAX };
+        ledger.account_ids_after(after).chain(self.current.iter().copied())
     }
 
     /// Returns a consistent update with every outstanding account, if they all fit in one page.

@@ -29,11 +29,7 @@ impl Ledger {
     /// first account.
     #[must_use]
     pub fn accounts_after(&self, after: u32, limit: usize) -> Vec<AccountView> {
-        let Some(first) = after.checked_add(1) else { return Vec::new() };
-        (first..=self.account_count())
-            .take(limit)
-            .filter_map(|number| self.account(AccountId(number)))
-            .collect()
+        self.account_ids_after(after).take(limit).filter_map(|id| self.account(id)).collect()
     }
 
     /// Returns the settlement banks in order of code.

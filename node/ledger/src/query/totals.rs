@@ -139,11 +139,10 @@ impl Ledger {
         look_at: u32,
     ) -> Option<HoldersPage> {
         let held = self.all_instruments().get(&instrument)?.held;
-        let last = self.account_count();
-        let end = after.saturating_add(look_at).min(last);
+        let (last, mut end) = (self.last_account(), after);
         let mut page = HoldersPage { holders: Vec::new(), next_after: None, held };
-        for number in after.saturating_add(1)..=end {
-            let account = AccountId(number);
+        for account in self.account_ids_after(after).take(look_at as usize) {
+            end = account.0;
             let Some(balances) = self.balances_at(account) else { break };
             let holding = balances.holding(instrument);
             if holding == Holding::default() {

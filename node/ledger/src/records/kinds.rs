@@ -13,8 +13,9 @@
 //! tests in `tests/ledger` pin them. Third parties also hash the value of an account's record
 //! (event 2 in `docs/formats.md`).
 //!
-//! Records of kinds 31 to 35, 41, 42, 45 and 46 are numbered from 1 without gaps and are never
-//! removed. A later decision, such as the approval of a surrender, updates the existing record.
+//! Records of kinds 31 to 35, 41, 42, 45 and 46 are numbered from 1, apart from the gaps of kind
+//! 128, and are never removed. A later decision, such as the approval of a surrender, updates the
+//! existing record.
 
 use super::rows::kinds;
 use super::table::{Key, Kind, Record};
@@ -149,9 +150,10 @@ kinds! {
     125 inclusive::CreditedBatch;
     126 controls::TimeJump;
     127 replay::RulesStart;
+    128 cluster::SkippedNumbers;
 }
 
-/// Returns whether the key belongs to a kind of record that is numbered without gaps and never
+/// Returns whether the key belongs to a kind of record that is numbered consecutively and never
 /// removed. A store can pack many consecutive records of such a kind into one value.
 #[must_use]
 pub fn is_dense(key: &[u8]) -> bool {

@@ -10,7 +10,7 @@ use crate::encoding::codec::{CorruptRecord, Problem};
 use crate::eviction::{RecordStore, Summaries};
 use crate::ledger::Ledger;
 use crate::requests::index::RequestIndex;
-use crate::types::{AccountId, Date};
+use crate::types::Date;
 
 /// Rebuilds a ledger from its records, which must be added in key order.
 #[derive(Debug, Default)]
@@ -20,7 +20,7 @@ pub struct Loader {
     previous: Vec<u8>,
     /// The sequence number of the next response record, as read from the `Clock` record.
     next_ordinal: u64,
-    /// Number of accounts whose balances have been loaded. They arrive in order of account.
+    /// The last account whose balances have been loaded. They arrive in order of account.
     balances: u32,
     /// If there is no store, every record stays in memory.
     store: Option<RecordStore>,
@@ -90,7 +90,7 @@ impl Loader {
     fn read(&mut self, record: RecordKey, value: &[u8], hash: &[u8; 32]) -> Result<(), Problem> {
         let ledger = &mut self.ledger;
         if let RecordKey::Balances(record::Balances(id)) = record {
-            if self.balances.checked_add(1) != Some(id.0) {
+            if ledger.account_ids_after(self.balances).next().is_some_and(|next| next != id) {
                 return Err(format!("follows the balances of account {}", self.balances));
             }
             self.balances = id.0;
@@ -125,8 +125,7 @@ impl Loader {
             sums.state.add(&archived.digest().0);
             sums.archived = archived;
         }
-        if balances < ledger.account_count() {
-            let missing = record::Balances(AccountId(balances.saturating_add(1)));
+        if let Some(missing) = ledger.account_ids_after(balances).next().map(record::Balances) {
             return Err(corrupt(&RecordKey::from(missing).to_bytes(), "is missing".to_owned()));
         }
         let answers = ledger.answers.open(&Marked::NOTHING);

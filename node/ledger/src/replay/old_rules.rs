@@ -245,6 +245,8 @@ old_rules! {
     Version(17) => {
         /// A trade was held for its buyer's freeze even if the seller was short.
         BuyersFreezeComesFirst,
+        /// A failover assigned the same numbers as the ledger that it might have left behind.
+        FailoversReuseNumbers,
         /// Emissions could be recorded for a future year.
         FutureEmissions,
         /// An identity that had a signing key could omit the signature.

@@ -5,6 +5,7 @@ use super::{
     RepoEvent, RepoId, RepoShortage, RepoState, RepoTerms, messages, record,
 };
 use crate::calendar::{beijing_day_number, day_number};
+use crate::cluster::Series;
 use crate::holder::account::{overflow, positive_quantity};
 use crate::ledger::Ledger;
 use crate::outflow::Blocker;
@@ -15,6 +16,10 @@ use crate::types::{AccountId, LedgerTime};
 use crate::validation::{span, text};
 
 impl Ledger {
+    pub(crate) fn last_repo_number(&self) -> u64 {
+        self.repo.repos.entries.numbers().last()
+    }
+
     pub(super) fn propose_repo(
         &mut self,
         terms: &RepoTerms,
@@ -28,7 +33,7 @@ impl Ledger {
             let message = messages::too_many_offers(terms.seller.0, open, REPOS_PROPOSED_LIMIT);
             return Err(Rejection::new(Reason::TooManyRepos, "seller_account", message));
         }
-        let next = self.repo.repos.count().checked_add(1).ok_or_else(|| overflow("repo_id"))?;
+        let next = self.next_number(Series::Repo);
         let (id, expires_at) =
             (RepoId(next), LedgerTime(self.now().0.saturating_add(time_to_live_ms)));
         let repo = Repo {

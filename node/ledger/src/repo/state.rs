@@ -66,11 +66,6 @@ impl Evictable for Repo {
 }
 
 impl Repos {
-    /// Returns the number of repos, which is also the last number assigned.
-    pub(crate) fn count(&self) -> u64 {
-        self.entries.count()
-    }
-
     /// Returns a repo in any state. An ended repo may have to be read from the disk.
     pub(crate) fn get(&self, id: RepoId) -> Option<Repo> {
         self.entries.get(id.0).map(Cow::into_owned)
@@ -179,9 +174,10 @@ impl Table<record::Repo> for Repos {
     }
 
     fn load(&mut self, key: record::Repo, repo: Repo) -> Result<(), Problem> {
-        if repo.id != key.0 || self.count().checked_add(1) != Some(key.0.0) {
-            return Err(crate::diagnostic!("is repo {} and follows {}", repo.id.0, self.count()));
+        if repo.id != key.0 {
+            return Err(crate::diagnostic!("is repo {}", repo.id.0));
         }
+        self.entries.numbers().check_next(repo.id.0, "repo")?;
         self.put(key, repo);
         Ok(())
     }

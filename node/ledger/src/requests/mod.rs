@@ -12,6 +12,8 @@ mod usage;
 
 pub(crate) use responses::Answers;
 
+use std::ops::{Range, RangeInclusive};
+
 use crate::calendar::DAY_MS;
 use crate::encoding::codec::Problem;
 use crate::entry::Request;
@@ -64,6 +66,29 @@ impl Ledger {
     #[must_use]
     pub fn has_answered(&self, actor: &str, request_id: &str) -> bool {
         self.stored_answer(RequestKey::of(actor, request_id), actor, request_id).is_some()
+    }
+
+    /// Returns the log index, the actor and the id of each stored request that these log entries
+    /// have applied. It may read the disk.
+    #[must_use]
+    pub fn applied_requests(&self, entries: RangeInclusive<u64>) -> Vec<(u64, String, String)> {
+        let decoded = |ordinal| StoredAnswer::decode(&self.answers.record(ordinal)?).ok();
+        let Range { start: mut first, end } = self.answers.ordinals();
+        let mut beyond = end;
+        while first < beyond {
+            let middle = first.midpoint(beyond);
+            match decoded(middle)
+                .is_some_and(|all| all.iter().any(|it| it.answer.log_index < *entries.start()))
+            {
+                true => first = middle.saturating_add(1),
+                false => beyond = middle,
+            }
+        }
+        let all = (first..end).filter_map(decoded).flatten();
+        all.take_while(|it| it.answer.log_index <= *entries.end())
+            .filter(|it| it.answer.outcome.is_ok())
+            .map(|it| (it.answer.log_index, it.actor, it.request_id))
+            .collect()
     }
 
     /// Returns how many records of responses are in memory.

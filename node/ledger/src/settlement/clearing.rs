@@ -6,7 +6,6 @@ use prefetch_index::prefetch_index;
 
 use super::{SettlementEvent, messages, record};
 use crate::formats::{BankClearing, CashLine, ClearingHasher, GoodsLine};
-use crate::holder::account::place;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::receipt::{Clearing, Receipt};
 use crate::rejection::{Reason, Rejection};
@@ -21,8 +20,8 @@ const HASH_MISMATCH: &str = "HASH_MISMATCH";
 impl Ledger {
     pub(crate) fn clear_day(&mut self, date: Date) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Closed)?;
-        let by_account = day.index_by_account(self.account_count() as usize);
-        let clearing = clear(day, self.account_count() as usize);
+        let by_account = day.index_by_account(self.last_account() as usize);
+        let clearing = clear(day, self.last_account() as usize);
         check_balance(&clearing.banks)?;
 
         self.change(record::Day(date), |day| day.state = DayState::Cleared);
@@ -71,7 +70,7 @@ impl Ledger {
     pub fn disputed_clearing(&self, date: Date) -> Option<Clearing> {
         let day = self.all_days().get(&date)?;
         let is_disputed = day.underlying_state() == DayState::Disputed;
-        is_disputed.then(|| clear(day, self.account_count() as usize))
+        is_disputed.then(|| clear(day, self.last_account() as usize))
     }
 
     /// Replaces the day's index of trades by account.
@@ -190,6 +189,11 @@ fn add_to<K: Ord + Copy>(
         _ => more.entry((account, key)).or_default(),
     };
     *net = net.saturating_add(amount);
+}
+
+/// Returns an account's index in a list that has an item for every number up to the last account's.
+fn place(id: AccountId) -> Option<usize> {
+    usize::try_from(id.0.checked_sub(1)?).ok()
 }
 
 /// Computes the clearing of a day's trades.

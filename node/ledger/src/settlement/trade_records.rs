@@ -315,7 +315,7 @@ impl Ledger {
 
     /// Rebuilds the hashers and indexes of the days in memory, after loading.
     pub(crate) fn rebuild_day_indexes(&mut self) {
-        let accounts = self.account_count() as usize;
+        let accounts = self.last_account() as usize;
         let days = self.settlement.days.open(&Marked::NOTHING).values_mut();
         for day in days.filter(|day| !day.is_evicted()) {
             let mut hasher = TradesHasher::new(day.date);

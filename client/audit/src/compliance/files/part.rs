@@ -231,7 +231,7 @@ impl Auditor {
             return (rows.iter().filter_map(of_row).collect(), false);
         }
         let (mut accounts, mut has_unknown_codes) = (BTreeMap::new(), false);
-        for account in 1..=self.books.account_count() {
+        for (account, _) in self.books.accounts() {
             let Some(code) = self.code_of(account) else {
                 has_unknown_codes = true;
                 continue;

@@ -520,7 +520,12 @@ async fn a_list_is_compared_at_its_own_log_index() {
                 None => {
                     let behind = events.iter().skip(request.after_event as usize);
                     let events = behind.take(request.page_size as usize).cloned().collect();
-                    wire::ListEventsReply { stamp: late, events, next_after_event: 0 }
+                    wire::ListEventsReply {
+                        stamp: late,
+                        events,
+                        next_after_event: 0,
+                        history: String::new(),
+                    }
                 }
             }),
             listed: Listed { stamp: late, locks, ..lists(&steps) },
@@ -542,7 +547,7 @@ fn amendments(
 ) -> wire::ListEventsReply {
     let amends = |one: &&wire::Event| matches!(one.what, Some(wire::event::What::TradeAmended(_)));
     let events = all.iter().skip(after as usize).filter(amends).cloned().collect();
-    wire::ListEventsReply { stamp, events, next_after_event: 0 }
+    wire::ListEventsReply { stamp, events, next_after_event: 0, history: String::new() }
 }
 
 #[tokio::test]

@@ -46,7 +46,7 @@ impl Ledger {
         if self.replays(OldRule::EntitlementsAreComputed) {
             return;
         }
-        for account in (first.0..=self.account_count()).map(AccountId) {
+        for account in self.account_ids_after(first.0.saturating_sub(1)) {
             let balances = self.balances_at(account).filter(|_| self.is_emitter_account(account));
             let Some(balances) = balances else { continue };
             let vintages: Vec<_> =

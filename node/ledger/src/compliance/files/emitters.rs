@@ -45,7 +45,7 @@ impl Ledger {
 
     pub(super) fn open_emitter(&mut self, row: &FirmRow) -> Result<AccountId, Rejection> {
         self.open_account(&row.uscc, &row.name, AccountKind::Emitter)?;
-        Ok(AccountId(self.account_count()))
+        Ok(AccountId(self.last_account()))
     }
 
     pub(super) fn apply_emitter(

@@ -16,6 +16,7 @@ mod faults;
 mod golden;
 mod imports;
 mod messages;
+mod numbering;
 mod optional_controls;
 mod payments;
 mod pledges;
