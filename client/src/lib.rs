@@ -88,7 +88,7 @@ pub use identity::signer::SIGNING_FAILED;
 pub use query::events::EventPages;
 pub use query::pre_trade::PreTradeBook;
 pub use query::statement::PeriodStatement;
-pub use query::watch::WatchReport;
+pub use query::watch::{FeedPosition, WatchReport};
 pub use registry_core::compliance::verify_compliance;
 pub use registry_core::dial::{BoxedDuplex, Dialler, Duplex};
 #[doc(hidden)]

@@ -6,7 +6,7 @@ use prost::Message;
 use prost::bytes::Bytes;
 use registry_ledger::{Answer, Command, Ledger, RULES_KNOWN, Rejection, Request, Trade};
 use registry_proto::peer::SnapshotPart;
-use registry_proto::registry::{EpochStatement, SignedDocument};
+use registry_proto::registry::SignedDocument;
 use registry_proto::storage::LogCommand;
 use tokio::sync::mpsc;
 
@@ -18,7 +18,7 @@ use crate::raft::snapshots::receive::{self, Arrival};
 use crate::security::Principal;
 use crate::services::rpc::status;
 use crate::storage::ledger::pages;
-use crate::storage::recovery::epoch::{RecoveryEpochRecord, Standing};
+use crate::storage::recovery::epoch::RecoveryEpochRecord;
 use crate::storage::{SnapshotStore, decode_entry};
 
 /// Decodes a client's request as the node does before proposing it.
@@ -89,15 +89,7 @@ pub fn peer_message(kind: usize, bytes: &[u8]) -> Option<Vec<u8>> {
             let content = Bytes::copy_from_slice(bytes);
             let begun =
                 RecoveryEpochRecord::of(SignedDocument { content, ..Default::default() }).ok()?;
-            let statement = EpochStatement {
-                format: begun.format,
-                node_id: begun.said_by,
-                plan: begun.plan.encode_to_vec().into(),
-                approved_by: begun.approved_by,
-                recorded: begun.standing > Standing::Unrecorded,
-                is_unused: begun.standing == Standing::Unused,
-                evidence: begun.evidence,
-            };
+            let statement = begun.statement();
             Some(statement.encode_to_vec())
         }
         _ => Some(decode_plan(bytes).ok()?.0.encode_to_vec()),

@@ -159,6 +159,10 @@ fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> 
             );
             Ok(true)
         }
+        Closed::Chosen => {
+            tracing::warn!("operators have chosen this node's ledger; restarting");
+            Ok(true)
+        }
         Closed::Wipe => {
             data_dir::wipe(data)?;
             tracing::warn!(

@@ -83,7 +83,7 @@ async fn idle_connections_leave_descriptors_for_storage_and_other_callers() -> a
 async fn unread_streams_are_bounded_for_their_caller_only() -> anyhow::Result<()> {
     let cluster = start("unread-streams").await?;
     let watch = async |channel: &Channel, pledgee_bank| {
-        let request = WatchPledgesRequest { pledgee_bank, after_event: 0 };
+        let request = WatchPledgesRequest { pledgee_bank, ..Default::default() };
         PledgeServiceClient::new(channel.clone()).watch_pledges(request).await
     };
     let connections =

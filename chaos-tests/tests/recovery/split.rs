@@ -1,9 +1,13 @@
 //! After a failover in both cities, the first contact stops one side, and one command lists the
 //! bookings that differ.
 
+use std::ops::ControlFlow;
+
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::link::Command;
 use registry_chaos_tests::market::credit_code;
+use registry_client::proto::ListEventsRequest;
+use registry_client::{FeedPosition, ReadClient};
 use serde_json::Value;
 
 use super::{DEADLINE, await_superseded, lose, recover, start};
@@ -153,4 +157,75 @@ async fn a_node_that_missed_both_failovers_does_not_hinder_the_comparison() -> a
     let names: Vec<_> = differing_accounts(&cluster).await?.into_iter().map(|it| it.1).collect();
     assert_eq!(names, ["wuhan", "wuhan", "shanghai"]);
     Ok(())
+}
+
+/// Returns the position at the end of a city's journal.
+async fn end_of_feed(cluster: &Cluster, city: &str) -> anyhow::Result<FeedPosition> {
+    let page = reads_in(cluster, city)?.list_events(ListEventsRequest::default()).await?;
+    let after_event = page.events.last().map_or(0, |last| last.event);
+    Ok(FeedPosition { after_event, history: page.history })
+}
+
+fn reads_in(cluster: &Cluster, city: &str) -> anyhow::Result<ReadClient> {
+    Ok(ReadClient::new(cluster.connect_to("auditor-1", &cluster.nodes_in(city))?))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn neither_a_number_nor_a_feed_of_one_ledger_works_in_the_other() -> anyhow::Result<()> {
+    let mut cluster = start("split-numbers", &[]).await?;
+    let wuhan = fail_over_twice_with(&mut cluster, &[201, 203, 204, 205]).await?;
+    let opened = open_account(&cluster, "shanghai", 206, &["--output", "json"]).await?;
+    let account = serde_json::from_str::<Value>(&opened)?["account_id"].to_string();
+    let pay = ["cash", "deposit", "--account", &account, "--bank", "102", "--amount", "500"];
+    let pay = [&pay[..], &["--bank-reference", "p-1", "--request-id", "payment-1"]].concat();
+    in_city(&cluster, "shanghai", "bank-102", &pay).await?;
+    in_city(&cluster, "shanghai", "auditor-1", &["audit"]).await?;
+    let position = end_of_feed(&cluster, "shanghai").await?;
+
+    cluster.start_all(&wuhan).await?;
+    cluster.links()?.heal();
+    await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
+    let refused = in_city(&cluster, "wuhan", "bank-102", &pay).await.expect_err("no such account");
+    assert!(refused.to_string().contains("UNKNOWN_ACCOUNT"), "{refused}");
+
+    let (own, reads) = (end_of_feed(&cluster, "wuhan").await?, reads_in(&cluster, "wuhan")?);
+    assert!(own.after_event > position.after_event, "the number alone would be accepted");
+    reads.watch_events(own, None, |_| ControlFlow::Break(())).await?;
+    let moved = reads.watch_events(position, None, |_| ControlFlow::Break(())).await;
+    assert_eq!(moved.expect_err("another ledger").reason(), Some("POSITION_AHEAD"));
+
+    let listed = cluster.registryctl_json("auditor-1", &["failover", "compare"]).await?;
+    assert_ne!(listed["ledgers"][0]["failover_id"], listed["ledgers"][1]["failover_id"]);
+    let requests = listed["requests_to_repeat"].as_array().expect("a list");
+    let last = requests.last().map(|it| [&it["actor"], &it["request_id"]]);
+    assert_eq!((requests.len(), last), (3, Some([&"bank/102".into(), &"payment-1".into()])));
+    assert_eq!(listed["accounts_to_restrict"][0]["account_id"].to_string(), account);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn two_operators_can_continue_the_stopped_ledger_instead() -> anyhow::Result<()> {
+    let mut cluster = start("split-choice", &[]).await?;
+    let wuhan = fail_over_twice(&mut cluster).await?;
+    cluster.start_all(&wuhan).await?;
+    cluster.links()?.heal();
+    await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
+    let choose = ["failover", "choose", "--city", "shanghai"];
+    let refused = in_city(&cluster, "shanghai", "operator-1", &choose).await;
+    assert!(refused.expect_err("wuhan is not listed").to_string().contains("stays stopped"));
+    for _ in 0..2 {
+        let alone = cluster.registryctl_json("operator-1", &choose).await?;
+        assert_eq!(alone["needs_second_approval"], true);
+    }
+    open_account(&cluster, "wuhan", 203, &[]).await?;
+
+    let chosen = cluster.registryctl_json("operator-2", &choose).await?;
+    assert_eq!(chosen["stopped_nodes"], "wh-1, wh-2, wh-3");
+    open_account(&cluster, "shanghai", 204, &[]).await?;
+    let all = cluster.node_ids();
+    cluster.kill_each(&all)?;
+    cluster.start_all(&all).await?;
+    open_account(&cluster, "shanghai", 205, &[]).await?;
+    await_alarm(&cluster, "wuhan", "LEDGER_SPLIT").await?;
+    await_alarm(&cluster, "shanghai", "RIVAL_LEDGER").await
 }

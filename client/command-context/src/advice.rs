@@ -90,6 +90,13 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
              resume from that number"
                 .to_owned()
         }
+        ClientError::Rejected(rejected)
+            if rejected.reason == "POSITION_AHEAD" && rejected.field == "history" =>
+        {
+            "ask the registry for the number of the last event that both ledgers have. Reconcile \
+             the later events that you received, and resume from that number"
+                .to_owned()
+        }
         ClientError::Rejected(rejected) if rejected.field == "bank_entry.date" => {
             "nothing was booked; check the date in the bank's statement".to_owned()
         }

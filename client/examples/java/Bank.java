@@ -79,8 +79,8 @@ final class Bank {
    * Prints each event once, even if connections break. After a restart, the last events may be
    * printed again. Their numbers identify them as duplicates.
    *
-   * <p>OTHER_CLUSTER or POSITION_AHEAD ends the feed: the registry was restored from a backup. A
-   * person must then reconcile the lost events and correct the position.
+   * <p>OTHER_CLUSTER or POSITION_AHEAD ends the feed: the registry no longer has events that were
+   * printed. A person must then reconcile those events and correct the position.
    */
   private static void follow(RegistryClient client, int bank, PositionFile position) {
     try (Feed feed = client.watchPledges(bank, position.load())) {

@@ -46,19 +46,25 @@ def follow(nodes: list[str], pki: Path, bank: int, position: Path) -> None:
     """Prints each event once, even if connections break. After a restart, the last
     events may be printed again. Their numbers identify them as duplicates.
 
-    OTHER_CLUSTER and POSITION_AHEAD end the feed: the registry was restored from a
-    backup. A person must then reconcile the lost events and correct both files.
+    OTHER_CLUSTER and POSITION_AHEAD end the feed: the registry no longer has events
+    that were printed. A person must then reconcile those events, correct the position
+    and delete the two other files.
     """
     id_file = Path(f"{position}.cluster-id")
     cluster_id = id_file.read_text().strip() if id_file.exists() else None
+    history_file = Path(f"{position}.history")
+    history = history_file.read_text().strip() if history_file.exists() else ""
     after = int(position.read_text()) if position.exists() else 0
     with Cluster(nodes, pki, f"bank-{bank}", cluster_id) as registry:
         pledges = registry.with_timeout(math.inf).pledge
-        for message in pledges.watch_pledges(pledgee_bank=bank, after_event=after):
+        feed = pledges.watch_pledges(pledgee_bank=bank, after_event=after, history=history)
+        for message in feed:
             for event in message.events:
                 print(event.event, event.WhichOneof("what"), flush=True)
             if registry.cluster_id and not id_file.exists():
                 save(id_file, registry.cluster_id)
+            if message.history:
+                save(history_file, message.history)
             # A message without events is a heartbeat, and can also advance the position.
             save(position, str(message.through_event))
 

@@ -38,6 +38,21 @@ def test_a_feed_resumes_after_a_break_an_end_and_a_silence(nodes: Nodes, connect
     assert "original" in [call.headers.get("cluster-id") for call in first.calls + second.calls]
 
 
+def test_a_feed_resumes_with_the_last_history(nodes: Nodes, connect: Connect) -> None:
+    histories: list[str] = []
+
+    def from_position(requests: Iterator[bytes]) -> list[Step]:
+        request = event_pb2.WatchEventsRequest.FromString(next(requests))
+        histories.append(request.history)
+        reply = events(request.after_event + 1, request.after_event + 1)
+        reply.history = f"{reply.through_event}-ab"
+        return [reply, events(reply.through_event), BROKEN]
+
+    with closing(connect(nodes.start(from_position)).event.watch_events()) as feed:
+        assert len(list(islice(feed, 3))) == 3
+    assert histories == ["", "1-ab"]
+
+
 def test_the_pre_trade_feed_resumes_with_the_last_cursor(nodes: Nodes, connect: Connect) -> None:
     def from_cursor(requests: Iterator[bytes]) -> list[Step]:
         cursor = pre_trade_pb2.WatchPreTradeRequest.FromString(next(requests)).cursor

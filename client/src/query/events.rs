@@ -18,6 +18,7 @@ pub struct EventPages {
     consistency: Consistency,
     /// Number of the last event that has been scanned.
     after_event: u64,
+    history: String,
     page: VecDeque<Event>,
     stamp: Option<Stamp>,
     ended: bool,
@@ -31,7 +32,16 @@ impl EventPages {
         consistency: Consistency,
     ) -> Self {
         let page = VecDeque::new();
-        Self { reads, filter, consistency, after_event, page, stamp: None, ended: false }
+        Self {
+            reads,
+            filter,
+            consistency,
+            after_event,
+            history: String::new(),
+            page,
+            stamp: None,
+            ended: false,
+        }
     }
 
     /// Returns the response metadata of the last page. If that page was a stale read, later events
@@ -50,6 +60,7 @@ impl EventPages {
             let request = ListEventsRequest {
                 after_event: self.after_event,
                 page_size: PAGE_SIZE,
+                history: self.history.clone(),
                 filter: self.filter.clone(),
                 consistency: self.consistency.into(),
                 ..Default::default()
@@ -62,7 +73,7 @@ impl EventPages {
             self.ended = reply.next_after_event <= self.after_event;
             self.after_event = self.after_event.max(reply.next_after_event);
             self.page = reply.events.into();
-            self.stamp = reply.stamp;
+            (self.stamp, self.history) = (reply.stamp, reply.history);
         }
         Ok(self.page.pop_front())
     }
@@ -103,7 +114,12 @@ mod tests {
         let node = FakeNode::start(Script {
             list_events: Box::new(|_| {
                 let events = [1, 2, 4].map(|event| Event { event, ..Default::default() }).into();
-                Ok(ListEventsReply { stamp: None, events, next_after_event: 0 })
+                Ok(ListEventsReply {
+                    stamp: None,
+                    events,
+                    next_after_event: 0,
+                    history: String::new(),
+                })
             }),
             ..Default::default()
         })

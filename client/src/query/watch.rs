@@ -33,6 +33,31 @@ pub struct WatchReport {
     pub resumptions: u32,
 }
 
+/// Where a feed starts. A plain event number converts to a position without a history.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FeedPosition {
+    /// The number of the last event that was processed.
+    pub after_event: u64,
+    /// The `history` of the last reply that had one. A ledger with other events refuses it.
+    pub history: String,
+}
+
+impl FeedPosition {
+    /// Moves the position past a reply.
+    pub fn advance(&mut self, reply: &WatchEventsReply) {
+        self.after_event = reply.through_event;
+        if !reply.history.is_empty() {
+            self.history.clone_from(&reply.history);
+        }
+    }
+}
+
+impl From<u64> for FeedPosition {
+    fn from(after_event: u64) -> Self {
+        Self { after_event, history: String::new() }
+    }
+}
+
 /// The stream of events to watch.
 #[derive(Clone, Debug)]
 pub(crate) enum Watched {
@@ -46,16 +71,16 @@ impl Watched {
     async fn open(
         self,
         attempt: &Attempt,
-        after_event: u64,
+        FeedPosition { after_event, history }: FeedPosition,
     ) -> Result<Response<Streaming<WatchEventsReply>>, Status> {
         let channel = attempt.channel.clone();
         match self {
             Self::Events(filter) => {
-                let request = WatchEventsRequest { after_event, filter };
+                let request = WatchEventsRequest { after_event, filter, history };
                 EventServiceClient::new(channel).watch_events(attempt.stream(request)).await
             }
             Self::Pledges(pledgee_bank) => {
-                let request = WatchPledgesRequest { pledgee_bank, after_event };
+                let request = WatchPledgesRequest { pledgee_bank, after_event, history };
                 PledgeServiceClient::new(channel).watch_pledges(attempt.stream(request)).await
             }
         }
@@ -64,19 +89,20 @@ impl Watched {
 
 pub(crate) async fn watch(
     connector: &Connector,
-    after_event: u64,
+    mut position: FeedPosition,
     watched: Watched,
     mut on_reply: impl FnMut(&WatchEventsReply) -> ControlFlow<()>,
 ) -> Result<WatchReport, ClientError> {
-    let mut report = WatchReport { through_event: after_event, ..WatchReport::default() };
+    let mut report = WatchReport { through_event: position.after_event, ..WatchReport::default() };
     let mut attempts = Attempts::new(connector, Call::read("watch_events"), Route::Any);
     loop {
         let attempt = attempts.next().await?;
-        let opening = Box::pin(watched.clone().open(&attempt, report.through_event));
+        let opening = Box::pin(watched.clone().open(&attempt, position.clone()));
         let stream = stream::read(connector, opening, |reply| {
             if let Err(message) = report.take(reply, matches!(watched, Watched::Events(None))) {
                 return ControlFlow::Break(Err(ClientError::Protocol(message)));
             }
+            position.advance(reply);
             attempts.progressed(None);
             on_reply(reply).map_break(Ok)
         });

@@ -14,7 +14,7 @@ use crate::{ClientError, Connector, ReadClient, WatchReport};
 
 fn message(events: impl IntoIterator<Item = u64>, through_event: u64) -> WatchEventsReply {
     let events = events.into_iter().map(|event| Event { event, ..Default::default() }).collect();
-    WatchEventsReply { events, through_event, stamp: None }
+    WatchEventsReply { events, through_event, ..Default::default() }
 }
 
 fn cut_off() -> Status {
@@ -134,7 +134,7 @@ async fn pages_are_read_to_the_end_one_after_another() {
                 other => panic!("no page ends at {other}"),
             };
             let WatchEventsReply { events, .. } = message(events, 0);
-            Ok(ListEventsReply { stamp: None, events, next_after_event })
+            Ok(ListEventsReply { stamp: None, events, next_after_event, history: String::new() })
         }),
         ..Default::default()
     })

@@ -3,6 +3,7 @@
 //!
 //! Without a quorum there is no leader, so every node is called individually.
 
+mod choice;
 mod evidence;
 mod plan;
 mod sick;
@@ -23,6 +24,7 @@ use registry_wording::text;
 use sha2::{Digest as _, Sha256};
 use tonic::transport::Channel;
 
+pub use self::choice::{Choice, ChoiceError};
 pub use self::evidence::Proof;
 pub use self::plan::{PlanError, Survey, plan_sha256};
 pub use self::split::{Branch, Comparison, SplitError};
@@ -209,7 +211,7 @@ impl OperatorClient {
         }
         let request = self.connector().named(request);
         let mut client = self.recovery_at(endpoint)?;
-        self.effect("recover", client.recover(request)).await
+        self.effect("recover", client.recover(request)).await.map(drop)
     }
 
     /// Deletes the data of a node that is no longer part of the cluster, such as a node of a lost
@@ -234,7 +236,7 @@ impl OperatorClient {
     ) -> Result<(), ClientError> {
         let request = self.connector().named(request);
         let mut client = self.recovery_at(endpoint)?;
-        self.effect("wipe_node", client.wipe_node(request)).await
+        self.effect("wipe_node", client.wipe_node(request)).await.map(drop)
     }
 
     /// Waits for one node's response, up to the call timeout.
@@ -261,11 +263,11 @@ impl OperatorClient {
         &self,
         call: &'static str,
         response: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
-    ) -> Result<(), ClientError> {
+    ) -> Result<T, ClientError> {
         let within = self.connector().call_timeout();
         let unknown = |cause| ClientError::Unknown { call, request_id: String::new(), cause };
         match tokio::time::timeout(within, Box::pin(response)).await {
-            Ok(Ok(_)) => Ok(()),
+            Ok(Ok(reply)) => Ok(reply.into_inner()),
             Ok(Err(status)) => Err(match classify(&status) {
                 Failure::Final(error) => error,
                 Failure::Retry(retry) if retry.not_applied => {

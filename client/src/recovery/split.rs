@@ -4,7 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
-use registry_proto::registry::{Event, ListLocalEventsReply, ListLocalEventsRequest};
+use registry_proto::registry::{
+    AppliedRequest, Event, ListLocalEventsReply, ListLocalEventsRequest,
+};
 use registry_wording::error_texts;
 
 use crate::error::ClientError;
@@ -50,6 +52,8 @@ pub struct Branch {
     pub node_name: String,
     /// The ledger's recovery epoch.
     pub recovery_epoch: u64,
+    /// The `failover_id` in the stamps of this ledger's responses.
+    pub failover_id: u64,
     /// Whether another epoch has stopped this ledger.
     pub is_superseded: bool,
     /// The number of events in the ledger's journal.
@@ -76,7 +80,7 @@ impl OperatorClient {
     /// Fails if the responding nodes do not have exactly two ledgers, or if a chosen node fails.
     pub async fn compare_ledgers(&self) -> Result<Comparison, SplitError> {
         let calls = self.connector().endpoints().into_iter().map(async |endpoint| {
-            let reply = self.local_events(&endpoint, 0, 1).await;
+            let reply = self.local_events(&endpoint, 0, 1, false).await;
             (endpoint, reply)
         });
         let (mut replies, mut failures) = (Vec::new(), BTreeMap::new());
@@ -110,16 +114,43 @@ impl OperatorClient {
         after: u64,
         limit: u64,
     ) -> Result<Vec<Event>, ClientError> {
+        Ok(self.read_branch(branch, after, limit, false).await?.0)
+    }
+
+    /// Like [`Self::events_of_branch`], and also returns the requests that caused the events.
+    ///
+    /// # Errors
+    /// Any [`ClientError`].
+    pub async fn bookings_of_branch(
+        &self,
+        branch: &Branch,
+        after: u64,
+        limit: u64,
+    ) -> Result<(Vec<Event>, Vec<AppliedRequest>), ClientError> {
+        self.read_branch(branch, after, limit, true).await
+    }
+
+    async fn read_branch(
+        &self,
+        branch: &Branch,
+        after: u64,
+        limit: u64,
+        with_requests: bool,
+    ) -> Result<(Vec<Event>, Vec<AppliedRequest>), ClientError> {
         let (mut events, mut position) = (Vec::new(), after);
+        let mut requests: Vec<AppliedRequest> = Vec::new();
         let last = branch.event_count.min(after.saturating_add(limit));
         while position < last {
             let size = u32::try_from(last - position).unwrap_or(u32::MAX).min(PAGE_EVENTS);
-            let page = self.local_events(&branch.endpoint, position, size).await?.events;
-            let Some(newest) = page.last() else { break };
+            let page = self.local_events(&branch.endpoint, position, size, with_requests).await?;
+            let Some(newest) = page.events.last() else { break };
             position = newest.event;
-            events.extend(page);
+            events.extend(page.events);
+            // A log entry's events can span two pages, which then both list its requests.
+            let listed = requests.last().map_or(0, |last| last.log_index);
+            requests.extend(page.requests.into_iter().filter(|it| it.log_index > listed));
         }
-        Ok(events)
+        Ok((events, requests))
     }
 
     /// Removes branches whose events another branch has too, until two branches remain. A node that
@@ -162,8 +193,13 @@ impl OperatorClient {
         endpoint: &str,
         after_event: u64,
         page_size: u32,
+        with_requests: bool,
     ) -> Result<ListLocalEventsReply, ClientError> {
-        let request = self.connector().named(ListLocalEventsRequest { after_event, page_size });
+        let request = self.connector().named(ListLocalEventsRequest {
+            after_event,
+            page_size,
+            with_requests,
+        });
         let mut client = self.recovery_at(endpoint)?;
         self.answer("list_local_events", client.list_local_events(request)).await
     }
@@ -175,9 +211,16 @@ fn branches(mut replies: Vec<(String, ListLocalEventsReply)>) -> Vec<Branch> {
     replies.sort_by_key(|(endpoint, reply)| (Reverse(reply.event_count), endpoint.clone()));
     let mut by_epoch = BTreeMap::new();
     for (endpoint, reply) in replies {
-        let ListLocalEventsReply { node_name, recovery_epoch, is_superseded, event_count, .. } =
-            reply;
-        let longest = Branch { endpoint, node_name, recovery_epoch, is_superseded, event_count };
+        let ListLocalEventsReply {
+            node_name,
+            recovery_epoch,
+            failover_id,
+            is_superseded,
+            event_count,
+            ..
+        } = reply;
+        let longest =
+            Branch { endpoint, node_name, recovery_epoch, failover_id, is_superseded, event_count };
         let branch = by_epoch.entry((recovery_epoch, reply.plan_sha256)).or_insert(longest);
         branch.is_superseded |= is_superseded;
     }
@@ -199,7 +242,7 @@ mod tests {
                 plan_sha256: vec![plan; 32].into(),
                 is_superseded,
                 event_count,
-                events: Vec::new(),
+                ..Default::default()
             };
             (name.to_owned(), reply)
         };

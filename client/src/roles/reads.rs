@@ -36,6 +36,7 @@ use crate::query::events::EventPages;
 use crate::query::pre_trade;
 use crate::query::statement::{self, PeriodStatement};
 use crate::query::verify;
+use crate::query::watch::FeedPosition;
 use crate::query::watch::{self, WatchReport, Watched};
 use crate::settlement::instructions::{self, PaymentInstructions};
 use crate::transport::calls::read_calls;
@@ -180,8 +181,8 @@ impl ReadClient {
         EventPages::new(self.clone(), after_event, filter, consistency)
     }
 
-    /// Passes every event after `after_event` to `on_reply`, including new events as they happen,
-    /// until `on_reply` returns `Break`.
+    /// Passes every event after a position to `on_reply`, including new events as they happen,
+    /// until `on_reply` returns `Break`. The position may be a plain event number.
     ///
     /// A broken stream is reopened at another node, and no event is missed or delivered twice.
     ///
@@ -191,15 +192,15 @@ impl ReadClient {
     ///
     /// # Errors
     /// Any [`ClientError`] except `Unknown`. `Unavailable` if no node opens the stream within the
-    /// call timeout.
+    /// call timeout. `POSITION_AHEAD` if the ledger lacks events that the feed has delivered.
     pub async fn watch_events(
         &self,
-        after_event: u64,
+        after: impl Into<FeedPosition>,
         filter: Option<EventFilter>,
         on_reply: impl FnMut(&WatchEventsReply) -> std::ops::ControlFlow<()>,
     ) -> Result<WatchReport, ClientError> {
         let watched = Watched::Events(filter);
-        Box::pin(watch::watch(&self.connector, after_event, watched, on_reply)).await
+        Box::pin(watch::watch(&self.connector, after.into(), watched, on_reply)).await
     }
 
     /// Returns a pledge's current state and value. Many concurrent calls share one stream.
@@ -234,11 +235,11 @@ impl ReadClient {
     pub async fn watch_pledges(
         &self,
         pledgee_bank: u32,
-        after_event: u64,
+        after: impl Into<FeedPosition>,
         on_reply: impl FnMut(&WatchEventsReply) -> std::ops::ControlFlow<()>,
     ) -> Result<WatchReport, ClientError> {
         let watched = Watched::Pledges(pledgee_bank);
-        Box::pin(watch::watch(&self.connector, after_event, watched, on_reply)).await
+        Box::pin(watch::watch(&self.connector, after.into(), watched, on_reply)).await
     }
 
     /// Streams what each account may sell and spend, until `on_reply` breaks. An empty `cursor`

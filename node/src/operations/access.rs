@@ -185,6 +185,8 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.RecoveryService/ApproveRecovery", &[OPERATOR]),
     client("registry.v1.RecoveryService/Recover", &[OPERATOR]),
     client("registry.v1.RecoveryService/WipeNode", &[OPERATOR]),
+    client("registry.v1.RecoveryService/ApproveChoice", &[OPERATOR]),
+    client("registry.v1.RecoveryService/ApplyChoice", &[OPERATOR]),
     client("registry.v1.RecoveryService/ListLocalEvents", &[REGISTRY, AUDITOR]),
     client("registry.v1.BackupService/BeginBackup", &[OPERATOR]),
     client("registry.v1.BackupService/FetchBackup", &[OPERATOR]),

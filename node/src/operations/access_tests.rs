@@ -201,6 +201,8 @@ fn separation_of_duties() {
             "ApproveRecovery",
             "Recover",
             "WipeNode",
+            "ApproveChoice",
+            "ApplyChoice",
             "BeginBackup",
             "FetchBackup",
             "EndBackup",

@@ -421,6 +421,7 @@ impl Consensus {
         Counters {
             log_fsyncs: log.fsyncs.load(Ordering::Relaxed),
             log_fsync_total_us: log.fsync_total_us.load(Ordering::Relaxed),
+            log_fsync_recent_us: log.recent_fsync_us(),
             log_appended_entries: log.appended_entries.load(Ordering::Relaxed),
             log_appended_bytes: log.appended_bytes.load(Ordering::Relaxed),
             proposals: self.inner.batcher.proposals(),

@@ -102,4 +102,8 @@ registry_ledger::messages! {
     recovery_approvals(approvers: Text) =
         "two different people must approve the recovery plan, but so far {approvers} approved \
          it on this node: have another operator run `registryctl failover approve`";
+    recovery_no_choice() =
+        "this node's ledger cannot be chosen: that needs a stopped ledger with bookings of its \
+         own, in the same recovery epoch as the continuing ledger";
+    recovery_not_chosen(cause: Text) = "this node did not accept the choice of a ledger: {cause}";
 }

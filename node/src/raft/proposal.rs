@@ -26,12 +26,13 @@ pub(crate) struct Proposal<'a> {
 
 impl Consensus {
     /// Starts an empty proposal for a client's commands. Clients retry while the leader activates
-    /// newer rules.
+    /// newer rules or records a failover, because both can change a command's result.
     pub(crate) fn proposal(&self) -> Proposal<'_> {
         let proposal = self.own_proposal();
         match proposal.leader {
             Ok((_, Rules { in_force, known }))
-                if in_force < known && in_force < self.rules_of_all_members() =>
+                if (in_force < known && in_force < self.rules_of_all_members())
+                    || !self.directory().is_epoch_recorded() =>
             {
                 Proposal::refused(Unavailable::NotLeader { leader_id: None })
             }

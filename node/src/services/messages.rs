@@ -42,6 +42,10 @@ registry_ledger::messages! {
     two_start_positions() = "give after_event or after_log_index, not both";
     event_ahead(event: Integer, last_event: Integer) =
         "event {event} is beyond the end of the journal, whose last event is {last_event}";
+    invalid_history() = "the history is not valid; pass the history of an earlier response unchanged";
+    other_history(event: Integer) =
+        "this ledger does not have the event {event} that you received: the ledger had split, or \
+         it has lost events in a failover or a restore";
     unknown_bank(bank: Integer) = "filter.bank_id = {bank}: no such bank";
     unknown_platform(platform: Integer) = "filter.platform_id = {platform}: no such platform";
     dates_reversed(from_date: Text, to_date: Text) = "{from_date} is later than {to_date}";

@@ -215,6 +215,8 @@ pub(super) const ROLES: &[(&str, &[&str])] = &[
     ("registry.v1.RecoveryService/ApproveRecovery", &["operator"]),
     ("registry.v1.RecoveryService/Recover", &["operator"]),
     ("registry.v1.RecoveryService/WipeNode", &["operator"]),
+    ("registry.v1.RecoveryService/ApproveChoice", &["operator"]),
+    ("registry.v1.RecoveryService/ApplyChoice", &["operator"]),
     ("registry.v1.RecoveryService/ListLocalEvents", &["registry", "auditor"]),
     ("registry.v1.BackupService/BeginBackup", &["operator"]),
     ("registry.v1.BackupService/FetchBackup", &["operator"]),

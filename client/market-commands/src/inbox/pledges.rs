@@ -55,7 +55,7 @@ async fn is_taken_over(reader: &Reader, pledge_id: u64) -> Result<bool> {
             page_size: PAGE_SIZE,
             filter: Some(EventFilter { about: Some(About::PledgeId(pledge_id)) }),
             consistency: reader.consistency,
-            after_log_index: 0,
+            ..Default::default()
         };
         let page = reader.reads.list_events(request).await?;
         Ok((page.events, page.next_after_event, page.stamp))

@@ -1,7 +1,11 @@
 //! `failover compare`: lists the bookings in which the two ledgers of a split differ.
 
+use std::collections::BTreeMap;
+
 use anyhow::Result;
 use clap::Args;
+use registry_client::proto::posting::Line;
+use registry_client::proto::{AppliedRequest, Event};
 use registry_client::recovery::{Branch, Comparison, SplitError};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
@@ -28,10 +32,14 @@ impl Compare {
         })?;
         let Comparison { common_events, branches, unreachable, .. } = comparison;
         let after = self.after_event.max(common_events);
-        let mut events = Vec::new();
+        let (mut events, mut requests, mut accounts) = (Vec::new(), Vec::new(), Vec::new());
         for branch in &branches {
             let ledger = Record::default().with("node_name", branch.node_name.as_str());
-            let own = client.events_of_branch(branch, after, self.limit).await?;
+            let (own, applied) = client.bookings_of_branch(branch, after, self.limit).await?;
+            if branch.is_superseded {
+                requests.extend(applied.iter().map(request));
+                accounts.extend(affected_accounts(&own));
+            }
             events.extend(own.iter().map(|event| ledger.clone().and(views::event::event(event))));
         }
         let last_listed = after.saturating_add(self.limit);
@@ -44,7 +52,9 @@ impl Compare {
             .with_headline(say!("the two ledgers differ after event {common_events}"))
             .one(summary)
             .many("ledgers", ledgers)
-            .told("events", events);
+            .told("events", events)
+            .many("requests_to_repeat", requests)
+            .many("accounts_to_restrict", accounts);
         if !is_complete {
             page = page.with_warning(sentence!(
                 "the list is incomplete: continue with --after-event {last_listed}"
@@ -64,6 +74,33 @@ fn ledger(branch: &Branch, common_events: u64) -> Record {
     Record::default()
         .with("node_name", branch.node_name.as_str())
         .with("recovery_epoch", branch.recovery_epoch)
+        .with("failover_id", branch.failover_id.to_string())
         .with("stopped", branch.is_superseded)
         .with("own_events", branch.event_count - common_events)
+}
+
+fn request(applied: &AppliedRequest) -> Record {
+    Record::default()
+        .with("actor", applied.actor.as_str())
+        .with("request_id", applied.write_request_id.as_str())
+        .with("log_index", applied.log_index)
+}
+
+/// Returns each account whose balances the events have changed, with the first such event.
+fn affected_accounts(events: &[Event]) -> Vec<Record> {
+    let mut first_events = BTreeMap::new();
+    for event in events {
+        for posting in &event.postings {
+            let account = match &posting.line {
+                Some(Line::Goods(goods)) => goods.account_id,
+                Some(Line::Cash(cash)) => cash.account_id,
+                Some(Line::GoodsPot(_) | Line::CashPot(_)) | None => continue,
+            };
+            first_events.entry(account).or_insert(event.event);
+        }
+    }
+    let record = |(account, event): (u64, u64)| {
+        Record::default().with("account_id", account).with("event", event)
+    };
+    first_events.into_iter().map(record).collect()
 }

@@ -1,6 +1,7 @@
 //! `failover`: chooses the leader's city, takes cities out of the quorum and back in, and recovers
 //! from the loss of a city.
 
+mod choose;
 mod compare;
 mod proof;
 mod rebuild;
@@ -92,6 +93,11 @@ pub enum FailoverCommand {
     /// the nodes of both cities in --endpoints. The command also reads nodes that have stopped
     /// serving, and changes nothing.
     Compare(compare::Compare),
+    /// Let the stopped ledger of a split continue instead of the other (two operators).
+    ///
+    /// Each operator runs the command, with the nodes of both cities in --endpoints. The second run
+    /// stops the ledger that serves, and then resumes the chosen ledger.
+    Choose(choose::Choose),
     /// Erase the data of a node that a failover has superseded (operator).
     ///
     /// The node's process stops. It may join again with `cluster admit`, with a new id and new TLS
@@ -154,6 +160,7 @@ impl FailoverCommand {
             Self::Report(report) => report.run(global).await,
             Self::VerifyReport(report) => report.run(),
             Self::Compare(compare) => compare.run(global).await,
+            Self::Choose(choose) => Box::pin(choose.run(global)).await,
             Self::Wipe(wipe) => wipe.run(global).await,
             Self::Right(of) => {
                 let (city, document) = order(of);

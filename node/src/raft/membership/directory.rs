@@ -288,6 +288,11 @@ impl Directory {
         self.epochs().own_id().number
     }
 
+    /// Returns the first bytes of the hash of the plan that began this node's epoch, or 0.
+    pub(crate) fn failover_id(&self) -> u64 {
+        self.epochs().own_id().plan_sha256.first_chunk().map_or(0, |it| u64::from_be_bytes(*it))
+    }
+
     /// Returns whether the local ledger has recorded the recovery that began this node's epoch.
     pub(in crate::raft) fn is_epoch_recorded(&self) -> bool {
         let recorded = self.topology().map_or(0, |topology| topology.recovery_epoch);

@@ -18,7 +18,8 @@
 //!   can be recorded.
 //! - If both cities have failed over, both plans were recorded. A side without bookings of its own
 //!   yields to a side that has some (see `standing`). Otherwise [`precedence`] decides.
-//!   The module `split` makes sure that the two sides meet.
+//!   The module `split` makes sure that the two sides meet. Two operators can overrule the result
+//!   (see `choice`).
 //! - If the operators accept a loss, the voters that are missing from the plan could run a recovery
 //!   of their own. Survivors therefore refuse the plan while a missing voter responds, and the plan
 //!   names the missing voters.
@@ -36,7 +37,7 @@ use parking_lot::RwLock;
 use prost::Message as _;
 use registry_core::signed::{PeerAuthority, verify_statement};
 use registry_proto::peer::{EpochProofReply, EpochProofRequest};
-use registry_proto::registry::{EpochStatement, Evidence, RecoveryPlan, SignedDocument};
+use registry_proto::registry::{EpochStatement, RecoveryPlan, SignedDocument};
 use registry_wording::text;
 use tokio::sync::mpsc;
 use tonic::Request;
@@ -172,8 +173,7 @@ impl Epochs {
             (None, Some(own))
                 if standing > Standing::Unrecorded && own.names(self.config.node.id) =>
             {
-                let (plan, evidence) = (own.plan.encode_to_vec(), own.evidence.clone());
-                state(&self.config, plan, own.approved_by.clone(), evidence, standing).map(Some)
+                state(&self.config, &RecoveryEpochRecord { standing, ..(*own).clone() }).map(Some)
             }
             (None, own) => Ok(own.map(|own| own.document.clone())),
         }
@@ -197,8 +197,7 @@ impl Epochs {
             }
             return Err(needed(text!("{why}; requesting a newly signed proof from the survivors")));
         }
-        let (plan, evidence) = (own.plan.encode_to_vec(), own.evidence.clone());
-        let anew = state(config, plan, own.approved_by.clone(), evidence, own.standing);
+        let anew = state(config, &own);
         let anew = anew.map_err(|error| needed(error.to_string()))?;
         let anew = check(anew, config).map_err(|error| needed(error.to_string()))?;
         self.replace_own(anew).map_err(|error| needed(error.to_string()))
@@ -212,6 +211,32 @@ impl Epochs {
         tracing::info!(epoch = anew.id.number, "the proof of the recovery epoch was signed again");
         state.own = Some(Arc::new(anew));
         Ok(())
+    }
+
+    /// Verifies the statement of an operators' choice, and returns it if it chooses this node's
+    /// ledger.
+    pub(super) fn if_chosen(
+        &self,
+        choice: SignedDocument,
+    ) -> anyhow::Result<Option<RecoveryEpochRecord>> {
+        Ok(Some(check(choice, &self.config)?).filter(|chosen| chosen.id == self.own_id()))
+    }
+
+    /// Stores that operators have chosen this node's ledger. The next start then ignores the epoch
+    /// that has stopped this node. Returns whether this node needs that start.
+    pub(super) fn adopt_choice(&self, chosen: RecoveryEpochRecord) -> anyhow::Result<bool> {
+        let Some(own) = self.own() else { return Ok(false) };
+        let is_freed =
+            self.later().is_some_and(|later| !is_later(&later, Some(&chosen), Standing::Used));
+        if chosen.choice > own.choice {
+            let RecoveryEpochRecord { choice, chosen_by, mut document, standing, .. } = chosen;
+            if own.names(self.config.node.id) {
+                let own = RecoveryEpochRecord { choice, chosen_by, standing, ..(*own).clone() };
+                document = state(&self.config, &own)?;
+            }
+            self.replace_own(check(document, &self.config)?)?;
+        }
+        Ok(is_freed)
     }
 
     /// Returns whether a peer is in the same recovery epoch as this node. `its` is the peer's
@@ -302,15 +327,9 @@ impl Epochs {
 /// Signs the statement with which this node declares that it begins the plan's recovery epoch.
 pub(in crate::raft) fn state(
     config: &Config,
-    plan: Vec<u8>,
-    approved_by: Vec<String>,
-    evidence: Option<Evidence>,
-    standing: Standing,
+    epoch: &RecoveryEpochRecord,
 ) -> Result<SignedDocument, SignError> {
-    let (format, node_id, plan) = (FORMAT, config.node.id, plan.into());
-    let (recorded, is_unused) = (standing > Standing::Unrecorded, standing == Standing::Unused);
-    let statement =
-        EpochStatement { format, node_id, plan, approved_by, recorded, evidence, is_unused };
+    let statement = EpochStatement { format: FORMAT, node_id: config.node.id, ..epoch.statement() };
     sign(&config.tls, PURPOSE, statement.encode_to_vec())
 }
 
@@ -330,8 +349,8 @@ fn old_epoch_continued(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
 /// Returns whether the recovery epoch `begun` supersedes the epoch `than`, which has this
 /// `standing`.
 ///
-/// If their numbers are equal, the epoch that has come further wins. If both were recorded and have
-/// come equally far, their precedence decides.
+/// If their numbers are equal, the operators' latest choice wins, and then the epoch that has come
+/// further. If both were recorded and have come equally far, their precedence decides.
 fn is_later(
     begun: &RecoveryEpochRecord,
     than: Option<&RecoveryEpochRecord>,
@@ -340,7 +359,8 @@ fn is_later(
     let Some(than) = than else { return begun.id.number > 0 };
     let wins_tie = begun.id != than.id
         && begun.standing > Standing::Unrecorded
-        && (begun.standing, precedence(begun)) > (standing, precedence(than));
+        && (begun.choice, begun.standing, precedence(begun))
+            > (than.choice, standing, precedence(than));
     begun.id.number > than.id.number || (begun.id.number == than.id.number && wins_tie)
 }
 
@@ -398,9 +418,7 @@ fn check(
     verified.map_err(|e| not_signed(e.to_string()))?;
     let begun = RecoveryEpochRecord::of(document).map_err(not_signed)?;
     let wrong = |what| Err(InvalidEpochProof::Contradiction(what));
-    let mut people = begun.approved_by.clone();
-    people.sort_unstable();
-    people.dedup();
+    let are_two = |people: &[String]| people.iter().any(|person| *person != people[0]);
     match () {
         () if begun.plan.cluster_id != config.cluster_id => {
             wrong("the proof of the recovery epoch belongs to another cluster")
@@ -408,7 +426,9 @@ fn check(
         () if !begun.names(begun.said_by) => {
             wrong("the signer is not a survivor in the recovery plan")
         }
-        () if people.len() < 2 => wrong("the recovery plan was not approved by two people"),
+        () if !are_two(&begun.approved_by) || (begun.choice > 0 && !are_two(&begun.chosen_by)) => {
+            wrong("the recovery plan was not approved by two people")
+        }
         () => Ok(begun),
     }
 }
@@ -466,7 +486,14 @@ pub(super) async fn ask(
 /// supersedes it.
 pub(in crate::raft) fn accept(consensus: &Consensus, document: Bytes) -> anyhow::Result<()> {
     anyhow::ensure!(!document.is_empty(), "the node has no proof of its recovery epoch");
-    let document = SignedDocument::decode(document)?;
+    accept_document(consensus, SignedDocument::decode(document)?)
+}
+
+/// Like [`accept`], for a decoded proof.
+pub(super) fn accept_document(
+    consensus: &Consensus,
+    document: SignedDocument,
+) -> anyhow::Result<()> {
     let directory = consensus.directory();
     // A node that is being refilled has a past, so it must not adopt the epoch as a new node does.
     let log = (consensus.has_log() || consensus.is_repairing()).then(|| consensus.log_end());

@@ -44,7 +44,18 @@ fn maker_and_checker() -> Vec<String> {
 }
 
 fn signed(by: &Config, plan: &RecoveryPlan) -> SignedDocument {
-    state(by, plan.encode_to_vec(), maker_and_checker(), None, Unrecorded).expect("signed")
+    stated(by, plan, maker_and_checker(), Unrecorded)
+}
+
+fn stated(
+    by: &Config,
+    plan: &RecoveryPlan,
+    approved_by: Vec<String>,
+    standing: Standing,
+) -> SignedDocument {
+    let epoch =
+        RecoveryEpochRecord { plan: plan.clone(), approved_by, standing, ..Default::default() };
+    state(by, &epoch).expect("signed")
 }
 
 fn epochs(config: &Arc<Config>) -> Epochs {
@@ -61,7 +72,7 @@ fn only_a_survivor_of_an_approved_plan_proves_an_epoch() {
     let not_named = refused(signed(&six[5], &plan));
     assert!(not_named.contains("not a survivor in the recovery plan"), "{not_named}");
     let by_one = vec!["operator/1".to_owned(); 2];
-    let by_one = state(&six[3], plan.encode_to_vec(), by_one, None, Unrecorded).expect("signed");
+    let by_one = stated(&six[3], &plan, by_one, Unrecorded);
     assert!(refused(by_one).contains("two people"));
     let elsewhere = RecoveryPlan { cluster_id: "other".to_owned(), ..plan.clone() };
     assert!(refused(signed(&six[3], &elsewhere)).contains("another cluster"));
@@ -92,8 +103,7 @@ fn of_two_plans_of_one_number_the_recorded_one_went_on() {
     assert!(!alone.met(21, &with_two_id(&six)), "another epoch");
     alone.take(signed(&six[3], &with_two), WITH_A_LOG, Unrecorded).expect("read");
     assert_eq!(alone.later(), None, "either may go on yet");
-    let recorded =
-        state(&six[3], with_two.encode_to_vec(), maker_and_checker(), None, Used).expect("signed");
+    let recorded = stated(&six[3], &with_two, maker_and_checker(), Used);
     alone.take(recorded, WITH_A_LOG, Unrecorded).expect("a proof");
     assert_eq!(alone.later().map(|later| later.plan.clone()), Some(with_two));
 }
@@ -154,8 +164,7 @@ fn a_recovery_that_was_never_finished_stops_nobody_who_has_gone_on_since() {
     lost.take(signed(&six[3], &plan(&six)), end(1, 0), Used).expect("a proof");
     assert!(lost.later().is_some());
     // A majority of the survivors began it all the same: they are right.
-    let recorded = state(&six[3], plan(&six).encode_to_vec(), maker_and_checker(), None, Used)
-        .expect("signed");
+    let recorded = stated(&six[3], &plan(&six), maker_and_checker(), Used);
     survivor.take(recorded, end(1, 0), Used).expect("a proof");
     assert!(survivor.later().is_some());
 }
@@ -233,4 +242,34 @@ fn an_epoch_is_said_anew_under_a_new_peer_authority() {
     for config in [&six[3], &six[0]] {
         assert_eq!(epochs(config).own_id(), begun.id, "believed at the next start");
     }
+}
+
+#[test]
+fn only_the_latest_choice_of_two_operators_frees_a_stopped_node() {
+    let (_folder, six) = six();
+    let (wuhan, of_wuhan) = recovered(&six[3], plan(&six));
+    let (shanghai, _) = recovered(&six[0], RecoveryPlan { with_override: true, ..plan(&six) });
+    shanghai.take(of_wuhan.clone(), WITH_A_LOG, Used).expect("a proof");
+    let choose = |config: &Config, side: &Epochs, choice, chosen_by| {
+        let own = (*side.own().expect("an epoch")).clone();
+        state(config, &RecoveryEpochRecord { choice, chosen_by, standing: Used, ..own })
+            .expect("signed")
+    };
+    let by_one = choose(&six[0], &shanghai, 1, vec!["operator/1".to_owned(); 2]);
+    assert!(wuhan.take(by_one, WITH_A_LOG, Used).is_err());
+
+    let first = choose(&six[0], &shanghai, 1, maker_and_checker());
+    wuhan.take(first.clone(), WITH_A_LOG, Used).expect("a proof");
+    assert!(epochs(&six[3]).later().is_some(), "the recovery city stays stopped");
+    let first = shanghai.if_chosen(first).expect("valid").expect("its own ledger");
+    assert!(shanghai.adopt_choice(first.clone()).expect("stored"));
+    let shanghai = epochs(&six[0]);
+    shanghai.take(of_wuhan, WITH_A_LOG, Used).expect("a proof");
+    assert_eq!(shanghai.later(), None, "the fixed rule no longer decides");
+
+    shanghai
+        .take(choose(&six[3], &wuhan, 2, maker_and_checker()), WITH_A_LOG, Used)
+        .expect("a proof");
+    assert!(!shanghai.adopt_choice(first).expect("read"), "an earlier choice cannot be replayed");
+    assert!(epochs(&six[0]).later().is_some());
 }

@@ -1,5 +1,6 @@
 //! Recovery from the loss of a city.
 
+mod choice;
 pub(crate) mod epochs;
 pub(crate) mod plan;
 pub(crate) mod preflight;

@@ -99,6 +99,10 @@ pub(crate) enum RecoveryError {
     Obstacles(String),
     /// Fewer than two people approved the plan.
     Approvals(String),
+    /// This node does not have a stopped ledger that operators could choose.
+    NoChoice,
+    /// A choice between two ledgers is invalid, or could not be stored.
+    NotChosen(String),
 }
 
 impl RecoveryError {
@@ -131,6 +135,8 @@ impl RecoveryError {
             Self::NotSigned(cause) => messages::recovery_not_signed(cause),
             Self::Obstacles(cause) => messages::recovery_obstacles(cause),
             Self::Approvals(approvers) => messages::recovery_approvals(approvers),
+            Self::NoChoice => messages::recovery_no_choice(),
+            Self::NotChosen(cause) => messages::recovery_not_chosen(cause),
         }
     }
 }

@@ -40,7 +40,7 @@ use crate::raft::recovery::plan::{
     check_whole, decode_plan,
 };
 use crate::storage::LogEnd;
-use crate::storage::recovery::epoch::{EpochId, RecoveryEpochRecord, Standing};
+use crate::storage::recovery::epoch::{EpochId, RecoveryEpochRecord};
 use crate::storage::scrub::Damage;
 
 /// A node that does not respond within this time counts as down.
@@ -69,6 +69,8 @@ struct Approvals {
 #[derive(Default)]
 pub(in crate::raft) struct Recovering {
     approvals: Approvals,
+    /// The operators that have approved that this node's stopped ledger continues.
+    pub(super) choosers: Mutex<BTreeSet<String>>,
     /// The recovery or wipe that was requested, if any. It runs once the storage is closed.
     asked: watch::Sender<Option<Closed>>,
 }
@@ -84,6 +86,8 @@ pub(crate) enum Closed {
     Repair(Damage),
     /// Replace the damaged data with the copy from a peer.
     Refilled,
+    /// Start again, because operators have chosen this node's stopped ledger.
+    Chosen,
 }
 
 impl Consensus {
@@ -253,15 +257,14 @@ impl Consensus {
             let so_far = if approved_by.is_empty() { "nobody" } else { &approved_by[0] };
             return Err(RecoveryError::Approvals(so_far.to_owned()));
         }
-        let (plan_bytes, evidence) = (bytes.to_vec(), Some(self.evidence()));
-        let document = epochs::state(
-            &self.inner.config,
-            plan_bytes,
-            approved_by.clone(),
-            evidence,
-            Standing::Unrecorded,
-        )
-        .map_err(|error| RecoveryError::NotSigned(error.to_string()))?;
+        let unsigned = RecoveryEpochRecord {
+            plan: plan.clone(),
+            approved_by: approved_by.clone(),
+            evidence: Some(self.evidence()),
+            ..RecoveryEpochRecord::default()
+        };
+        let document = epochs::state(&self.inner.config, &unsigned)
+            .map_err(|error| RecoveryError::NotSigned(error.to_string()))?;
         let begun = RecoveryEpochRecord::of(document).map_err(RecoveryError::NotSigned)?;
         tracing::warn!(
             ?approved_by,

@@ -1,10 +1,13 @@
 //! The recovery service, with which operators fail over from a lost city, one node at a time.
 
+use std::ops::RangeInclusive;
+
 use prost::Message as _;
 use registry_core::recovery_report::REPORT_PURPOSE;
 use registry_core::sealed_override::OVERRIDE_PURPOSE;
 use registry_proto::registry::recovery_service_server::RecoveryService;
 use registry_proto::registry::{
+    AppliedRequest, ApplyChoiceReply, ApplyChoiceRequest, ApproveChoiceReply, ApproveChoiceRequest,
     ApproveRecoveryReply, ApproveRecoveryRequest, InspectReply, InspectRequest,
     ListLocalEventsReply, ListLocalEventsRequest, RecoverReply, RecoverRequest, RecoveryReport,
     SignedDocument, WipeNodeReply, WipeNodeRequest,
@@ -16,8 +19,10 @@ use crate::security::Caller;
 use crate::security::signed::sign;
 use crate::services::encode::{self, topology};
 use crate::services::messages;
+use crate::services::query::LiveHistory;
 use crate::services::query::event::local_events;
 use crate::services::rpc::gateway::{Gateway, page_size};
+use crate::services::rpc::reading::Basis;
 use crate::services::rpc::status;
 use crate::storage::recovery::epoch::RecoveryEpochRecord;
 
@@ -140,6 +145,10 @@ impl RecoveryService for Recovery {
         let (_, event_count) = self.0.applied_here().await;
         let limit = page_size(request.page_size)?;
         let events = local_events(&self.0, request.after_event, event_count, limit).await?;
+        let requests = match events.first().zip(events.last()).filter(|_| request.with_requests) {
+            Some((first, last)) => self.requests(first.log_index..=last.log_index).await?,
+            None => Vec::new(),
+        };
         let epoch = consensus.epoch_id();
         Ok(Response::new(ListLocalEventsReply {
             node_name: self.0.config.node.name.clone(),
@@ -148,7 +157,28 @@ impl RecoveryService for Recovery {
             is_superseded: consensus.later().is_some(),
             event_count,
             events,
+            failover_id: consensus.directory().failover_id(),
+            requests,
         }))
+    }
+
+    async fn approve_choice(
+        &self,
+        request: Request<ApproveChoiceRequest>,
+    ) -> Result<Response<ApproveChoiceReply>, Status> {
+        let caller = Caller::of(request.extensions())?;
+        let approved = self.consensus()?.approve_choice(caller.principal.actor());
+        approved.map(Response::new).map_err(|why| status::not_recovered(&why))
+    }
+
+    async fn apply_choice(
+        &self,
+        request: Request<ApplyChoiceRequest>,
+    ) -> Result<Response<ApplyChoiceReply>, Status> {
+        let _caller = Caller::of(request.extensions())?;
+        let ApplyChoiceRequest { choice, resumes } = request.into_inner();
+        let applied = self.consensus()?.apply_choice(choice.unwrap_or_default(), resumes);
+        applied.map(Response::new).map_err(|why| status::not_recovered(&why))
     }
 }
 
@@ -157,6 +187,19 @@ fn encoded(begun: &RecoveryEpochRecord) -> bytes::Bytes {
 }
 
 impl Recovery {
+    /// Returns the requests that some log entries have applied.
+    async fn requests(&self, entries: RangeInclusive<u64>) -> Result<Vec<AppliedRequest>, Status> {
+        let read =
+            move |history: &LiveHistory| Ok(history.stamped(|it| it.applied_requests(entries)).1);
+        let applied = LiveHistory::of(&self.0, Basis::OwnState).read(read).await?;
+        let request = |(log_index, actor, write_request_id)| AppliedRequest {
+            log_index,
+            actor,
+            write_request_id,
+        };
+        Ok(applied.into_iter().map(request).collect())
+    }
+
     /// Returns this node's signed report on the recovery in which it participated, if any.
     async fn report(
         &self,

@@ -278,6 +278,8 @@ fn of_damage(text: &mut Text, replica: &Replica) {
 
 fn of_counters(text: &mut Text, raft: &RaftStatus) {
     let counters = &raft.counters;
+    let help = "Duration of the shortest of the last four fsyncs of the Raft log.";
+    text.put("gauge", "log_fsync_recent_seconds", help, counters.log_fsync_recent_us as f64 / 1e6);
     for (name, help, value) in [
         ("log_fsyncs_total", "Fsyncs of the Raft log.", counters.log_fsyncs as f64),
         (

@@ -173,7 +173,7 @@ impl PledgeService for Pledges {
         let bank = fields::bank(message.pledgee_bank, "pledgee_bank")
             .map_err(|refused| status::rejected(&refused))?;
         let wanted = event::EventSelection::of_pledgee(bank);
-        let replies = event::watch(self.0.clone(), wanted, message.after_event);
+        let replies = event::watch(self.0.clone(), wanted, message.after_event, message.history);
         Ok(Response::new(replies))
     }
 

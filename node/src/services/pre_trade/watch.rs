@@ -42,7 +42,7 @@ pub(super) async fn start(
     // After a quorum round, this node has every event that another node may have sent to the
     // subscriber. A snapshot also includes every write that was acknowledged before the call.
     let (stamp, ()) = gateway.read(Consistency::Linearizable.into(), |_| Ok(())).await?;
-    let epoch = stamp.recovery_epoch.to_be_bytes();
+    let epoch = (stamp.recovery_epoch ^ stamp.failover_id).to_be_bytes();
     let history = short_hash(&[&epoch[..], gateway.config.cluster_id.as_bytes()].concat());
     let cursor = cursor.filter(|cursor| cursor.history == history);
     let feed = PreTradeFeed::new(cursor.map(|cursor| cursor.position), ACCOUNTS_PER_MESSAGE);

@@ -1,5 +1,6 @@
 //! The event service: pages of the journal, and an endless stream of new events.
 
+use std::ops::Range;
 use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
@@ -23,7 +24,7 @@ use crate::raft::Unavailable;
 use crate::security::{Caller, Role, Scope};
 use crate::services::encode::{self, events};
 use crate::services::messages;
-use crate::services::query::{HistoryError, LiveHistory};
+use crate::services::query::{HistoryError, LiveHistory, feed_history};
 use crate::services::rpc::feed::HeartbeatTimer;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::reading::Basis;
@@ -132,8 +133,8 @@ impl EventService for Events {
         request: Request<WatchEventsRequest>,
     ) -> Result<Response<Self::WatchEventsStream>, Status> {
         let wanted = wanted(&request, about(request.get_ref().filter.as_ref())?)?;
-        let after = request.get_ref().after_event;
-        Ok(Response::new(watch(self.0.clone(), wanted, after)))
+        let WatchEventsRequest { after_event, history, .. } = request.into_inner();
+        Ok(Response::new(watch(self.0.clone(), wanted, after_event, history)))
     }
 
     async fn get_journal(
@@ -172,14 +173,15 @@ impl Events {
             index => event_of(history.clone(), end, index).await?,
         };
         let limit = PageLimit { events: limit, bytes: LIST_PAGE_BYTES, kind: QueryKind::Scan };
-        let page = page(history, wanted, after, last, limit).await?;
+        let page = page(history, wanted, after..last, limit, message.history.clone()).await?;
         let next_after_event = if page.through < last { page.through } else { 0 };
         #[cfg(feature = "planted")]
         let next_after_event = match next_after_event {
             after @ 1.. if crate::planted::is(crate::planted::Bug::EventPageSkipsOne) => after + 1,
             after => after,
         };
-        Ok(ListEventsReply { stamp: Some(stamp), events: page.events, next_after_event })
+        let Page { events, history, .. } = page;
+        Ok(ListEventsReply { stamp: Some(stamp), events, next_after_event, history })
     }
 }
 
@@ -196,15 +198,24 @@ fn check_position(ledger: &Ledger, after_event: u64) -> Result<(), Rejection> {
     Err(Rejection::new(Reason::PositionAhead, "after_event", message))
 }
 
-/// Streams the events after `after` as they occur, indefinitely.
+/// Streams the events after `after` as they occur, indefinitely. `history` is the caller's.
 pub(in crate::services) fn watch(
     gateway: Gateway,
     wanted: EventSelection,
     after: u64,
+    history: String,
 ) -> Pin<Box<dyn Stream<Item = Result<WatchEventsReply, Status>> + Send>> {
     let last = gateway.replica.journal().last();
     let (is_position_valid, pulse) = (after <= *last.borrow(), HeartbeatTimer::default());
-    let watch = Watch { gateway, wanted, after, is_position_valid, last, pulse };
+    let watch = Watch {
+        gateway,
+        wanted,
+        after,
+        is_position_valid,
+        history: History::Claimed(history),
+        last,
+        pulse,
+    };
     let replies = futures::stream::unfold(Some(watch), |watch| async move {
         let mut watch = watch?;
         match watch.next().await {
@@ -270,23 +281,32 @@ fn subject(about: &About) -> Result<Subject, Rejection> {
 struct Page {
     events: Vec<proto::Event>,
     through: u64,
+    /// Identifies the journal up to `through`.
+    history: String,
 }
 
-/// Reads one page of the events after `after`, up to `last`.
+/// Reads one page of the events after `after`, up to `last`. `claimed` is the history that the
+/// caller has read so far.
 async fn page(
     history: LiveHistory,
     wanted: EventSelection,
-    after: u64,
-    last: u64,
+    Range { start: after, end: last }: Range<u64>,
     limit: PageLimit,
+    claimed: String,
 ) -> Result<Page, Status> {
     history
         .read_as(limit.kind, move |history| {
+            feed_history::check(history.journal(), &claimed)?;
             let (stored, through) = found(history, wanted, after, last, limit)?;
             let shown = stored.into_iter().map(|stored| {
                 shown(stored, wanted).map_err(|error| history.damaged(error.to_string()))
             });
-            Ok(Page { events: shown.collect::<Result<_, _>>()?, through })
+            let events = shown.collect::<Result<_, _>>()?;
+            Ok(Page {
+                events,
+                through,
+                history: feed_history::through(history.journal(), through)?,
+            })
         })
         .await
 }
@@ -300,7 +320,9 @@ pub(in crate::services) async fn local_events(
 ) -> Result<Vec<proto::Event>, Status> {
     let all = EventSelection::EVERYTHING;
     let limit = PageLimit { events, bytes: LIST_PAGE_BYTES, kind: QueryKind::Scan };
-    Ok(page(LiveHistory::of(gateway, Basis::OwnState), all, after, last, limit).await?.events)
+    Ok(page(LiveHistory::of(gateway, Basis::OwnState), all, after..last, limit, String::new())
+        .await?
+        .events)
 }
 
 /// Returns the number of the last event at or before a log index.
@@ -370,6 +392,13 @@ fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, Co
     })
 }
 
+/// The text that identifies the journal up to a stream's position.
+enum History {
+    /// The caller's text, which this node has not checked yet.
+    Claimed(String),
+    Own(String),
+}
+
 /// The state of one event stream, including its position in the journal.
 struct Watch {
     gateway: Gateway,
@@ -377,6 +406,7 @@ struct Watch {
     after: u64,
     /// Whether the event with the number `after` is known to exist.
     is_position_valid: bool,
+    history: History,
     last: watch::Receiver<u64>,
     pulse: HeartbeatTimer,
 }
@@ -407,8 +437,10 @@ impl Watch {
             // Send a heartbeat, unless a new event has just arrived. In that case the next
             // iteration sends the event.
             if last <= after {
-                let (events, stamp) = (Vec::new(), Some(stamp));
-                break WatchEventsReply { events, through_event: after, stamp };
+                if self.is_position_valid && matches!(self.history, History::Claimed(_)) {
+                    Box::pin(self.read_through(after)).await?;
+                }
+                break self.reply(Vec::new(), stamp);
             }
         };
         self.pulse.told();
@@ -430,20 +462,35 @@ impl Watch {
     }
 
     async fn events(&mut self, last: u64) -> Result<WatchEventsReply, Status> {
-        let (gateway, wanted, after) = (&self.gateway, self.wanted, self.after);
-        gateway.must_serve()?;
+        self.gateway.must_serve()?;
         // The response promises to include every matching event up to `through_event`. Scan up to
         // the last event that this node has applied, or until the message is full.
-        let (stamp, applied) = gateway.applied_here().await;
-        let last = last.max(applied);
-        let look = |basis| page(LiveHistory::of(gateway, basis), wanted, after, last, FEED_MESSAGE);
+        let (stamp, applied) = self.gateway.applied_here().await;
+        let events = self.read_through(last.max(applied)).await?;
+        Ok(self.reply(events, stamp))
+    }
+
+    /// Reads the events of one message, and moves the stream's position past them.
+    async fn read_through(&mut self, last: u64) -> Result<Vec<proto::Event>, Status> {
+        let (gateway, wanted, after) = (&self.gateway, self.wanted, self.after);
+        let claimed = match &self.history {
+            History::Claimed(claimed) => claimed.as_str(),
+            History::Own(_) => "",
+        };
+        let look = |basis| {
+            page(LiveHistory::of(gateway, basis), wanted, after..last, FEED_MESSAGE, claimed.into())
+        };
         let page = gateway.answer(Consistency::StaleOk.into(), look).await?;
-        self.after = page.through;
-        Ok(WatchEventsReply {
-            events: page.events,
-            through_event: page.through,
-            stamp: Some(stamp),
-        })
+        (self.after, self.history) = (page.through, History::Own(page.history));
+        Ok(page.events)
+    }
+
+    fn reply(&self, events: Vec<proto::Event>, stamp: proto::Stamp) -> WatchEventsReply {
+        let history = match &self.history {
+            History::Claimed(_) => String::new(),
+            History::Own(own) => own.clone(),
+        };
+        WatchEventsReply { events, through_event: self.after, stamp: Some(stamp), history }
     }
 }
 
@@ -464,7 +511,7 @@ mod tests {
         let everything = EventSelection::EVERYTHING;
         tokio::time::pause();
         for after in [0, last] {
-            let mut feed = watch(copy.gateway.clone(), everything, after);
+            let mut feed = watch(copy.gateway.clone(), everything, after, String::new());
             let begun = Instant::now();
             let first = feed.next().await.expect("a message").expect("no error");
             assert_eq!((first.events.len() as u64, first.through_event), (last - after, last));
@@ -492,7 +539,7 @@ mod tests {
         assert_eq!(reason(&listed.expect_err("the page is not empty")), "NOT_KNOWN_HERE");
 
         tokio::time::pause();
-        let mut feed = watch(copy.gateway.clone(), everything, ahead);
+        let mut feed = watch(copy.gateway.clone(), everything, ahead, String::new());
         let first = feed.next().await.expect("a message").expect("a heartbeat");
         assert_eq!(first.stamp.expect("a stamp").stale_ms, -1);
         let ended = feed.next().await.expect("a message").expect_err("the node is cut off");

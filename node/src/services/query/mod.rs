@@ -6,6 +6,7 @@ mod encode_history;
 mod encumbered;
 pub(super) mod event;
 mod events;
+mod feed_history;
 pub(super) mod indexer;
 pub(super) mod price;
 pub(super) mod publication;

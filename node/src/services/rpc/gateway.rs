@@ -103,6 +103,7 @@ impl Gateway {
         Stamp {
             one_city: directory.is_one_city(),
             recovery_epoch: directory.recovery_epoch(),
+            failover_id: directory.failover_id(),
             ..Stamp::default()
         }
     }

@@ -40,8 +40,18 @@ pub(crate) const FORMAT: &[u8] = &[1];
 pub(crate) struct LogCounters {
     pub(crate) fsyncs: AtomicU64,
     pub(crate) fsync_total_us: AtomicU64,
+    /// The durations of the latest fsyncs, in no particular order.
+    pub(super) recent_fsyncs_us: [AtomicU64; 4],
     pub(crate) appended_entries: AtomicU64,
     pub(crate) appended_bytes: AtomicU64,
+}
+
+impl LogCounters {
+    /// Returns the shortest of the latest fsyncs. A single stall does not raise it, and a long
+    /// uptime does not hide a disk that has become slow.
+    pub(crate) fn recent_fsync_us(&self) -> u64 {
+        self.recent_fsyncs_us.iter().map(|us| us.load(Ordering::Relaxed)).min().unwrap_or_default()
+    }
 }
 
 /// State that the store, its readers and the writer thread share.

@@ -177,7 +177,9 @@ pub(in crate::storage) async fn write_group(
         return Ok(());
     }
     let micros = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
-    shared.counters.fsyncs.fetch_add(1, Ordering::Relaxed);
+    let (earlier, recent) =
+        (shared.counters.fsyncs.fetch_add(1, Ordering::Relaxed), &shared.counters.recent_fsyncs_us);
+    recent[earlier as usize % recent.len()].store(micros, Ordering::Relaxed);
     shared.counters.fsync_total_us.fetch_add(micros, Ordering::Relaxed);
     shared.durable_next_index.store(acknowledged.next_index, Ordering::Release);
     // Record the acknowledgement on disk before notifying the waiters, so that the record is never

@@ -87,6 +87,10 @@ pub(crate) struct RecoveryEpochRecord {
     pub(crate) said_by: u64,
     /// How far the recovery had come when the statement was signed.
     pub(crate) standing: Standing,
+    /// Counts the operators' choices between the ledgers of a split, up to the last choice of this
+    /// epoch's ledger.
+    pub(crate) choice: u32,
+    pub(crate) chosen_by: Vec<String>,
     /// The signed document, with purpose "recovery-epoch" and an `EpochStatement` as content.
     pub(crate) document: SignedDocument,
 }
@@ -107,6 +111,8 @@ impl RecoveryEpochRecord {
             recorded,
             evidence,
             is_unused,
+            choice,
+            chosen_by,
             ..
         } = statement;
         let standing = match (recorded, is_unused) {
@@ -114,7 +120,33 @@ impl RecoveryEpochRecord {
             (true, true) => Standing::Unused,
             (true, false) => Standing::Used,
         };
-        Ok(Self { id, plan, approved_by, format, evidence, said_by, standing, document })
+        Ok(Self {
+            id,
+            plan,
+            approved_by,
+            format,
+            evidence,
+            said_by,
+            standing,
+            choice,
+            chosen_by,
+            document,
+        })
+    }
+
+    /// Returns the statement's content.
+    pub(crate) fn statement(&self) -> EpochStatement {
+        EpochStatement {
+            format: self.format,
+            node_id: self.said_by,
+            plan: self.plan.encode_to_vec().into(),
+            approved_by: self.approved_by.clone(),
+            recorded: self.standing > Standing::Unrecorded,
+            evidence: self.evidence.clone(),
+            is_unused: self.standing == Standing::Unused,
+            choice: self.choice,
+            chosen_by: self.chosen_by.clone(),
+        }
     }
 
     /// Returns whether the recovery plan lists `node_id` as a survivor.

@@ -23,8 +23,16 @@ use super::calls::{Call, rpc};
 pub(super) type Answer = BTreeMap<String, Vec<String>>;
 
 /// Fields that tell a node's progress, or that depend on its keys and its random salts.
-const IGNORED: [&str; 7] =
-    ["stamp", "through_event", "cursor", "root_sha256", "checkpoint", "policy", "canonical"];
+const IGNORED: [&str; 8] = [
+    "stamp",
+    "through_event",
+    "cursor",
+    "history",
+    "root_sha256",
+    "checkpoint",
+    "policy",
+    "canonical",
+];
 
 pub(super) async fn collect(
     cluster: &Cluster,

@@ -14,6 +14,7 @@ from carbon_registry.transport.paging import check_order
 from carbon_registry.transport.session import Session
 from carbon_registry.transport.stream import Replies, StreamIdle
 from carbon_registry.v1.event_pb2 import WatchEventsReply, WatchEventsRequest
+from carbon_registry.v1.pledge_pb2 import WatchPledgesRequest
 
 
 async def watch(
@@ -32,6 +33,8 @@ async def watch(
                     position = getattr(reply, end)
                     _check_continuity(request, reply, getattr(request, start), position)
                     setattr(request, start, position)
+                    if isinstance(request, (WatchEventsRequest, WatchPledgesRequest)):
+                        request.history = getattr(reply, "history", "") or request.history
                     yield reply
                     attempts.progressed()
                 raise StreamEnded

@@ -3,7 +3,7 @@ package registry.client;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.util.List;
-import java.util.function.LongFunction;
+import java.util.function.Function;
 import registry.v1.EventOuterClass.Event;
 import registry.v1.EventOuterClass.WatchEventsReply;
 
@@ -21,7 +21,7 @@ public final class Feed implements AutoCloseable {
   <Q> Feed(
       Calls calls,
       MethodDescriptor<Q, WatchEventsReply> method,
-      LongFunction<Q> requestAfter,
+      Function<FeedPosition, Q> requestAfter,
       FeedPosition after,
       boolean hasAllEvents) {
     this.nodes = calls.nodes;
@@ -33,8 +33,7 @@ public final class Feed implements AutoCloseable {
     }
     Retries<Q, WatchEventsReply> retries =
         calls.retries(method, Nodes.Route.ANY).withHeaders(headers);
-    stream =
-        new ResumableStream<>(retries, () -> requestAfter.apply(position.event()), () -> false);
+    stream = new ResumableStream<>(retries, () -> requestAfter.apply(position), () -> false);
   }
 
   /**
@@ -44,7 +43,7 @@ public final class Feed implements AutoCloseable {
    * @throws UnavailableException if no node serves the feed within the call timeout. You may call
    *     this method again, and the feed then resumes.
    * @throws RejectedException with the reason {@code OTHER_CLUSTER} or {@code POSITION_AHEAD} if
-   *     the registry was restored from a backup. A person must then reconcile the lost events.
+   *     the registry no longer has events that you received. A person must then reconcile them.
    * @throws InvalidResponseException if a node skipped or repeated an event. The feed is closed.
    */
   public WatchEventsReply next() {
@@ -59,7 +58,8 @@ public final class Feed implements AutoCloseable {
       throw invalid;
     }
     String clusterId = position.clusterId().isEmpty() ? nodes.clusterId() : position.clusterId();
-    position = new FeedPosition(clusterId, message.getThroughEvent());
+    String history = message.getHistory().isEmpty() ? position.history() : message.getHistory();
+    position = new FeedPosition(clusterId, message.getThroughEvent(), history);
     return message;
   }
 

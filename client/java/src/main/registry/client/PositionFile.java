@@ -7,18 +7,21 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * Stores one feed's position across restarts. The file has the event's number, and the file with
- * the added suffix {@code .cluster-id} has the cluster id. Only one reader may use a file.
+ * Stores one feed's position across restarts. The file has the event's number. The files with the
+ * added suffixes {@code .cluster-id} and {@code .history} identify the journal. Only one reader may
+ * use a file.
  */
 public final class PositionFile {
   private final Path eventFile;
   private final Path clusterFile;
+  private final Path historyFile;
   private FeedPosition saved;
 
   /** Names the file, which need not exist yet. Its folder must exist. */
   public PositionFile(Path file) {
     eventFile = file.toAbsolutePath();
     clusterFile = DurableFiles.withSuffix(eventFile, ".cluster-id");
+    historyFile = DurableFiles.withSuffix(eventFile, ".history");
   }
 
   /**
@@ -28,7 +31,10 @@ public final class PositionFile {
    */
   public synchronized FeedPosition load() {
     try {
-      return new FeedPosition(read(clusterFile, ""), Long.parseLong(read(eventFile, "0")));
+      String clusterId = read(clusterFile, "");
+      // A person resets the check of the journal by deleting the file of the cluster id.
+      String history = clusterId.isEmpty() ? "" : read(historyFile, "");
+      return new FeedPosition(clusterId, Long.parseLong(read(eventFile, "0")), history);
     } catch (IOException | IllegalArgumentException error) {
       throw new SetupException(
           "cannot read the feed's position in " + eventFile + ": " + error, error);
@@ -54,7 +60,10 @@ public final class PositionFile {
       return;
     }
     try {
-      // The id comes first, so that a crash never leaves a number without its cluster.
+      // The number comes last, so that a crash never leaves a number without its journal.
+      if (saved == null || !saved.history().equals(position.history())) {
+        DurableFiles.replace(historyFile, position.history());
+      }
       if (saved == null || !saved.clusterId().equals(position.clusterId())) {
         DurableFiles.replace(clusterFile, position.clusterId());
       }

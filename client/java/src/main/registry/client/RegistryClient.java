@@ -77,17 +77,18 @@ public final class RegistryClient extends Services implements AutoCloseable {
     return new Feed(
         calls,
         EventServiceGrpc.getWatchEventsMethod(),
-        event -> request.setAfterEvent(event).build(),
+        at -> request.setAfterEvent(at.event()).setHistory(at.history()).build(),
         after,
         hasAllEvents);
   }
 
   /** Follows the events of one bank's pledges after a position. */
   public Feed watchPledges(int bank, FeedPosition after) {
+    WatchPledgesRequest.Builder request = WatchPledgesRequest.newBuilder().setPledgeeBank(bank);
     return new Feed(
         calls,
         PledgeServiceGrpc.getWatchPledgesMethod(),
-        event -> WatchPledgesRequest.newBuilder().setPledgeeBank(bank).setAfterEvent(event).build(),
+        at -> request.setAfterEvent(at.event()).setHistory(at.history()).build(),
         after,
         false);
   }

@@ -116,6 +116,22 @@ public final class StreamTest {
     assertEquals(List.of("original"), sent);
   }
 
+  @Test
+  public void savedPositionNamesItsHistoryAfterARestart() {
+    Path file = folder.getRoot().toPath().resolve("position");
+    cluster.script(
+        PledgeServiceGrpc.getWatchPledgesMethod(),
+        headers("cluster-id", "original")
+            .then(send(WatchEventsReply.newBuilder().setThroughEvent(9).setHistory("9-ab"))),
+        refuse(Status.FAILED_PRECONDITION, "POSITION_AHEAD"));
+    Feed before = cluster.client("a:1").watchPledges(102, new PositionFile(file).load());
+    before.next();
+    new PositionFile(file).save(before.position());
+    Feed after = cluster.client("a:1").watchPledges(102, new PositionFile(file).load());
+    assertEquals("POSITION_AHEAD", assertThrows(RejectedException.class, after::next).reason());
+    assertEquals(List.of("", "9-ab"), cluster.field("history"));
+  }
+
   private static Step preTrade(long account) {
     return send(
         WatchPreTradeReply.newBuilder()
