@@ -2,13 +2,9 @@
 # Route alerts by the label `severity` in Alertmanager. To read an alert's runbook, pass its
 # `runbook` annotation to `registryctl runbook`.
 #
-# severity: page wakes the person on call. It is used in three cases:
-#   - The registry does not serve, or it fails requests.
-#   - The ledger's integrity is in doubt. Examples are two leaders, two histories, and a serving
-#     node that accepts revoked certificates.
-#   - Service or settlement will stop unless somebody acts. Examples are a nearly full disk, a
-#     certificate that expires within three days, and a disputed settlement day.
-# severity: ticket covers all other alerts, including the loss of nodes that the registry survives.
+# severity: page wakes the person on call, for ten symptoms. `registryctl doctor` then names the
+# cause and the next command.
+# severity: ticket marks the causes, including the loss of nodes that the registry survives.
 # To be woken for lost redundancy as well, route RegistryMemberUnreachable to the pager.
 #
 # A node that is cut off reports an outdated view of the cluster. While any other node serves, the
@@ -48,7 +44,7 @@ groups:
           unless on (job) registry_serving == 1
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A majority of a city's voters do not respond"
           runbook: docs/runbooks/commits-stall.md
@@ -90,7 +86,7 @@ groups:
         expr: max by (job) (registry_alarm{code="DATA_DAMAGED"}) == 1
         for: 30m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A node's damaged files have not been repaired for half an hour"
           runbook: docs/runbooks/data-damaged.md
@@ -129,7 +125,7 @@ groups:
         expr: max by (job) (registry_alarm{code="DISK_LOW"}) == 1
         for: 10m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A node's disk is nearly full"
           runbook: docs/runbooks/disk.md
@@ -218,7 +214,7 @@ groups:
             unless on (job, instance) registry:outdated_node) == 1
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "Writes have stopped because too many of a city's voters are fenced"
           runbook: docs/runbooks/city-lost.md
@@ -235,7 +231,7 @@ groups:
       - alert: RegistryLedgerSplit
         expr: max by (job) (registry_alarm{code="LEDGER_SPLIT"}) == 1
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "The ledger has split, and the nodes of one side have stopped serving"
           runbook: docs/runbooks/ledger-split.md
@@ -243,7 +239,7 @@ groups:
       - alert: RegistryRivalLedger
         expr: max by (job) (registry_alarm{code="RIVAL_LEDGER"}) == 1
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "The registry continues, but retired nodes have a ledger with other bookings"
           runbook: docs/runbooks/ledger-split.md
@@ -285,7 +281,7 @@ groups:
             unless on (job, instance) registry:outdated_node) == 1
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "The actual voters differ from the desired membership in the ledger"
           runbook: docs/runbooks/membership-wrong.md
@@ -318,7 +314,7 @@ groups:
             unless on (job, instance) registry:outdated_node) == 1
         for: 15m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A recovery was started and has not finished"
           runbook: docs/runbooks/city-lost.md
@@ -365,7 +361,7 @@ groups:
         expr: max by (job) (registry_alarm{code="CLOCK_STEPPED"}) == 1
         for: 30s
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "The nodes ignore a large step of their clocks"
           runbook: docs/runbooks/clock-stepped.md
@@ -374,7 +370,7 @@ groups:
         expr: max by (job) (registry_alarm{code="CLOCK_UNCONFIRMED"}) == 1
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A node has booted with an implausible clock and accepts no writes"
           runbook: docs/runbooks/clock-stepped.md
@@ -383,7 +379,7 @@ groups:
         expr: max by (job) (registry_alarm{code="LEDGER_TIME_AHEAD"}) == 1
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "Ledger time is ahead of the clocks"
           runbook: docs/runbooks/ledger-time-ahead.md
@@ -421,7 +417,7 @@ groups:
             unless on (job, instance) registry:outdated_node) == 1
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A node accepts certificates that another node has revoked"
           runbook: docs/runbooks/certificates.md
@@ -505,7 +501,7 @@ groups:
             unless on (job, instance) registry:outdated_node) == 1
         for: 10m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "The exchange disputes the clearing of a settlement day"
           runbook: docs/runbooks/day-late.md
@@ -516,7 +512,7 @@ groups:
             unless on (job, instance) registry:outdated_node) == 1
         for: 10m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A settlement bank has reported less money than the registry's books require"
           runbook: docs/runbooks/bank-short.md
@@ -574,7 +570,7 @@ groups:
       - alert: RegistryHistoriesDiffer
         expr: max by (job) (registry_alarm{code="HISTORIES_DIFFER"}) == 1
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A node has seen two conflicting histories of the journal"
           runbook: docs/runbooks/checkpoints.md
@@ -582,7 +578,7 @@ groups:
       - alert: RegistryLedgerInconsistent
         expr: max by (job) (registry_alarm{code="LEDGER_INCONSISTENT"}) == 1
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "Records of the ledger contradict each other"
           runbook: docs/runbooks/ledger-fault.md
@@ -616,7 +612,7 @@ groups:
             unless (registry_quorum_age_seconds >= 6 or registry_quorum_age_seconds < 0)) > 1
         for: 1m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "Two nodes are leaders: the cluster may be split"
           runbook: docs/runbooks/membership-wrong.md
@@ -666,13 +662,22 @@ groups:
           summary: "More than 5% of requests take longer than 500 ms"
           runbook: docs/runbooks/requests-fail.md
 
+      - alert: RegistryDiskSlow
+        expr: registry_log_fsync_recent_seconds > 0.2
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Every write to a node's log takes more than 200 ms"
+          runbook: docs/runbooks/disk.md
+
       - alert: RegistryCertificateEndsSoon
         expr: >-
           registry_certificate_expiry_timestamp_seconds - time() < 3 * 86400
           unless on (job, instance) registry:outdated_node
         for: 10m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "A TLS certificate expires within three days, after which its node will be refused"
           runbook: docs/runbooks/certificates.md
@@ -687,3 +692,67 @@ groups:
         annotations:
           summary: "No backup was taken in the last 36 hours"
           runbook: docs/runbooks/backup-behind.md
+
+  # Each of these pages sums up tickets that cannot wait. Keep the group last, because it reads the
+  # alerts of the other groups.
+  - name: registry-pages
+    rules:
+      # A quorum does not wait for a single slow node.
+      - alert: RegistryWritesSlow
+        expr: >-
+          count by (job) (ALERTS{alertstate="firing", alertname="RegistryDiskSlow"}) > 1
+        labels:
+          severity: page
+        annotations:
+          summary: "Slow disks delay the writes"
+          runbook: docs/runbooks/paged.md
+
+      - alert: RegistryLedgerInDoubt
+        expr: >-
+          group by (job) (ALERTS{alertstate="firing", alertname=~
+            "Registry(LedgerSplit|RivalLedger|HistoriesDiffer|LedgerInconsistent|TwoLeaders|MembershipWrong)"})
+        labels:
+          severity: page
+        annotations:
+          summary: "The nodes may not hold one correct ledger"
+          runbook: docs/runbooks/paged.md
+
+      - alert: RegistryTimeInDoubt
+        expr: >-
+          group by (job) (ALERTS{alertstate="firing", alertname=~
+            "Registry(ClockStepped|ClockUnconfirmed|LedgerTimeAhead)"})
+        labels:
+          severity: page
+        annotations:
+          summary: "The registry's time cannot be trusted"
+          runbook: docs/runbooks/paged.md
+
+      - alert: RegistryOutageAhead
+        expr: >-
+          group by (job) (ALERTS{alertstate="firing", alertname=~
+            "Registry(DiskLow|DataDamaged|CertificateEndsSoon|RecoveryUnfinished)"})
+        labels:
+          severity: page
+        annotations:
+          summary: "A node will stop serving unless somebody acts"
+          runbook: docs/runbooks/paged.md
+
+      - alert: RegistrySettlementBlocked
+        expr: >-
+          group by (job) (ALERTS{alertstate="firing", alertname=~
+            "Registry(DayDisputed|BankShort)"})
+        labels:
+          severity: page
+        annotations:
+          summary: "Settlement cannot continue until officers act"
+          runbook: docs/runbooks/paged.md
+
+      - alert: RegistryRevokedAccess
+        expr: >-
+          group by (job) (ALERTS{alertstate="firing", alertname=~
+            "Registry(RevocationListBehind)"})
+        labels:
+          severity: page
+        annotations:
+          summary: "A node accepts certificates that were revoked"
+          runbook: docs/runbooks/paged.md

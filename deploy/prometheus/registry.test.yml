@@ -2,7 +2,7 @@
 rule_files:
   - registry.rules.yml
 evaluation_interval: 15s
-group_eval_order: [registry-alarms, registry-service]
+group_eval_order: [registry-alarms, registry-service, registry-pages]
 
 tests:
   - name: a split ledger pages immediately
@@ -12,12 +12,12 @@ tests:
         values: 0x4 1x4
     alert_rule_test:
       - eval_time: 75s
-        alertname: RegistryLedgerSplit
+        alertname: RegistryLedgerInDoubt
         exp_alerts:
           - exp_labels: {job: registry, severity: page}
             exp_annotations:
-              summary: "The ledger has split, and the nodes of one side have stopped serving"
-              runbook: docs/runbooks/ledger-split.md
+              summary: "The nodes may not hold one correct ledger"
+              runbook: docs/runbooks/paged.md
 
   # A rolling restart: each node in turn says that it stops, ends, and is back within a
   # minute or two. The leader changes, and with it who tells.
@@ -73,13 +73,14 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
         eval_time: 2m
         exp_samples:
-          - { labels: '{alertname="RegistryClockStepped"}', value: 1 }
-          - { labels: '{alertname="RegistryClockUnconfirmed"}', value: 1 }
-          - { labels: '{alertname="RegistryLedgerTimeAhead"}', value: 1 }
+          - { labels: '{alertname="RegistryTimeInDoubt"}', value: 1 }
       - expr: count by (alertname) (ALERTS{alertstate="firing", severity="ticket"})
         eval_time: 10m
         exp_samples:
           - { labels: '{alertname="RegistryCityClocksDiffer"}', value: 1 }
+          - { labels: '{alertname="RegistryClockStepped"}', value: 1 }
+          - { labels: '{alertname="RegistryClockUnconfirmed"}', value: 1 }
+          - { labels: '{alertname="RegistryLedgerTimeAhead"}', value: 1 }
 
   - name: a node that was stopped and forgotten is a matter for office hours
     interval: 1m
@@ -380,12 +381,12 @@ tests:
     alert_rule_test:
       - { eval_time: 14m, alertname: RegistryBankShort }
       - eval_time: 16m
-        alertname: RegistryBankShort
+        alertname: RegistrySettlementBlocked
         exp_alerts:
           - exp_labels: { job: registry, severity: page }
             exp_annotations:
-              summary: "A settlement bank has reported less money than the registry's books require"
-              runbook: docs/runbooks/bank-short.md
+              summary: "Settlement cannot continue until officers act"
+              runbook: docs/runbooks/paged.md
 
   - name: an inconsistent ledger pages at once
     interval: 1m
@@ -395,12 +396,12 @@ tests:
     alert_rule_test:
       - { eval_time: 4m, alertname: RegistryLedgerInconsistent }
       - eval_time: 6m
-        alertname: RegistryLedgerInconsistent
+        alertname: RegistryLedgerInDoubt
         exp_alerts:
           - exp_labels: { job: registry, severity: page }
             exp_annotations:
-              summary: "Records of the ledger contradict each other"
-              runbook: docs/runbooks/ledger-fault.md
+              summary: "The nodes may not hold one correct ledger"
+              runbook: docs/runbooks/paged.md
 
   - name: two histories wake somebody at once, missing signatures wait for office hours
     interval: 1m
@@ -411,12 +412,12 @@ tests:
         values: 0x4 1x20
     alert_rule_test:
       - eval_time: 6m
-        alertname: RegistryHistoriesDiffer
+        alertname: RegistryLedgerInDoubt
         exp_alerts:
           - exp_labels: { job: registry, severity: page }
             exp_annotations:
-              summary: "A node has seen two conflicting histories of the journal"
-              runbook: docs/runbooks/checkpoints.md
+              summary: "The nodes may not hold one correct ledger"
+              runbook: docs/runbooks/paged.md
       - { eval_time: 6m, alertname: RegistryCheckpointsStall }
       - eval_time: 16m
         alertname: RegistryCheckpointsStall
@@ -566,7 +567,6 @@ tests:
         eval_time: 3m
         exp_samples:
           - { labels: '{alertname="RegistryCommitsStall"}', value: 1 }
-          - { labels: '{alertname="RegistryCityWithoutQuorum"}', value: 1 }
 
   - name: an outage pages although only a spare node is left to scrape
     interval: 1m
@@ -613,7 +613,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
         eval_time: 2m
         exp_samples:
-          - { labels: '{alertname="RegistryTwoLeaders"}', value: 1 }
+          - { labels: '{alertname="RegistryLedgerInDoubt"}', value: 1 }
 
   - name: one stalled disk is a ticket while the registry serves
     interval: 1m
@@ -644,7 +644,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
         eval_time: 12m
         exp_samples:
-          - { labels: '{alertname="RegistryDiskLow"}', value: 1 }
+          - { labels: '{alertname="RegistryOutageAhead"}', value: 1 }
 
   - name: lasting memory use and a caller's piled-up responses are tickets
     interval: 1m
@@ -709,7 +709,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
         eval_time: 2m
         exp_samples:
-          - { labels: '{alertname="RegistryMembershipWrong"}', value: 1 }
+          - { labels: '{alertname="RegistryLedgerInDoubt"}', value: 1 }
 
   - name: a serving node that accepts revoked certificates pages
     interval: 1m
@@ -722,7 +722,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
         eval_time: 2h
         exp_samples:
-          - { labels: '{alertname="RegistryRevocationListBehind"}', value: 1 }
+          - { labels: '{alertname="RegistryRevokedAccess"}', value: 1 }
 
   - name: revocation warnings, a refused caller and a node that is cut off do not page
     interval: 1m
@@ -749,3 +749,22 @@ tests:
           - { labels: '{alertname="RegistryRevocationListUnconfirmed"}', value: 1 }
           - { labels: '{alertname="RegistryRevocationListAtRisk"}', value: 1 }
           - { labels: '{alertname="RegistryLimitReached"}', value: 1 }
+
+  - name: one slow disk opens a ticket, and two slow disks page
+    interval: 1m
+    input_series:
+      - series: registry_serving{job="registry", instance="sh-1"}
+        values: 1x20
+      - series: registry_log_fsync_recent_seconds{job="registry", instance="sh-1"}
+        values: 0.4x20
+      - series: registry_log_fsync_recent_seconds{job="registry", instance="sh-2"}
+        values: 0.002x9 0.4x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="RegistryDiskSlow"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
+        eval_time: 16m
+        exp_samples:
+          - { labels: '{alertname="RegistryWritesSlow"}', value: 1 }

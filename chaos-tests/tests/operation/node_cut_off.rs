@@ -68,7 +68,7 @@ async fn feed(
     after_event: u64,
 ) -> anyhow::Result<Streaming<WatchEventsReply>> {
     let channel = cluster.channel(&format!("bank-{PLEDGEE}"), node).await?;
-    let request = WatchPledgesRequest { pledgee_bank: PLEDGEE, after_event };
+    let request = WatchPledgesRequest { pledgee_bank: PLEDGEE, after_event, ..Default::default() };
     Ok(PledgeServiceClient::new(channel).watch_pledges(request).await?.into_inner())
 }
 

@@ -98,6 +98,7 @@ async fn drill(cluster: &Cluster) -> Result<bool> {
     // A switchover starts no program and cuts no link.
     let unused = Path::new("true");
     let target = DrillTarget {
+        demo: unused,
         name: "doctor",
         layout: "dual-city",
         rtt_ms: 12,

@@ -211,9 +211,10 @@ impl Recorder {
             must_not_fire: situations.iter().flat_map(|of| of.must_fire).copied().collect(),
             may_page: UNRELATED_PAGES.into(),
         };
+        let names: Vec<String> = target.members().map(|node| self.scraper.name_of(&node)).collect();
         let is_healthy = |scrape: &Scrape| {
             let serves = |name: &str| scrape.nodes.get(name).is_some_and(NodeMetrics::is_serving);
-            target.members().all(|node| serves(&node.name))
+            names.iter().all(|name| serves(name))
                 && situations.iter().all(|situation| situation.is_over_in(scrape))
         };
         self.capture(expected, is_healthy).await;

@@ -215,7 +215,7 @@ mod tests {
             );
             scrape((1_800_000_000 + seconds) * 1_000, &[("sh-1", &text)])
         };
-        let must_page = ["RegistryRequestsFail", "RegistryCertificateEndsSoon"].into();
+        let must_page = ["RegistryRequestsFail", "RegistryOutageAhead"].into();
         let expected = Expectation { must_page, ..Expectation::default() };
         assert_eq!(complaint(&extended_test(&at(0, 5), &at(2, 9), &expected)).await, None);
     }

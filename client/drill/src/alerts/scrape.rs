@@ -15,7 +15,7 @@ use registry_support::clock::now_ms;
 use registry_wording::text;
 use tokio::net::TcpStream;
 
-use crate::target::Target;
+use crate::target::{Node, Target};
 
 const SCRAPE_TIMEOUT: Duration = Duration::from_secs(4);
 const RESPONSE_BYTES_LIMIT: usize = 4 << 20;
@@ -64,6 +64,12 @@ impl Scraper {
         let nodes = target.present().into_iter();
         let nodes = nodes.filter_map(|node| Some((node.name, node.metrics_address?)));
         Ok(Self { nodes: nodes.collect(), rules })
+    }
+
+    /// Returns the name under which a node's machine is scraped. A new node keeps the old one's.
+    pub(super) fn name_of(&self, node: &Node) -> String {
+        let scraped = self.nodes.iter().find(|(_, at)| Some(at) == node.metrics_address.as_ref());
+        scraped.map_or(&node.name, |(name, _)| name).clone()
     }
 
     pub(super) async fn scrape(&self) -> Scrape {

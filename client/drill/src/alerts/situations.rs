@@ -23,8 +23,8 @@ pub struct Situation {
 
 /// Paging alerts that drills ignore, because they depend on the machines or the market rather than
 /// on the injected fault.
-pub(super) const UNRELATED_PAGES: [&str; 4] =
-    ["RegistryDiskLow", "RegistryCertificateEndsSoon", "RegistryDayDisputed", "RegistryBankShort"];
+pub(super) const UNRELATED_PAGES: [&str; 3] =
+    ["RegistryOutageAhead", "RegistrySettlementBlocked", "RegistryWritesSlow"];
 
 impl Situation {
     const SERVING: Self = Self {
@@ -93,10 +93,18 @@ impl Situation {
         serves: false,
         alarms_of_serving_nodes: &[],
         alarms_of_other_nodes: &["COMMITS_STALL", "CITY_WITHOUT_QUORUM"],
-        must_page: &["RegistryCommitsStall", "RegistryCityWithoutQuorum"],
-        must_fire: &[],
+        must_page: &["RegistryCommitsStall"],
+        must_fire: &["RegistryCityWithoutQuorum"],
         must_not_fire: &["RegistryNodeNotServing"],
         may_page: &["RegistryRequestsFail", "RegistryWritesInterrupted"],
+    };
+
+    /// One city serves, and the nodes of the other city are stopped for maintenance.
+    pub(crate) const CITY_OUT: Self = Self {
+        name: "city-out",
+        alarms_of_serving_nodes: &["ONE_CITY"],
+        must_fire: &["RegistryOneCity"],
+        ..Self::SERVING
     };
 
     /// One city serves after a failover, and the lost city's old nodes have been started again.
@@ -142,6 +150,7 @@ mod tests {
             Situation::NODE_FENCED,
             Situation::LEADER_CUT_OFF,
             Situation::OUTAGE,
+            Situation::CITY_OUT,
             Situation::OLD_NODES_BACK,
         ];
         let named = situations

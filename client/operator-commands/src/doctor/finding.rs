@@ -1,5 +1,7 @@
 //! The findings of `doctor`. Their codes must stay stable, because scripts refer to them.
 
+use std::collections::BTreeSet;
+
 use registry_presentation::language::{say, worded};
 use registry_presentation::output::Record;
 use registry_presentation::say;
@@ -75,6 +77,9 @@ codes! {
     NotServing "NOT_SERVING" Error "follow `registryctl runbook commits-stall`";
     StatesDiffer "STATES_DIFFER" Error "follow `registryctl runbook ledger-fault`";
     FsyncSlow "FSYNC_SLOW" Warning "give the node an SSD that no other program uses";
+    DiskSlow "DISK_SLOW" Error "follow `registryctl runbook disk`";
+    CityLost "CITY_LOST" Error "follow `registryctl runbook city-lost`";
+    CitiesCutOff "CITIES_CUT_OFF" Error "follow `registryctl runbook city-cut-off`";
     LinkDown "LINK_DOWN" Error
         "check the firewall in this direction, and the peer address in the dialling node's \
          configuration";
@@ -136,6 +141,38 @@ pub(super) struct Finding {
     pub(super) remedy: String,
 }
 
+/// The errors to deal with first, in that order. A doubt about the ledger comes before an outage,
+/// and an outage before a loss of redundancy.
+const CAUSES: [&str; 25] = [
+    "LEDGER_SPLIT",
+    "RIVAL_LEDGER",
+    "STATES_DIFFER",
+    "LEDGER_INCONSISTENT",
+    "HISTORIES_DIFFER",
+    "RECOVERY_UNFINISHED",
+    "CITY_LOST",
+    "CITIES_CUT_OFF",
+    "CITY_FENCED",
+    "MEMBERSHIP_WRONG",
+    "CLOCK_UNCONFIRMED",
+    "CLOCK_STEPPED",
+    "LEDGER_TIME_AHEAD",
+    "DISK_STALLS",
+    "DISK_SLOW",
+    "DISK_LOW",
+    "DATA_DAMAGED",
+    "REVOCATION_LIST_BEHIND",
+    "NODE_UNREACHABLE",
+    "LINK_REJECTED",
+    "LINK_DOWN",
+    "WRITES_INTERRUPTED",
+    "NOT_SERVING",
+    "COMMITS_STALL",
+    "CITY_WITHOUT_QUORUM",
+];
+/// The errors that only follow from other errors, or that concern a missing precaution.
+const CONSEQUENCES: [&str; 4] = ["CITY_LOSS_UNSAFE", "NO_OVERRIDE", "NO_ARCHIVE", "ONE_CITY"];
+
 /// The distinct findings, each with the names of the nodes that it concerns.
 #[derive(Default)]
 pub(super) struct Findings(Vec<(Finding, Vec<String>)>);
@@ -161,6 +198,19 @@ impl Findings {
 
     pub(super) fn worst(&self) -> Option<Severity> {
         self.0.iter().map(|(finding, _)| finding.severity).min()
+    }
+
+    /// Returns the error that the other errors most probably follow from, with its nodes.
+    pub(super) fn root_cause(&self) -> Option<(&Finding, String)> {
+        let rank = |code: &str| {
+            let place = |codes: &[&str]| codes.iter().position(|it| *it == code);
+            (place(&CONSEQUENCES).is_some(), place(&CAUSES).unwrap_or(CAUSES.len()))
+        };
+        let errors = self.0.iter().filter(|(finding, _)| finding.severity == Severity::Error);
+        let (finding, _) = errors.min_by_key(|(finding, _)| rank(&finding.code))?;
+        let same = self.0.iter().filter(|(other, _)| other.code == finding.code);
+        let nodes: BTreeSet<&str> = same.flat_map(|(_, nodes)| nodes).map(String::as_str).collect();
+        Some((finding, Vec::from_iter(nodes).join(" ")))
     }
 
     /// Returns a record for each finding, the most serious first.

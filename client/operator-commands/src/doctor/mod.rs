@@ -7,6 +7,7 @@ mod differences;
 mod finding;
 mod links;
 mod nodes;
+mod outage;
 mod precautions;
 mod store;
 mod survey;
@@ -25,7 +26,7 @@ use registry_presentation::{language, say};
 use registry_support::errors::Alarm;
 
 pub(crate) use self::bundle::SupportBundle;
-use self::finding::{Findings, Severity};
+use self::finding::{Finding, Findings, Severity};
 use self::survey::Survey;
 use crate::cluster;
 
@@ -79,6 +80,7 @@ impl Doctor {
         let max_fsync_ms = self.max_fsync.map_or(DEFAULT_MAX_FSYNC_MS, |it| it.ms().unsigned_abs());
         let nodes = nodes::check(survey, max_fsync_ms, &mut findings);
         let links = links::check(survey, &mut findings);
+        outage::check(survey, &mut findings);
         differences::check(survey, &mut findings);
         let cities = language::read_by(language::reader_of_results(), || {
             city_loss::check(survey, self.override_file.as_deref(), &mut findings)
@@ -94,11 +96,14 @@ impl Doctor {
         let newest = survey.newest().filter(|_| survey.is_bootstrapped());
         let is_strict = newest.map(|status| status.strict_controls);
         let controls = Record::default().with("controls", is_strict.map(cluster::controls_name));
+        let root = findings.root_cause().map(|(finding, nodes)| (finding.clone(), nodes));
+        let root_code = root.as_ref().map(|(finding, _)| finding.code.as_str());
         let page = Page::default()
             .with_headline(say!("errors {errors}, warnings {warnings}, not checked {unchecked}"))
             .one(
                 Record::default()
                     .with_detail("result", result)
+                    .with_detail("root_cause", root_code)
                     .and(precautions)
                     .followed_by(controls),
             )
@@ -106,13 +111,18 @@ impl Doctor {
             .many("links", links)
             .many("city_loss", cities)
             .told("findings", findings.into_records());
+        let (text, hint) = match root {
+            Some((Finding { code, cause, remedy, .. }, nodes)) => {
+                let subject = format!("{code} {nodes}");
+                (say!("deal first with {}: {cause}", subject.trim_end()), remedy)
+            }
+            None => (
+                "the cluster needs attention".to_owned(),
+                "apply the remedy of each finding, then run `registryctl doctor` again".to_owned(),
+            ),
+        };
         match fails {
-            true => page.with_alarm(Alarm {
-                text: "the cluster needs attention".to_owned(),
-                exit_code: exit::OTHER,
-                hint: "apply the remedy of each finding, then run `registryctl doctor` again"
-                    .to_owned(),
-            }),
+            true => page.with_alarm(Alarm { text, exit_code: exit::OTHER, hint }),
             false => page,
         }
     }

@@ -25,6 +25,9 @@ const WARNING_ALARMS: [&str; 9] = [
     "RULES_BEHIND",
 ];
 
+/// A disk is too slow for service if each of its latest fsyncs took longer than this.
+const SLOW_DISK_US: u64 = 200_000;
+
 /// Adds the findings about single nodes, and returns a row for each responding node.
 pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings) -> Vec<Record> {
     check_service(survey, findings);
@@ -50,6 +53,13 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
             let ms = milliseconds(us);
             let cause = sentence!("an fsync takes {ms} ms on average, more than {max_fsync_ms} ms");
             findings.add_for(&name, Code::FsyncSlow.because(cause));
+        }
+        let recent_us = status.counters.map_or(0, |counters| counters.log_fsync_recent_us);
+        if recent_us > SLOW_DISK_US {
+            let ms = recent_us / 1_000;
+            let cause =
+                sentence!("each of the last writes to the node's disk took at least {ms} ms");
+            findings.add_for(&name, Code::DiskSlow.because(cause));
         }
         rows.push(
             Record::default()

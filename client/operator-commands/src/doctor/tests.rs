@@ -1,8 +1,8 @@
 //! Tests of the situations that are slow or impossible to create on real nodes.
 
 use registry_client::proto::{
-    Alarm, CityRecord, DiagnoseReply, GetStatusReply, MemberStatus, NodeRecord, OneCity, PeerLink,
-    Topology, VoterSet,
+    Alarm, CityRecord, Counters, DiagnoseReply, GetStatusReply, MemberStatus, NodeRecord, OneCity,
+    PeerLink, Topology, VoterSet,
 };
 use registry_client::{ClientError, NodeStatus};
 use registry_drill::history::PastDrill;
@@ -239,4 +239,54 @@ fn a_bundle_withholds_texts_that_could_quote_the_ledger() {
     let all: String = files.into_iter().map(|(_, text)| text).collect();
     assert!(!all.contains("Acme"), "{all}");
     assert!(all.contains("the disk is full") && all.contains("LEDGER_INCONSISTENT"), "{all}");
+}
+
+/// Returns the code of the root cause, and the next step.
+fn root_cause(survey: &Survey) -> (Value, String) {
+    let page = Doctor::default().page(survey);
+    let next = page.alarm().expect("an error").hint.clone();
+    (page.json()["root_cause"].clone(), next)
+}
+
+/// Cuts every link between the cities, which leaves the cluster without a leader.
+fn cut_cities(survey: &mut Survey) {
+    for (endpoint, diagnosis) in &mut survey.diagnoses {
+        let city = city_of(endpoint.parse().expect("an id"));
+        let links = diagnosis.iter_mut().flat_map(|it| &mut it.links);
+        links.filter(|it| city_of(it.node_id) != city).for_each(|it| it.failure = "timeout".into());
+    }
+    for status in statuses(survey) {
+        (status.raft_state, status.leader_id) = ("candidate".to_owned(), 0);
+        status.alarm_list = vec![Alarm { code: "COMMITS_STALL".into(), ..Default::default() }];
+    }
+}
+
+#[test]
+fn a_lost_city_is_told_from_a_broken_link() {
+    let mut survey = dual_city();
+    cut_cities(&mut survey);
+    assert_eq!(root_cause(&survey).0, "CITIES_CUT_OFF");
+    for (lost, command) in [("shanghai", "shanghai --dry-run"), ("wuhan", "wuhan --override FILE")]
+    {
+        let mut survey = dual_city();
+        cut_cities(&mut survey);
+        survey.nodes.retain(|node| node.status.as_ref().is_ok_and(|it| it.city != lost));
+        let damaged = Alarm { code: "DATA_DAMAGED".to_owned(), ..Default::default() };
+        statuses(&mut survey).next().expect("a survivor").alarm_list.push(damaged);
+        let (code, next) = root_cause(&survey);
+        assert_eq!(code, "CITY_LOST");
+        assert!(next.contains(&format!("failover recover --lost {command}")), "{next}");
+    }
+}
+
+#[test]
+fn a_disk_that_has_become_slow_is_the_cause_despite_a_good_average() {
+    let mut survey = dual_city();
+    let counters =
+        Counters { log_fsyncs: 1 << 20, log_fsync_recent_us: 400_000, ..Default::default() };
+    statuses(&mut survey).next().expect("a node").counters = Some(counters);
+    assert_eq!(
+        root_cause(&survey),
+        ("DISK_SLOW".into(), "follow `registryctl runbook disk`".into())
+    );
 }

@@ -42,6 +42,7 @@ macro_rules! runbooks {
 
 /// The runbooks, most urgent first, in the order of `docs/runbooks/README.md`.
 pub const RUNBOOKS: &[Page] = runbooks! {
+    "paged"
     "commits-stall"
     "city-lost"
     "city-cut-off"
