@@ -85,12 +85,16 @@ async fn a_city_is_lost_and_comes_back_on_a_cluster_of_the_drill_s_own() -> anyh
     if reports.exists() {
         fs::remove_dir_all(&reports)?;
     }
-    let page = passed(&["city-loss", "--layout", "dual-city", "--runs", "1"], &reports).await?;
+    let page =
+        passed(&["recovery-city-loss", "--runs", "1", "--document", "plan 7"], &reports).await?;
     let newest = page["newest_sha256"].as_str().context("a hash")?.to_owned();
 
     let summary: Value = serde_json::from_slice(&fs::read(reports.join("report.json"))?)?;
     let drill = &summary["drills"][0];
-    assert_eq!((&drill["name"], &drill["layout"]), (&"city-loss".into(), &"dual-city".into()));
+    assert_eq!(
+        (&drill["name"], &drill["layout"]),
+        (&"recovery-city-loss".into(), &"dual-city".into())
+    );
     assert_eq!((&drill["rtt_ms"], &drill["runs"]), (&12.into(), &1.into()));
     assert!(drill["rto_ms_p99"].as_u64().is_some_and(|ms| ms > 0 && ms < 30_000), "{drill}");
     for none in ["rpo_entries", "acknowledged_lost", "split_brain_writes"] {
@@ -101,11 +105,18 @@ async fn a_city_is_lost_and_comes_back_on_a_cluster_of_the_drill_s_own() -> anyh
     let whole = report(&reports)?;
     let events: Vec<&Value> =
         whole["measures"].as_array().context("measures")?.iter().map(|of| &of["event"]).collect();
-    assert_eq!(events, ["city-loss", "failback"]);
+    assert_eq!(events, ["recovery-city-loss", "failback"]);
     assert_eq!(passed_checks(&whole), ["outage", "old-nodes-back", "afterwards", "whole-drill"]);
     assert!(whole["acknowledged"].as_u64() > Some(0) && whole["contested"].as_u64() > Some(0));
     let digests = whole["sessions"][0]["digests"].as_array().context("digests")?;
     assert_eq!(digests.len(), 6, "three survivors and three new nodes: {digests:?}");
+    let on_one_city = ["20 trades", "--override", "the day is final", "has verified pledge 1"];
+    saw(&reports, &[&on_one_city[..], &["on the machines of wh-1", "failover right"]].concat())?;
+    let phases = &whole["sessions"][0]["phases"][0];
+    let times = ["fault_ms", "detected_ms", "decided_ms"].map(|key| phases[key].as_u64());
+    assert!(times.is_sorted_by(|one, next| one < next), "{phases}");
+    assert!(whole["sessions"][0]["traffic"]["events"].as_u64() > Some(10));
+    assert_eq!(whole["plan"]["document"], "plan 7");
 
     // Of its last node; the cluster and its authority are gone.
     let signed = passed(&["verify", "--newest", &newest], &reports).await?;
@@ -357,9 +368,11 @@ async fn interrupt_at(step: &str, arguments: &[&str], reports: &Path) -> anyhow:
 #[tokio::test]
 async fn drills_change_no_balance_and_no_setting_even_when_interrupted() -> anyhow::Result<()> {
     let (kept, reports) = cluster_of_layout("drill-settings", "dual-city", &[]).await?;
-    // Without metrics, as in the target files of older releases.
+    // As in production, the target has no sample business. It returns the city on spare nodes.
     let text = fs::read_to_string(kept.0.join("drill-target.toml"))?;
-    let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("metrics_")).collect();
+    let is_omitted =
+        |line: &str| ["metrics_", "business", "renew_city"].iter().any(|key| line.starts_with(key));
+    let lines: Vec<&str> = text.lines().filter(|line| !is_omitted(line)).collect();
     let target = kept.0.join("no-metrics.toml").display().to_string();
     fs::write(&target, lines.join("\n"))?;
     let drill = |name| [name, "--runs", "1", "--target", &target, "--confirm", "local"];
@@ -375,6 +388,10 @@ async fn drills_change_no_balance_and_no_setting_even_when_interrupted() -> anyh
     assert!(!whole["failures"].to_string().contains("alerts"), "{}", whole["failures"]);
     assert!(whole["acknowledged"].as_u64() > Some(0) && whole["acknowledged_lost"] == 0);
     assert!(whole["sessions"][0]["contest"]["granted_once"].as_u64() > Some(0));
+    assert_eq!(balances_and_settings(&kept.0).await?, before);
+
+    interrupt_at("stopped sh-1", &drill("one-city"), &reports).await?;
+    assert_eq!(report(&reports)?["failures"][0], "the drill was interrupted");
     assert_eq!(balances_and_settings(&kept.0).await?, before);
 
     // The recovery clears the preference for the lost city.
@@ -402,5 +419,37 @@ async fn a_rule_that_pages_for_a_cut_off_leader_fails_the_drill() -> anyhow::Res
     refused(&drill, &reports, "not as expected in the check leader-cut-off").await?;
     let whole = report(&reports)?;
     assert!(whole["failures"].to_string().contains("RegistryCommitsStall"), "{whole}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_second_operator_takes_part_from_another_computer() -> anyhow::Result<()> {
+    let (kept, reports) = cluster_of_layout("drill-remote", "dual-city", &[]).await?;
+    let text = fs::read_to_string(kept.0.join("drill-target.toml"))?;
+    let target = kept.0.join("remote.toml").display().to_string();
+    fs::write(&target, text.replace("\"operator-2\"", "\"operator-elsewhere\""))?;
+    for name in ["one-city", "city-loss"] {
+        let arguments = [name, "--runs", "1", "--target", &target, "--confirm", "local"];
+        let mut drill = drill_command(&arguments, &reports)?;
+        let mut drill = drill.stderr(Stdio::piped()).kill_on_drop(true).spawn()?;
+        let mut lines = BufReader::new(drill.stderr.take().context("its messages")?).lines();
+        let mut approved = 0;
+        while let Some(line) = lines.next_line().await? {
+            let note = serde_json::from_str::<Value>(&line)?["note"].as_str().map(str::to_owned);
+            let note =
+                note.filter(|it| it.contains("operator 2 to") || it.contains("a second operator"));
+            if let Some((_, command)) = note.as_deref().and_then(|it| it.split_once("registryctl "))
+            {
+                run_as(&kept.0, "operator-2", &command.split(' ').collect::<Vec<_>>()).await?;
+                approved += 1;
+            }
+        }
+        drill.wait().await?;
+        // The limits on time depend on the machine's speed.
+        let whole = report(&reports)?;
+        let failures = whole["failures"].as_array().context("failures")?;
+        assert!(failures.iter().all(|it| it.to_string().contains("RTO")), "{failures:?}");
+        assert_eq!((approved, &whole["name"]), (2, &name.into()));
+    }
     Ok(())
 }

@@ -25,6 +25,8 @@ pub struct DrillTarget<'a> {
     pub links: &'a Path,
     /// The program `registryctl`.
     pub registryctl: &'a Path,
+    /// The program `demo`.
+    pub demo: &'a Path,
     /// Target file of a cluster that waits for a backup to be restored into it.
     pub restored: Option<&'a Path>,
     /// Peer authority of the cluster whose backups may be restored into this one.
@@ -92,6 +94,7 @@ impl DrillTarget<'_> {
         // The variable stands outside the quotes.
         let city = "{\"city\":\"'\"$CITY\"'\"}";
         let (registryctl, stop) = (shell_quoted(self.registryctl), stop());
+        let demo = format!("{} --work-dir .", shell_quoted(self.demo));
         let mut commands = vec![
             ("kill", format!("kill -KILL $(cat {PID})")),
             ("stop", stop.clone()),
@@ -113,6 +116,14 @@ impl DrillTarget<'_> {
                 "copy_disk",
                 "rm -rf older/$NODE_NAME && mkdir -p older && cp -a data/$NODE_NAME older/"
                     .to_owned(),
+            ),
+            ("business", format!("{demo} drill-business $STAGE --endpoints $ENDPOINTS")),
+            (
+                "renew_city",
+                format!(
+                    "names=$({demo} renew $NODE_NAMES) && for NODE_NAME in $names; do {}; done",
+                    self.start("")
+                ),
             ),
             ("put_back_disk", "rm -rf data/$NODE_NAME && mv older/$NODE_NAME data/".to_owned()),
         ];

@@ -28,7 +28,7 @@ pub use links::{link_control, start_links};
 pub use plan::{ClusterPlan, Layout, deployed_configs, repository_root};
 pub use process::{Managed, find_binary, signal, tail};
 pub use procfs::{ProcessUsage, command_line, has_ended, machine_busy_us};
-pub use renewal::machine_of;
+pub use renewal::{machine_of, renew_city};
 pub use running::Cluster;
 pub use served_copy::ServedCopy;
 pub use small_disk::prepare_small_disks;

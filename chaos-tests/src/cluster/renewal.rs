@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use registry_client::pki;
@@ -91,6 +92,36 @@ impl Cluster {
         node.planned.write()?;
         Ok(id)
     }
+}
+
+/// Writes the configuration and the certificates of a new node for the machine of each named node.
+/// The nodes must be all members of one city. Returns the new nodes' names.
+///
+/// # Errors
+/// Fails if a file cannot be read or written.
+pub fn renew_city(work_dir: &Path, names: &[String]) -> anyhow::Result<Vec<String>> {
+    let read = |name| NodeConfig::read(&work_dir.join(format!("{name}.toml")));
+    let old = names.iter().map(read).collect::<anyhow::Result<Vec<_>>>()?;
+    let ids: Vec<u64> = old.iter().map(|config| config.node.id).collect();
+    let renewed = |id: u64| (id + GENERATION, format!("node-{}", id + GENERATION));
+    let write = |mut config: NodeConfig| {
+        let (id, name) = renewed(config.node.id);
+        pki::issue_node(&work_dir.join("pki"), id, &name).context("certificates of a new node")?;
+        let (node, tls) = (&mut config.node, &mut config.tls);
+        let keys =
+            [&mut tls.client_cert, &mut tls.client_key, &mut tls.peer_cert, &mut tls.peer_key];
+        for path in keys.into_iter().chain([&mut node.data_dir]) {
+            *path = path.replace(&node.name, &name);
+        }
+        (node.id, node.name) = (id, name.clone());
+        for member in config.members.iter_mut().filter(|member| ids.contains(&member.id)) {
+            (member.id, member.name) = renewed(member.id);
+        }
+        config.dial.retain(|dial| config.members.iter().all(|member| member.id != dial.id));
+        std::fs::write(work_dir.join(format!("{name}.toml")), config.to_toml())?;
+        Ok(name)
+    };
+    old.into_iter().map(write).collect()
 }
 
 /// How a node dials other machines.

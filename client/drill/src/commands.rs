@@ -150,6 +150,25 @@ impl Target {
         self.run("isolate", &BTreeMap::from([("CITY", city.to_owned())])).await
     }
 
+    /// Starts new nodes on the machines of a city's old nodes.
+    pub(super) async fn renew_city(&self, city: &str, old: &[Node]) -> Result<()> {
+        let names: Vec<&str> = old.iter().map(|node| node.name.as_str()).collect();
+        let variables = [("CITY", city.to_owned()), ("NODE_NAMES", names.join(" "))];
+        self.run("renew_city", &variables.into()).await
+    }
+
+    /// Runs one stage of the target's sample business, and returns the lines that it prints. A
+    /// target without that command has only its real traffic.
+    pub(super) async fn business(&self, stage: &str) -> Result<Vec<String>> {
+        if !self.commands.contains_key("business") {
+            return Ok(Vec::new());
+        }
+        let endpoints: Vec<String> = self.members().map(|node| node.endpoint).collect();
+        let variables = [("STAGE", stage.to_owned()), ("ENDPOINTS", endpoints.join(","))];
+        let printed = self.output("business", &variables.into(), Stdio::piped()).await?;
+        Ok(printed.lines().map(str::to_owned).collect())
+    }
+
     pub(super) async fn heal(&self) -> Result<()> {
         self.run("heal", &BTreeMap::new()).await
     }
@@ -164,6 +183,7 @@ impl Target {
                 Fault::FullDisk(node) => self.free_disk(node).await,
                 Fault::SmallDisk(node) => self.leave_small_disk(node).await,
                 Fault::Down(node) => self.start(std::slice::from_ref(node)).await,
+                Fault::CityOut(city) => self.bring_back(city).await,
                 Fault::PreferredCity(city) => self.restore_preferred_city(city).await,
             };
             outcome = outcome.and(undone);
@@ -192,18 +212,30 @@ impl Target {
     }
 
     async fn run(&self, key: &'static str, variables: &BTreeMap<&str, String>) -> Result<()> {
+        self.output(key, variables, Stdio::null()).await.map(drop)
+    }
+
+    async fn output(
+        &self,
+        key: &'static str,
+        variables: &BTreeMap<&str, String>,
+        stdout: Stdio,
+    ) -> Result<String> {
         let command = self.commands.get(key);
         let command = command.with_context(|| text!("the target file has no command `{key}`"))?;
         let mut child = Command::new("sh");
         child.args(["-c", command]).current_dir(&self.folder).envs(variables);
-        child.stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true);
-        let ended = tokio::time::timeout(COMMAND_TIMEOUT, child.output()).await;
+        child.stdin(Stdio::null()).stdout(stdout).stderr(Stdio::piped()).kill_on_drop(true);
+        let ended = tokio::time::timeout(COMMAND_TIMEOUT, async {
+            child.spawn()?.wait_with_output().await
+        })
+        .await;
         let what = || text!("the target file's command `{command}`");
         let ended = ended.with_context(|| text!("{} timed out", what()))?;
         let ended = ended.with_context(what)?;
         let told = String::from_utf8_lossy(&ended.stderr);
         ensure!(ended.status.success(), text!("{} failed with {}: {told}", what(), ended.status));
-        Ok(())
+        Ok(String::from_utf8_lossy(&ended.stdout).into_owned())
     }
 }
 

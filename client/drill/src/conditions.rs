@@ -7,6 +7,7 @@ use serde::Serialize;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
+pub use crate::paperwork::Plan;
 use crate::session::Session;
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -16,6 +17,7 @@ pub struct Conditions {
     /// The emulated round-trip time between the cities. `None` if the latency is real.
     pub rtt_ms: Option<u64>,
     pub runs: u32,
+    pub plan: Plan,
     /// The hardware of the machine that runs the drill. A local cluster runs on the same machine.
     hardware: Hardware,
     version: &'static str,

@@ -1,7 +1,7 @@
 //! Tracks the changes that drills have made to a target: the nodes that were replaced, and the
 //! faults that must still be undone, even if a drill is interrupted.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::target::Node;
@@ -17,6 +17,8 @@ struct ChangeState {
     /// nodes that took their place.
     gone: BTreeSet<u64>,
     seated: BTreeSet<u64>,
+    /// The id and the name of each new node that has taken over a machine, by its endpoint.
+    renewed: BTreeMap<String, (u64, String)>,
 }
 
 /// An injected fault that lasts until it is undone.
@@ -34,6 +36,8 @@ pub(crate) enum Fault {
     Down(Node),
     /// This city was the preferred city until a recovery cleared that setting.
     PreferredCity(String),
+    /// The operators have taken this city out of the quorum.
+    CityOut(String),
 }
 
 impl TargetChanges {
@@ -64,11 +68,20 @@ impl TargetChanges {
         known.seated.extend(seated.iter().map(|node| node.id));
     }
 
-    /// Returns `node` with its `spare` flag brought up to date, or `None` if a drill has replaced
-    /// the node.
+    /// Records that a new node runs on the machine with this endpoint.
+    pub(super) fn renewed(&self, endpoint: &str, id: u64, name: &str) {
+        self.known().renewed.insert(endpoint.to_owned(), (id, name.to_owned()));
+    }
+
+    /// Returns the node that runs on the machine of `node` now, or `None` if a spare node has
+    /// replaced it.
     pub(crate) fn now(&self, node: &Node) -> Option<Node> {
         let known = self.known();
-        let spare = node.spare && !known.seated.contains(&node.id);
-        (!known.gone.contains(&node.id)).then(|| Node { spare, ..node.clone() })
+        let mut now =
+            Node { spare: node.spare && !known.seated.contains(&node.id), ..node.clone() };
+        if let Some((id, name)) = known.renewed.get(&node.endpoint) {
+            (now.id, now.name) = (*id, name.clone());
+        }
+        (!known.gone.contains(&now.id)).then_some(now)
     }
 }

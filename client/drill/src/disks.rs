@@ -128,7 +128,7 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
         let in_force = || record.in_force.iter().flat_map(|set| &set.node_ids);
         in_force().any(|id| *id == spare.id) && in_force().all(|id| *id != node.id)
     };
-    rehearsal.wait_for_topology("the new node to become a voter", votes).await?;
+    rehearsal.wait_for_topology("the new node to become a voter", PATIENCE, votes).await?;
     let (gone, came) = (std::slice::from_ref(&node), std::slice::from_ref(&spare));
     rehearsal.target.course.replaced(gone, came);
     rehearsal.wait_for_alarm("MEMBER_FENCED", false).await?;

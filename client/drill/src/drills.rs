@@ -8,7 +8,7 @@ use registry_wording::text;
 
 use crate::alerts::Situation;
 use crate::rehearsal::Rehearsal;
-use crate::{certificates, city_loss, clock, disks, restore};
+use crate::{certificates, city_loss, clock, disks, one_city, restore};
 
 /// The available drills.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +22,9 @@ pub enum Drill {
     DiskFull,
     DiskPutBack,
     CityIsolation,
+    OneCity,
     CityLoss,
+    RecoveryCityLoss,
     Restore,
 }
 
@@ -35,7 +37,7 @@ pub struct Limits {
 }
 
 impl Drill {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 13] = [
         Self::Switchover,
         Self::LeaderKill,
         Self::NodeLoss,
@@ -45,7 +47,9 @@ impl Drill {
         Self::DiskFull,
         Self::DiskPutBack,
         Self::CityIsolation,
+        Self::OneCity,
         Self::CityLoss,
+        Self::RecoveryCityLoss,
         Self::Restore,
     ];
 
@@ -60,7 +64,9 @@ impl Drill {
             Self::DiskFull => "disk-full",
             Self::DiskPutBack => "disk-put-back",
             Self::CityIsolation => "city-isolation",
+            Self::OneCity => "one-city",
             Self::CityLoss => "city-loss",
+            Self::RecoveryCityLoss => "recovery-city-loss",
             Self::Restore => "restore",
         }
     }
@@ -80,6 +86,10 @@ impl Drill {
             Self::DiskPutBack => "A node's disk is rolled back to an older copy",
             Self::CityIsolation => "The leader's city is disconnected and then reconnected",
             Self::CityLoss => "Every node of the leader's city is killed",
+            Self::OneCity => "One city serves alone for a while, and then the other city returns",
+            Self::RecoveryCityLoss => {
+                "The recovery city is lost, and the other city uses its override"
+            }
             Self::Restore => "A backup is taken and restored as another cluster",
         }
     }
@@ -100,9 +110,14 @@ impl Drill {
     pub fn uses_up_nodes(self, layout: &str) -> bool {
         match self {
             Self::DiskPutBack | Self::Restore => true,
-            Self::CityLoss => layout == "dual-city",
+            Self::CityLoss | Self::RecoveryCityLoss => layout == "dual-city",
             _ => false,
         }
+    }
+
+    /// Returns whether the drill applies to a layout. With a witness site, no city leaves the quorum.
+    pub fn applies_to(self, layout: &str) -> bool {
+        layout == "dual-city" || !matches!(self, Self::OneCity | Self::RecoveryCityLoss)
     }
 
     pub async fn run(self, rehearsal: &mut Rehearsal) -> Result<()> {
@@ -117,9 +132,11 @@ impl Drill {
             Self::DiskPutBack => disks::put_back(rehearsal).await,
             Self::CityIsolation => city_isolation(rehearsal).await,
             Self::CityLoss => match rehearsal.target.layout.as_str() {
-                "dual-city" => city_loss::recovered(rehearsal).await,
+                "dual-city" => city_loss::recovered(rehearsal, self).await,
                 _ => city_loss::survived(rehearsal).await,
             },
+            Self::OneCity => one_city::served(rehearsal).await,
+            Self::RecoveryCityLoss => city_loss::recovered(rehearsal, self).await,
             Self::Restore => restore::from_backup(rehearsal).await,
         }
     }
@@ -132,6 +149,7 @@ pub(super) fn limits(event: &str, layout: &str) -> Limits {
         (
             "switchover"
             | "failback"
+            | "one-city"
             | "rolling-restart"
             | "node-loss"
             | "backup"
@@ -144,8 +162,8 @@ pub(super) fn limits(event: &str, layout: &str) -> Limits {
         ) => by_p99(1_000),
         ("leader-kill", _) => Limits { p50_ms: Some(2_000), ..by_p99(4_000) },
         ("city-loss" | "city-isolation", "witnessed") => by_p99(5_000),
-        // This time limit is measured from the operator's recovery command.
-        ("city-loss", _) => by_p99(30_000),
+        // This time limit is measured from the second operator's approval.
+        ("city-loss" | "recovery-city-loss", _) => by_p99(30_000),
         // This time limit is measured from the moment at which the cities are reconnected.
         ("city-isolation", _) => by_p99(5_000),
         _ => Limits::default(),
@@ -211,6 +229,7 @@ async fn city_isolation(rehearsal: &mut Rehearsal) -> Result<()> {
     let other = rehearsal.other_city(&city).await?;
     let cut_at = Instant::now();
     rehearsal.note(text!("disconnecting {city} from the other sites"));
+    rehearsal.faulted = Some(cut_at);
     rehearsal.target.isolate(&city).await?;
     if witnessed {
         let next = rehearsal.next_leader(|next| next.term > leader.term).await?;

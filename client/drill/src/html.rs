@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use crate::alerts::AlertReport;
+use crate::paperwork::Plan;
+use crate::phases::Phases;
 use crate::report::{DrillReport, Measure};
 use crate::session::Session;
 use crate::svg::timeline;
@@ -21,6 +23,8 @@ code { font-size: .9em; word-break: break-all; }
 .candidate { fill: #d79b2e; } .learner { fill: #c9c3e6; } .down { fill: #3a3f47; }
 .waiting { fill: #e3e7ec; } .superseded { fill: #b06a9a; } .fenced { fill: #7a5230; }
 .answered { fill: #3f7cb8; } .failed, .gap { fill: #cf3d35; } .gap { fill-opacity: .35; }
+.detection { fill: #e8704f; } .decision { fill: #6d4fb3; } .recovery { fill: #2aa5a0; }
+.form td { height: 2.2rem; min-width: 9rem; }
 .granted { fill: #136f3a; } .refused { fill: #a9b2bd; }
 .step { stroke: #1b2430; stroke-width: .5; stroke-dasharray: 2 3; }
 .number, .axis { text-anchor: middle; } .axis { fill: #5b6673; }
@@ -28,7 +32,10 @@ code { font-size: .9em; word-break: break-all; }
 ";
 
 /// The legend: each node state with the colour of its bars, as in [`STYLE`].
-const KEY: [(&str, &str); 9] = [
+const KEY: [(&str, &str); 12] = [
+    ("detection", "#e8704f"),
+    ("decision", "#6d4fb3"),
+    ("recovery", "#2aa5a0"),
     ("leader", "#136f3a"),
     ("follower", "#8fb8de"),
     ("candidate", "#d79b2e"),
@@ -57,11 +64,14 @@ pub fn page(report: &DrillReport) -> String {
         ),
     );
     failures(add, report);
+    plan(add, &report.conditions.plan);
+    put(add, "<h2>Results and targets</h2>");
     measures(add, &report.measures);
     facts(add, report);
     for (number, session) in report.sessions.iter().enumerate() {
         session_of(add, number + 1, session);
     }
+    sign_off(add, report);
     put(add, "</body></html>\n");
     out
 }
@@ -83,6 +93,63 @@ fn failures(out: &mut String, report: &DrillReport) {
         put(out, &format!("<li>{}</li>", escaped(failure)));
     }
     put(out, "</ul>");
+}
+
+fn list<T: AsRef<str>>(out: &mut String, tag: &str, items: &[T]) {
+    let items: Vec<_> =
+        items.iter().map(|it| format!("<li>{}</li>", escaped(it.as_ref()))).collect();
+    put(out, &format!("<{tag}>{}</{tag}>", items.concat()));
+}
+
+fn plan(out: &mut String, plan: &Plan) {
+    put(out, &format!("<h2>Plan</h2><p>{}.</p>", plan.purpose));
+    if !plan.document.is_empty() {
+        put(out, &format!("<p>Decision: {}</p>", escaped(&plan.document)));
+    }
+    list(out, "ol", plan.steps);
+    put(out, "<h2>Participants</h2>");
+    list(out, "ul", &plan.participants);
+}
+
+/// Adds the forms that the responsible people complete on the printed page.
+fn sign_off(out: &mut String, report: &DrillReport) {
+    let mut form = |title: &str, columns: [&str; 4], rows: Vec<&str>| {
+        put(
+            out,
+            &format!(
+                "<h2>{title}</h2><table class=\"form\"><tr><th>{}</th></tr>",
+                columns.join("</th><th>")
+            ),
+        );
+        for row in rows {
+            put(out, &format!("<tr><td>{}</td><td></td><td></td><td></td></tr>", escaped(row)));
+        }
+        put(out, "</table>");
+    };
+    let findings = report.failures.iter().map(String::as_str).chain([""]).collect();
+    form("Corrective actions", ["finding", "action", "owner", "due date"], findings);
+    let roles = vec!["Operator 1", "Operator 2", "Head of operations", "Auditor"];
+    form("Sign-off", ["role", "name", "signature", "date"], roles);
+}
+
+fn phases(out: &mut String, all: &[Phases]) {
+    if all.is_empty() {
+        return;
+    }
+    put(
+        out,
+        "<table><tr><th>event</th><th>fault at</th><th>detection</th><th>decision</th><th>recovery</th><th>total</th></tr>",
+    );
+    for of in all {
+        let spans =
+            of.spans().map(|(_, from, until)| format!("<td>{} ms</td>", until - from)).concat();
+        let (at, total) = (of.fault_ms as f64 / 1_000.0, of.recovered_ms - of.fault_ms);
+        put(
+            out,
+            &format!("<tr><td>{}</td><td>{at:.3} s</td>{spans}<td>{total} ms</td></tr>", of.event),
+        );
+    }
+    put(out, "</table>");
 }
 
 fn measures(out: &mut String, measures: &[Measure]) {
@@ -121,6 +188,11 @@ fn facts(out: &mut String, report: &DrillReport) {
         (
             "Acknowledged writes",
             format!("{}, of which {} were lost", report.acknowledged, report.acknowledged_lost),
+        ),
+        ("Targets for loss", "no log entry, no acknowledged write, no split brain".to_owned()),
+        (
+            "Events booked by clients",
+            report.sessions.iter().map(|it| it.traffic.events).sum::<usize>().to_string(),
         ),
         ("Failed requests", report.failed_requests.to_string()),
         (
@@ -202,6 +274,7 @@ fn session_of(out: &mut String, number: usize, session: &Session) {
     }
     put(out, "</p>");
     put(out, &timeline(session));
+    phases(out, &session.phases);
     put(out, "<h2>Steps and observations</h2><table>");
     for (number, step) in session.steps.iter().enumerate() {
         put(

@@ -1,21 +1,21 @@
 //! A drill in progress: the actions on the target, and the probes and monitors that observe them.
 
-use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use registry_client::preflight::CAUGHT_UP_ENTRIES;
 use registry_client::probe::{Contest, Probe, StallMonitor, bound_to, impatient};
 use registry_client::proto::{GetStatusReply, Topology};
 use registry_client::{NodeStatus, RegistryClient};
 use registry_wording::text;
 use serde_json::Value;
-use tokio::process::Command;
 use tokio::sync::watch;
 
 use crate::alerts::{AlertOptions, Recorder, Situation};
+use crate::operators::PERSON_TIMEOUT;
 use crate::session::{Step, since};
 use crate::target::{Node, Target};
+use crate::traffic::Traffic;
 use crate::watch::{Change, Watch, leader};
 
 /// Default timeout for any condition that a drill waits for.
@@ -23,8 +23,6 @@ pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 /// Timeout for one call of a probe, including its retries. It is long enough that no probe gives up
 /// before the drill has restored the service.
 const PROBE_PATIENCE: Duration = Duration::from_secs(120);
-/// Timeout for a `registryctl` command that the drill runs as an operator.
-const OPERATOR_COMMAND_TIMEOUT: Duration = Duration::from_secs(900);
 /// Timeout for a client that is restricted to the nodes of one city.
 const SINGLE_CITY_CALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of writes that each probe must complete to show that the service is available.
@@ -43,6 +41,14 @@ pub struct Rehearsal {
     pub began: Instant,
     pub steps: watch::Sender<Vec<Step>>,
     pub(super) measured: Vec<Measured>,
+    /// The observer of the other clients' bookings.
+    pub(super) traffic: Traffic,
+    /// When the fault of the next measurement was injected.
+    pub(super) faulted: Option<Instant>,
+    /// When the operators decided to act on that fault.
+    pub(super) decided: Option<Instant>,
+    /// Whether the sample business has begun, and must be finished after the next measurement.
+    pub(super) has_open_business: bool,
     /// Additional clusters that the drill created, with the state changes of their nodes.
     pub(super) beside: Vec<(Target, Vec<Change>)>,
     /// The prefix of every request id, unique to this run.
@@ -61,6 +67,8 @@ pub(crate) struct Measured {
     /// Whether the entire period from `from` to `until` counts as the service interruption.
     /// Otherwise only the longest gap between two responses counts.
     pub whole: bool,
+    pub faulted: Option<Instant>,
+    pub decided: Option<Instant>,
 }
 
 impl Rehearsal {
@@ -81,14 +89,20 @@ impl Rehearsal {
         let cities: Vec<String> = target.cities().into_iter().take(2).collect();
         let mut probes = Vec::new();
         let mut sides = Vec::new();
+        // The probes must outlast an outage during which a person approves the failover.
+        let approval = if target.has_second_operator() { Duration::ZERO } else { PERSON_TIMEOUT };
         for (number, city) in cities.iter().enumerate() {
-            let registry =
-                impatient(target.officer()?, target.endpoints_from(city), PROBE_PATIENCE)?;
+            let registry = impatient(
+                target.officer()?,
+                target.endpoints_from(city),
+                PROBE_PATIENCE + approval,
+            )?;
             let name = format!("{run_id}-{city}");
             probes.push(Probe::start(registry, &name, target.account(number)));
             sides.push((city.clone(), bound(&target, city)?));
         }
         let contest = Contest::start(sides, &format!("{run_id}-both"), target.account(2));
+        let traffic = Traffic::observe(&target).await?;
         let began = Instant::now();
         Ok(Self {
             target,
@@ -100,6 +114,10 @@ impl Rehearsal {
             began,
             steps: watch::Sender::default(),
             measured: vec![],
+            traffic,
+            faulted: None,
+            decided: None,
+            has_open_business: false,
             beside: vec![],
             run_id: run_id.to_owned(),
             print,
@@ -159,7 +177,19 @@ impl Rehearsal {
     /// Ends a measurement that began at `from`, once writes show that the service is available.
     pub(super) async fn measured(&mut self, name: &'static str, from: Instant) -> Result<()> {
         self.some_writes().await?;
-        self.measured.push(Measured { name, from, until: Instant::now(), whole: false });
+        let (until, faulted, decided) = (Instant::now(), self.faulted.take(), self.decided.take());
+        self.measured.push(Measured { name, from, until, whole: false, faulted, decided });
+        match std::mem::take(&mut self.has_open_business) {
+            true => self.business("finish").await,
+            false => Ok(()),
+        }
+    }
+
+    /// Runs a stage of the target's sample business, and records what it reports.
+    pub(super) async fn business(&mut self, stage: &str) -> Result<()> {
+        for line in self.target.business(stage).await? {
+            self.note(line);
+        }
         Ok(())
     }
 
@@ -183,7 +213,14 @@ impl Rehearsal {
 
     /// Records the entire time since `from` as the duration of an event.
     pub(super) fn took(&mut self, name: &'static str, from: Instant) {
-        self.measured.push(Measured { name, from, until: Instant::now(), whole: true });
+        self.measured.push(Measured {
+            name,
+            from,
+            until: Instant::now(),
+            whole: true,
+            faulted: None,
+            decided: None,
+        });
     }
 
     pub async fn leader(&self) -> Result<GetStatusReply> {
@@ -217,18 +254,6 @@ impl Rehearsal {
             newest.topology.clone()
         };
         self.watch.until("a node to report the cluster topology", PATIENCE, newest).await
-    }
-
-    pub(super) async fn wait_for_topology(
-        &self,
-        what: &str,
-        wanted: impl Fn(&Topology) -> bool,
-    ) -> Result<()> {
-        let found = |statuses: &[NodeStatus]| {
-            let leader = leader(statuses)?;
-            leader.topology.filter(|topology| wanted(topology)).map(|_| ())
-        };
-        self.watch.until(what, PATIENCE, found).await
     }
 
     /// Returns the main city other than `city`. A witness site is never returned.
@@ -282,6 +307,7 @@ impl Rehearsal {
     /// interrupted.
     pub(super) async fn kill_temporarily(&mut self, nodes: &[Node]) -> Result<()> {
         self.note(text!("killed {}", names(nodes)));
+        self.faulted = Some(Instant::now());
         self.target.kill_temporarily(nodes).await?;
         self.down(nodes).await
     }
@@ -330,8 +356,7 @@ impl Rehearsal {
 
     /// Runs a `registryctl` command as the first operator.
     pub(super) async fn typed(&mut self, arguments: &[&str]) -> Result<Value> {
-        let endpoints: Vec<String> = self.target.members().map(|node| node.endpoint).collect();
-        self.run_command_at(0, &endpoints, arguments).await
+        self.run_command_at(0, &self.target.member_endpoints(), arguments).await
     }
 
     /// Runs a `registryctl` command as the given operator against the given endpoints.
@@ -354,21 +379,26 @@ impl Rehearsal {
         arguments: &[&str],
     ) -> Result<Value> {
         self.note_command(operator, arguments);
-        run_registryctl(target, operator, endpoints, arguments).await
+        target.registryctl(operator, endpoints, arguments, self.print).await
     }
 
     /// Runs one command as each of the two operators, at the same time.
     pub(super) async fn run_together(&mut self, commands: [&[&str]; 2]) -> Result<()> {
+        if !self.target.has_second_operator() {
+            self.ask_second(commands[1]);
+            return self.typed(commands[0]).await.map(drop);
+        }
         for (operator, arguments) in commands.iter().enumerate() {
             self.note_command(operator, arguments);
         }
-        let endpoints: Vec<String> = self.target.members().map(|node| node.endpoint).collect();
-        let run =
-            |operator| run_registryctl(&self.target, operator, &endpoints, commands[operator]);
+        let endpoints = self.target.member_endpoints();
+        let run = |operator| {
+            self.target.registryctl(operator, &endpoints, commands[operator], self.print)
+        };
         tokio::try_join!(run(0), run(1)).map(drop)
     }
 
-    fn note_command(&mut self, operator: usize, arguments: &[&str]) {
+    pub(super) fn note_command(&mut self, operator: usize, arguments: &[&str]) {
         self.note(text!("operator {}: registryctl {}", operator + 1, arguments.join(" ")));
     }
 
@@ -376,31 +406,6 @@ impl Rehearsal {
     pub(super) fn bound_to(&self, city: &str) -> Result<RegistryClient> {
         bound(&self.target, city)
     }
-}
-
-async fn run_registryctl(
-    target: &Target,
-    operator: usize,
-    endpoints: &[String],
-    arguments: &[&str],
-) -> Result<Value> {
-    let program = std::env::current_exe().context("finding the path of registryctl")?;
-    let mut child = Command::new(program);
-    child.arg("--endpoints").arg(endpoints.join(","));
-    child.arg("--identity").arg(target.operator_path(operator));
-    child.args(["--output", "json"]).args(arguments);
-    // The user's own context may point to a different cluster.
-    child.env("REGISTRYCTL_CONFIG", "/dev/null");
-    child.stdin(Stdio::null()).kill_on_drop(true);
-    let ended = tokio::time::timeout(OPERATOR_COMMAND_TIMEOUT, child.output()).await;
-    let command = arguments.join(" ");
-    let ended = ended.with_context(|| text!("`{command}` timed out"))??;
-    if !ended.status.success() {
-        let told = String::from_utf8_lossy(&ended.stderr);
-        bail!(text!("`registryctl {command}` failed with {}: {}", ended.status, told.trim()));
-    }
-    serde_json::from_slice(&ended.stdout)
-        .with_context(|| text!("parsing the output of `{command}`"))
 }
 
 fn bound(target: &Target, city: &str) -> Result<RegistryClient> {

@@ -281,6 +281,8 @@ mod tests {
             lasted_ms: 10,
             steps: vec![],
             measured: measured.collect(),
+            phases: vec![],
+            traffic: Default::default(),
             nodes: vec![],
             probes: vec![probe],
             contest: ContestLine {

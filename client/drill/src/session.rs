@@ -15,11 +15,13 @@ use serde::Serialize;
 use crate::alerts::{AlertOptions, AlertReport};
 use crate::conditions::load_average;
 use crate::drills::Drill;
+use crate::phases::Phases;
 use crate::rehearsal::{Measured, PATIENCE, Rehearsal};
 use crate::running::Running;
 use crate::settings;
 use crate::target::{Node, Target};
-use crate::watch::Change;
+use crate::traffic::TrafficLine;
+use crate::watch::{ALARM, Change};
 
 /// The width of the time buckets in which samples are counted.
 pub(super) const BUCKET_MS: u64 = 100;
@@ -36,6 +38,8 @@ pub struct Session {
     pub(super) lasted_ms: u64,
     pub steps: Vec<Step>,
     pub(super) measured: Vec<Interruption>,
+    pub(super) phases: Vec<Phases>,
+    pub(super) traffic: TrafficLine,
     pub nodes: Vec<NodeLine>,
     pub probes: Vec<ProbeLine>,
     pub(super) contest: ContestLine,
@@ -130,17 +134,45 @@ pub struct NodeDigest {
     pub rules_version: u32,
 }
 
+/// What all sessions of one command share.
+pub struct Setting<'a> {
+    pub reports: &'a Path,
+    pub alerts: &'a AlertOptions,
+    /// Shows a step to the operator.
+    pub note: fn(&str),
+    /// Becomes true when the operator interrupts the command.
+    pub stop: tokio::sync::watch::Receiver<bool>,
+}
+
+/// Runs the drill until a run fails, and returns that failure. The sample business spans the first
+/// run's fault.
+async fn run_all(drill: Drill, rehearsal: &mut Rehearsal, runs: u32) -> Option<String> {
+    for run in 1..=runs {
+        let ran = async {
+            if run == 1 && drill != Drill::Restore {
+                rehearsal.business("begin").await?;
+                rehearsal.has_open_business = true;
+            }
+            drill.run(rehearsal).await
+        };
+        if let Err(error) = ran.await {
+            return Some(text!("run {run}: {error:#}"));
+        }
+    }
+    None
+}
+
 impl Session {
-    /// Runs the drill `runs` times and returns the observations, whether or not it passed.
+    /// Runs the drill `runs` times and returns the observations, whether it passed, failed or was
+    /// interrupted.
     pub async fn rehearsed(
         drill: Drill,
         target: Target,
-        run_id: &str,
         runs: u32,
-        reports: &Path,
-        alerts: &AlertOptions,
-        note: fn(&str),
+        of: &Setting<'_>,
     ) -> Result<Self> {
+        let Setting { reports, alerts, note, .. } = *of;
+        let run_id = &format!("drill-{}", now_ms());
         let before = InitialReadings {
             began_at_ms: now_ms(),
             load_average: load_average(),
@@ -150,14 +182,16 @@ impl Session {
         let settings_before = rehearsal.record().await?;
         let _running = Running::start(drill, &rehearsal, reports);
         let mut failures = Vec::new();
-        for run in 1..=runs {
-            if let Err(error) = drill.run(&mut rehearsal).await {
-                rehearsal.note(text!("failed: {error:#}"));
-                failures.push(text!("run {run}: {error:#}"));
-                if let Err(error) = rehearsal.target.undo().await {
-                    failures.push(text!("undoing the drill's changes: {error:#}"));
-                }
-                break;
+        let mut stop = of.stop.clone();
+        let failure = tokio::select! {
+            failure = Box::pin(run_all(drill, &mut rehearsal, runs)) => failure,
+            Ok(_) = stop.wait_for(|stop| *stop) => Some("the drill was interrupted".to_owned()),
+        };
+        if let Some(failure) = failure {
+            rehearsal.note(text!("failed: {failure}"));
+            failures.push(failure);
+            if let Err(error) = rehearsal.target.undo().await {
+                failures.push(text!("undoing the drill's changes: {error:#}"));
             }
         }
         if let (Ok(recorder), true) = (&mut rehearsal.recorder, failures.is_empty()) {
@@ -197,6 +231,8 @@ impl Session {
             recorder,
             run_id,
             print,
+            traffic,
+            ..
         } = rehearsal;
         let contest = contest.stop().await;
         let (load_averages, stalls) = ([before.load_average, load_average()], machine.stalls());
@@ -228,6 +264,10 @@ impl Session {
                 .extend(told.iter().take(MAX_LISTED_FAILURES).map(|why| format!("{city}: {why}")));
             lines.push(line);
         }
+        let traffic = traffic.finish(began).await.unwrap_or_else(|error| {
+            failures.push(text!("following the clients' bookings: {error:#}"));
+            TrafficLine::default()
+        });
         let digests = match digests(&target).await {
             Ok(digests) => digests,
             Err(error) => {
@@ -257,6 +297,11 @@ impl Session {
             lasted_ms: ms(lasted),
             steps: steps.send_replace(Vec::new()),
             measured: measured.iter().map(|of| interruption(of, &logs, &stalls, began)).collect(),
+            phases: measured
+                .iter()
+                .filter_map(|of| Phases::of(of, &changes, &lines, began))
+                .collect(),
+            traffic,
             nodes,
             probes: lines,
             contest: ContestLine::of(&contest, began),
@@ -317,7 +362,7 @@ fn node_lines(nodes: &[Node], changes: &[Change], began: Instant) -> Vec<NodeLin
     let line = |(place, node): (usize, &Node)| NodeLine {
         changes: changes
             .iter()
-            .filter(|change| change.node == place)
+            .filter(|change| change.node == place && change.state != ALARM)
             .map(|change| StateChange {
                 at_ms: since(began, change.at),
                 state: change.state,

@@ -3,6 +3,7 @@
 use svg::node::element::{Circle, Line, Rectangle, Text, Title};
 use svg::{Document, Node as _};
 
+use crate::phases::Phases;
 use crate::session::{BUCKET_MS, ContestLine, NodeLine, ProbeLine, Session};
 
 const WIDTH: f64 = 1_160.0;
@@ -23,17 +24,19 @@ struct Chart {
 /// Returns the timeline as an SVG element.
 pub(super) fn timeline(session: &Session) -> String {
     let rows = session.nodes.len() + session.probes.len() + session.contest.sides.len();
-    let height = TOP + ROW * (rows as f64 + 2.0);
+    let height = TOP + ROW * (rows as f64 + 4.0);
     let lasted_ms = (session.lasted_ms.max(1)) as f64;
     let out = Document::new().set("viewBox", (0, 0, WIDTH + LABEL + 10.0, height));
     let mut chart = Chart { out, lasted_ms, y: TOP };
     chart.measured(session, height);
+    chart.phases(session);
     for node in &session.nodes {
         chart.node(node);
     }
     for probe in &session.probes {
         chart.probe(probe);
     }
+    chart.traffic(session);
     chart.contest(&session.contest);
     chart.steps(session, height);
     chart.axis(height);
@@ -66,6 +69,22 @@ impl Chart {
             let band = self.span("measured", of.from_ms, of.until_ms, &title);
             self.out.append(band.set("y", 14).set("height", height - ROW - 14.0));
         }
+    }
+
+    fn phases(&mut self, session: &Session) {
+        self.label("fault to recovery");
+        for (phase, from_ms, until_ms) in session.phases.iter().flat_map(Phases::spans) {
+            self.bar(phase, from_ms, until_ms, &format!("{phase}: {} ms", until_ms - from_ms));
+        }
+        self.y += ROW;
+    }
+
+    fn traffic(&mut self, session: &Session) {
+        self.label("clients' bookings");
+        for (at_ms, events) in &session.traffic.arrived {
+            self.bar("granted", *at_ms, at_ms + BUCKET_MS, &events.to_string());
+        }
+        self.y += ROW;
     }
 
     fn node(&mut self, node: &NodeLine) {

@@ -25,7 +25,9 @@ const ACCOUNTS: usize = 3;
 /// The commands that every target file must define. `docs/operation/drills.md` specifies them.
 const COMMANDS: [&str; 5] = ["kill", "stop", "start", "isolate", "heal"];
 /// The optional commands, which only some drills need.
-const OPTIONAL_COMMANDS: [&str; 8] = [
+const OPTIONAL_COMMANDS: [&str; 10] = [
+    "renew_city",
+    "business",
     "restore",
     "set_clock",
     "renew_certificates",
@@ -57,6 +59,9 @@ pub struct Target {
     operators: [String; 2],
     /// The name of the registry officer whose identity the probes use for their writes.
     officer: String,
+    /// The sealed override of the city that is not the recovery city, relative to the target file.
+    #[serde(default)]
+    pub(super) r#override: Option<PathBuf>,
     /// The target file of a stopped cluster into which a backup may be restored.
     #[serde(default)]
     restored: Option<PathBuf>,
@@ -157,6 +162,7 @@ impl Target {
             ));
         }
         match drill {
+            _ if !drill.applies_to(&self.layout) => Some("it needs the layout dual-city".into()),
             Drill::DiskPutBack if !self.present().iter().any(|node| node.spare) => {
                 Some("the target file lists no spare node that could replace a failed node".into())
             }
@@ -198,7 +204,7 @@ impl Target {
     }
 
     pub fn node(&self, id: u64) -> Result<Node> {
-        let found = self.nodes.iter().find(|node| node.id == id).cloned();
+        let found = self.present().into_iter().find(|node| node.id == id);
         found.with_context(|| {
             text!("the leader, node {id}, is missing from the target file: add that node")
         })
@@ -217,6 +223,26 @@ impl Target {
 
     pub(super) fn operator_path(&self, number: usize) -> PathBuf {
         self.folder.join(&self.pki).join(&self.operators[number])
+    }
+
+    /// Returns whether this machine has the second operator's key. Otherwise that operator takes
+    /// part from another computer.
+    pub(super) fn has_second_operator(&self) -> bool {
+        Identity::from_pki(&self.folder.join(&self.pki), &self.operators[1]).is_ok()
+    }
+
+    /// Returns the identities that take part in a drill, each with its part.
+    pub fn participants(&self) -> Vec<String> {
+        let [first, second] = &self.operators;
+        let second = match self.has_second_operator() {
+            true => text!("{second}: approves, with a key on the first operator's computer"),
+            false => text!("{second}: approves from another computer"),
+        };
+        vec![
+            text!("{first}: runs the drill"),
+            second,
+            text!("{}: the probes' identity", self.officer),
+        ]
     }
 
     pub(super) fn officer(&self) -> Result<Identity> {

@@ -10,9 +10,12 @@ use registry_wording::text;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
+use crate::rehearsal::has_alarm;
 use crate::target::{Node, Target};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The state of a [`Change`] that reports a new alarm instead of a new state.
+pub(super) const ALARM: &str = "alarm";
 const POLLING_STOPPED: &str = "the polling of the nodes' statuses has stopped";
 
 /// The statuses of all nodes, in the order of the target file.
@@ -107,6 +110,7 @@ async fn look(
     let mut changes: Vec<Change> = Vec::new();
     let mut seen: Vec<(&'static str, String)> = vec![("", String::new()); nodes.len()];
     while !*stopped.borrow() {
+        let earlier = tell.borrow().clone();
         let at = Instant::now();
         // Keep only the statuses of the target file's nodes, which come first. The client appends
         // the statuses of any other addresses that it has discovered.
@@ -119,6 +123,16 @@ async fn look(
                 changes.push(Change { at, node, state, more });
                 *before = now;
             }
+        }
+        for (node, (now, before)) in statuses.iter().zip(earlier.iter()).enumerate() {
+            let (Ok(now), Ok(before)) = (&now.status, &before.status) else { continue };
+            let raised = now.alarm_list.iter().filter(|alarm| !has_alarm(before, &alarm.code));
+            changes.extend(raised.map(|it| Change {
+                at,
+                node,
+                state: ALARM,
+                more: it.code.clone(),
+            }));
         }
         tell.send_replace(Arc::new(statuses));
         tokio::time::sleep_until((at + POLL_INTERVAL).into()).await;

@@ -17,8 +17,8 @@ use registry_client::proto::BootstrapRequest;
 use crate::console::Console;
 use crate::kept;
 
-/// Spare nodes (id, name, city) of the `dual-city` layout. Three replace Shanghai's nodes after a
-/// drill fails over to Wuhan, and one replaces a lost node in Wuhan.
+/// Spare nodes (id, name, city) of the `dual-city` layout. Three can replace Shanghai's nodes after
+/// a failover to Wuhan, and one replaces a lost node in Wuhan.
 const SPARES: [(u64, &str, &str); 4] = [
     (14, "sh-4", "shanghai"),
     (15, "sh-5", "shanghai"),
@@ -30,7 +30,9 @@ const SPARES_OF_WITNESSED: [(u64, &str, &str); 1] = [(23, "wh-3", "wuhan")];
 /// The city that may continue alone after the other city is lost.
 const RECOVERY_CITY: &str = "wuhan";
 /// Number of funded accounts to open.
-const ACCOUNTS: u64 = 4;
+pub(crate) const ACCOUNTS: u64 = 4;
+/// How often drills can give a machine a new node.
+const RENEWALS: u64 = 4;
 const TARGET: &str = "drill-target.toml";
 /// Subfolder and drill target name of the second cluster, into which a drill restores a backup.
 const RESTORED: &str = "restored";
@@ -93,7 +95,7 @@ pub(crate) async fn start(
         LayoutName::Witnessed => &SPARES_OF_WITNESSED[..],
     };
     let plan = ClusterPlan::variant(&repository_root(), work_dir, of.layout.layout(), |_| {})?;
-    let plan = plan.with_spares(spares)?.with_metrics()?;
+    let plan = plan.with_spares(spares)?.with_metrics()?.renewable(RENEWALS)?;
     let links = start_links(&plan, of.rtt_ms).await?;
     let cluster = Cluster::start_without_links(plan).await?;
     let operator = cluster.operator()?;
@@ -158,6 +160,7 @@ fn write_target(
         node: &find_binary("registry-node", "REGISTRY_NODE_BIN")?,
         links: &find_binary("link-emulator", "LINK_EMULATOR_BIN")?,
         registryctl: &find_binary("registryctl", "REGISTRYCTL_BIN")?,
+        demo: &std::env::current_exe()?,
         restored,
         source_authority,
         small_disks: small_disks.as_ref().copied().map_err(String::as_str),

@@ -12,6 +12,7 @@ mod cluster;
 mod console;
 mod context;
 mod controls;
+mod drill_business;
 mod file_year;
 mod first_hour;
 mod history;
@@ -116,6 +117,12 @@ enum Command {
     Year(file_year::YearArgs),
     /// Stops the processes that `demo --keep` or `demo cluster` left running.
     Stop,
+    /// Runs one stage of the sample business of a drill.
+    #[command(hide = true)]
+    DrillBusiness(drill_business::BusinessArgs),
+    /// Prepares new nodes on the machines of a city's nodes, and prints their names.
+    #[command(hide = true)]
+    Renew { names: Vec<String> },
 }
 
 #[tokio::main]
@@ -125,6 +132,11 @@ async fn main() -> ExitCode {
     let mut console = Console::new();
     let outcome = match args.command {
         Some(Command::Stop) => stop(&console, &work_dir).await,
+        Some(Command::DrillBusiness(of)) => Box::pin(of.run(&console, &work_dir)).await,
+        Some(Command::Renew { names }) => {
+            registry_chaos_tests::cluster::renew_city(&work_dir, &names)
+                .map(|names| console.say(&names.join(" ")))
+        }
         Some(Command::Cluster(of)) => tokio::select! {
             outcome = Box::pin(cluster::start(&console, &of, &work_dir)) => outcome,
             outcome = asked_to_stop() => outcome,

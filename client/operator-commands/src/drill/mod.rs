@@ -5,9 +5,8 @@ mod readiness;
 
 use std::io::{BufRead as _, IsTerminal as _};
 use std::path::{Path, PathBuf};
-use std::time::{SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Result, bail};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use registry_client::signed::PeerAuthority;
@@ -16,11 +15,11 @@ use registry_command_context::exit;
 use registry_command_context::stop::stop_asked;
 use registry_drill::alerts::AlertOptions;
 use registry_drill::chain::{LeftOut, ReportStore};
-use registry_drill::conditions::Conditions;
+use registry_drill::conditions::{Conditions, Plan};
 use registry_drill::drills::Drill;
 use registry_drill::local::Local;
 use registry_drill::report::DrillReport;
-use registry_drill::session::Session;
+use registry_drill::session::{Session, Setting};
 use registry_drill::target::{LAYOUTS, Target};
 use registry_presentation::language::Language;
 use registry_presentation::output::{self, Page, Record};
@@ -56,6 +55,9 @@ pub struct DrillCommand {
     /// --target file.
     #[arg(long, requires = "target", value_name = "NAME")]
     confirm: Option<String>,
+    /// Reference number of the decision to hold the drill, for its report.
+    #[arg(long)]
+    document: Option<String>,
     /// Folder in which reports are stored. The local cluster also stores its data there.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
@@ -125,6 +127,15 @@ enum Place {
     Local { layout: String },
 }
 
+impl Place {
+    fn layout(&self) -> &str {
+        match self {
+            Self::Given(target) => &target.layout,
+            Self::Local { layout } => layout,
+        }
+    }
+}
+
 /// The result of trying to run a drill.
 enum Outcome {
     Rehearsed(Box<DrillReport>),
@@ -151,39 +162,54 @@ impl DrillCommand {
             }
         }
         let mut store = ReportStore::open(&self.reports)?;
+        let (stop, stopped) = tokio::sync::watch::channel(false);
+        let (reports, note) = (self.reports.as_path(), output::note);
+        let setting = Setting { reports, alerts: &alerts, note, stop: stopped };
         let rehearsed = async {
             let mut kept = Vec::new();
-            for place in &places {
-                for drill in &drills {
-                    let outcome = self.rehearse(*drill, place, store.newest(), &alerts).await;
-                    match outcome {
-                        Outcome::Rehearsed(report) => kept.push(store.keep(*report)?),
-                        Outcome::LeftOut(why) if self.drill == DrillChoice::All => {
-                            store.leave_out(left_out(*drill, place, why))?;
-                        }
-                        Outcome::LeftOut(why) => bail!(not_here(*drill, &why)),
-                    }
+            for (place, drill) in
+                places.iter().flat_map(|it| drills.iter().map(move |of| (it, *of)))
+            {
+                let is_one = self.drill != DrillChoice::All;
+                if *stop.borrow() || !(is_one || drill.applies_to(place.layout())) {
+                    continue;
+                }
+                match self.rehearse(drill, place, store.newest(), &setting).await {
+                    Outcome::Rehearsed(report) => kept.push(store.keep(*report)?),
+                    Outcome::LeftOut(why) if is_one => bail!(not_here(drill, &why)),
+                    Outcome::LeftOut(why) => store.leave_out(left_out(drill, place, why))?,
                 }
             }
             anyhow::Ok(kept)
         };
-        let outcome = tokio::select! {
-            outcome = Box::pin(rehearsed) => outcome,
-            asked = stop_asked() => asked.map_err(Into::into).and_then(|()| {
-                bail!(Coded {
-                    reason: "STOPPED",
-                    text: "stopped on request; no report was written for the drill in progress"
-                        .to_owned(),
-                    hint: "check that the cluster is healthy: `cluster status`",
-                })
-            }),
+        let first_signal = stop_asked();
+        let signals = async {
+            first_signal.await?;
+            let second_signal = stop_asked();
+            stop.send_replace(true);
+            output::note(
+                "undoing the faults and writing the report; interrupt again to quit at once",
+            );
+            second_signal.await
         };
-        for place in &places {
-            if let (Place::Given(target), Err(_)) = (place, &outcome) {
-                target.undo().await.context("undoing the drill's changes")?;
-            }
+        let kept = tokio::select! {
+            kept = Box::pin(rehearsed) => kept?,
+            asked = signals => asked.map(|()| Vec::new())?,
+        };
+        if *stop.borrow() {
+            let text = match kept.last() {
+                Some(last) => say!("stopped on request; the last report is {}", last.html),
+                None => {
+                    "stopped on request; no report was written for the drill in progress".to_owned()
+                }
+            };
+            bail!(Coded {
+                reason: "STOPPED",
+                text,
+                hint: "check that the cluster is healthy: `cluster status`"
+            });
         }
-        Ok(page(&outcome?, store.left_out(), &self.reports))
+        Ok(page(&kept, store.left_out(), &self.reports))
     }
 
     fn places(&self) -> Result<Vec<Place>> {
@@ -241,9 +267,11 @@ impl DrillCommand {
         drill: Drill,
         place: &Place,
         previous: &str,
-        alerts: &AlertOptions,
+        setting: &Setting<'_>,
     ) -> Outcome {
         let mut conditions = Conditions::here(self.runs, previous);
+        conditions.plan = Plan::of(drill, place.layout());
+        conditions.plan.document = self.document.clone().unwrap_or_default();
         match place {
             Place::Given(target) => {
                 if let Some(why) = target.cannot(drill) {
@@ -252,8 +280,8 @@ impl DrillCommand {
                 conditions.target = target.name.clone();
                 conditions.layout = target.layout.clone();
                 conditions.rtt_ms = target.rtt_ms;
-                // This drill consumes the target's spare nodes, and there are enough for only one
-                // run.
+                conditions.plan.participants = target.participants();
+                // This drill replaces nodes, so it runs once.
                 if drill.uses_up_nodes(&target.layout) {
                     conditions.runs = 1;
                 }
@@ -262,16 +290,7 @@ impl DrillCommand {
                     // The cluster may have changed since the previous drill.
                     registry_drill::record::compare(target).await?;
                     let target = (**target).clone();
-                    Session::rehearsed(
-                        drill,
-                        target,
-                        &run_id(),
-                        conditions.runs,
-                        &self.reports,
-                        alerts,
-                        output::note,
-                    )
-                    .await
+                    Session::rehearsed(drill, target, conditions.runs, setting).await
                 };
                 let (mut sessions, mut failures) = (Vec::new(), Vec::new());
                 note(session.await, &mut sessions, &mut failures);
@@ -283,7 +302,7 @@ impl DrillCommand {
                 conditions.layout = layout.clone();
                 conditions.rtt_ms = Some(self.round_trip_ms());
                 announce(drill, &conditions);
-                self.on_local_clusters(drill, conditions, alerts).await
+                self.on_local_clusters(drill, conditions, setting).await
             }
         }
     }
@@ -293,8 +312,8 @@ impl DrillCommand {
     async fn on_local_clusters(
         &self,
         drill: Drill,
-        conditions: Conditions,
-        alerts: &AlertOptions,
+        mut conditions: Conditions,
+        setting: &Setting<'_>,
     ) -> Outcome {
         let (clusters, runs) = match drill.uses_up_nodes(&conditions.layout) {
             true => (self.runs, 1),
@@ -302,7 +321,7 @@ impl DrillCommand {
         };
         let (mut sessions, mut failures) = (Vec::new(), Vec::new());
         let mut last: Option<(Local, Target)> = None;
-        for _ in 0..clusters {
+        for _ in (0..clusters).take_while(|started| *started == 0 || !*setting.stop.borrow()) {
             if let Some((before, _)) = last.take() {
                 before.stop().await;
             }
@@ -317,16 +336,8 @@ impl DrillCommand {
                 local.stop().await;
                 return Outcome::LeftOut(why);
             }
-            let session = Session::rehearsed(
-                drill,
-                target.clone(),
-                &run_id(),
-                runs,
-                &self.reports,
-                alerts,
-                output::note,
-            )
-            .await;
+            let session = Session::rehearsed(drill, target.clone(), runs, setting).await;
+            conditions.plan.participants = target.participants();
             note(session, &mut sessions, &mut failures);
             last = Some((local, target));
         }
@@ -388,10 +399,7 @@ fn not_here(drill: Drill, why: &str) -> Usage {
 }
 
 fn left_out(drill: Drill, place: &Place, why: String) -> LeftOut {
-    let layout = match place {
-        Place::Given(target) => target.layout.clone(),
-        Place::Local { layout } => layout.clone(),
-    };
+    let layout = place.layout().to_owned();
     output::note(&say!("skipping the drill {} for the layout {layout}: {why}", drill.name()));
     LeftOut { name: drill.name(), layout, why }
 }
@@ -404,12 +412,6 @@ fn note(session: Result<Session>, sessions: &mut Vec<Session>, failures: &mut Ve
             failures.push(format!("{error:#}"));
         }
     }
-}
-
-/// Returns a unique prefix for the request ids of a run.
-fn run_id() -> String {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    format!("drill-{}", since.as_millis())
 }
 
 fn page(

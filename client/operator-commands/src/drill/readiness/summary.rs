@@ -108,13 +108,21 @@ impl Kind<'_> {
 }
 
 impl Summary {
-    /// Returns every drill of this release, followed by any other drill that the reports name.
+    /// Returns every drill of this release that applies to the reports' layouts, followed by any
+    /// other drill that the reports name.
     pub(super) fn kinds(&self) -> Vec<Kind<'_>> {
         let mut kinds = Vec::from(Drill::ALL.map(|drill| Kind {
             name: drill.name(),
             purpose: drill.purpose(),
             sources: Vec::new(),
         }));
+        let applies = |drill: &Drill| {
+            self.sources.is_empty()
+                || self.sources.iter().any(|it| drill.applies_to(&it.report.layout))
+        };
+        kinds.retain(|kind| {
+            Drill::ALL.iter().any(|drill| drill.name() == kind.name && applies(drill))
+        });
         for source in &self.sources {
             let name = source.report.name.as_str();
             match kinds.iter_mut().find(|kind| kind.name == name) {
@@ -198,8 +206,8 @@ impl Summary {
             ),
             (
                 has("dual-city", Drill::CityLoss),
-                "The recovery time of city-loss is measured from the operators' failover command. \
-                 It excludes the time to detect the loss and to decide."
+                "The recovery time of city-loss is measured from the approval of the failover. \
+                 Each drill's report shows the time to detect the loss and to decide."
                     .to_owned(),
             ),
             (
