@@ -95,7 +95,7 @@ const TOPIC_FOLDERS: [(&str, &str); 4] = [
     ),
     (
         "client/audit/src",
-        "auditor books exceptions finding journal lists live postings refusals state",
+        "auditor books exceptions finding journal lists live numbering postings refusals state",
     ),
     (
         "client/market-commands/src",

@@ -10,9 +10,9 @@ use registry_chaos_tests::model::{Model, Workload};
 use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay, What};
 use registry_client::proto;
 use registry_ledger::{
-    Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, FileCommand,
-    InclusiveCommand, Ledger, PledgeCommand, ProofCommand, RULES_KNOWN, Receipt, Recovery,
-    TradeKind, TradeRecord,
+    Approval, CarryOverCommand, CertificateSubject, ClusterCommand, Command, Date, Entry,
+    FileCommand, InclusiveCommand, Ledger, PledgeCommand, PledgeId, ProofCommand, RULES_KNOWN,
+    Receipt, Recovery, TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -181,6 +181,28 @@ impl Audited {
         self.ledger.apply(&entry).outcome.expect("a failover");
     }
 
+    /// Looks up a pledge or a cancellation by its number, and has it certified.
+    fn certify(&mut self, series: &str, number: u64, at: &Entry) {
+        let subject = match series {
+            "pledge" => {
+                let id = PledgeId(number);
+                let pledge = self.ledger.pledge_view(id).expect("a pledge").pledge;
+                assert_eq!(self.ledger.pledge_parties(id), Some(pledge.to_ref()));
+                CertificateSubject::Pledge(id)
+            }
+            "cancellation" => {
+                let found = self.ledger.cancellations_after(Default::default(), number - 1, 1);
+                let account = found[0].account;
+                CertificateSubject::Cancellation { account, number }
+            }
+            _ => return,
+        };
+        let command = Command::Proof(ProofCommand::Certify(subject));
+        let actor = "registry/officer-1".to_owned();
+        let entry = Entry { actor, request: None, command, ..at.clone() };
+        assert!(self.apply(&entry).is_some(), "{entry:?}");
+    }
+
     fn apply(&mut self, entry: &Entry) -> Option<Receipt> {
         let signed = self.signed(entry);
         let is_of_earlier_version = matches!(signed.as_ref().unwrap_or(entry).command,
@@ -300,9 +322,11 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
             }
             audited.play(entry);
         }
-        for (name, number) in &audited.numbers {
-            assert!(*number > 100_000, "{name} {number}{}", replay(seed));
-            series.insert(*name);
+        for (name, number) in audited.numbers.clone() {
+            assert!(number > 100_000, "{name} {number}{}", replay(seed));
+            series.insert(name);
+            let at = workload.next_entry(&audited.model);
+            audited.certify(name, number, &at);
         }
         let ledger = &audited.ledger;
         let loaded = Ledger::load(ledger.records()).expect("records with gaps");

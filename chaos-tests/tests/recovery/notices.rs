@@ -125,11 +125,11 @@ async fn each_notice_is_sent_once_across_failovers_with_and_without_loss() -> Re
     let lost_proposal = decline(&cluster, "decided-in-wuhan").await?;
     gateway.await_notice(|it| &it.accepted, "decided-in-wuhan").await?;
 
-    // Shanghai never saw Wuhan's last proposal, so it gives the same number to another proposal.
+    // Shanghai never saw Wuhan's last proposal, so other events get the same numbers there.
     lose(&mut cluster, "wuhan")?;
     cluster.start_all(&shanghai).await?;
     recover(&cluster, "wuhan", &["--override", &sealed, "--accept-loss"]).await?;
-    assert_eq!(decline(&cluster, "decided-in-shanghai").await?, lost_proposal);
+    assert_ne!(decline(&cluster, "decided-in-shanghai").await?, lost_proposal);
     gateway.await_notice(|it| &it.accepted, "decided-in-shanghai").await?;
     let accepted = gateway.received().accepted.clone();
     let declined = accepted.iter().filter(|notice| notice["kind"] == "proposal_declined");

@@ -161,7 +161,8 @@ async fn a_node_that_missed_both_failovers_does_not_hinder_the_comparison() -> a
 
 /// Returns the position at the end of a city's journal.
 async fn end_of_feed(cluster: &Cluster, city: &str) -> anyhow::Result<FeedPosition> {
-    let page = reads_in(cluster, city)?.list_events(ListEventsRequest::default()).await?;
+    let all = ListEventsRequest { page_size: 1_000, ..Default::default() };
+    let page = reads_in(cluster, city)?.list_events(all).await?;
     let after_event = page.events.last().map_or(0, |last| last.event);
     Ok(FeedPosition { after_event, history: page.history })
 }
@@ -188,8 +189,11 @@ async fn neither_a_number_nor_a_feed_of_one_ledger_works_in_the_other() -> anyho
     let refused = in_city(&cluster, "wuhan", "bank-102", &pay).await.expect_err("no such account");
     assert!(refused.to_string().contains("UNKNOWN_ACCOUNT"), "{refused}");
 
+    for firm in 207..210 {
+        open_account(&cluster, "wuhan", firm, &[]).await?;
+    }
     let (own, reads) = (end_of_feed(&cluster, "wuhan").await?, reads_in(&cluster, "wuhan")?);
-    assert!(own.after_event > position.after_event, "the number alone would be accepted");
+    assert!(own.after_event > position.after_event, "{own:?} must be beyond {position:?}");
     reads.watch_events(own, None, |_| ControlFlow::Break(())).await?;
     let moved = reads.watch_events(position, None, |_| ControlFlow::Break(())).await;
     assert_eq!(moved.expect_err("another ledger").reason(), Some("POSITION_AHEAD"));
@@ -219,9 +223,18 @@ async fn two_operators_can_continue_the_stopped_ledger_instead() -> anyhow::Resu
     }
     open_account(&cluster, "wuhan", 203, &[]).await?;
 
+    let shanghai = cluster.nodes_in("shanghai");
+    cluster.kill_each(&shanghai[1..])?;
+    let refused = cluster.registryctl_json("operator-2", &choose).await;
+    assert!(refused.expect_err("one node of three").to_string().contains("could not serve"));
+    cluster.start_all(&shanghai[1..2]).await?;
     let chosen = cluster.registryctl_json("operator-2", &choose).await?;
     assert_eq!(chosen["stopped_nodes"], "wh-1, wh-2, wh-3");
+    assert_eq!(chosen["missed_nodes"], "sh-3");
     open_account(&cluster, "shanghai", 204, &[]).await?;
+    cluster.start_all(&shanghai[2..]).await?;
+    cluster.registryctl_json("operator-1", &choose).await?;
+    assert_eq!(cluster.registryctl_json("operator-2", &choose).await?["missed_nodes"], "");
     let all = cluster.node_ids();
     cluster.kill_each(&all)?;
     cluster.start_all(&all).await?;

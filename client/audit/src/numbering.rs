@@ -101,7 +101,7 @@ impl<T> DerefMut for Numbered<T> {
     }
 }
 
-const MARK: Mark = Mark::of("Numbered items jumps");
+const MARK: Mark = Mark::of(stringify!(Numbered items jumps));
 
 impl<T: Wire> Wire for Numbered<T> {
     fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {

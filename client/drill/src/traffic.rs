@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, Result};
 use registry_client::probe::impatient;
-use registry_client::proto::{GetJournalRequest, WatchEventsReply};
+use registry_client::proto::{GetJournalRequest, ListEventsRequest, WatchEventsReply};
 use registry_client::{ClientError, FeedPosition, RegistryClient};
 use serde::Serialize;
 use tokio::sync::watch;
@@ -27,7 +27,7 @@ pub(super) struct Traffic {
 
 #[derive(Default)]
 struct Observed {
-    through_event: u64,
+    position: FeedPosition,
     /// The number of bookings in each message that had some, with the time of its arrival.
     arrivals: Vec<(Instant, usize)>,
 }
@@ -44,21 +44,25 @@ impl Traffic {
     pub(super) async fn observe(target: &Target) -> Result<Self> {
         let endpoints = target.nodes.iter().map(|node| node.endpoint.clone()).collect();
         let registry = impatient(target.officer()?, endpoints, PATIENCE)?;
-        let through_event = last_event(&registry).await?;
-        let (tell, observed) = watch::channel(Observed { through_event, ..Observed::default() });
-        let task = tokio::spawn(follow(registry.clone(), through_event.into(), tell));
+        let position = last_event(&registry).await?.into();
+        let (tell, observed) = watch::channel(Observed { position, ..Observed::default() });
+        let task = tokio::spawn(follow(registry.clone(), tell));
         Ok(Self { registry, observed, task })
     }
 
     /// Waits until the feed has reached the journal's end, and returns what it has delivered.
     pub(super) async fn finish(mut self, began: Instant) -> Result<TrafficLine> {
         let last = last_event(&self.registry).await?;
-        let caught_up = self.observed.wait_for(|observed| observed.through_event >= last);
+        let caught_up = self.observed.wait_for(|observed| observed.position.after_event >= last);
         let caught_up = tokio::time::timeout(PATIENCE, caught_up).await;
         let caught_up = caught_up.context("the feed did not reach the end of the journal")?.is_ok();
         if !caught_up {
             return Err((&mut self.task).await?.into());
         }
+        // The feed may have passed that end on a ledger that the failover has discarded.
+        let FeedPosition { after_event, history } = self.observed.borrow().position.clone();
+        let next = ListEventsRequest { after_event, history, page_size: 1, ..Default::default() };
+        self.registry.reads().list_events(next).await?;
         let mut line = TrafficLine::default();
         for (at, events) in &self.observed.borrow().arrivals {
             let bucket = since(began, *at) / BUCKET_MS * BUCKET_MS;
@@ -83,20 +87,15 @@ async fn last_event(registry: &RegistryClient) -> Result<u64> {
 }
 
 /// Follows the journal through outages, and returns the error that ends the feed.
-async fn follow(
-    registry: RegistryClient,
-    mut position: FeedPosition,
-    tell: watch::Sender<Observed>,
-) -> ClientError {
+async fn follow(registry: RegistryClient, tell: watch::Sender<Observed>) -> ClientError {
     loop {
-        let start = position.clone();
+        let start = tell.borrow().position.clone();
         let on_reply = |reply: &WatchEventsReply| {
-            position.advance(reply);
             let is_booking =
                 |actor: &str| !actor.starts_with("operator/") && !actor.starts_with("node/");
             let bookings = reply.events.iter().filter(|event| is_booking(&event.actor)).count();
             tell.send_modify(|observed| {
-                observed.through_event = reply.through_event;
+                observed.position.advance(reply);
                 observed.arrivals.extend((bookings > 0).then(|| (Instant::now(), bookings)));
             });
             ControlFlow::Continue(())

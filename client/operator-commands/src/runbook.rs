@@ -51,8 +51,8 @@ mod tests {
     #[test]
     fn every_page_is_in_the_list_with_its_title() {
         let told = list().json();
-        assert_eq!(told["runbooks"][0]["name"], "commits-stall");
-        assert_eq!(told["runbooks"][0]["title"], "Nothing is written");
+        assert_eq!(told["runbooks"][0]["name"], "paged");
+        assert_eq!(told["runbooks"][0]["title"], "You have been paged");
         assert_eq!(told["background"].as_array().map(Vec::len), Some(BACKGROUND.len()));
     }
 }

@@ -35,6 +35,24 @@ pub enum ChoiceError {
         /// The city that was chosen.
         city: String,
     },
+    /// The chosen ledger could not reach a quorum.
+    #[error(
+        "too few nodes of the stopped ledger in {city} respond, so it could not serve: start them, \
+         list them in --endpoints, and run this command again"
+    )]
+    NoQuorum {
+        /// The city that was chosen.
+        city: String,
+    },
+    /// The other ledger has had more failovers.
+    #[error(
+        "the ledger in {city} cannot be chosen, because the other ledger has a later recovery \
+         epoch: keep the other ledger, and repeat the missing bookings there"
+    )]
+    EarlierEpoch {
+        /// The city that was chosen.
+        city: String,
+    },
     /// A node failed.
     #[error(transparent)]
     Client(#[from] ClientError),
@@ -50,6 +68,8 @@ pub struct Choice {
     pub stopped: Vec<String>,
     /// The nodes of the chosen ledger, which now serve or restart.
     pub resumed: Vec<String>,
+    /// The nodes of the chosen ledger that stay stopped until the call is repeated.
+    pub missed: Vec<String>,
 }
 
 impl OperatorClient {
@@ -74,8 +94,15 @@ impl OperatorClient {
         // Stop nothing unless the choice can be completed.
         let is_rival = |it: &GetStatusReply| !voters(own).flatten().any(|id| *id == it.node_id);
         let rivals: Vec<_> = nodes.iter().map(|(_, it)| *it).filter(|it| is_rival(it)).collect();
+        if rivals.iter().any(|rival| rival.recovery_epoch > own.recovery_epoch) {
+            return Err(ChoiceError::EarlierEpoch { city: city.to_owned() });
+        }
         if !block_quorum(&rivals, own.recovery_epoch) {
             return Err(may_serve());
+        }
+        let responds = |id: &&u64| nodes.iter().any(|(_, it)| it.node_id == **id);
+        if !voters(own).all(|set| 2 * set.iter().filter(responds).count() > set.len()) {
+            return Err(ChoiceError::NoQuorum { city: city.to_owned() });
         }
 
         let request = self.connector().named(ApproveChoiceRequest {});
@@ -101,6 +128,10 @@ impl OperatorClient {
             self.apply_choice(endpoint, &choice, true).await?;
             outcome.resumed.push(node.node_name.clone());
         }
+        let members = own.topology.iter().flat_map(|topology| &topology.nodes);
+        let own_voters = members.filter(|node| voters(own).flatten().any(|id| *id == node.node_id));
+        let names = own_voters.map(|node| node.node_name.clone());
+        outcome.missed = names.filter(|name| !outcome.resumed.contains(name)).collect();
         Ok(outcome)
     }
 

@@ -221,10 +221,13 @@ fn branches(mut replies: Vec<(String, ListLocalEventsReply)>) -> Vec<Branch> {
         } = reply;
         let longest =
             Branch { endpoint, node_name, recovery_epoch, failover_id, is_superseded, event_count };
-        let branch = by_epoch.entry((recovery_epoch, reply.plan_sha256)).or_insert(longest);
-        branch.is_superseded |= is_superseded;
+        let (branch, stopped_minus_serving) =
+            by_epoch.entry((recovery_epoch, reply.plan_sha256)).or_insert((longest, 0));
+        // A single node may have missed that its ledger was stopped or chosen.
+        *stopped_minus_serving += if is_superseded { 1 } else { -1 };
+        branch.is_superseded = *stopped_minus_serving >= 0;
     }
-    let mut branches: Vec<Branch> = by_epoch.into_values().collect();
+    let mut branches: Vec<Branch> = by_epoch.into_values().map(|(branch, _)| branch).collect();
     branches.sort_by_key(|branch| (branch.is_superseded, Reverse(branch.recovery_epoch)));
     branches
 }
@@ -252,6 +255,7 @@ mod tests {
             node("sh-4", 0, 0, false),
             node("wh-1", 2, 7, false),
             node("wh-2", 2, 7, false),
+            node("wh-3", 2, 7, true),
         ];
         for _ in 0..nodes.len() {
             nodes.rotate_left(1);

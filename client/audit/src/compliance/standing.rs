@@ -20,6 +20,10 @@ impl Compliance {
         self.owed.get(&(year, account)).map(|owed| (owed.tonnes, owed.surrendered.iter().sum()))
     }
 
+    pub(crate) fn has_cancellation(&self, number: u64) -> bool {
+        (1..=self.cancellations).contains(&number)
+    }
+
     pub(crate) fn has_surrender(&self, number: u64) -> bool {
         self.surrenders.find(number).is_some()
     }

@@ -278,7 +278,7 @@ impl Auditor {
         else {
             return Ok(());
         };
-        let has_been = (1..=self.events_of(&["UnitsCancelled"])).contains(&cancellation);
+        let has_been = self.compliance.has_cancellation(cancellation);
         same("whether the cancellation in the proof certificate exists", true, has_been)?;
         let said = Cancelled { account, instrument, tonnes, beneficiary, reason, at_ms };
         let row = self.cancellations.all.get(&cancellation);

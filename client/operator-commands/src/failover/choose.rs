@@ -31,6 +31,9 @@ impl Choose {
         let is_waiting = choice.approved_by.len() < 2;
         let headline = match is_waiting {
             true => say!("your approval is recorded: a second operator must run the same command"),
+            false if !choice.missed.is_empty() => say!(
+                "some nodes in {city} are still stopped: start them, and run this command again before you wipe any node"
+            ),
             false => say!(
                 "the ledger of {city} continues: list the bookings to repeat with `failover compare`"
             ),
@@ -39,7 +42,8 @@ impl Choose {
             .with("approved_by", choice.approved_by.join(", "))
             .with("needs_second_approval", is_waiting)
             .with("stopped_nodes", choice.stopped.join(", "))
-            .with("resumed_nodes", choice.resumed.join(", "));
+            .with("resumed_nodes", choice.resumed.join(", "))
+            .with("missed_nodes", choice.missed.join(", "));
         Ok(Page::default().with_headline(headline).one(record))
     }
 }

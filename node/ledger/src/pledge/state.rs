@@ -301,7 +301,7 @@ impl Pledges {
     }
 
     pub(super) fn parties(&self, id: PledgeId) -> Option<PledgeRef> {
-        let (pledgor, pledgee) = *self.parties.get(usize::try_from(id.0.checked_sub(1)?).ok()?)?;
+        let (pledgor, pledgee) = *self.parties.get(self.entries.numbers().index_of(id.0)?)?;
         Some(PledgeRef { id, pledgor, pledgee })
     }
 

@@ -4,7 +4,11 @@
 //! statement with a higher choice. That statement supersedes the other ledger. The operator's
 //! command passes it to the other ledger's nodes first, so that the two ledgers never both serve.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use registry_proto::registry::{ApplyChoiceReply, ApproveChoiceReply, SignedDocument};
+use tokio::time::Instant;
 
 use super::epochs;
 use super::plan::RecoveryError;
@@ -12,6 +16,22 @@ use super::split::Split;
 use super::survivors::Closed;
 use crate::raft::consensus::Consensus;
 use crate::storage::recovery::epoch::{RecoveryEpochRecord, Standing};
+
+/// How long an approval counts. Without a limit, one operator could later act on an abandoned one.
+const APPROVAL_LIFETIME: Duration = Duration::from_secs(15 * 60);
+
+/// The operators that have approved that this node's stopped ledger continues, and when.
+#[derive(Default)]
+pub(super) struct Choosers(BTreeMap<String, Instant>);
+
+impl Choosers {
+    /// Records an approval, and returns the operators whose approvals still count.
+    fn approve(&mut self, actor: String, now: Instant) -> Vec<String> {
+        self.0.retain(|_, at| now.duration_since(*at) <= APPROVAL_LIFETIME);
+        self.0.insert(actor, now);
+        self.0.keys().cloned().collect()
+    }
+}
 
 impl Consensus {
     /// Records an operator's approval that this node's ledger continues.
@@ -24,9 +44,7 @@ impl Consensus {
         let sides = sides.filter(|(own, later)| is_rival && own.id.number == later.id.number);
         let (own, later) = sides.ok_or(RecoveryError::NoChoice)?;
         tracing::warn!(actor, "an operator approved that this node's ledger continues");
-        let mut choosers = self.inner.recovering.choosers.lock();
-        choosers.insert(actor);
-        let approved_by: Vec<String> = choosers.iter().cloned().collect();
+        let approved_by = self.inner.recovering.choosers.lock().approve(actor, Instant::now());
         if approved_by.len() < 2 {
             return Ok(ApproveChoiceReply { approved_by, choice: None });
         }
@@ -62,5 +80,21 @@ impl Consensus {
         });
         let is_chosen = applied.map_err(|error| RecoveryError::NotChosen(format!("{error:#}")))?;
         Ok(ApplyChoiceReply { is_chosen, is_superseded: self.later().is_some() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_approval_expires() {
+        let (mut choosers, start) = (Choosers::default(), Instant::now());
+        let mut approve = |actor: &str, minute: u64| {
+            choosers.approve(actor.to_owned(), start + Duration::from_secs(60 * minute))
+        };
+        assert_eq!(approve("a", 0), ["a"]);
+        assert_eq!(approve("b", 16), ["b"]);
+        assert_eq!(approve("a", 31), ["a", "b"]);
     }
 }

@@ -29,6 +29,7 @@ use registry_proto::storage::log_command::Command;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::watch;
 
+use super::choice::Choosers;
 use crate::config::MemberConfig;
 use crate::raft::consensus::Consensus;
 use crate::raft::membership::hello::{self, HelloError};
@@ -69,8 +70,7 @@ struct Approvals {
 #[derive(Default)]
 pub(in crate::raft) struct Recovering {
     approvals: Approvals,
-    /// The operators that have approved that this node's stopped ledger continues.
-    pub(super) choosers: Mutex<BTreeSet<String>>,
+    pub(super) choosers: Mutex<Choosers>,
     /// The recovery or wipe that was requested, if any. It runs once the storage is closed.
     asked: watch::Sender<Option<Closed>>,
 }

@@ -125,7 +125,7 @@ fn request(
             (Type::Message, _) => request(messages, &messages[field.type_name()], asked),
             (Type::Bytes, "application_sha256") => vec![7; 32],
             (Type::Bytes, _) => vec![7; 16],
-            (Type::String, "cursor" | "after_public_key") => continue,
+            (Type::String, "cursor" | "history" | "after_public_key") => continue,
             (Type::String, "instrument") => b"CEA-2031".to_vec(),
             (Type::String, "platform") => b"nowhere".to_vec(),
             (Type::String, _) => b"2031-01-06".to_vec(),

@@ -136,7 +136,7 @@ fn a_period_is_ready_only_if_every_kind_of_drill_ran_and_no_drill_failed() {
     let page = archive.run(&always(), Language::En).expect("a report");
     assert_eq!(page.alarm(), None);
     let json = page.json();
-    assert_eq!((&json["drills_passed"], &json["cluster_id"]), (&11.into(), &CLUSTER.into()));
+    assert_eq!((&json["drills_passed"], &json["cluster_id"]), (&13.into(), &CLUSTER.into()));
     let file = json["source_reports"][10]["file"].as_str().expect("a name");
     let stored = fs::read(archive.path(file)).expect("the source report");
     assert_eq!(json["source_reports"][10]["sha256"], chain::sha256(&stored));
@@ -194,7 +194,7 @@ fn each_figure_is_compared_with_the_limit_of_its_own_report() {
     let times = json["recovery_times"].as_array().expect("a list");
     let within: Vec<&Value> = times.iter().map(|row| &row["within_limits"]).collect();
     assert_eq!(within, [true; 3]);
-    assert_eq!(json["drills"][11]["drill"], "drill-of-a-newer-release");
+    assert_eq!(json["drills"][13]["drill"], "drill-of-a-newer-release");
 }
 
 #[test]
@@ -281,7 +281,8 @@ fn the_report_states_what_limits_its_figures() {
     let peer_ca = archive.path("pki/peer-ca.pem");
     let evidence = Evidence { folder: archive.root.path(), peer_ca: Some(&peer_ca), newest: None };
     let caveats = always().run(&evidence, None).expect("a report").json()["caveats"].to_string();
-    for part in ["had not ended", "--newest", "emulated", "the alerts", "failover command"] {
+    for part in ["had not ended", "--newest", "emulated", "the alerts", "approval of the failover"]
+    {
         assert!(caveats.contains(part), "{part}: {caveats}");
     }
     let past = archive.run(&period("2001-01-01", "2001-12-31"), Language::En).expect("a report");
