@@ -38,8 +38,9 @@ pub fn routes_between(configs: &[NodeConfig]) -> anyhow::Result<Vec<Route>> {
         for (id, near) in others.chain(later) {
             let far = configs.iter().find(|other| other.node.id == id);
             let is_known = |route: &Route| route.from_node == config.node.id && route.near == near;
+            let is_direct = configs.iter().any(|other| other.node.peer_listen == near);
             // A later node of the same machine: there will be a file.
-            if far.is_none() && routes.iter().any(is_known) {
+            if far.is_none() && (is_direct || routes.iter().any(is_known)) {
                 continue;
             }
             let far = far.with_context(|| {

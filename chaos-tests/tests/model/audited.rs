@@ -314,13 +314,17 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
     let mut series = BTreeSet::new();
     for seed in 1..=12 {
         let (mut audited, mut workload) = (Audited::new(seed), Workload::new(seed));
+        let mut ids = BTreeSet::new();
         for count in 0..COMMANDS {
             let entry = with_encoded_file_approval(workload.next_entry(&audited.model), &workload);
             if count == COMMANDS / 2 {
                 audited.fail_over(&entry);
                 audited.numbers.clear();
             }
-            audited.play(entry);
+            // A reused id can come with another caller's command, which only a node would refuse.
+            if entry.request.as_ref().is_none_or(|request| ids.insert(request.id.clone())) {
+                audited.play(entry);
+            }
         }
         for (name, number) in audited.numbers.clone() {
             assert!(number > 100_000, "{name} {number}{}", replay(seed));

@@ -2,6 +2,7 @@
 //! report's session. The file is not evidence, and is deleted when the session ends.
 
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use registry_support::clock::now_ms;
@@ -22,9 +23,12 @@ const BUCKETS: usize = 6_000;
 
 /// Keeps the progress file up to date until it is dropped.
 pub struct Running {
-    path: PathBuf,
+    path: SharedPath,
     task: JoinHandle<()>,
 }
+
+/// The file's path, until the file is deleted. An aborted task can still finish its current write.
+type SharedPath = Arc<Mutex<Option<PathBuf>>>;
 
 struct ProgressWriter {
     name: &'static str,
@@ -59,7 +63,7 @@ impl Running {
             nodes: nodes.collect(),
             probes: probes.collect(),
         };
-        let path = reports.join(FILE);
+        let path = Arc::new(Mutex::new(Some(reports.join(FILE))));
         Self { task: tokio::spawn(onlooker.write(path.clone())), path }
     }
 }
@@ -67,14 +71,15 @@ impl Running {
 impl Drop for Running {
     fn drop(&mut self) {
         self.task.abort();
-        let _ = std::fs::remove_file(&self.path);
+        if let Some(path) = self.path.lock().ok().and_then(|mut path| path.take()) {
+            let _ = std::fs::remove_file(path);
+        }
     }
 }
 
 impl ProgressWriter {
-    async fn write(mut self, path: PathBuf) {
+    async fn write(mut self, path: SharedPath) {
         let mut every = tokio::time::interval(Duration::from_millis(BUCKET_MS));
-        let new = path.with_extension("new");
         for looks in 0_u64.. {
             every.tick().await;
             let at_ms = since(self.began, Instant::now());
@@ -83,10 +88,14 @@ impl ProgressWriter {
                 continue;
             }
             // Ignore write errors, because a drill must not fail for lack of its progress file.
-            let text = self.json(at_ms).to_string();
-            if tokio::fs::write(&new, text).await.is_ok() {
-                let _ = tokio::fs::rename(&new, &path).await;
-            }
+            let (text, path) = (self.json(at_ms).to_string(), path.clone());
+            let _ = tokio::task::spawn_blocking(move || {
+                if let Ok(Some(path)) = path.lock().as_deref() {
+                    let new = path.with_extension("new");
+                    let _ = std::fs::write(&new, text).and_then(|()| std::fs::rename(&new, path));
+                }
+            })
+            .await;
         }
     }
 

@@ -94,7 +94,7 @@ impl BusinessArgs {
         let mut cluster = Cluster::new(self.endpoints.clone(), Identity::from_pki(pki, user)?);
         // A node that the drill has cut off may still believe that it leads.
         cluster.attempt_timeout = Duration::from_secs(1);
-        Ok(cluster.connector()?)
+        Ok(cluster.with_request_ids(|_| registry_client::new_request_id()).connector()?)
     }
 }
 

@@ -169,7 +169,8 @@ impl<'a> Generator<'a> {
         let ends = |end: &str| name.ends_with(end);
         match (name, field.kind()) {
             (
-                "consistency" | "page_size" | "cursor" | "time_to_live_ms" | "hours" | "order_id",
+                "consistency" | "page_size" | "cursor" | "history" | "time_to_live_ms" | "hours"
+                | "order_id",
                 _,
             ) => vec![],
             _ if name.starts_with("after_") || name.starts_with("before_") => vec![],
