@@ -390,7 +390,7 @@ async fn drills_change_no_balance_and_no_setting_even_when_interrupted() -> anyh
     assert!(whole["sessions"][0]["contest"]["granted_once"].as_u64() > Some(0));
     assert_eq!(balances_and_settings(&kept.0).await?, before);
 
-    interrupt_at("stopped sh-1", &drill("one-city"), &reports).await?;
+    interrupt_at("stopped wh-1", &drill("one-city"), &reports).await?;
     assert_eq!(report(&reports)?["failures"][0], "the drill was interrupted");
     assert_eq!(balances_and_settings(&kept.0).await?, before);
 

@@ -10,9 +10,9 @@ use registry_chaos_tests::model::{Model, Workload};
 use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay, What};
 use registry_client::proto;
 use registry_ledger::{
-    Approval, CarryOverCommand, CertificateSubject, ClusterCommand, Command, Date, Entry,
-    FileCommand, InclusiveCommand, Ledger, PledgeCommand, PledgeId, ProofCommand, RULES_KNOWN,
-    Receipt, Recovery, TradeKind, TradeRecord,
+    Approval, CarryOverCommand, CertificateSubject, ClusterCommand, Command, ControlsCommand, Date,
+    Entry, FileCommand, InclusiveCommand, Ledger, PledgeCommand, PledgeId, ProofCommand,
+    RULES_KNOWN, Receipt, Recovery, TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -321,8 +321,11 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
                 audited.fail_over(&entry);
                 audited.numbers.clear();
             }
-            // A reused id can come with another caller's command, which only a node would refuse.
-            if entry.request.as_ref().is_none_or(|request| ids.insert(request.id.clone())) {
+            // A node checks the caller of a reused id, and reads a reversal's original itself.
+            let is_new = entry.request.as_ref().is_none_or(|it| ids.insert(it.id.clone()));
+            let reverses =
+                matches!(entry.command, Command::Controls(ControlsCommand::Reverse { .. }));
+            if is_new && !reverses {
                 audited.play(entry);
             }
         }
