@@ -49,3 +49,6 @@ pub mod year;
 
 /// False in the quick build, whose timings are not the product's speed.
 pub const IS_RELEASE_BUILD: bool = matches!(env!("BUILD_PROFILE").as_bytes(), b"release");
+
+// The manifest names this crate only to select its features.
+use regex as _;

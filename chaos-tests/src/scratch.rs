@@ -21,15 +21,23 @@ pub fn plan(
     ClusterPlan::variant(&repository_root(), &folder(name)?, layout, adjust)
 }
 
+/// Returns the folder with the workspace's programs. A test's own executable is further down, in a
+/// place that depends on Cargo's version.
+///
+/// # Errors
+/// When the running executable cannot be located.
+pub fn programs() -> anyhow::Result<PathBuf> {
+    let here = std::env::current_exe().context("finding this executable")?;
+    let profile = here.ancestors().find(|folder| folder.join(".cargo-lock").is_file());
+    Ok(profile.or(here.parent()).context("this executable is in no folder")?.to_owned())
+}
+
 /// The test's folder; a test that fails names it, and `make test` after it.
 ///
 /// # Errors
 /// When the running executable cannot be located.
 pub fn folder(name: &str) -> anyhow::Result<PathBuf> {
-    let here = std::env::current_exe().context("finding this executable")?;
-    // target/<profile>/deps/<test>
-    let profile = here.ancestors().nth(2).context("this executable is in no folder")?;
-    let folder = profile.join("chaos").join(name);
+    let folder = programs()?.join("chaos").join(name);
     // The test runner shows this when the test fails; `.ci/test-summary.awk` looks for it.
     eprintln!("files of this test's cluster: {}", folder.display());
     Ok(folder)

@@ -90,6 +90,8 @@ pub use query::pre_trade::PreTradeBook;
 pub use query::statement::PeriodStatement;
 pub use query::watch::{FeedPosition, WatchReport};
 pub use registry_core::compliance::verify_compliance;
+#[doc(hidden)]
+pub use registry_core::crypto::crypto_provider;
 pub use registry_core::dial::{BoxedDuplex, Dialler, Duplex};
 #[doc(hidden)]
 pub use registry_core::dial::{HTTP_2, NodeConnector};

@@ -1,6 +1,6 @@
 # Builds one image with registry-node and registryctl:
 #   docker build -f deploy/containers/Dockerfile -t carbon-registry .
-FROM docker.io/library/rust:1.95-bookworm AS build
+FROM docker.io/library/rust:1.100-bookworm AS build
 ENV REGISTRY_CACHE=/cache CARGO_TARGET_DIR=/target
 WORKDIR /source
 COPY . .

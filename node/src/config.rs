@@ -254,12 +254,8 @@ pub enum ConfigError {
     #[error("cannot read the configuration {path}: {source}")]
     Read { path: PathBuf, source: std::io::Error },
     /// The file is not valid TOML, a key is unknown or missing, or a value has the wrong type.
-    #[error("cannot parse the configuration {path}: {source}")]
-    Parse {
-        path: PathBuf,
-        /// The parser's error, which names the key.
-        source: Box<figment::Error>,
-    },
+    #[error("cannot parse the configuration {path}: {problem}")]
+    Parse { path: PathBuf, problem: String },
     /// A relative path cannot be resolved, because the working directory does not exist.
     #[error("cannot resolve {key} = {path}: {source}")]
     Path { key: &'static str, path: PathBuf, source: std::io::Error },
@@ -273,6 +269,18 @@ pub enum ConfigError {
         /// The problem and how to fix it.
         problem: &'static str,
     },
+}
+
+/// Describes an error with its key and its origin, but without figment's profile.
+fn in_one_line(error: &figment::Error) -> String {
+    let mut text = error.kind.to_string();
+    if !error.path.is_empty() {
+        text += &format!(" for key \"{}\"", error.path.join("."));
+    }
+    if let [origin] = error.origins() {
+        text += &format!(" in {}", origin.metadata.name);
+    }
+    text
 }
 
 impl Config {
@@ -297,11 +305,9 @@ impl Config {
         let mut config: Self = Figment::from(Toml::string(&text))
             .merge(Env::prefixed("REGISTRY__").split("__"))
             .extract()
-            .map_err(|mut source| {
-                // Figment would name a key of the file `default.node.id`, after its own profile.
-                source.metadata =
-                    source.metadata.map(|of| of.interpolater(|_, keys| keys.join(".")));
-                ConfigError::Parse { path: path.to_owned(), source: Box::new(source) }
+            .map_err(|error| ConfigError::Parse {
+                path: path.to_owned(),
+                problem: in_one_line(&error),
             })?;
         config.check()?;
         config.resolve_paths(directory)?;

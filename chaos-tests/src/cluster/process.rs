@@ -167,8 +167,7 @@ pub fn signal(pid: u32, name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Finds a program of this workspace: `variable` if set, else beside or above
-/// the running executable (tests run from `target/<profile>/deps`).
+/// Finds a program of this workspace: `variable` if set, or else in the folder of the programs.
 ///
 /// # Errors
 /// When there is none; says how to build it.
@@ -180,16 +179,11 @@ pub fn find_binary(name: &str, variable: &str) -> anyhow::Result<PathBuf> {
         }
         bail!("{variable} names {}, which is not a file", path.display());
     }
-    let here = std::env::current_exe().context("finding this executable")?;
-    let beside = here
-        .ancestors()
-        .skip(1)
-        .take(2)
-        .map(|folder| folder.join(name))
-        .find(|path| path.is_file());
+    let here = crate::scratch::programs()?;
+    let beside = Some(here.join(name)).filter(|path| path.is_file());
     beside.with_context(|| {
         format!(
-            "no {name} near {}: build it with `cargo build --release --workspace` or set {variable}",
+            "no {name} in {}: build it with `cargo build --release --workspace` or set {variable}",
             here.display()
         )
     })

@@ -20,7 +20,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::client::Resumption;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::words;
 
@@ -63,7 +63,7 @@ impl Wall {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(pki.join("client-ca.pem"))?)?;
         let mut config =
-            ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
+            ClientConfig::builder_with_provider(Arc::new(registry_client::crypto_provider()))
                 .with_safe_default_protocol_versions()?
                 .with_root_certificates(roots)
                 .with_no_client_auth();

@@ -24,7 +24,7 @@ const ANSWERS: usize = 200;
 type Answered = Arc<Mutex<Vec<(DepositRequest, u64)>>>;
 
 async fn write_for_ever(bank: BankClient, answered: Answered, round: u64, writer: u64) {
-    for number in 0.. {
+    for number in 0..u64::MAX {
         let request = payment(&format!("r{round}-w{writer}-{number}"), 1, "1.00");
         if let Ok(reply) = bank.deposit(request.clone()).await {
             let log_index = reply.stamp.expect("a stamp").log_index;

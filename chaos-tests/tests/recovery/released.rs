@@ -108,8 +108,7 @@ async fn the_backup_of_a_release_is_restored_with_its_archive() -> anyhow::Resul
     let joined = verify_join(&verified.manifest, &archive, |_, _| {})?;
     assert_eq!(joined.next_index - 1, expected.last_log_index);
     // As an operator types it on a node's machine.
-    let here = std::env::current_exe()?;
-    let programs = here.ancestors().nth(2).context("this executable is in no folder")?;
+    let programs = registry_chaos_tests::scratch::programs()?;
     let config = plan.config_paths().next().context("three nodes")?;
     let done = Command::new(programs.join("registryctl"))
         .current_dir(plan.work_dir())

@@ -117,8 +117,7 @@ impl Restoring<'_> {
     }
 
     async fn run(&self, arguments: &[&OsStr]) -> anyhow::Result<Value> {
-        let here = std::env::current_exe()?;
-        let programs = here.ancestors().nth(2).context("this executable is in no folder")?;
+        let programs = registry_chaos_tests::scratch::programs()?;
         let mut command = tokio::process::Command::new(programs.join("registryctl"));
         command.current_dir(self.plan.work_dir()).args(["--output", "json", "backup", "restore"]);
         let done = command.args(arguments).output().await?;

@@ -59,7 +59,7 @@ impl Key {
     /// Generates a key of 256 random bits.
     pub(super) fn random() -> Option<Self> {
         let mut bytes = [0; 32];
-        let filled = rustls::crypto::ring::default_provider().secure_random.fill(&mut bytes);
+        let filled = registry_client::crypto_provider().secure_random.fill(&mut bytes);
         filled.ok().map(|()| Self(hex(&bytes)))
     }
 

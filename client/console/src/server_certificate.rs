@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use anyhow::{Context as _, Result};
+use registry_client::crypto_provider;
 use registry_client::pem;
 use registry_presentation::say;
 use rustls::ServerConfig;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
@@ -42,7 +42,7 @@ impl ServerCertificate {
 
     /// Returns an acceptor that presents the current certificate in each handshake.
     pub(super) fn acceptor(self: Arc<Self>) -> Result<TlsAcceptor> {
-        let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+        let config = ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_cert_resolver(self);
@@ -63,6 +63,6 @@ fn read(cert: &Path, key: &Path) -> Result<CertifiedKey> {
     let text = pem::read(key).with_context(|| say!("--tls-key {}", key.display()))?;
     let key = PrivateKeyDer::from_pem_slice(text.as_bytes())
         .with_context(|| say!("--tls-key {}", key.display()))?;
-    CertifiedKey::from_der(chain, key, &default_provider())
+    CertifiedKey::from_der(chain, key, &crypto_provider())
         .context("the key in --tls-key does not match the certificate in --tls-cert")
 }

@@ -126,7 +126,7 @@ impl ClientOnlyIssuers {
             });
             if is_client_only { Err(webpki::Error::UnknownIssuer) } else { Ok(()) }
         };
-        let all = rustls::crypto::ring::default_provider().signature_verification_algorithms.all;
+        let all = crate::crypto::crypto_provider().signature_verification_algorithms.all;
         leaf.verify_for_usage(all, &anchors, intermediates, now, usage, None, Some(&avoids)).is_ok()
     }
 }

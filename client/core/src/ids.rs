@@ -15,7 +15,7 @@ pub const MAX_REQUEST_ID_BYTES: usize = 64;
 /// The operating system's random source. It is queried for every id, because buffered bytes would
 /// be duplicated by a fork.
 static SYSTEM: LazyLock<&dyn SecureRandom> =
-    LazyLock::new(|| rustls::crypto::ring::default_provider().secure_random);
+    LazyLock::new(|| crate::crypto::crypto_provider().secure_random);
 
 thread_local! {
     static SEEDED: RefCell<Option<Random>> = const { RefCell::new(None) };

@@ -10,6 +10,7 @@ pub mod attestation;
 pub mod backup;
 pub mod chain;
 pub mod compliance;
+pub mod crypto;
 pub mod dial;
 pub mod error;
 pub mod fitness;

@@ -143,7 +143,7 @@ pub fn verify(
         .ok_or_else(|| refused("the document contains no certificate".to_owned()))?;
     let intermediates: Vec<CertificateDer<'_>> = certificates.collect();
     let certificate = EndEntityCert::try_from(&leaf).map_err(|e| refused(e.to_string()))?;
-    let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+    let algorithms = crate::crypto::crypto_provider().signature_verification_algorithms;
     let signed_at = u64::try_from(document.signed_at_ms).unwrap_or(0);
     let anchors = authority.anchors()?;
     let path = certificate.verify_for_usage(

@@ -80,11 +80,11 @@ impl Drop for Running {
 impl ProgressWriter {
     async fn write(mut self, path: SharedPath) {
         let mut every = tokio::time::interval(Duration::from_millis(BUCKET_MS));
-        for looks in 0_u64.. {
+        for looks in (0..POLLS_PER_WRITE).cycle() {
             every.tick().await;
             let at_ms = since(self.began, Instant::now());
             self.look(at_ms);
-            if looks % POLLS_PER_WRITE != 0 {
+            if looks != 0 {
                 continue;
             }
             // Ignore write errors, because a drill must not fail for lack of its progress file.

@@ -111,7 +111,7 @@ impl Target {
     pub fn read(path: &Path) -> Result<Self> {
         let what = || text!("drill target {}", path.display());
         ensure!(path.is_file(), Usage(text!("{}: there is no such file", what())));
-        let read = Figment::from(Toml::file_exact(path)).extract();
+        let read = Figment::from(Toml::file(path).search(false).required(true)).extract();
         let read: Self = read.map_err(|error| Usage(format!("{}: {error}", what())))?;
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         let folder = std::fs::canonicalize(folder.unwrap_or(Path::new("."))).with_context(what)?;

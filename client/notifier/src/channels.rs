@@ -37,7 +37,7 @@ pub struct Channels {
 impl Channels {
     pub fn new(settings: &Settings) -> Result<Self> {
         // An error means that a provider is already installed.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = registry_client::crypto_provider().install_default();
         Ok(Self {
             mailer: settings.mail.as_ref().map(Mailer::new).transpose()?,
             gateway: settings.webhook.as_ref().map(Gateway::new).transpose()?,

@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     fn gateway(url: &str, secret: &str) -> Result<Gateway> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = registry_client::crypto_provider().install_default();
         let folder = tempfile::tempdir().unwrap();
         let secret_file = folder.path().join("secret");
         std::fs::write(&secret_file, secret).unwrap();

@@ -157,7 +157,7 @@ impl Identity {
         }
         let key = PrivateKeyDer::from_pem_slice(self.key_pem.as_bytes());
         let key = key.map_err(|error| unusable(&error))?;
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(crate::crypto_provider());
         let usual = WebPkiServerVerifier::builder_with_provider(roots.into(), provider.clone());
         let usual = usual.build().map_err(|error| unusable(&error))?;
         let mut config = ClientConfig::builder_with_provider(provider)

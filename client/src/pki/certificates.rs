@@ -198,7 +198,7 @@ impl Certificates {
         let (leaf, rest) = self.0.split_first().ok_or_else(|| failed(webpki::Error::BadDer))?;
         let leaf = EndEntityCert::try_from(leaf).map_err(failed)?;
         let anchors: Vec<_> = authorities.0.iter().flat_map(anchor_from_trusted_cert).collect();
-        let all = rustls::crypto::ring::default_provider().signature_verification_algorithms.all;
+        let all = crate::crypto_provider().signature_verification_algorithms.all;
         let usages = [Some(KeyUsage::client_auth()), is_server.then(KeyUsage::server_auth)];
         for usage in usages.into_iter().flatten() {
             leaf.verify_for_usage(all, &anchors, rest, UnixTime::now(), usage, None, None)

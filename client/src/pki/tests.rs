@@ -50,14 +50,14 @@ fn names(path: &Path) -> (Vec<String>, Vec<String>, (bool, bool)) {
 }
 
 fn accepts_client(ca: &Path, cert: &Path) -> bool {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crate::crypto_provider());
     let verifier =
         WebPkiClientVerifier::builder_with_provider(roots(ca), provider).build().unwrap();
     verifier.verify_client_cert(&certificate(cert), &[], UnixTime::now()).is_ok()
 }
 
 fn accepts_server(ca: &Path, cert: &Path, name: &str) -> bool {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crate::crypto_provider());
     let verifier =
         WebPkiServerVerifier::builder_with_provider(roots(ca), provider).build().unwrap();
     let name = ServerName::try_from(name.to_owned()).unwrap();

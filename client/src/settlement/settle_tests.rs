@@ -289,8 +289,7 @@ async fn a_caller_that_gave_up_does_not_shift_the_others_answers() {
 async fn what_ends_a_stream_is_no_answer_to_those_who_share_it() {
     let refusals = AtomicUsize::new(3);
     let node = FakeNode::start(answers(move |request| {
-        let left =
-            refusals.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
+        let left = refusals.try_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
         match left {
             // As when a node cannot read one of the messages.
             Ok(_) => Err(Status::out_of_range("a message too large")),

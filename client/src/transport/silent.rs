@@ -61,7 +61,7 @@ fn server_config(pki: &Path, node: &str) -> ServerConfig {
     let read = |path: &Path| CertificateDer::from_pem_file(path).expect("made by init");
     let mut roots = RootCertStore::empty();
     roots.add(read(&pki.join("client-ca.pem"))).expect("an authority");
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crate::crypto_provider());
     let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), provider.clone());
     let key = PrivateKeyDer::from_pem_file(folder.join("client.key")).expect("made by init");
     let mut config = ServerConfig::builder_with_provider(provider)

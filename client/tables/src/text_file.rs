@@ -18,7 +18,7 @@ use crate::table::{Origin, Take};
 /// one row.
 pub(crate) const MAX_ROW_BYTES: usize = 1 << 20;
 /// The supported cell separators. The header determines which one the file uses.
-const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
+const SEPARATORS: [u8; 3] = *b",;\t";
 
 /// Reads the table of a text file.
 pub(crate) fn read(

@@ -146,7 +146,6 @@ mod tests {
     use std::time::Duration;
 
     use openraft::vote::RaftLeaderId as _;
-    use prost::Message as _;
     use registry_ledger::ANSWER_RETENTION_MS;
     use registry_proto::registry::controlled_command::Command as Controlled;
     use registry_proto::registry::{

@@ -14,12 +14,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
 use registry_core::chain::{self, ClientOnlyIssuers, peer_name};
+use registry_core::crypto::crypto_provider;
 use registry_core::dial::HTTP_2;
 use registry_core::revocation::{Revoked, UnlessRevoked};
 use registry_ledger::Message;
 use registry_proto::registry::{CertificateAuthority, ServedCertificate};
 use rustls::client::{ClientConfig, WebPkiServerVerifier};
-use rustls::crypto::ring::{default_provider, sign::any_supported_type};
+use rustls::crypto::ring::sign::any_supported_type;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::{ServerConfig, WebPkiClientVerifier};
@@ -616,7 +617,7 @@ impl InUse {
         &self,
         node_id: u64,
     ) -> anyhow::Result<(Arc<ClientConfig>, ServerName<'static>)> {
-        let mut config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+        let mut config = ClientConfig::builder_with_provider(Arc::new(crypto_provider()))
             .with_safe_default_protocol_versions()?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(self.peer_verifier()?))
@@ -627,7 +628,7 @@ impl InUse {
     }
 
     fn peer_verifier(&self) -> anyhow::Result<UnlessRevoked> {
-        let provider = Arc::new(default_provider());
+        let provider = Arc::new(crypto_provider());
         let usual = WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider);
         let usual = Arc::new(DialledPeer { usual: usual.build()?, rules: self.peer_rules() });
         Ok(UnlessRevoked { usual, revoked: self.revoked.clone() })
@@ -638,7 +639,7 @@ fn server_config(
     key: Arc<CertifiedKey>,
     roots: Arc<RootCertStore>,
 ) -> Result<ServerConfig, String> {
-    let provider = Arc::new(default_provider());
+    let provider = Arc::new(crypto_provider());
     let callers = WebPkiClientVerifier::builder_with_provider(roots, provider.clone()).build();
     let mut config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()

@@ -260,7 +260,7 @@ impl Organisation {
         let mut roots = RootCertStore::empty();
         roots.add(self.root.der().clone()).unwrap();
         let chain = vec![holder.certificate.der().clone(), issuer.der().clone()];
-        let config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+        let config = ClientConfig::builder_with_provider(Arc::new(crypto_provider()))
             .with_safe_default_protocol_versions()
             .unwrap()
             .with_root_certificates(roots)

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
+use registry_core::crypto::crypto_provider;
 use registry_ledger::Message;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::WebPkiClientVerifier;
 use rustls::{CertificateError, Error};
@@ -91,7 +91,7 @@ fn verify_as_server(port: &InUse, name: &str) -> Result<(), Error> {
 
 fn verify_chain(chain: &[CertificateDer<'_>], port: &InUse, name: &str) -> Result<(), Error> {
     let (leaf, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
-    let provider = Arc::new(default_provider());
+    let provider = Arc::new(crypto_provider());
     let verifier = WebPkiServerVerifier::builder_with_provider(port.trust_anchors(), provider);
     let verifier = verifier.build().map_err(|error| Error::General(error.to_string()))?;
     let name = ServerName::try_from(name).map_err(|error| Error::General(error.to_string()))?;
@@ -100,7 +100,7 @@ fn verify_chain(chain: &[CertificateDer<'_>], port: &InUse, name: &str) -> Resul
 
 fn verify_as_caller(chain: &[CertificateDer<'_>], port: &InUse) -> Result<(), Error> {
     let (leaf, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
-    let provider = Arc::new(default_provider());
+    let provider = Arc::new(crypto_provider());
     let verifier = WebPkiClientVerifier::builder_with_provider(port.trust_anchors(), provider);
     let verifier = verifier.build().map_err(|error| Error::General(error.to_string()))?;
     verifier.verify_client_cert(leaf, intermediates, super::time::now()).map(drop)

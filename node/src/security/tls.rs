@@ -132,7 +132,7 @@ pub(super) fn check_peer_certificate(
     for authority in authorities {
         roots.add(authority.clone()).map_err(|error| refused(error.to_string()))?;
     }
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(registry_core::crypto::crypto_provider());
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build();
     let verifier = verifier.map_err(|error| refused(error.to_string()))?;
     let (leaf, intermediates) =

@@ -3,8 +3,7 @@
 use std::io::{IsTerminal as _, Write as _};
 use std::time::{Duration, Instant};
 
-use comfy_table::presets::NOTHING;
-use comfy_table::{CellAlignment, Table, TableComponent};
+use comfy_table::{CellAlignment, LineStyle, Table, TableStyle};
 
 /// Minimum time between two redraws of the progress line on a terminal.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(80);
@@ -88,10 +87,10 @@ impl Console {
     /// Prints a table. The first column is left-aligned, and the other columns are right-aligned.
     pub(crate) fn table(&self, header: &[&str], rows: Vec<Vec<String>>) {
         let mut table = Table::new();
-        table.load_preset(NOTHING).set_header(header).add_rows(rows);
-        table
-            .set_style(TableComponent::HeaderLines, '─')
-            .set_style(TableComponent::MiddleHeaderIntersections, '─');
+        table.set_header(header).add_rows(rows);
+        table.load_style(
+            TableStyle::new().header_separator(LineStyle::none().fill('─').junction('─')),
+        );
         for column in table.column_iter_mut().skip(1) {
             column.set_cell_alignment(CellAlignment::Right);
         }

@@ -134,7 +134,7 @@ pub(super) fn private_key(text: &str) -> Result<PrivateKeyDer<'static>> {
 /// Checks that a private key belongs to the first of the certificates.
 pub(super) fn check_pair(certificates: &str, key: PrivateKeyDer<'static>) -> Result<()> {
     let chain = CertificateDer::pem_slice_iter(certificates.as_bytes()).flatten().collect();
-    let pair = CertifiedKey::from_der(chain, key, &rustls::crypto::ring::default_provider());
+    let pair = CertifiedKey::from_der(chain, key, &registry_client::crypto_provider());
     pair.ok().map(drop).context(
         "the private key does not belong to this TLS certificate: choose the key for which the \
          certificate was issued",

@@ -17,6 +17,6 @@ use webpki::RawPublicKeyEntity;
 pub fn is_signed_by(public_key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     let public_key = SubjectPublicKeyInfoDer::from(public_key);
     let Ok(key) = RawPublicKeyEntity::try_from(&public_key) else { return false };
-    let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+    let algorithms = crate::crypto::crypto_provider().signature_verification_algorithms;
     algorithms.all.iter().any(|it| key.verify_signature(*it, message, signature).is_ok())
 }

@@ -76,7 +76,7 @@ fn connector() -> Result<TlsConnector> {
     let mut roots = RootCertStore::empty();
     let text = registry_client::pem::read(&file)?;
     roots.add_parsable_certificates(CertificateDer::pem_slice_iter(text.as_bytes()).flatten());
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(registry_client::crypto_provider());
     let config =
         ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
     Ok(Arc::new(config.with_root_certificates(roots).with_no_client_auth()).into())

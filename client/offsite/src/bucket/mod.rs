@@ -83,7 +83,7 @@ impl Bucket {
     /// Prepares a client that retries a failed request for `timeout_s` seconds.
     pub fn connect(settings: &Settings, timeout_s: u64) -> Result<Self> {
         // An error means that a provider is already installed.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = registry_client::crypto_provider().install_default();
         let invalid = |error: &dyn std::error::Error| settings.invalid(error.to_string());
         let client = ReqwestConnector::default().connect(&client_options(settings)?);
         let client = client.map_err(|error| invalid(&error))?;

@@ -10,7 +10,7 @@ use registry_presentation::say;
 use registry_support::errors::{Advice, Place, Usage};
 use registry_support::text::read_text;
 use serde::Deserialize;
-use toml_edit::{ImDocument, de};
+use toml_edit::{Document, de};
 
 use super::network::Network;
 
@@ -215,7 +215,7 @@ impl Topology {
 
 /// Returns the byte range of a key's value, or of the nearest enclosing value if it is missing.
 pub(super) fn span(source: &str, key: &str) -> Range<usize> {
-    let Ok(document) = ImDocument::parse(source) else { return 0..0 };
+    let Ok(document) = Document::parse(source) else { return 0..0 };
     let (mut item, mut span) = (document.as_item(), 0..0);
     for step in key.split('.') {
         let element = step.parse::<usize>().ok().and_then(|index| item.get(index));

@@ -135,7 +135,7 @@ impl Sandbox {
             output::tell(&format!("  {}", overview::next_commands(folder).join("\n  ")));
         }
         if self.play_officers {
-            return Ok(Box::pin(officers::play(&officers)).await);
+            Box::pin(officers::play(&officers)).await;
         }
         std::future::pending().await
     }

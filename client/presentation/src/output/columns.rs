@@ -141,7 +141,7 @@ pub(super) fn table(records: &[Record], look: Look) -> Table {
         grid::row(&placed(|column, _| column.title.clone(), 0), |_, text| text.to_owned());
     told.push_str(&"─".repeat(total(widths.iter().copied())));
     told.push('\n');
-    for at in 0..records.len() {
+    for (at, _) in records.iter().enumerate() {
         let cells = placed(|column, at| column.cells[at].clone(), at);
         told.push_str(&grid::row(&cells, |of, text| look.price(text, columns[of].trends[at])));
     }

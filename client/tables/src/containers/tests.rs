@@ -133,7 +133,8 @@ fn every_container_gives_the_same_values_and_marks() {
         assert_eq!(cells(&grid).join("|"), expected);
         let merges: Vec<_> = grid.merges.iter().map(|merge| (merge.first, merge.last)).collect();
         assert_eq!(merges, [((0, 0), (1, 1))]);
-        assert_eq!((grid.hidden_rows, grid.hidden_columns), (vec![3], vec![2..=2]));
+        assert_eq!(grid.hidden_rows, [3]);
+        assert_eq!(grid.hidden_columns.into_iter().flatten().collect::<Vec<_>>(), [2]);
         assert_eq!(grid.margins, ["单位：万吨"]);
     }
 }

@@ -33,7 +33,7 @@ use crate::types::{AccountId, BankId, InstrumentCode, Quantity};
 #[repr(C, align(64))]
 pub(crate) struct Balances {
     /// The holdings, sorted by instrument.
-    holdings: SmallVec<[(InstrumentCode, Holding); 1]>,
+    holdings: SmallVec<(InstrumentCode, Holding), 1>,
     cash: CashByBank,
     /// The count of settlement days opened so far, taken when these balances last changed. 0 means
     /// unknown.

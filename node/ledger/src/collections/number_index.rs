@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 use smallvec::SmallVec;
 
 /// The low 16 bits of the numbers that share their high bits, in ascending order.
-type Block = SmallVec<[u16; 8]>;
+type Block = SmallVec<u16, 8>;
 
 /// Sorted sets of entry numbers, one set for each key.
 ///

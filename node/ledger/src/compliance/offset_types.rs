@@ -142,7 +142,7 @@ impl Offset {
     /// credit code match no emitter, so that a wrongly named account cannot see the offset.
     #[must_use]
     pub fn holder(&self) -> Option<AccountId> {
-        Some(self.item.account).filter(|_| self.refusal != Some(OffsetRefusal::NotBound))
+        (self.refusal != Some(OffsetRefusal::NotBound)).then_some(self.item.account)
     }
 }
 

@@ -23,7 +23,7 @@ const MINUTES_PER_DAY: u16 = 24 * 60;
 /// accepted.
 const LEAP_YEAR: u32 = 2020;
 
-type Spans = SmallVec<[(u16, u16); 2]>;
+type Spans = SmallVec<(u16, u16), 2>;
 
 /// A percentage, in hundredths of a per cent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -131,7 +131,7 @@ impl Vintages {
 impl Hours {
     #[must_use]
     pub fn all_day() -> Self {
-        Self(Spans::from_slice(&[(0, MINUTES_PER_DAY)]))
+        Self(Spans::from(&[(0, MINUTES_PER_DAY)]))
     }
 
     /// Returns whether a time of day is within the hours. A range includes the whole second at

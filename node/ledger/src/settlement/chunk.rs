@@ -29,7 +29,7 @@ pub(crate) struct Tally {
     stream: Totals,
     immediate: Totals,
     /// The new prices and volumes of each instrument that the trades affect.
-    lines: SmallVec<[(InstrumentCode, PriceLine); 1]>,
+    lines: SmallVec<(InstrumentCode, PriceLine), 1>,
 }
 
 impl Tally {

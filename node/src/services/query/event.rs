@@ -496,7 +496,6 @@ impl Watch {
 
 #[cfg(test)]
 mod tests {
-    use futures::StreamExt as _;
     use tokio::time::Instant;
 
     use super::*;

@@ -78,7 +78,7 @@ async fn add_periods(gateway: &Gateway, index: &StatementIndex, checked: usize) 
         days.iter().rev().step_by(StatementIndex::PERIOD_DAYS).map(|day| day.date).collect()
     };
     for (number, period) in starts.windows(2).enumerate().skip(checked) {
-        let (from, to) = (Some(period[0]).filter(|_| number > 0), period[1]);
+        let (from, to) = ((number > 0).then_some(period[0]), period[1]);
         let (index, began) = (index.clone(), tokio::time::Instant::now());
         let history = LiveHistory::of(gateway, Basis::OwnState);
         if let Err(status) = history.read(move |it| add_period(it, &index, from, to)).await {

@@ -160,8 +160,8 @@ fn encode(acknowledged: Acknowledged) -> [u8; MARK_BYTES] {
     let [last_term, last_leader] = numbers_of(acknowledged.last);
     let numbers = [vote_term, voted_for, last_term, last_leader, acknowledged.next_index];
     let mut bytes = [0; MARK_BYTES];
-    for (place, number) in bytes.chunks_exact_mut(8).zip(numbers) {
-        place.copy_from_slice(&number.to_be_bytes());
+    for (place, number) in bytes.as_chunks_mut().0.iter_mut().zip(numbers) {
+        *place = number.to_be_bytes();
     }
     let check = Sha256::digest(&bytes[..HASHED_BYTES]);
     bytes[HASHED_BYTES..].copy_from_slice(&check[..8]);
@@ -169,11 +169,10 @@ fn encode(acknowledged: Acknowledged) -> [u8; MARK_BYTES] {
 }
 
 fn decode(bytes: &[u8; MARK_BYTES]) -> Option<Acknowledged> {
-    let mut numbers =
-        bytes.chunks_exact(8).map(|it| it.iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte)));
+    let mut numbers = bytes.as_chunks().0.iter().copied().map(u64::from_be_bytes);
     let mut leader = || {
         let (term, node_id) = (numbers.next()?, numbers.next()?);
-        Some(Some(LeaderId::new(term, node_id)).filter(|_| (term, node_id) != (0, 0)))
+        Some(((term, node_id) != (0, 0)).then(|| LeaderId::new(term, node_id)))
     };
     let (vote, last) = (leader()?, leader()?);
     let acknowledged = Acknowledged { vote, last, next_index: numbers.next()? };

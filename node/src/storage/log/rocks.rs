@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use parking_lot::{MappedRwLockReadGuard, RwLock, RwLockReadGuard};
+use parking_lot::{MappedRecursiveRwLockReadGuard, RecursiveRwLock, RecursiveRwLockReadGuard};
 use rocksdb::{
     ColumnFamily, DB, DBCompressionType, Direction, FlushOptions, IteratorMode, Options,
     ReadOptions, WriteBatch, WriteOptions,
@@ -17,25 +17,25 @@ const READ: &str = "read the log";
 
 /// The log's RocksDB database, with the entries in one column family and the metadata records in
 /// another. It is `None` after it is closed.
-pub(in crate::storage) struct RocksLog(RwLock<Option<DB>>);
+pub(in crate::storage) struct RocksLog(RecursiveRwLock<Option<DB>>);
 
 impl RocksLog {
     /// Opens the database in `folder`, creating it when new.
     pub(in crate::storage) fn open(folder: &Path) -> Result<Self, StorageError> {
         DB::open_cf_with_opts(&database_options(folder), folder, families())
-            .map(|db| Self(RwLock::new(Some(db))))
+            .map(|db| Self(RecursiveRwLock::new(Some(db))))
             .map_err(StorageError::rocks("open the log database"))
     }
 
     /// Opens the database without modifying any file.
     pub(in crate::storage) fn open_read_only(folder: &Path) -> Result<Self, StorageError> {
         DB::open_cf_with_opts_for_read_only(&Options::default(), folder, families(), false)
-            .map(|db| Self(RwLock::new(Some(db))))
+            .map(|db| Self(RecursiveRwLock::new(Some(db))))
             .map_err(StorageError::rocks("open the log database"))
     }
 
-    fn database(&self) -> Result<MappedRwLockReadGuard<'_, DB>, StorageError> {
-        let open = RwLockReadGuard::try_map(self.0.read_recursive(), Option::as_ref);
+    fn database(&self) -> Result<MappedRecursiveRwLockReadGuard<'_, DB>, StorageError> {
+        let open = RecursiveRwLockReadGuard::try_map(self.0.read(), Option::as_ref);
         open.map_err(|_| StorageError::LogClosed)
     }
 }

@@ -7,10 +7,10 @@ use std::thread;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use fuser::{
-    BsdFileFlags, Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation,
-    INodeNo, LockOwner, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData,
-    ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, TimeOrNow,
-    WriteFlags,
+    Errno, FallocateFlags, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation,
+    INodeNo, LockOwner, Mode, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData,
+    ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request,
+    SecurityContext, SetAttr, WriteFlags,
 };
 
 use super::volume::Volume;
@@ -85,23 +85,13 @@ impl Filesystem for Mounted {
         &self,
         _: &Request,
         ino: INodeNo,
-        _: Option<u32>,
-        _: Option<u32>,
-        _: Option<u32>,
-        size: Option<u64>,
-        _: Option<TimeOrNow>,
-        _: Option<TimeOrNow>,
-        _: Option<SystemTime>,
+        changes: SetAttr,
         _: Option<FileHandle>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<BsdFileFlags>,
         _: bool,
         reply: ReplyAttr,
     ) {
         let mut disk = self.0.lock();
-        let resized = size.map_or(Ok(()), |size| {
+        let resized = changes.size.map_or(Ok(()), |size| {
             disk.volume.content(ino.0).and_then(|content| content.set_length(size))
         });
         let found = resized.and_then(|()| attributes(&mut disk.volume, ino.0));
@@ -113,9 +103,10 @@ impl Filesystem for Mounted {
         _: &Request,
         parent: INodeNo,
         name: &OsStr,
-        _: u32,
-        _: u32,
+        _: Mode,
+        _: Mode,
         _: Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
         let mut disk = self.0.lock();
@@ -176,11 +167,12 @@ impl Filesystem for Mounted {
         _: &Request,
         parent: INodeNo,
         name: &OsStr,
-        _: u32,
-        _: u32,
-        _: i32,
+        _: Mode,
+        _: Mode,
+        _: OpenFlags,
         _: bool,
         _: Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
         let mut disk = self.0.lock();
@@ -297,11 +289,11 @@ impl Filesystem for Mounted {
         _: FileHandle,
         offset: u64,
         length: u64,
-        mode: i32,
+        mode: FallocateFlags,
         reply: ReplyEmpty,
     ) {
         // Room alone changes nothing that a node could read.
-        let keeps_length = mode & 1 == 1;
+        let keeps_length = mode.contains(FallocateFlags::FALLOC_FL_KEEP_SIZE);
         let end = offset.saturating_add(length);
         let done_so = self.0.lock().felt(|volume| {
             volume.room()?;
