@@ -15,11 +15,16 @@ fn the_message_encoder_is_not_compiled_for_each_method() {
         [("registry-node", "REGISTRY_NODE_BIN"), ("registryctl", "REGISTRYCTL_BIN")]
     {
         let program = find_binary(name, variable).expect("a program");
-        let listed = Command::new("nm").arg("--no-sort").arg(program).output().expect("nm runs");
+        let listed = Command::new("nm")
+            .args(["--no-sort", "--demangle"])
+            .arg(program)
+            .output()
+            .expect("nm runs");
         let symbols = String::from_utf8_lossy(&listed.stdout);
-        let is_encoder = |line: &&str| line.contains("EncodeBody") && line.contains("poll_frame");
-        let copies =
-            symbols.lines().filter(is_encoder).filter(|it| !it.contains("closure")).count();
+        let is_encoder = |line: &&str| {
+            line.contains(" <tonic::codec::encode::EncodeBody<") && line.ends_with("::poll_frame")
+        };
+        let copies = symbols.lines().filter(is_encoder).count();
         assert!((1..=COPIES_LIMIT).contains(&copies), "{name} has {copies} copies");
     }
 }

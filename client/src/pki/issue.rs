@@ -11,6 +11,7 @@ use rcgen::{
 use registry_wording::text;
 use time::{Duration, OffsetDateTime};
 
+use super::signing_request::new_key;
 use super::{Certificates, PkiError, unusable};
 
 const CA_DAYS: i64 = 3_650;
@@ -45,7 +46,7 @@ pub(super) enum Usage {
 
 impl Authority {
     pub(super) fn create(name: &str) -> Result<Self, PkiError> {
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         let params = authority_params(name);
         let cert_pem = params.self_signed(&key)?.pem();
         let expires_at = params.not_after;
@@ -87,7 +88,7 @@ impl Authority {
 
     /// Generates a key and issues a certificate for it.
     pub(super) fn sign(&self, subject: &Subject<'_>) -> Result<Pair, PkiError> {
-        self.sign_for(subject, KeyPair::generate()?, LEAF_DAYS)
+        self.sign_for(subject, new_key()?, LEAF_DAYS)
     }
 
     /// Issues a certificate that expires in `days` days. A negative number gives an expired

@@ -10,6 +10,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use super::issue::{Authority, LEAF_DAYS, Subject};
+use super::signing_request::new_key;
 use super::{Certificates, PkiError, Role, checked, history, node, revoke, user, write_new};
 use registry_core::holder::{self, Holder};
 
@@ -124,7 +125,7 @@ fn renew(
     // An older release may have issued the present certificate without recording it.
     history::record(dir, &path)?;
     let key = match renewal.new_key {
-        true => KeyPair::generate()?,
+        true => new_key()?,
         false => KeyPair::from_pem(&read(&key_path)?)?,
     };
     let pair = authority.sign_for(subject, key, renewal.days)?;

@@ -28,12 +28,17 @@ pub struct SigningRequest {
     pub unit: Option<String>,
 }
 
+/// Generates an ECDSA P-256 key. The library's default curve differs between its releases.
+pub(super) fn new_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+}
+
 /// Generates an ECDSA P-256 key, and returns it in PEM.
 ///
 /// # Errors
 /// `Certificate` if the system has no source of randomness.
 pub fn new_tls_key() -> Result<String, PkiError> {
-    Ok(KeyPair::generate()?.serialize_pem())
+    Ok(new_key()?.serialize_pem())
 }
 
 /// Returns the `SubjectPublicKeyInfo` in DER of a private key in PEM.
