@@ -314,7 +314,7 @@ impl Survey {
         };
         let majority = plan.survivors.len() / 2 + 1;
         // These nodes respond, but their logs have changed since the plan was made.
-        let gone_on = |of: &&Survivor| !takes_part(of) && self.endpoint_of(of.node_id).is_some();
+        let gone_on = |of: &&Survivor| !takes_part(of) && self.is_fit(of);
         let gone_on: Vec<&Survivor> = plan.survivors.iter().filter(gone_on).collect();
         if plan.survivors.len() - gone_on.len() < majority {
             let mut begun = plan.survivors.iter().filter(|of| self.has_begun(of.node_id, plan));
@@ -341,11 +341,10 @@ impl Survey {
         })
     }
 
-    /// Returns whether a survivor can still start the plan's recovery epoch. It must be in the
-    /// previous epoch, and its log must not have changed since the plan was made.
+    /// Returns whether a survivor can still start the plan's recovery epoch. It must be fit and in
+    /// the previous epoch, and its log must not have changed since the plan was made.
     fn waits(&self, survivor: &Survivor, plan: &RecoveryPlan) -> bool {
-        let mut replies = self.survivors.iter().map(|(_, reply)| reply);
-        replies.any(|reply| {
+        self.fit_replies().any(|reply| {
             reply.node_id == survivor.node_id
                 && reply.recovery_epoch + 1 == plan.recovery_epoch
                 && reply.position() == survivor.position()
@@ -357,10 +356,12 @@ impl Survey {
         plan.survivors.iter().filter(|of| self.waits(of, plan))
     }
 
-    /// Returns the names of the plan's survivors that do not respond.
+    /// Returns the names of the plan's survivors that do not respond, or that fell sick before they
+    /// began its epoch.
     #[must_use]
     pub fn absent(&self, plan: &RecoveryPlan) -> Vec<String> {
-        let absent = plan.survivors.iter().filter(|of| self.endpoint_of(of.node_id).is_none());
+        let is_absent = |of: &&Survivor| !self.is_fit(of) && !self.has_begun(of.node_id, plan);
+        let absent = plan.survivors.iter().filter(is_absent);
         absent.map(|of| of.node_name.clone()).collect()
     }
 

@@ -144,6 +144,17 @@ fn an_interrupted_recovery_is_finished_with_a_majority_of_its_plan() {
 }
 
 #[test]
+fn an_interrupted_recovery_is_finished_without_a_survivor_that_has_fallen_sick() {
+    let (mut found, plan) = begun(&[(21, 4, 80), (22, 1_004, 81), (23, 4, 79)]);
+    found.survivors[0].1.alarm_codes.push("DATA_DAMAGED".to_owned());
+    assert_eq!(found.unfinished().expect("two of three"), Some(plan.clone()));
+    assert!(found.waiting(&plan).map(|of| of.node_id).eq([23]));
+    assert_eq!(found.absent(&plan).len(), 1);
+    found.survivors[2].1.alarm_codes.push("DISK_STALLS".to_owned());
+    assert!(matches!(found.unfinished(), Err(PlanError::Unfinished { .. })));
+}
+
+#[test]
 fn a_finished_recovery_is_not_carried_out_again() {
     let (mut done, plan) = begun(&[(22, 1_004, 90)]);
     let topology = done.survivors[0].1.topology.as_mut().expect("a record");

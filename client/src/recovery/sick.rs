@@ -22,6 +22,10 @@ impl Survey {
         self.replies().filter(|reply| sickness(reply).is_none())
     }
 
+    pub(super) fn is_fit(&self, survivor: &Survivor) -> bool {
+        self.fit_replies().any(|reply| reply.node_id == survivor.node_id)
+    }
+
     fn sick_voters(&self) -> impl Iterator<Item = (&InspectReply, Sickness)> {
         let is_voter = |reply: &&InspectReply| {
             let mut topologies = self.replies().filter_map(|of| of.topology.as_ref());

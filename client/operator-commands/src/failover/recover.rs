@@ -112,7 +112,7 @@ impl PreparedRecovery {
         let (absent, not_resumed) = (survey.absent(plan).join(", "), after.not_resumed.join(", "));
         if !absent.is_empty() {
             parts.push(sentence!(
-                "{absent} did not respond: start each such node and run this command again"
+                "{absent} did not respond or is sick: start or repair each such node, and run this command again"
             ));
         }
         if !not_resumed.is_empty() {
@@ -541,8 +541,8 @@ fn risks(plan: &RecoveryPlan, survey: &Survey) -> Vec<String> {
     let absent = survey.absent(plan);
     if !absent.is_empty() {
         risks.push(sentence!(
-            "{} is part of this recovery but does not respond: do not wipe it, but start it and \
-             run this command again",
+            "{} is part of this recovery but is down or sick: do not wipe it, but start or repair \
+             it and run this command again",
             absent.join(", ")
         ));
     }
