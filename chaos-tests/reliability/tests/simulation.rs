@@ -48,6 +48,8 @@ fn nothing_is_lost_doubled_or_wrong_under_any_fault() {
     let totals = totals.unwrap_or_else(|error| panic!("{error:#}"));
     eprintln!("{totals}");
     assert!(totals.missing().is_empty(), "never bit: {:?}: {totals}", totals.missing());
+    // These seeds have only 25 failovers, so they cannot have all 42 pairs.
+    assert!(totals.missing_pairs().len() < 28, "too few pairs: {totals}");
     let never_accepted = totals.never_accepted();
     assert!(never_accepted.is_empty(), "never accepted: {never_accepted:?}: {totals}");
     assert!(totals.operations > 1_000 * SEEDS, "too weak a load: {totals}");

@@ -20,6 +20,8 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// So many bring about every kind of fault.
 const ENOUGH_SEEDS: u64 = 100;
+/// This many seeds must pair every procedure with every second fault.
+const SEEDS_FOR_PAIRS: u64 = 2_000;
 
 /// Simulates whole clusters under faults, a seed each.
 #[derive(Debug, Parser)]
@@ -92,6 +94,8 @@ fn main() -> anyhow::Result<()> {
         if !missing.is_empty() {
             println!("never bit: {missing}; {ENOUGH_SEEDS} seeds have all");
         }
+        let pairs = totals.missing_pairs().join(", ");
+        ensure!(pairs.is_empty() || args.seeds < SEEDS_FOR_PAIRS, "never met: {pairs}");
         Ok(totals)
     });
     let part = match &outcome {

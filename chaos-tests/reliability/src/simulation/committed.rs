@@ -1,6 +1,6 @@
 //! What the nodes' logs say at the end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::ensure;
 use registry_ledger::Entry;
@@ -36,10 +36,16 @@ pub(super) fn check_fenced(history: &History, put_back: Option<&str>) -> anyhow:
     Ok(())
 }
 
-/// One of two processes that are one node ends; no other node ends by itself.
-pub(super) fn check_ended(history: &History, twins: &[&str]) -> anyhow::Result<()> {
+/// One of two processes that are one node ends, and so may a node whose log is damaged while a
+/// failover rewrites it. No other node ends by itself.
+pub(super) fn check_ended(
+    history: &History,
+    twins: &[&str],
+    damaged: &BTreeSet<String>,
+) -> anyhow::Result<()> {
     let is_right = |(node, why): &(String, String)| {
-        why.contains("is also running as node") && twins.contains(&node.as_str())
+        (why.contains("is also running as node") && twins.contains(&node.as_str()))
+            || (why.contains("is corrupt") && damaged.contains(node))
     };
     let other = history.all_ends().into_iter().find(|end| !is_right(end));
     ensure!(other.is_none(), "a node ended by itself: {other:?}");

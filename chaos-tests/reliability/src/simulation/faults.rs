@@ -3,6 +3,7 @@
 mod begin;
 mod damage;
 mod links;
+pub(super) mod pairs;
 mod twin;
 
 use std::collections::BTreeMap;
@@ -16,7 +17,8 @@ use turmoil::Sim;
 use super::machine::Machine;
 use super::put_back::OlderCopy;
 use crate::history::History;
-use crate::workload::{Loss, Lost, Stage};
+use crate::workload::{Loss, Lost, Procedure, Stage};
+use pairs::{Trigger, pair_name};
 use twin::Twin;
 
 const PUT_BACK: &str = "disk put back from an older copy";
@@ -106,6 +108,10 @@ pub(super) struct Nemesis {
     /// With when it begins, and ends.
     to_come: Vec<(Duration, Duration, Fault)>,
     faults: BTreeMap<&'static str, u64>,
+    /// The faults that struck during a procedure.
+    pairs: BTreeMap<String, u64>,
+    procedure: Option<(Procedure, &'static str)>,
+    trigger: Trigger,
     /// Disks that will fail, and how.
     failing: BTreeMap<usize, &'static str>,
     healed: bool,
@@ -148,6 +154,9 @@ impl Nemesis {
             under_way: Vec::new(),
             to_come: Vec::new(),
             faults: BTreeMap::new(),
+            pairs: BTreeMap::new(),
+            procedure: None,
+            trigger: Trigger::Never,
             failing: BTreeMap::new(),
             healed: false,
             damaged: BTreeMap::new(),
@@ -164,6 +173,10 @@ impl Nemesis {
 
     pub(super) fn faults(&self) -> BTreeMap<&'static str, u64> {
         self.faults.clone()
+    }
+
+    pub(super) fn pairs(&self) -> BTreeMap<String, u64> {
+        self.pairs.clone()
     }
 
     /// Returns every node's log, after discarding the entries of a split ledger that has stopped.
@@ -207,6 +220,7 @@ impl Nemesis {
         if now >= until {
             self.heal(sim, now);
             self.lose_city(sim);
+            self.pair(sim, now);
             return Ok(());
         }
         self.go_on(sim, now);
@@ -351,6 +365,9 @@ impl Nemesis {
 
     fn count(&mut self, kind: &'static str) {
         *self.faults.entry(kind).or_default() += 1;
+        if let Some((procedure, _)) = self.procedure {
+            *self.pairs.entry(pair_name(procedure, kind)).or_default() += 1;
+        }
     }
 
     fn is_down(&self, node: usize) -> bool {
@@ -387,7 +404,8 @@ impl Nemesis {
 
     fn crash(&mut self, sim: &mut Sim<'_>, node: usize, why: &str) {
         self.history.note(&format!("{} is down: {why}", self.name(&[node])));
-        let node = &self.machines[node].node;
+        let Machine { node, world, .. } = &self.machines[node];
+        world.forget(node.address);
         // Fails like a full disk of the machine that simulates.
         node.killed(|| sim.crash(node.address)).expect("room for a copy of the records");
     }
@@ -460,7 +478,12 @@ impl Nemesis {
                 }
             }
             Fault::SlowDisk(node) => self.disks[node].fault(None),
-            Fault::Clocks(nodes) => nodes.iter().for_each(|node| self.machines[*node].clock.set(0)),
+            Fault::Clocks(nodes) => {
+                nodes.iter().for_each(|node| self.machines[*node].clock.set(0));
+                if self.healed {
+                    self.history.clocks_are_right();
+                }
+            }
             Fault::Parted(..)
             | Fault::Deaf(..)
             | Fault::Distant(..)

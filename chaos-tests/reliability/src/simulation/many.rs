@@ -14,9 +14,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, ensure};
 
+use super::faults::pairs::{SECOND_FAULTS, pair_name};
 use super::{FAULTS, Report};
 use crate::report::Simulated;
-use crate::workload::REQUIRED_COMMANDS;
+use crate::workload::{Procedure, REQUIRED_COMMANDS};
 
 /// What all of them did together.
 #[derive(Clone, Debug, Default)]
@@ -34,6 +35,8 @@ pub struct Totals {
     pub faults: BTreeMap<String, u64>,
     /// As in [`Report`].
     pub accepted: BTreeMap<String, u64>,
+    /// As in [`Report`].
+    pub pairs: BTreeMap<String, u64>,
     /// Real time.
     pub took: Duration,
 }
@@ -43,6 +46,13 @@ impl Totals {
     #[must_use]
     pub fn missing(&self) -> Vec<&'static str> {
         FAULTS.into_iter().filter(|kind| !self.faults.contains_key(*kind)).collect()
+    }
+
+    /// Returns the pairs of a procedure and a fault that never met.
+    #[must_use]
+    pub fn missing_pairs(&self) -> Vec<String> {
+        let all = Procedure::ALL.iter().flat_map(|it| SECOND_FAULTS.map(|of| pair_name(*it, of)));
+        all.filter(|pair| !self.pairs.contains_key(pair)).collect()
     }
 
     /// Returns the commands of the workload that no simulation accepted.
@@ -63,6 +73,7 @@ impl Totals {
         let sums = [
             (&mut self.answers, &report.answers),
             (&mut self.faults, &report.faults),
+            (&mut self.pairs, &report.pairs),
             (&mut self.accepted, &report.accepted),
         ];
         for (sum, found) in sums {
@@ -103,6 +114,13 @@ impl fmt::Display for Totals {
         {
             let told = counts.iter().map(|(kind, count)| format!("{kind} {count}"));
             writeln!(f, "{what}: {}", told.collect::<Vec<_>>().join(", "))?;
+        }
+        let names = Procedure::ALL.map(|procedure| format!("{:>16}", procedure.name()));
+        writeln!(f, "{:32}{}", "second fault", names.concat())?;
+        for fault in SECOND_FAULTS {
+            let count = |procedure| self.pairs.get(&pair_name(procedure, fault)).unwrap_or(&0);
+            let counts = Procedure::ALL.map(|procedure| format!("{:16}", count(procedure)));
+            writeln!(f, "{fault:32}{}", counts.concat())?;
         }
         Ok(())
     }

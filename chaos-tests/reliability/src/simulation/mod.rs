@@ -81,6 +81,8 @@ pub struct Report {
     pub accepted: BTreeMap<String, u64>,
     /// Faults that bit, by kind.
     pub faults: BTreeMap<String, u64>,
+    /// Faults that struck during a procedure, by pair.
+    pub pairs: BTreeMap<String, u64>,
     /// Everything that happened, in order.
     #[serde(skip)]
     pub trace: Vec<String>,
@@ -183,7 +185,8 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
     let disks: Vec<_> = machines.iter().map(Machine::disk).collect();
     let durable = Durable::new(layout, &nodes, &disks, &load, history.clone(), stage.clone());
     let left_out = ground.left_out.clone();
-    let mut nemesis = Nemesis::new(chance, machines, disks, history.clone(), stage, left_out);
+    let mut nemesis =
+        Nemesis::new(chance, machines, disks, history.clone(), stage.clone(), left_out);
     let outcome = loop {
         between_steps.set(sim.elapsed());
         let acted = nemesis.act(&mut sim);
@@ -201,7 +204,7 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
     drop(sim);
     let exported = ground.exports_to.as_ref().map(|to| history.export(to, &format!("seed-{seed}")));
     let checked = outcome.and_then(|()| {
-        committed::check_ended(&history, &nemesis.twins())?;
+        committed::check_ended(&history, &nemesis.twins(), &stage.given_up.borrow())?;
         nemesis.check_refills()?;
         committed::check_fenced(&history, nemesis.put_back())?;
         let log = committed::log(nemesis.disks_without_split())?;
@@ -226,6 +229,7 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         answers: named(history.answers()),
         accepted: accepted_commands(&history),
         faults: named(nemesis.faults()),
+        pairs: nemesis.pairs(),
         trace: history.trace(),
     })
 }

@@ -48,6 +48,11 @@ impl World {
         self.between_runs.borrow_mut().insert(node, work);
     }
 
+    /// Drops the work that a process had left to do when it was killed.
+    pub(super) fn forget(&self, node: IpAddr) {
+        self.between_runs.borrow_mut().remove(&node);
+    }
+
     /// Whoever waits to be started again.
     pub(super) fn waiting(&self) -> Vec<IpAddr> {
         self.between_runs.borrow().keys().copied().collect()

@@ -79,7 +79,8 @@ pub(super) async fn run(
     if let Some(city) = load.loses.filter(|_| is_whole) {
         lost_city::run(&desk, city, load.splits).await?;
         let mut others = desk;
-        others.site.nodes.retain(|node| node.city != city);
+        let given_up = others.stage.given_up.borrow().clone();
+        others.site.nodes.retain(|node| node.city != city && !given_up.contains(&node.name));
         all_agree(&others, &operator).await?;
     }
     Ok(())

@@ -50,7 +50,7 @@ impl Operators {
         sealed: Option<&SealedOverride>,
     ) -> anyhow::Result<()> {
         let survey = self.first.survey(lost_city).await?;
-        ensure!(survey.survivors.len() == survivor_count, "a survivor does not respond yet");
+        ensure!(survey.survivors.len() >= survivor_count, "a survivor does not respond yet");
         let plan = match survey.unfinished()? {
             Some(unfinished) => unfinished,
             None => survey.plan(lost_city, sealed.is_some(), sealed.is_some())?,

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use super::credits::Cashiers;
 use super::failover::Operators;
-use super::{Desk, INTERVAL, Loss, Lost, TRADERS, pledges, searches};
+use super::{Desk, INTERVAL, Loss, Lost, Procedure, TRADERS, pledges, searches};
 
 /// Numbers of credits that nobody used before a city was lost.
 pub(crate) const FIRST_CREDIT: u64 = 1_000_000;
@@ -33,11 +33,12 @@ pub(super) async fn run(desk: &Desk, city: &'static str, splits: bool) -> anyhow
         one_lags(desk, &operators.first, city).await?;
         pledges::make_lasting_pledge(desk, BORROWER).await?;
         desk.stage.lost.set(Some(Lost { city, phase: Loss::Gone }));
-        fail_over(desk, &operators, city, &others, None).await;
+        let failover = fail_over(desk, &operators, city, &others, None);
+        under_a_fault(desk, Procedure::Failover, "wuhan", failover).await;
         desk.history.note("the others go on");
         if !splits {
             desk.stage.lost.set(Some(Lost { city, phase: Loss::TurnsUp }));
-            await_superseded(&operators, &lost).await;
+            await_superseded(desk, &operators, &lost).await;
         }
         is_over.set(true);
         anyhow::Ok(())
@@ -62,19 +63,32 @@ async fn split(desk: &Desk, city: &'static str, sealed: &SealedOverride) -> anyh
     let rivals = operators(desk, &own)?;
     let enter = |phase| desk.stage.lost.set(Some(Lost { city, phase }));
     enter(Loss::TurnsUpCutOff);
-    fail_over(desk, &rivals, "wuhan", &own, Some(sealed)).await;
-    while !rivals.can_write().await {
-        sleep(INTERVAL).await;
-    }
+    let failover = fail_over(desk, &rivals, "wuhan", &own, Some(sealed));
+    under_a_fault(desk, Procedure::Split, city, failover).await;
     desk.history.note("both cities serve");
     enter(Loss::Reconnects);
-    await_superseded(&rivals, &own).await;
+    under_a_fault(desk, Procedure::EndOfSplit, city, await_superseded(desk, &rivals, &own)).await;
     enter(Loss::TurnsUpCutOff);
     sleep(INTERVAL).await;
-    await_superseded(&rivals, &own).await;
+    await_superseded(desk, &rivals, &own).await;
     ensure!(!rivals.can_write().await, "{city} serves its split ledger again after a restart");
     enter(Loss::Reconnects);
     Ok(())
+}
+
+/// Lets the nemesis strike the nodes of `city` during the work, and waits until that fault has ended.
+async fn under_a_fault(
+    desk: &Desk,
+    procedure: Procedure,
+    city: &'static str,
+    work: impl Future<Output = ()>,
+) {
+    desk.stage.procedure.set(Some((procedure, city)));
+    Box::pin(work).await;
+    desk.stage.procedure.set(None);
+    while desk.stage.is_nemesis_active.get() {
+        sleep(INTERVAL).await;
+    }
 }
 
 fn endpoints(desk: &Desk, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
@@ -94,16 +108,20 @@ async fn fail_over(
     survivors: &[String],
     sealed: Option<&SealedOverride>,
 ) {
-    while !operators.have_failed_over(survivors).await {
-        if let Err(error) = operators.fail_over(lost_city, survivors.len(), sealed).await {
+    while !operators.have_failed_over(&desk.remaining(survivors)).await {
+        let count = desk.remaining(survivors).len();
+        if let Err(error) = operators.fail_over(lost_city, count, sealed).await {
             desk.history.note(&format!("no recovery yet: {error:#}"));
         }
         sleep(INTERVAL).await;
     }
+    while !operators.can_write().await {
+        sleep(INTERVAL).await;
+    }
 }
 
-async fn await_superseded(operators: &Operators, endpoints: &[String]) {
-    while !operators.are_superseded(endpoints).await {
+async fn await_superseded(desk: &Desk, operators: &Operators, endpoints: &[String]) {
+    while !operators.are_superseded(&desk.remaining(endpoints)).await {
         sleep(INTERVAL).await;
     }
 }

@@ -23,7 +23,8 @@ mod proofs;
 mod reads;
 mod searches;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::rc::Rc;
@@ -159,6 +160,28 @@ pub enum Loss {
     Reconnects,
 }
 
+/// A change of the cluster that the simulation pairs with a second fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Procedure {
+    Failover,
+    /// The lost city fails over too, with its override.
+    Split,
+    /// The two ledgers meet, and one of them stops.
+    EndOfSplit,
+}
+
+impl Procedure {
+    pub(crate) const ALL: [Self; 3] = [Self::Failover, Self::Split, Self::EndOfSplit];
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Failover => "failover",
+            Self::Split => "split",
+            Self::EndOfSplit => "end of a split",
+        }
+    }
+}
+
 /// How far the work is.
 #[derive(Debug, Default)]
 pub struct Stage {
@@ -170,6 +193,9 @@ pub struct Stage {
     first_loan: Cell<Option<PledgeStep>>,
     runs_twice: Cell<bool>,
     lost: Cell<Option<Lost>>,
+    procedure: Cell<Option<(Procedure, &'static str)>>,
+    /// The nodes whose logs were damaged during a procedure. The operators continue without them.
+    pub(crate) given_up: RefCell<BTreeSet<String>>,
     /// The keys of those who sign are registered.
     signs: Cell<bool>,
     /// Whether an operator has asked to make the learner a voter.
@@ -193,6 +219,11 @@ impl Stage {
     #[must_use]
     pub fn lost(&self) -> Option<Lost> {
         self.lost.get()
+    }
+
+    /// Returns the procedure that is under way, and the city whose nodes carry it out.
+    pub(crate) fn procedure(&self) -> Option<(Procedure, &'static str)> {
+        self.procedure.get()
     }
 
     /// Returns whether the learner may already count towards a quorum.
@@ -295,6 +326,13 @@ struct Desk {
 }
 
 impl Desk {
+    /// Returns the endpoints of `endpoints` whose nodes the operators have not given up.
+    fn remaining(&self, endpoints: &[String]) -> Vec<String> {
+        let given_up = self.stage.given_up.borrow();
+        let nodes = self.site.nodes.iter().filter(|node| !given_up.contains(&node.name));
+        nodes.map(|node| node.endpoint.clone()).filter(|it| endpoints.contains(it)).collect()
+    }
+
     fn works(&self) -> bool {
         self.stage.working_until().is_some_and(|until| self.history.now() < until)
     }

@@ -8,7 +8,7 @@ use turmoil::Sim;
 use super::{COPIED, Fault, HELD_IN_TURN, LARGE_LOST, Nemesis};
 use crate::simulation::put_back::OlderCopy;
 
-const HOUR_MS: i64 = 3_600_000;
+pub(super) const HOUR_MS: i64 = 3_600_000;
 /// Answers are remembered for a day more.
 const WEEKS_MS: i64 = 29 * 24 * HOUR_MS;
 /// The step of all clocks exceeds the downtime guard's 30 days, because only that guard can stop a
@@ -52,15 +52,16 @@ impl Nemesis {
     fn step_some_clocks(&mut self, node: usize) -> Fault {
         let (of_city, others) = self.city(self.city_of(node));
         let have_one_source = of_city.len() > 1 && of_city.len() <= others.len();
-        match have_one_source && self.rng.chance(40) {
-            true => self.step_clocks("clocks of a city jump", of_city, HOUR_MS),
-            false => self.step_clocks("clock jumps", vec![node], HOUR_MS),
-        }
+        let (kind, wrong) = match have_one_source && self.rng.chance(40) {
+            true => ("clocks of a city jump", of_city),
+            false => ("clock jumps", vec![node]),
+        };
+        self.count(kind);
+        self.step_clocks(wrong, HOUR_MS)
     }
 
     /// Steps the clocks of the nodes `wrong`, forwards or backwards.
-    fn step_clocks(&mut self, kind: &'static str, wrong: Vec<usize>, step_ms: i64) -> Fault {
-        self.count(kind);
+    pub(super) fn step_clocks(&mut self, wrong: Vec<usize>, step_ms: i64) -> Fault {
         let by_ms = if self.rng.chance(50) { step_ms } else { -step_ms };
         wrong.iter().for_each(|node| self.machines[*node].clock.set(by_ms));
         Fault::Clocks(wrong)
@@ -138,7 +139,8 @@ impl Nemesis {
             }
             108..111 if !self.is_some_clock_wrong() => {
                 let all = (0..self.machines.len()).collect();
-                self.step_clocks("all clocks jump", all, SHARED_STEP_MS)
+                self.count("all clocks jump");
+                self.step_clocks(all, SHARED_STEP_MS)
             }
             _ => return,
         };

@@ -54,18 +54,24 @@ impl Nemesis {
         // The damage must be visible by the time that the final checks wait for its repair.
         let has_time = self.stage.working_until().is_some_and(|end| now + DETECTION_DELAY < end);
         if has_time && self.rng.chance(40) {
-            self.history.note(&format!("{}: {WHILE_RUNNING}", self.name(&[node])));
-            self.disks[node].spoil();
-            self.count(WHILE_RUNNING);
-        } else {
-            self.crash(sim, node, "killed, and its log rots");
-            self.end_later(now, Fault::Down(vec![node]));
-            let newest = usize::try_from(1 + self.rng.below(20)).unwrap_or(1);
-            if self.disks[node].rot(newest) == 0 {
-                return;
-            }
-            self.count("log rots");
+            return self.damage_while_running(node);
         }
+        self.crash(sim, node, "killed, and its log rots");
+        self.end_later(now, Fault::Down(vec![node]));
+        let newest = usize::try_from(1 + self.rng.below(20)).unwrap_or(1);
+        if self.disks[node].rot(newest) > 0 {
+            self.count_damage(node, "log rots");
+        }
+    }
+
+    pub(super) fn damage_while_running(&mut self, node: usize) {
+        self.history.note(&format!("{}: {WHILE_RUNNING}", self.name(&[node])));
+        self.disks[node].spoil();
+        self.count_damage(node, WHILE_RUNNING);
+    }
+
+    fn count_damage(&mut self, node: usize, kind: &'static str) {
+        self.count(kind);
         *self.damaged.entry(node).or_default() += 1;
         if self.disks.iter().filter(|disk| disk.is_damaged()).count() > 1 {
             self.count(SEVERAL);
@@ -78,8 +84,9 @@ impl Nemesis {
             let (damaged, refills) =
                 (self.damaged.get(&node).copied().unwrap_or(0), disk.refills());
             let name = self.name(&[node]);
+            // A node that a failover has left behind does not repair itself.
             ensure!(
-                damaged == refills,
+                damaged == refills || (self.is_given_up(node) && damaged == refills + 1),
                 "{name} was damaged {damaged} times, but refilled {refills} times"
             );
         }
