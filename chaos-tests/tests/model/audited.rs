@@ -299,7 +299,9 @@ fn new_number(what: &What) -> Option<(&'static str, u64)> {
         What::LockOffered { parties, .. } => ("lock", parties.lock),
         What::RepoProposed { repo, .. } => ("repo", *repo),
         What::Allocated { allocation, .. } => ("allocation", *allocation),
-        What::EmissionsRecorded { emissions, .. } => ("emissions", *emissions),
+        What::EmissionsRecorded { emissions, .. } | What::EmissionsCorrected { emissions, .. } => {
+            ("emissions", *emissions)
+        }
         What::SurrenderApplied { surrender, .. } => ("surrender", *surrender),
         What::UnitsCancelled { cancellation, .. } => ("cancellation", *cancellation),
         What::OffsetReceived { offset, .. } => ("offset", *offset),

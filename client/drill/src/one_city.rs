@@ -77,6 +77,6 @@ impl Target {
             self.registryctl(1, &self.member_endpoints(), &approval, |_| {}).await?;
         }
         self.course.is_over(&Fault::CityOut(city.to_owned()));
-        Ok(())
+        self.wait_while_city_rejoins().await
     }
 }

@@ -31,10 +31,7 @@ impl Target {
     /// is out of the quorum, so if the city is rejoining, this function waits for it.
     pub(super) async fn restore_preferred_city(&self, city: &str) -> Result<()> {
         let operator = self.operator()?;
-        let deadline = Instant::now() + PATIENCE;
-        while self.is_city_rejoining().await? && Instant::now() < deadline {
-            tokio::time::sleep(RETRY_INTERVAL).await;
-        }
+        self.wait_while_city_rejoins().await?;
         let request = PreferCityRequest { request_id: String::new(), city: city.to_owned() };
         operator.prefer_city(request).await.with_context(|| {
             text!(
@@ -46,9 +43,20 @@ impl Target {
         Ok(())
     }
 
+    /// Waits for a limited time until no city is on its way back into the quorum.
+    pub(super) async fn wait_while_city_rejoins(&self) -> Result<()> {
+        let deadline = Instant::now() + PATIENCE;
+        while self.is_city_rejoining().await? && Instant::now() < deadline {
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        }
+        Ok(())
+    }
+
     async fn is_city_rejoining(&self) -> Result<bool> {
         let leader = leader(&self.watcher()?.statuses(0).await);
-        Ok(leader.and_then(|leader| leader.topology?.one_city).is_some_and(|one| one.returning))
+        // The leader may change during the return.
+        Ok(leader
+            .is_none_or(|it| it.topology.and_then(|it| it.one_city).is_some_and(|it| it.returning)))
     }
 }
 
