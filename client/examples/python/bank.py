@@ -57,7 +57,9 @@ def follow(nodes: list[str], pki: Path, bank: int, position: Path) -> None:
     after = int(position.read_text()) if position.exists() else 0
     with Cluster(nodes, pki, f"bank-{bank}", cluster_id) as registry:
         pledges = registry.with_timeout(math.inf).pledge
-        feed = pledges.watch_pledges(pledgee_bank=bank, after_event=after, history=history)
+        feed = pledges.watch_pledges(
+            pledgee_bank=bank, after_event=after, history=history
+        )
         for message in feed:
             for event in message.events:
                 print(event.event, event.WhichOneof("what"), flush=True)
