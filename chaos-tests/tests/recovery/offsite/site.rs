@@ -143,9 +143,12 @@ impl Site {
         Ok(codes.filter(|code| code.starts_with("STORE_")).map(str::to_owned).collect())
     }
 
-    /// Takes a backup and returns its name.
+    /// Takes a backup and returns its name. Names have whole seconds, so this waits until the next
+    /// backup's name is sure to be greater.
     pub(super) async fn create(&self) -> Result<String> {
-        Ok(self.run("create").await?["backup"].as_str().context("a name")?.to_owned())
+        let created = self.run("create").await?;
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        Ok(created["backup"].as_str().context("a name")?.to_owned())
     }
 
     /// Sends a request with curl, as a tool other than the product would.
