@@ -108,9 +108,9 @@ async fn the_backup_of_a_release_is_restored_with_its_archive() -> anyhow::Resul
     let joined = verify_join(&verified.manifest, &archive, |_, _| {})?;
     assert_eq!(joined.next_index - 1, expected.last_log_index);
     // As an operator types it on a node's machine.
-    let programs = registry_chaos_tests::scratch::programs()?;
+    let program = registry_chaos_tests::cluster::find_binary("registryctl", "REGISTRYCTL_BIN")?;
     let config = plan.config_paths().next().context("three nodes")?;
-    let done = Command::new(programs.join("registryctl"))
+    let done = Command::new(program)
         .current_dir(plan.work_dir())
         .args(["--output", "json", "backup", "restore", "--from"])
         .arg(&backup)

@@ -117,8 +117,8 @@ impl Restoring<'_> {
     }
 
     async fn run(&self, arguments: &[&OsStr]) -> anyhow::Result<Value> {
-        let programs = registry_chaos_tests::scratch::programs()?;
-        let mut command = tokio::process::Command::new(programs.join("registryctl"));
+        let program = registry_chaos_tests::cluster::find_binary("registryctl", "REGISTRYCTL_BIN")?;
+        let mut command = tokio::process::Command::new(program);
         command.current_dir(self.plan.work_dir()).args(["--output", "json", "backup", "restore"]);
         let done = command.args(arguments).output().await?;
         ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));

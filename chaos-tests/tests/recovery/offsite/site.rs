@@ -2,10 +2,13 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, registryctl_command};
+use registry_chaos_tests::wait::eventually;
 use serde_json::Value;
+use time::OffsetDateTime;
 use tokio::process::Command;
 
 const CLUSTER_ID: &str = "carbon-registry-demo";
@@ -147,7 +150,10 @@ impl Site {
     /// backup's name is sure to be greater.
     pub(super) async fn create(&self) -> Result<String> {
         let created = self.run("create").await?;
-        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        let second = || OffsetDateTime::now_utc().unix_timestamp();
+        let taken_by = second();
+        let is_later = || async { Ok((second() > taken_by).then_some(())) };
+        eventually("the next second", Duration::from_secs(10), is_later).await?;
         Ok(created["backup"].as_str().context("a name")?.to_owned())
     }
 

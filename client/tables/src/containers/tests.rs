@@ -134,7 +134,7 @@ fn every_container_gives_the_same_values_and_marks() {
         let merges: Vec<_> = grid.merges.iter().map(|merge| (merge.first, merge.last)).collect();
         assert_eq!(merges, [((0, 0), (1, 1))]);
         assert_eq!(grid.hidden_rows, [3]);
-        assert_eq!(grid.hidden_columns.into_iter().flatten().collect::<Vec<_>>(), [2]);
+        assert_eq!(grid.hidden_columns, std::slice::from_ref(&(2..=2)));
         assert_eq!(grid.margins, ["单位：万吨"]);
     }
 }

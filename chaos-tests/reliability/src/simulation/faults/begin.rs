@@ -28,12 +28,7 @@ impl Nemesis {
         let kind = if has_power { kinds[0] } else { kinds[1] };
         self.count(kind);
         let alive: Vec<usize> = nodes.into_iter().filter(|it| !self.is_down(*it)).collect();
-        for node in &alive {
-            self.crash(sim, *node, kind);
-            if !has_power {
-                self.cut_power(*node);
-            }
-        }
+        let fault = self.stop_all(sim, &alive, kind, has_power);
         if let [node] = alive[..]
             && self.can_be_put_back(node)
             && self.rng.chance(40)
@@ -45,7 +40,24 @@ impl Nemesis {
         if kind.starts_with("all") && self.history.pass(WEEKS_MS).is_some() {
             self.count("weeks without a node");
         }
-        Fault::Down(alive)
+        fault
+    }
+
+    /// Kills these running nodes. Without power, their disks also lose unsynced writes.
+    pub(super) fn stop_all(
+        &mut self,
+        sim: &mut Sim<'_>,
+        nodes: &[usize],
+        why: &str,
+        has_power: bool,
+    ) -> Fault {
+        for node in nodes {
+            self.crash(sim, *node, why);
+            if !has_power {
+                self.cut_power(*node);
+            }
+        }
+        Fault::Down(nodes.to_vec())
     }
 
     /// Steps the clock of a node, or the clocks of its city.

@@ -36,10 +36,9 @@ pub(in crate::simulation) fn pair_name(procedure: Procedure, fault: &str) -> Str
 }
 
 /// When the second fault of the current procedure strikes.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub(super) enum Trigger {
     /// The procedure has had its fault, or no procedure is under way.
-    #[default]
     Never,
     At(Duration),
     /// Shortly after the first node has closed its storage to begin the recovery.
@@ -86,8 +85,10 @@ impl Nemesis {
         let kind = *self.rng.pick(&SECOND_FAULTS).expect("a list of faults");
         let siblings: Vec<usize> = nodes.iter().copied().filter(|it| *it != node).collect();
         let fault = match kind {
-            "node killed" | "node without power" => self.stop_all(sim, vec![node], kind),
-            "city killed" | "city without power" => self.stop_all(sim, nodes, kind),
+            "node killed" => self.stop_all(sim, &[node], kind, true),
+            "node without power" => self.stop_all(sim, &[node], kind, false),
+            "city killed" => self.stop_all(sim, &nodes, kind, true),
+            "city without power" => self.stop_all(sim, &nodes, kind, false),
             "node isolated" => Fault::Parted(vec![node], siblings),
             "node hears nobody" => Fault::Deaf(siblings, vec![node]),
             "node is heard by nobody" => Fault::Deaf(vec![node], siblings),
@@ -112,16 +113,6 @@ impl Nemesis {
         self.count(kind);
         self.break_links(sim, &fault);
         self.end_later(now, fault);
-    }
-
-    fn stop_all(&mut self, sim: &mut Sim<'_>, nodes: Vec<usize>, kind: &str) -> Fault {
-        for node in &nodes {
-            self.crash(sim, *node, kind);
-            if kind.ends_with("without power") {
-                self.cut_power(*node);
-            }
-        }
-        Fault::Down(nodes)
     }
 
     fn spoil_disk(&self, node: usize, how: DiskFault) -> Fault {
