@@ -85,8 +85,8 @@ async fn a_city_is_lost_and_comes_back_on_a_cluster_of_the_drill_s_own() -> anyh
     if reports.exists() {
         fs::remove_dir_all(&reports)?;
     }
-    let page =
-        passed(&["recovery-city-loss", "--runs", "1", "--document", "plan 7"], &reports).await?;
+    let drill = ["recovery-city-loss", "--runs", "1", "--document", "plan 7", "--lang", "zh"];
+    let page = passed(&drill, &reports).await?;
     let newest = page["newest_sha256"].as_str().context("a hash")?.to_owned();
 
     let summary: Value = serde_json::from_slice(&fs::read(reports.join("report.json"))?)?;
@@ -128,7 +128,10 @@ async fn a_city_is_lost_and_comes_back_on_a_cluster_of_the_drill_s_own() -> anyh
     refused(&["verify", "--newest", "00"], &reports, "not 00").await?;
     let html = page["drills"][0]["report"].as_str().context("a page")?;
     let drawn = fs::read_to_string(html)?;
-    assert!(drawn.contains("<svg") && drawn.contains("recovered in epoch 1"));
+    assert!(drawn.contains("<svg") && drawn.contains("整改措施"));
+    for english in ["recovered in epoch", "Fail over with two operators", "the probes made"] {
+        assert!(!drawn.contains(english), "{english} is not translated");
+    }
     fs::write(html, drawn.replace("passed", "failed"))?;
     refused(&["verify"], &reports, "was changed").await?;
     refused(&["switchover"], &reports, "was changed").await

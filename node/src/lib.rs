@@ -90,27 +90,35 @@ pub fn run(config: Config) -> anyhow::Result<()> {
     loop {
         // Lock the folder for each run, because the last run may have ended with its deletion.
         let _lock = data_dir::lock(&config.node.data_dir)?;
-        let folders = RepairFolders::of(&config.node.data_dir);
-        let was_requested = folders.requested().is_some();
+        let was_requested = RepairFolders::of(&config.node.data_dir).requested().is_some();
         let threads = StorageThreads::default();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
         let ended = runtime.block_on(serve(config.clone(), &threads, listen_for_stop));
         // Dropping the runtime ends every task that could still use the storage.
         drop(runtime);
         threads.join_when_idle();
-        // A command that needs a damaged record stops the node, and so does a damaged log entry. A
-        // run that fails although it began with that report must end the process, or it would repeat.
-        let ended = match (ended, folders.requested()) {
-            (Err(error), Some(damage)) if !was_requested && raft::has_peers(&config) => {
-                tracing::error!(error = format!("{error:#}"), "damaged data has stopped this node");
-                Ok(Some(Closed::Repair(damage)))
-            }
-            (ended, _) => ended,
+        let Some(closed) = repair_if_requested(&config, was_requested, ended)? else {
+            return Ok(());
         };
-        let Some(closed) = ended? else { return Ok(()) };
         if !with_storage_closed(&config, closed)? {
             return Ok(());
         }
+    }
+}
+
+/// Turns the failure of a run into a repair, if a damaged record or log entry has stopped the node.
+/// A run that fails although it began with such a request must end the process, or it would repeat.
+fn repair_if_requested(
+    config: &Config,
+    was_requested: bool,
+    ended: anyhow::Result<Option<Closed>>,
+) -> anyhow::Result<Option<Closed>> {
+    match (ended, RepairFolders::of(&config.node.data_dir).requested()) {
+        (Err(error), Some(damage)) if !was_requested && raft::has_peers(config) => {
+            tracing::error!(error = format!("{error:#}"), "damaged data has stopped this node");
+            Ok(Some(Closed::Repair(damage)))
+        }
+        (ended, _) => ended,
     }
 }
 
@@ -222,9 +230,9 @@ pub fn run_simulated(
     Box::pin(async {
         let config = Arc::new(config);
         let threads = StorageThreads::default();
-        let ended =
-            serve(config.clone(), &threads, || Ok(Box::pin(std::future::pending()))).await?;
-        Ok(ended.map(|closed| {
+        let was_requested = RepairFolders::of(&config.node.data_dir).requested().is_some();
+        let ended = serve(config.clone(), &threads, || Ok(Box::pin(std::future::pending()))).await;
+        Ok(repair_if_requested(&config, was_requested, ended)?.map(|closed| {
             let between: BetweenRuns = Box::new(move || with_storage_closed(&config, closed));
             between
         }))

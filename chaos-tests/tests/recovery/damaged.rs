@@ -5,7 +5,7 @@ use std::os::unix::fs::FileExt as _;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
+use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, registryctl_command};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
@@ -226,20 +226,20 @@ async fn a_running_node_whose_files_are_deleted_is_refilled_in_its_process() -> 
     writer.stop().await.context("the probe").map(drop)
 }
 
-/// Damages the ledgers of two of Wuhan's nodes after Shanghai is lost, and fails over.
-async fn fail_over_with_one_intact_ledger(name: &str, is_noticed: bool) -> Result<()> {
+/// Damages the ledgers of some of Wuhan's nodes after Shanghai is lost, and fails over.
+async fn fail_over_with_damaged_ledgers(name: &str, ids: &[u64], is_noticed: bool) -> Result<()> {
     let mut cluster = start(name, &[]).await?;
     cluster.registryctl("operator-1", ["failover", "switchover", "--to", "shanghai"]).await?;
     let writer = probe(&cluster, "shanghai")?;
     assert!(writer.more(20, DEADLINE).await);
     let written = writer.stop().await.context("the probe")?;
     lose(&mut cluster, "shanghai")?;
-    for id in [21, 22] {
+    for id in ids.iter().copied() {
         flip(&cluster, id, "ledger", "CURRENT")?;
     }
     if is_noticed {
         doctor(&cluster).await;
-        for id in [21, 22] {
+        for id in ids.iter().copied() {
             let is_well = |status: &GetStatusReply| {
                 was_refilled(&cluster, id).unwrap_or(false)
                     && !has_alarm(status, "NODE_REPAIRING", "")
@@ -256,10 +256,32 @@ async fn fail_over_with_one_intact_ledger(name: &str, is_noticed: bool) -> Resul
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failover_finishes_although_its_restart_reveals_two_damaged_ledgers() -> Result<()> {
-    fail_over_with_one_intact_ledger("failover-unnoticed-damage", false).await
+    fail_over_with_damaged_ledgers("failover-unnoticed-damage", &[21, 22], false).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_ledgers_are_repaired_for_a_failover_without_the_lost_leader() -> Result<()> {
-    fail_over_with_one_intact_ledger("failover-noticed-damage", true).await
+    fail_over_with_damaged_ledgers("failover-noticed-damage", &[21, 22], true).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failover_finishes_although_no_survivor_has_an_intact_ledger() -> Result<()> {
+    fail_over_with_damaged_ledgers("failover-no-ledger", &[21, 22, 23], false).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_without_a_donor_rebuilds_its_ledger_from_its_own_snapshot() -> Result<()> {
+    let (mut cluster, [damaged, _]) = three_nodes("damaged-alone").await?;
+    let (agreed, all) = (cluster.agreed_state(DEADLINE).await?, cluster.node_ids());
+    cluster.kill_each(&all)?;
+    flip(&cluster, damaged, "ledger", "CURRENT")?;
+    cluster.start_all(&[damaged]).await?;
+    cluster.status_when(damaged, "the new ledger", |status| status.bootstrapped).await?;
+    let mut doctor = registryctl_command()?;
+    doctor.args(["doctor", "--endpoints", &cluster.endpoint(damaged)?, "--identity"]);
+    let findings = doctor.arg(cluster.plan().pki_dir().join("operator-1")).output().await?.stdout;
+    assert!(String::from_utf8(findings)?.contains("DATA_REPAIRED"));
+    cluster.start_all(&all.into_iter().filter(|id| *id != damaged).collect::<Vec<_>>()).await?;
+    assert!(cluster.agreed_state(DEADLINE).await?.log_index >= agreed.log_index);
+    Ok(())
 }

@@ -5,7 +5,8 @@ use registry_chaos_tests::wait::eventually;
 use registry_client::OperatorClient;
 use registry_client::proto::RecoveryPlan;
 
-use super::{DEADLINE, await_superseded, lose, recover, recovery_report, start};
+use super::uncertain::led_by;
+use super::{DEADLINE, await_superseded, lose, probe, recover, recovery_report, start};
 
 /// Both operators approve everywhere.
 async fn approved(cluster: &Cluster) -> anyhow::Result<RecoveryPlan> {
@@ -133,5 +134,54 @@ async fn a_recovery_that_one_node_began_stops_nobody_who_went_on() -> anyhow::Re
         let status = operator.status(&cluster.endpoint(*id)?, 0).await?;
         assert_eq!((status.superseded_by_epoch, status.unfinished_epoch), (0, 0));
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_same_command_finishes_after_the_survivor_with_the_newest_log_is_gone()
+-> anyhow::Result<()> {
+    let mut cluster = led_by("wuhan", "newest-gone").await?;
+    let writer = probe(&cluster, "wuhan")?;
+    assert!(writer.more(10, DEADLINE).await);
+    let written = writer.stop().await.expect("the probe's task ends");
+    // The leader appends an entry that no other node gets.
+    let leader = cluster.leader().await?;
+    let mut followers = cluster.nodes_in("wuhan");
+    followers.retain(|id| *id != leader.node_id);
+    cluster.kill_each(&[cluster.nodes_in("shanghai"), followers.clone()].concat())?;
+    let prefer = ["failover", "prefer", "--city", "wuhan", "--timeout", "1"];
+    drop(cluster.registryctl("operator-1", prefer).await);
+    cluster.kill(leader.node_id)?;
+    cluster.start_all(&cluster.nodes_in("wuhan")).await?;
+
+    let plan = approved(&cluster).await?;
+    assert_eq!(plan.chosen_node_id, leader.node_id);
+    // A follower begins first, so that it never receives the newest log.
+    cluster.operator()?.recover(&cluster.endpoint(followers[0])?, &plan, None).await?;
+    cluster.status_when(followers[0], "the new epoch", |it| it.recovery_epoch == 1).await?;
+    cluster.kill(leader.node_id)?;
+    let unfinished = cluster.operator()?.survey("shanghai").await?.unfinished();
+    assert!(unfinished.is_err(), "the first plan can still finish: {unfinished:?}");
+
+    let told = recovery_report(&cluster, "shanghai", &[]).await?;
+    assert_eq!((&told["with_possible_loss"], &told["recovery_epoch"]), (&false.into(), &1.into()));
+    assert!(told["verdict"].as_str().is_some_and(|it| it.contains("was left out")), "{told}");
+    cluster.has_everything_of(&written).await?;
+    cluster.restart(leader.node_id).await?;
+    await_superseded(&cluster, leader.node_id).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_that_returns_halfway_does_not_block_a_plan_that_omits_it() -> anyhow::Result<()> {
+    let mut cluster = start("returns-halfway", &[]).await?;
+    lose(&mut cluster, "shanghai")?;
+    cluster.kill(23)?;
+    let plan = approved(&cluster).await?;
+    begin_at_the_chosen_one(&cluster, &plan).await?;
+    let other = if plan.chosen_node_id == 21 { 22 } else { 21 };
+    cluster.status_when(other, "news of the plan", |it| it.unfinished_epoch == 1).await?;
+    cluster.restart(23).await?;
+    let told = recovery_report(&cluster, "shanghai", &[]).await?;
+    assert_eq!(told["rpo_entries"], 0, "{told}");
     Ok(())
 }

@@ -156,6 +156,8 @@ async fn a_lost_city_is_given_up_and_new_nodes_bring_it_back() -> anyhow::Result
     cluster.leader_when("some writes", |leader| leader.last_log_index > 60).await?;
     let lost = lose(&mut cluster, "shanghai")?;
 
+    let mixed_up = recover(&cluster, "wuhan", &["--dry-run"]).await.expect_err("it has survived");
+    assert!(mixed_up.to_string().contains("does not respond, which is shanghai"), "{mixed_up}");
     let planned = recover(&cluster, "shanghai", &["--dry-run"]).await?;
     assert!(planned.contains("nothing was changed"), "{planned}");
     let began = Instant::now();

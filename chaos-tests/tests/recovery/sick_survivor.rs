@@ -6,7 +6,8 @@ use serde_json::Value;
 use super::{DEADLINE, lose, recovery_report, start};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_failover_succeeds_and_names_the_survivor_that_did_not_resume() -> anyhow::Result<()> {
+async fn a_survivor_whose_log_turns_out_to_be_damaged_joins_through_its_repair()
+-> anyhow::Result<()> {
     let mut cluster = start("sick-survivor", &[]).await?;
     // With the longest log everywhere, the failover depends on no single survivor.
     eventually("equal logs", DEADLINE, || async {
@@ -29,12 +30,15 @@ async fn a_failover_succeeds_and_names_the_survivor_that_did_not_resume() -> any
 
     let report = cluster.path_argument("recovery.json");
     let told = recovery_report(&cluster, "shanghai", &["--report", &report]).await?;
-    assert!(told["verdict"].as_str().is_some_and(|it| it.contains("wh-1")), "{told}");
     assert_eq!((&told["rpo_entries"], &told["states_agree"]), (&0.into(), &true.into()), "{told}");
     let ca = cluster.peer_ca();
     cluster
         .registryctl("operator-1", ["failover", "verify-report", &report, "--peer-ca", &ca])
         .await?;
+    // Every commit now needs the repaired node.
+    cluster.agreed_state(DEADLINE).await?;
+    assert!(cluster.data_dir(21)?.join("damaged/log").exists());
+    cluster.kill(23)?;
     cluster.registryctl("operator-1", ["failover", "prefer", "--city", "wuhan"]).await?;
     Ok(())
 }

@@ -4,10 +4,11 @@
 use std::ops::ControlFlow;
 
 use registry_chaos_tests::cluster::Cluster;
+use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::link::Command;
-use registry_chaos_tests::market::credit_code;
-use registry_client::proto::ListEventsRequest;
-use registry_client::{FeedPosition, ReadClient};
+use registry_chaos_tests::market::{Market, credit_code, open_day};
+use registry_client::proto::{GetStatusReply, ListEventsRequest};
+use registry_client::{ExchangeClient, FeedPosition, ReadClient, SubmitOptions};
 use serde_json::Value;
 
 use super::{DEADLINE, await_superseded, lose, recover, start};
@@ -195,8 +196,12 @@ async fn neither_a_number_nor_a_feed_of_one_ledger_works_in_the_other() -> anyho
     let (own, reads) = (end_of_feed(&cluster, "wuhan").await?, reads_in(&cluster, "wuhan")?);
     assert!(own.after_event > position.after_event, "{own:?} must be beyond {position:?}");
     reads.watch_events(own, None, |_| ControlFlow::Break(())).await?;
+    let (after, history) = (position.after_event.to_string(), position.history.clone());
     let moved = reads.watch_events(position, None, |_| ControlFlow::Break(())).await;
     assert_eq!(moved.expect_err("another ledger").reason(), Some("POSITION_AHEAD"));
+    let watch = ["events", "watch", "--after", &after, "--history", &history];
+    let moved = in_city(&cluster, "wuhan", "auditor-1", &watch).await.expect_err("another ledger");
+    assert!(moved.to_string().contains("POSITION_AHEAD"), "{moved}");
 
     let listed = cluster.registryctl_json("auditor-1", &["failover", "compare"]).await?;
     assert_ne!(listed["ledgers"][0]["failover_id"], listed["ledgers"][1]["failover_id"]);
@@ -241,4 +246,91 @@ async fn two_operators_can_continue_the_stopped_ledger_instead() -> anyhow::Resu
     open_account(&cluster, "shanghai", 205, &[]).await?;
     await_alarm(&cluster, "wuhan", "LEDGER_SPLIT").await?;
     await_alarm(&cluster, "shanghai", "RIVAL_LEDGER").await
+}
+
+/// Takes Wuhan out of the quorum. Wuhan then fails over while Shanghai is down, and Shanghai opens an
+/// account while Wuhan is down. Returns Wuhan's nodes, which are down.
+async fn fail_over_beside_a_serving_city(
+    cluster: &mut Cluster,
+    firms: &[u64],
+) -> anyhow::Result<Vec<u64>> {
+    let sealed = cluster.path_argument("sealed.json");
+    cluster
+        .by_two_operators(&["failover", "right", "--city", "shanghai", "--document", "d"])
+        .await?;
+    cluster.issue_override("wuhan", "vault", &sealed).await?;
+    cluster.registryctl("operator-1", ["failover", "seal", &sealed]).await?;
+    cluster.by_two_operators(&["failover", "leave", "--city", "wuhan", "--document", "d"]).await?;
+    let is_out =
+        |it: &GetStatusReply| it.topology.as_ref().is_some_and(|it| it.in_force.len() == 1);
+    cluster.leader_when("wuhan to leave the quorum", is_out).await?;
+    cluster.agreed_state(DEADLINE).await?;
+    let shanghai = lose(cluster, "shanghai")?;
+    recover(cluster, "shanghai", &["--override", &sealed, "--accept-loss"]).await?;
+    for firm in firms {
+        open_account(cluster, "wuhan", *firm, &[]).await?;
+    }
+    let wuhan = lose(cluster, "wuhan")?;
+    cluster.start_all(&shanghai).await?;
+    open_account(cluster, "shanghai", 202, &[]).await?;
+    Ok(wuhan)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unused_failover_yields_to_a_city_that_never_failed_over() -> anyhow::Result<()> {
+    let mut cluster = start("split-unused-higher", &[]).await?;
+    let wuhan = fail_over_beside_a_serving_city(&mut cluster, &[]).await?;
+    cluster.start_all(&wuhan).await?;
+    for id in wuhan {
+        await_superseded(&cluster, id).await?;
+    }
+    open_account(&cluster, "shanghai", 203, &[]).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn two_operators_can_choose_the_ledger_with_the_lower_epoch() -> anyhow::Result<()> {
+    let mut cluster = start("split-choice-lower", &[]).await?;
+    let wuhan = fail_over_beside_a_serving_city(&mut cluster, &[201]).await?;
+    cluster.start_all(&wuhan).await?;
+    await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
+    open_account(&cluster, "wuhan", 203, &[]).await?;
+    let choose = ["failover", "choose", "--city", "shanghai"];
+    cluster.registryctl_json("operator-1", &choose).await?;
+    let chosen = cluster.registryctl_json("operator-2", &choose).await?;
+    assert_eq!(chosen["stopped_nodes"], "wh-1, wh-2, wh-3");
+    open_account(&cluster, "shanghai", 204, &[]).await?;
+    let all = cluster.node_ids();
+    cluster.kill_each(&all)?;
+    cluster.start_all(&all).await?;
+    await_alarm(&cluster, "wuhan", "LEDGER_SPLIT").await?;
+    // A client that knows both cities must not adopt the stopped ledger's higher epoch.
+    let open = ["account", "open", "--uscc", &credit_code(205), "--name", "both"];
+    let endpoints = all.iter().rev().map(|id| cluster.endpoint(*id));
+    let endpoints = endpoints.collect::<anyhow::Result<Vec<_>>>()?.join(",");
+    cluster
+        .registryctl_alone("registry-officer-1", [&open[..], &["--endpoints", &endpoints]].concat())
+        .await?;
+    let names: Vec<_> = differing_accounts(&cluster).await?.into_iter().map(|it| it.1).collect();
+    assert_eq!(names, ["shanghai", "shanghai", "both", "wuhan", "wuhan"]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_comparison_lists_the_parties_of_the_stopped_ledgers_trades() -> anyhow::Result<()> {
+    const DATE: &str = "2021-12-16";
+    let mut cluster = start("split-trades", &[]).await?;
+    let trades = Market::of_firms(2).trades(DATE, 1, 1)?;
+    cluster.registry()?.open_day(open_day(DATE)).await?;
+    let wuhan = fail_over_twice(&mut cluster).await?;
+    let exchange =
+        ExchangeClient::new(cluster.connect_to("exchange-sh", &cluster.nodes_in("shanghai"))?);
+    let day = ExchangeDay::new(DATE, trades)?;
+    exchange.submit_trades(DATE, day.chunks(10), &SubmitOptions::default(), |_| {}).await?;
+    cluster.start_all(&wuhan).await?;
+    cluster.links()?.heal();
+    await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
+    let listed = cluster.registryctl_json("auditor-1", &["failover", "compare"]).await?;
+    let accounts = listed["accounts_to_restrict"].as_array().expect("a list");
+    assert!(accounts.iter().map(|it| it["account_id"].as_u64()).eq([Some(1), Some(2)]), "{listed}");
+    Ok(())
 }

@@ -99,12 +99,12 @@ impl ReportStore {
     }
 
     /// Writes the report and its HTML page, extends the chain and updates the command's summary.
-    pub fn keep(&mut self, report: DrillReport) -> Result<StoredReport> {
+    pub fn keep(&mut self, report: DrillReport, language: html::Language) -> Result<StoredReport> {
         let line = report.line();
         let name = format!("{}-{}-{}", stamp(report.began_at_ms), line.name, line.layout);
         let name = self.free(&name);
         let text = serde_json::to_vec_pretty(&report).context("encoding the report")?;
-        let drawn = html::page(&report);
+        let drawn = html::page(&report, language);
         self.write(&format!("{name}.json"), &text)?;
         self.write(&format!("{name}.html"), drawn.as_bytes())?;
         let link = Link {
@@ -282,7 +282,12 @@ mod tests {
 
     fn kept(store: &mut ReportStore) -> StoredReport {
         let conditions = Conditions::here(1, store.newest());
-        store.keep(DrillReport::of(Drill::Switchover, conditions, vec![], vec![])).expect("kept")
+        store
+            .keep(
+                DrillReport::of(Drill::Switchover, conditions, vec![], vec![]),
+                Default::default(),
+            )
+            .expect("kept")
     }
 
     #[test]

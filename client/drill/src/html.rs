@@ -1,16 +1,16 @@
 //! Renders a drill report as a self-contained HTML page.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
+
+use registry_wording::text;
 
 use crate::alerts::AlertReport;
 use crate::paperwork::Plan;
-use crate::phases::Phases;
 use crate::report::{DrillReport, Measure};
 use crate::session::Session;
 use crate::svg::timeline;
 
-const STYLE: &str = "
+const STYLE: &str = r"
 body { font: 15px/1.45 system-ui, sans-serif; margin: 2rem auto; max-width: 84rem; padding: 0 1rem;
   color: #1b2430; }
 h1 { font-size: 1.5rem; } h2 { font-size: 1.1rem; margin-top: 2rem; }
@@ -18,7 +18,6 @@ table { border-collapse: collapse; margin: .6rem 0; }
 td, th { padding: .2rem .9rem .2rem 0; text-align: left; border-bottom: 1px solid #d8dee6; }
 .passed { color: #136f3a; } .not { color: #a8211b; }
 svg { width: 100%; height: auto; font-size: 11px; }
-code { font-size: .9em; word-break: break-all; }
 .measured { fill: #f4ead1; } .leader { fill: #136f3a; } .follower { fill: #8fb8de; }
 .candidate { fill: #d79b2e; } .learner { fill: #c9c3e6; } .down { fill: #3a3f47; }
 .waiting { fill: #e3e7ec; } .superseded { fill: #b06a9a; } .fenced { fill: #7a5230; }
@@ -31,274 +30,297 @@ code { font-size: .9em; word-break: break-all; }
 .key span { display: inline-block; width: .8em; height: .8em; margin: 0 .3em 0 1em; }
 ";
 
-/// The legend: each node state with the colour of its bars, as in [`STYLE`].
+/// The legend: each phase and node state with the colour of its bars, as in [`STYLE`].
 const KEY: [(&str, &str); 12] = [
-    ("detection", "#e8704f"),
-    ("decision", "#6d4fb3"),
-    ("recovery", "#2aa5a0"),
-    ("leader", "#136f3a"),
-    ("follower", "#8fb8de"),
-    ("candidate", "#d79b2e"),
-    ("learner", "#c9c3e6"),
-    ("down", "#3a3f47"),
+    ("detection phase", "#e8704f"),
+    ("decision phase", "#6d4fb3"),
+    ("recovery phase", "#2aa5a0"),
+    ("leader node", "#136f3a"),
+    ("follower node", "#8fb8de"),
+    ("candidate node", "#d79b2e"),
+    ("learner node", "#c9c3e6"),
+    ("stopped node", "#3a3f47"),
     ("not yet a member", "#e3e7ec"),
-    ("superseded", "#b06a9a"),
-    ("fenced", "#7a5230"),
-    ("no answer", "#cf3d35"),
+    ("superseded node", "#b06a9a"),
+    ("fenced node", "#7a5230"),
+    ("no response", "#cf3d35"),
 ];
 
-/// Returns the report as a complete HTML document.
-pub fn page(report: &DrillReport) -> String {
-    let mut out = String::new();
-    let add = &mut out;
-    let verdict = if report.passed { "passed" } else { "failed" };
-    let class = if report.passed { "passed" } else { "not" };
-    let layout = escaped(&report.conditions.layout);
-    let title = format!("Drill {}, {layout}", report.name);
-    put(
-        add,
-        &format!(
-            "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><title>{title}: \
-             {verdict}</title><style>{STYLE}</style></head><body><h1>{title}: \
-             <span class=\"{class}\">{verdict}</span></h1>"
-        ),
-    );
-    failures(add, report);
-    plan(add, &report.conditions.plan);
-    put(add, "<h2>Results and targets</h2>");
-    measures(add, &report.measures);
-    facts(add, report);
-    for (number, session) in report.sessions.iter().enumerate() {
-        session_of(add, number + 1, session);
-    }
-    sign_off(add, report);
-    put(add, "</body></html>\n");
-    out
+/// The language of a page.
+#[derive(Clone, Copy)]
+pub struct Language {
+    /// The language's tag, such as `zh`.
+    pub code: &'static str,
+    /// Translates an English sentence.
+    pub translate: fn(&str) -> String,
 }
 
-fn put(out: &mut String, text: &str) {
-    out.push_str(text);
+impl Default for Language {
+    fn default() -> Self {
+        Self { code: "en", translate: str::to_owned }
+    }
+}
+
+/// Returns the report as a complete HTML document.
+pub fn page(report: &DrillReport, language: Language) -> String {
+    let mut page = Page { body: String::new(), language };
+    let (name, layout) = (&report.name, &report.conditions.layout);
+    let (class, title) = match report.passed {
+        true => ("passed", text!("The drill {name} has passed in the layout {layout}")),
+        false => ("not", text!("The drill {name} has failed in the layout {layout}")),
+    };
+    let title = page.html(&title);
+    page.body += &format!(r#"<h1 class="{class}">{title}</h1>"#);
+    page.list(r#"ul class="not""#, &report.failures);
+    page.plan(&report.conditions.plan);
+    page.paragraph("h2", "Results and targets");
+    page.measures(&report.measures);
+    page.facts(report);
+    for (number, session) in (1..).zip(&report.sessions) {
+        page.session(number, session);
+    }
+    page.sign_off(report);
+    let Page { body, language: Language { code, .. } } = page;
+    format!(
+        r#"<!doctype html><html lang="{code}"><head><meta charset="utf-8"><title>{title}</title><style>{STYLE}</style></head><body>{body}</body></html>"#
+    ) + "\n"
 }
 
 pub fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
-fn failures(out: &mut String, report: &DrillReport) {
-    if report.failures.is_empty() {
-        return;
-    }
-    put(out, "<ul class=\"not\">");
-    for failure in &report.failures {
-        put(out, &format!("<li>{}</li>", escaped(failure)));
-    }
-    put(out, "</ul>");
+/// Returns an element. `tag` may have attributes after its name.
+fn element(tag: &str, inside: &str) -> String {
+    let name = tag.split(' ').next().unwrap_or(tag);
+    format!(r"<{tag}>{inside}</{name}>")
 }
 
-fn list<T: AsRef<str>>(out: &mut String, tag: &str, items: &[T]) {
-    let items: Vec<_> =
-        items.iter().map(|it| format!("<li>{}</li>", escaped(it.as_ref()))).collect();
-    put(out, &format!("<{tag}>{}</{tag}>", items.concat()));
+fn milliseconds(ms: u64) -> String {
+    format!(r"{ms} ms")
 }
 
-fn plan(out: &mut String, plan: &Plan) {
-    put(out, &format!("<h2>Plan</h2><p>{}.</p>", plan.purpose));
-    if !plan.document.is_empty() {
-        put(out, &format!("<p>Decision: {}</p>", escaped(&plan.document)));
+fn seconds(ms: u64) -> String {
+    format!(r"{:.3} s", ms as f64 / 1_000.0)
+}
+
+/// A page that is being written. Its methods take English texts.
+struct Page {
+    body: String,
+    language: Language,
+}
+
+impl Page {
+    fn html(&self, english: &str) -> String {
+        escaped(&(self.language.translate)(english))
     }
-    list(out, "ol", plan.steps);
-    put(out, "<h2>Participants</h2>");
-    list(out, "ul", &plan.participants);
-}
 
-/// Adds the forms that the responsible people complete on the printed page.
-fn sign_off(out: &mut String, report: &DrillReport) {
-    let mut form = |title: &str, columns: [&str; 4], rows: Vec<&str>| {
-        put(
-            out,
-            &format!(
-                "<h2>{title}</h2><table class=\"form\"><tr><th>{}</th></tr>",
-                columns.join("</th><th>")
-            ),
-        );
-        for row in rows {
-            put(out, &format!("<tr><td>{}</td><td></td><td></td><td></td></tr>", escaped(row)));
+    fn elements(&self, tag: &str, texts: &[impl AsRef<str>]) -> String {
+        texts.iter().map(|text| element(tag, &self.html(text.as_ref()))).collect()
+    }
+
+    fn paragraph(&mut self, tag: &str, text: &str) {
+        self.body += &self.elements(tag, &[text]);
+    }
+
+    fn list(&mut self, tag: &str, items: &[impl AsRef<str>]) {
+        if !items.is_empty() {
+            self.body += &element(tag, &self.elements("li", items));
         }
-        put(out, "</table>");
-    };
-    let findings = report.failures.iter().map(String::as_str).chain([""]).collect();
-    form("Corrective actions", ["finding", "action", "owner", "due date"], findings);
-    let roles = vec!["Operator 1", "Operator 2", "Head of operations", "Auditor"];
-    form("Sign-off", ["role", "name", "signature", "date"], roles);
-}
-
-fn phases(out: &mut String, all: &[Phases]) {
-    if all.is_empty() {
-        return;
     }
-    put(
-        out,
-        "<table><tr><th>event</th><th>fault at</th><th>detection</th><th>decision</th><th>recovery</th><th>total</th></tr>",
-    );
-    for of in all {
-        let spans =
-            of.spans().map(|(_, from, until)| format!("<td>{} ms</td>", until - from)).concat();
-        let (at, total) = (of.fault_ms as f64 / 1_000.0, of.recovered_ms - of.fault_ms);
-        put(
-            out,
-            &format!("<tr><td>{}</td><td>{at:.3} s</td>{spans}<td>{total} ms</td></tr>", of.event),
-        );
-    }
-    put(out, "</table>");
-}
 
-fn measures(out: &mut String, measures: &[Measure]) {
-    let limit = |of: Option<u64>| of.map_or_else(|| "–".to_owned(), |ms| format!("{ms} ms"));
-    put(
-        out,
-        "<table><tr><th>event</th><th>runs</th><th>RTO p50</th><th>p99</th><th>p50 excluding \
-         stalls of the test machine</th><th>limit</th><th>p99 excluding \
-         stalls</th><th>limit</th></tr>",
-    );
-    for of in measures {
-        put(
-            out,
-            &format!(
-                "<tr><td>{}</td><td>{}</td><td>{} ms</td><td>{} ms</td><td>{} ms</td><td>{}</td>\
-                 <td>{} ms</td><td>{}</td></tr>",
-                of.event,
-                of.runs,
-                of.rto_ms_p50,
-                of.rto_ms_p99,
-                of.rto_own_ms_p50,
+    /// Adds a table, unless it has no rows.
+    fn table<const N: usize>(
+        &mut self,
+        tag: &str,
+        head: &[&str],
+        rows: impl Iterator<Item = [String; N]>,
+    ) {
+        let rows: String = rows.map(|row| element("tr", &self.elements("td", &row))).collect();
+        if !rows.is_empty() {
+            self.body += &element(tag, &(element("tr", &self.elements("th", head)) + &rows));
+        }
+    }
+
+    fn plan(&mut self, plan: &Plan) {
+        self.paragraph("h2", "Plan of the drill");
+        self.paragraph("p", plan.purpose);
+        if !plan.document.is_empty() {
+            self.paragraph("p", &text!("Decision to hold the drill: {}", plan.document));
+        }
+        self.list("ol", plan.steps);
+        self.paragraph("h2", "Participants in the drill");
+        self.list("ul", &plan.participants);
+    }
+
+    /// Adds the forms that the responsible people complete on the printed page.
+    fn sign_off(&mut self, report: &DrillReport) {
+        let row = |first: &str| [first, "", "", ""].map(str::to_owned);
+        let findings = report.failures.iter().map(String::as_str).chain([""]);
+        let head = ["Finding of the drill", "Corrective action", "Responsible person", "Due date"];
+        self.paragraph("h2", "Corrective actions");
+        self.table(r#"table class="form""#, &head, findings.map(row));
+        let roles =
+            ["First operator", "Second operator", "Head of operations", "Independent auditor"];
+        let head = ["Role in the drill", "Printed name", "Handwritten signature", "Date signed"];
+        self.paragraph("h2", "Sign-off of the drill");
+        self.table(r#"table class="form""#, &head, roles.into_iter().map(row));
+    }
+
+    fn measures(&mut self, measures: &[Measure]) {
+        let limit = |of: Option<u64>| of.map_or_else(|| "–".to_owned(), milliseconds);
+        let head = [
+            "Rehearsed event",
+            "Times measured",
+            "Median RTO",
+            "99th percentile of the RTO",
+            "Median without stalls of the test machine",
+            "Limit of the median",
+            "99th percentile without stalls",
+            "Limit of the 99th percentile",
+        ];
+        let rows = measures.iter().map(|of| {
+            [
+                of.event.to_owned(),
+                of.runs.to_string(),
+                milliseconds(of.rto_ms_p50),
+                milliseconds(of.rto_ms_p99),
+                milliseconds(of.rto_own_ms_p50),
                 limit(of.limit_ms_p50),
-                of.rto_own_ms_p99,
-                limit(of.limit_ms_p99)
-            ),
-        );
+                milliseconds(of.rto_own_ms_p99),
+                limit(of.limit_ms_p99),
+            ]
+        });
+        self.table("table", &head, rows);
     }
-    put(out, "</table>");
-}
 
-fn facts(out: &mut String, report: &DrillReport) {
-    let conditions = &report.conditions;
-    let rtt = conditions.rtt_ms.map_or("real".to_owned(), |ms| format!("{ms} ms, emulated"));
-    let rows = [
-        ("Log entries lost (RPO)", report.rpo_entries.to_string()),
-        (
-            "Acknowledged writes",
-            format!("{}, of which {} were lost", report.acknowledged, report.acknowledged_lost),
-        ),
-        ("Targets for loss", "no log entry, no acknowledged write, no split brain".to_owned()),
-        (
-            "Events booked by clients",
-            report.sessions.iter().map(|it| it.traffic.events).sum::<usize>().to_string(),
-        ),
-        ("Failed requests", report.failed_requests.to_string()),
-        (
-            "Split brain",
-            format!(
-                "{} request ids were sent to both cities with conflicting content; accepted by \
-                 both cities: {}",
-                report.contested, report.split_brain_writes
+    fn facts(&mut self, report: &DrillReport) {
+        let DrillReport { conditions, acknowledged, acknowledged_lost, contested, .. } = report;
+        let emulated = conditions.rtt_ms.map(|ms| text!("{ms} ms, on an emulated link"));
+        let booked: usize = report.sessions.iter().map(|it| it.traffic.events).sum();
+        let alerts = match report.alerts_evaluated {
+            true => "the alerts were evaluated",
+            false => "the alerts were not evaluated",
+        };
+        let rows = [
+            ("Log entries lost (RPO)", report.rpo_entries.to_string()),
+            (
+                "Acknowledged writes",
+                text!("{acknowledged}, of which {acknowledged_lost} were lost"),
             ),
-        ),
-        ("Alerts", if report.alerts_evaluated { "evaluated" } else { "not evaluated" }.to_owned()),
-        ("Cluster", conditions.target.clone()),
-        ("Round trip between the cities", rtt),
-        ("Time", format!("{} to {}", report.began_at, report.ended_at)),
-        ("Versions", report.versions.words()),
-        ("Load", report.load.words()),
-        ("Machine", conditions.machine()),
-        ("Signature", signature(report)),
-    ];
-    put(out, "<table>");
-    for (name, value) in rows {
-        put(out, &format!("<tr><th>{name}</th><td>{}</td></tr>", escaped(&value)));
+            ("Targets for loss", "no log entry, no acknowledged write, no split brain".to_owned()),
+            ("Events booked by clients", booked.to_string()),
+            ("Failed requests", report.failed_requests.to_string()),
+            (
+                "Split brain",
+                text!(
+                    "{contested} request ids were sent to both cities with conflicting content; \
+                     accepted by both cities: {}",
+                    report.split_brain_writes
+                ),
+            ),
+            ("Alert rules", alerts.to_owned()),
+            ("Rehearsed cluster", conditions.target.clone()),
+            ("Round trip between the cities", emulated.unwrap_or("the real network".to_owned())),
+            ("Time of the drill", [&*report.began_at, &report.ended_at].join(" ~ ")),
+            ("Software versions", report.versions.words()),
+            ("Load during the drill", report.load.words()),
+            ("Test machine", conditions.machine()),
+            ("Signature of a node", signature(report)),
+        ];
+        self.table("table", &[], rows.into_iter().map(|(name, value)| [name.to_owned(), value]));
     }
-    put(out, "</table>");
+
+    fn session(&mut self, number: u32, session: &Session) {
+        self.paragraph("h2", &text!("Timeline of cluster {number}"));
+        let key = KEY.map(|(state, colour)| {
+            format!(r#"<span style="background:{colour}"></span>"#) + &self.html(state)
+        });
+        self.body += &element(r#"p class="key""#, &key.concat());
+        self.body += &timeline(session, self.language.translate);
+        let [(detection, _), (decision, _), (recovery, _), ..] = KEY;
+        let head =
+            ["Rehearsed event", "Time of the fault", detection, decision, recovery, "Whole outage"];
+        let phases = session.phases.iter().map(|of| {
+            let [first, second, third] =
+                of.spans().map(|(_, from, until)| milliseconds(until - from));
+            let total = milliseconds(of.recovered_ms - of.fault_ms);
+            [of.event.to_owned(), seconds(of.fault_ms), first, second, third, total]
+        });
+        self.table("table", &head, phases);
+        self.paragraph(
+            "p",
+            "The phases come from polling the nodes, so they are less exact than the RTO. After \
+             the loss of a city, the RTO counts only from the second operator's approval.",
+        );
+        self.paragraph("h2", "Steps and observations");
+        let steps = (1..).zip(&session.steps);
+        self.table(
+            "table",
+            &[],
+            steps.map(|(at, it): (u32, _)| [at.to_string(), seconds(it.at_ms), it.what.clone()]),
+        );
+        self.alerts(&session.alerts);
+        self.paragraph("h2", "State digests at the end of the drill");
+        let digests = session.digests.iter().map(|of| {
+            [of.node.clone(), text!("log index {}", of.log_index), of.state_sha256.clone()]
+        });
+        self.table("table", &[], digests);
+    }
+
+    fn alerts(&mut self, alerts: &AlertReport) {
+        self.paragraph("h2", "Alert rules");
+        if let Some(why) = &alerts.not_evaluated_because {
+            self.paragraph(r#"p class="not""#, &text!("The alerts were not evaluated: {why}"));
+        }
+        let head = [
+            "Checked situation",
+            "Must page",
+            "Must open a ticket",
+            "Must not fire",
+            "May page",
+            "Result of the check",
+            "Recorded metrics",
+        ];
+        let list = |names: &BTreeSet<&str>| Vec::from_iter(names.iter().copied()).join(", ");
+        let rows = alerts.checks.iter().map(|check| {
+            let (expected, file) = (&check.expected, check.file.clone());
+            let result = match check.passed {
+                Some(true) => "as expected",
+                Some(false) => "not as expected",
+                None => "not evaluated",
+            };
+            let lists = [
+                &expected.must_page,
+                &expected.must_fire,
+                &expected.must_not_fire,
+                &expected.may_page,
+            ];
+            let [pages, tickets, forbidden, allowed] = lists.map(list);
+            [
+                expected.situation.to_string(),
+                pages,
+                tickets,
+                forbidden,
+                allowed,
+                result.to_owned(),
+                file,
+            ]
+        });
+        self.table("table", &head, rows);
+    }
 }
 
 fn signature(report: &DrillReport) -> String {
-    match &report.signature {
-        Some(of) => format!(
+    match (&report.signature, &report.not_signed_because) {
+        (Some(of), _) => text!(
             "{} signed the report at {}, and attested its state digest {} at log index {}",
-            of.node, of.signed_at, of.state_sha256, of.log_index
+            of.node,
+            of.signed_at,
+            of.state_sha256,
+            of.log_index
         ),
-        None => format!("none: {}", report.not_signed_because.as_deref().unwrap_or("not asked")),
+        (None, Some(why)) => text!("no node has signed the report: {why}"),
+        (None, None) => "no node was asked to sign the report".to_owned(),
     }
-}
-
-fn alerts(out: &mut String, alerts: &AlertReport) {
-    put(out, "<h2>Alerts</h2>");
-    if let Some(why) = &alerts.not_evaluated_because {
-        put(out, &format!("<p class=\"not\">The alerts were not evaluated: {}</p>", escaped(why)));
-    }
-    if alerts.checks.is_empty() {
-        return;
-    }
-    put(
-        out,
-        "<table><tr><th>check</th><th>must page</th><th>must open a ticket</th><th>must not fire</th>\
-         <th>may page</th><th>result</th><th>recorded metrics</th></tr>",
-    );
-    let list = |names: &BTreeSet<&str>| Vec::from_iter(names.iter().copied()).join(", ");
-    for check in &alerts.checks {
-        let expected = &check.expected;
-        let result = match check.passed {
-            Some(true) => "passed",
-            Some(false) => "failed",
-            None => "not evaluated",
-        };
-        put(
-            out,
-            &format!(
-                "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{result}</td>\
-                 <td><code>{}</code></td></tr>",
-                expected.situation,
-                list(&expected.must_page),
-                list(&expected.must_fire),
-                list(&expected.must_not_fire),
-                list(&expected.may_page),
-                escaped(&check.file)
-            ),
-        );
-    }
-    put(out, "</table>");
-}
-
-fn session_of(out: &mut String, number: usize, session: &Session) {
-    put(out, &format!("<h2>Cluster {number}</h2><p class=\"key\">"));
-    for (state, colour) in KEY {
-        put(out, &format!("<span style=\"background:{colour}\"></span>{state}"));
-    }
-    put(out, "</p>");
-    put(out, &timeline(session));
-    phases(out, &session.phases);
-    put(out, "<h2>Steps and observations</h2><table>");
-    for (number, step) in session.steps.iter().enumerate() {
-        put(
-            out,
-            &format!(
-                "<tr><td>{}</td><td>{:.3} s</td><td>{}</td></tr>",
-                number + 1,
-                step.at_ms as f64 / 1_000.0,
-                escaped(&step.what)
-            ),
-        );
-    }
-    put(out, "</table>");
-    alerts(out, &session.alerts);
-    put(out, "<h2>State digests at the end of the drill</h2><table>");
-    for of in &session.digests {
-        // Writing to a String cannot fail.
-        let _ = write!(
-            out,
-            "<tr><td>{}</td><td>log index {}</td><td><code>{}</code></td></tr>",
-            escaped(&of.node),
-            of.log_index,
-            of.state_sha256
-        );
-    }
-    put(out, "</table>");
 }

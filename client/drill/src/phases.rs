@@ -26,6 +26,7 @@ impl Phases {
     /// of a follower.
     pub(super) fn of(
         measured: &Measured,
+        rto_ms: u64,
         changes: &[Change],
         probes: &[ProbeLine],
         began: Instant,
@@ -37,12 +38,18 @@ impl Phases {
         };
         let decided = measured.decided.or_else(|| first(&["leader"]))?;
         let detected = first(&[ALARM, "candidate"]).map_or(decided, |at| at.min(decided));
-        let [fault_ms, detected_ms, decided_ms, until_ms] =
+        let [injected_ms, detected_ms, decided_ms, until_ms] =
             [fault, detected, decided, measured.until].map(|at| since(began, at));
         let gaps = probes.iter().flat_map(|probe| &probe.gaps_ms);
         let ends =
             gaps.filter(|(from, end)| *from <= decided_ms && *end <= until_ms).map(|it| it.1);
         let recovered_ms = ends.fold(decided_ms, u64::max);
+        // The command that injects a fault takes time, for example to connect to its host. After an
+        // operators' decision, the RTO covers only the end of the outage.
+        let fault_ms = match measured.decided {
+            Some(_) => injected_ms,
+            None => recovered_ms.saturating_sub(rto_ms).clamp(injected_ms, detected_ms),
+        };
         Some(Self { event: measured.name, fault_ms, detected_ms, decided_ms, recovered_ms })
     }
 
@@ -53,5 +60,23 @@ impl Phases {
             ("decision", self.detected_ms, self.decided_ms),
             ("recovery", self.decided_ms, self.recovered_ms),
         ]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn a_slow_kill_command_is_no_part_of_the_outage() {
+        let began = Instant::now();
+        let at = |ms| began + Duration::from_millis(ms);
+        let (from, until, faulted) = (at(100), at(2_000), Some(at(100)));
+        let measured = Measured { name: "kill", from, until, whole: false, faulted, decided: None };
+        let elected = Change { at: at(1_346), node: 0, state: "leader", more: String::new() };
+        let phases = Phases::of(&measured, 182, &[elected], &[], began).expect("an election");
+        assert_eq!(phases.recovered_ms - phases.fault_ms, 182);
     }
 }

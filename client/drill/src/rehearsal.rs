@@ -128,7 +128,7 @@ impl Rehearsal {
     pub fn note(&mut self, what: impl Into<String>) {
         let (at_ms, what) = (since(self.began, Instant::now()), what.into());
         let since = Duration::from_millis(at_ms).as_secs_f64();
-        (self.print)(&format!("  {since:8.3} s  {what}"));
+        (self.print)(&text!("at {} s: {what}", format!("{since:.3}")));
         self.steps.send_modify(|steps| steps.push(Step { at_ms, what }));
     }
 

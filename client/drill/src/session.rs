@@ -288,19 +288,20 @@ impl Session {
         // during a measurement.
         let alerts = alerts.evaluate(recorder, reports, &run_id, &mut failures).await;
         if let Some(what) = alerts.warning() {
-            print(&format!("  {what}"));
+            print(&what);
             steps.send_modify(|steps| steps.push(Step { at_ms: ms(lasted), what }));
         }
         let logs: Vec<&ProbeLog> = logs.iter().map(|(_, log)| log).collect();
+        let interruptions: Vec<_> =
+            measured.iter().map(|of| interruption(of, &logs, &stalls, began)).collect();
         Ok(Self {
             began_at_ms: before.began_at_ms,
             lasted_ms: ms(lasted),
             steps: steps.send_replace(Vec::new()),
-            measured: measured.iter().map(|of| interruption(of, &logs, &stalls, began)).collect(),
-            phases: measured
-                .iter()
-                .filter_map(|of| Phases::of(of, &changes, &lines, began))
+            phases: (measured.iter().zip(&interruptions))
+                .filter_map(|(of, it)| Phases::of(of, it.rto_ms, &changes, &lines, began))
                 .collect(),
+            measured: interruptions,
             traffic,
             nodes,
             probes: lines,

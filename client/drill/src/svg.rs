@@ -1,5 +1,6 @@
 //! Draws the timeline of a session: the nodes' states, the responses and the drill's steps.
 
+use registry_wording::text;
 use svg::node::element::{Circle, Line, Rectangle, Text, Title};
 use svg::{Document, Node as _};
 
@@ -19,15 +20,16 @@ struct Chart {
     out: Document,
     lasted_ms: f64,
     y: f64,
+    translate: fn(&str) -> String,
 }
 
 /// Returns the timeline as an SVG element.
-pub(super) fn timeline(session: &Session) -> String {
+pub(super) fn timeline(session: &Session, translate: fn(&str) -> String) -> String {
     let rows = session.nodes.len() + session.probes.len() + session.contest.sides.len();
     let height = TOP + ROW * (rows as f64 + 4.0);
     let lasted_ms = (session.lasted_ms.max(1)) as f64;
     let out = Document::new().set("viewBox", (0, 0, WIDTH + LABEL + 10.0, height));
-    let mut chart = Chart { out, lasted_ms, y: TOP };
+    let mut chart = Chart { out, lasted_ms, y: TOP, translate };
     chart.measured(session, height);
     chart.phases(session);
     for node in &session.nodes {
@@ -50,7 +52,7 @@ impl Chart {
 
     fn span(&self, class: &str, from_ms: u64, until_ms: u64, title: &str) -> Rectangle {
         let x = self.x(from_ms);
-        rectangle(class, x, self.x(until_ms) - x).add(Title::new(title))
+        rectangle(class, x, self.x(until_ms) - x).add(Title::new((self.translate)(title)))
     }
 
     fn bar(&mut self, class: &str, from_ms: u64, until_ms: u64, title: &str) {
@@ -59,13 +61,13 @@ impl Chart {
     }
 
     fn label(&mut self, text: &str) {
-        self.out.append(Text::new(text).set("x", 0).set("y", self.y + BAR - 3.0));
+        self.out.append(Text::new((self.translate)(text)).set("x", 0).set("y", self.y + BAR - 3.0));
     }
 
     /// Draws a background band for each period in which an interruption was measured.
     fn measured(&mut self, session: &Session, height: f64) {
         for of in &session.measured {
-            let title = format!("{}: the service was interrupted for {} ms", of.event, of.rto_ms);
+            let title = text!("{}: the service was interrupted for {} ms", of.event, of.rto_ms);
             let band = self.span("measured", of.from_ms, of.until_ms, &title);
             self.out.append(band.set("y", 14).set("height", height - ROW - 14.0));
         }
@@ -74,7 +76,7 @@ impl Chart {
     fn phases(&mut self, session: &Session) {
         self.label("fault to recovery");
         for (phase, from_ms, until_ms) in session.phases.iter().flat_map(Phases::spans) {
-            self.bar(phase, from_ms, until_ms, &format!("{phase}: {} ms", until_ms - from_ms));
+            self.bar(phase, from_ms, until_ms, &format!(r"{} ms", until_ms - from_ms));
         }
         self.y += ROW;
     }
@@ -92,15 +94,13 @@ impl Chart {
         let ends = node.changes.iter().skip(1).map(|change| change.at_ms);
         let ends = ends.chain([self.lasted_ms as u64]);
         for (change, until_ms) in node.changes.iter().zip(ends) {
-            let title =
-                format!("{}: {} {} from {} ms", node.name, change.state, change.more, change.at_ms);
-            self.bar(change.state, change.at_ms, until_ms, &title);
+            self.bar(change.state, change.at_ms, until_ms, &change.more);
         }
         self.y += ROW;
     }
 
     fn probe(&mut self, probe: &ProbeLine) {
-        self.label(&format!("probe, {}", probe.city));
+        self.label(&text!("probe in {}", probe.city));
         let width = WIDTH * BUCKET_MS as f64 / self.lasted_ms;
         for (at_ms, writes, reads, failed) in &probe.answered {
             let height = BAR * (f64::from(writes + reads) / FULL).min(1.0);
@@ -110,7 +110,7 @@ impl Chart {
             self.out.append(bar.set("y", rounded(self.y + BAR - height)));
         }
         for (from_ms, until_ms) in &probe.gaps_ms {
-            let title = format!("no write was acknowledged for {} ms", until_ms - from_ms);
+            let title = text!("no write was acknowledged for {} ms", until_ms - from_ms);
             self.bar("gap", *from_ms, *until_ms, &title);
         }
         self.y += ROW;
@@ -118,7 +118,7 @@ impl Chart {
 
     fn contest(&mut self, contest: &ContestLine) {
         for side in &contest.sides {
-            self.label(&format!("same ids, {}", side.city));
+            self.label(&text!("same ids in {}", side.city));
             for (at_ms, granted) in &side.asked {
                 let (x, y) = (self.x(*at_ms), self.y + BAR / 2.0);
                 let class = if *granted { "granted" } else { "refused" };
@@ -136,7 +136,7 @@ impl Chart {
             let y = 11 + (number % 3) * 10;
             let line = Line::new().set("class", "step").set("x1", x).set("x2", x);
             self.out.append(line.set("y1", y).set("y2", height - ROW));
-            let text = Text::new(number.to_string()).add(Title::new(&step.what));
+            let text = Text::new(number.to_string()).add(Title::new((self.translate)(&step.what)));
             self.out.append(text.set("class", "number").set("x", x).set("y", y));
         }
     }

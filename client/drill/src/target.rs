@@ -235,8 +235,10 @@ impl Target {
     pub fn participants(&self) -> Vec<String> {
         let [first, second] = &self.operators;
         let second = match self.has_second_operator() {
-            true => text!("{second}: approves, with a key on the first operator's computer"),
-            false => text!("{second}: approves from another computer"),
+            true => {
+                text!("{second}: gives any approval, with a key on the first operator's computer")
+            }
+            false => text!("{second}: gives any approval from another computer"),
         };
         vec![
             text!("{first}: runs the drill"),

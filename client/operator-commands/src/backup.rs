@@ -388,6 +388,7 @@ impl Follow {
             from_backup: backup.map(|(manifest, _)| manifest),
             once: self.once,
             segment_bytes: ArchiveWriter::SEGMENT_BYTES,
+            waits_for_purged_entries: true,
         };
         let client = BackupClient::new(global.connector()?);
         let progress = bar("log entries");

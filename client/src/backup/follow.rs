@@ -48,13 +48,21 @@ pub struct FollowOptions {
     pub once: bool,
     /// Size in bytes at which a new segment file is started.
     pub segment_bytes: u64,
+    /// Whether to wait for a silent node when the responding nodes have purged the next entry.
+    pub waits_for_purged_entries: bool,
 }
 
 impl FollowOptions {
     /// Returns options that archive from the log's first entry until stopped.
     #[must_use]
     pub fn new(out: PathBuf) -> Self {
-        Self { out, from_backup: None, once: false, segment_bytes: ArchiveWriter::SEGMENT_BYTES }
+        Self {
+            out,
+            from_backup: None,
+            once: false,
+            segment_bytes: ArchiveWriter::SEGMENT_BYTES,
+            waits_for_purged_entries: true,
+        }
     }
 }
 
@@ -150,11 +158,11 @@ pub async fn stream_log(
     let options = FollowOptions {
         from_backup: Some(start),
         once,
+        waits_for_purged_entries: request.waits_for_purged_entries,
         ..FollowOptions::new(request.archive.into())
     };
     let mut following = Following {
         sender: Some(sender),
-        waits_for_purged_entries: request.waits_for_purged_entries,
         ..Following::new(client.connector(), &options, |_, _| {})
     };
     Box::pin(following.run()).await
@@ -190,7 +198,6 @@ struct Following<'a, P> {
     archive: Option<ArchiveWriter>,
     /// The channel that receives the entries instead of `archive`.
     sender: Option<mpsc::Sender<FollowLogReply>>,
-    waits_for_purged_entries: bool,
     /// The cluster id and the latest recovery epoch that the nodes report. Used only when a new
     /// archive is started without a backup.
     latest_epoch: Option<(String, u64)>,
@@ -221,7 +228,6 @@ impl<'a, P: FnMut(u64, u64)> Following<'a, P> {
             options,
             archive: None,
             sender: None,
-            waits_for_purged_entries: true,
             latest_epoch: None,
             entries: 0,
             target: None,
@@ -248,7 +254,7 @@ impl<'a, P: FnMut(u64, u64)> Following<'a, P> {
         loop {
             let attempt = match attempts.next().await {
                 Ok(attempt) => attempt,
-                Err(_) if !purged.is_empty() && !self.waits_for_purged_entries => {
+                Err(_) if !purged.is_empty() && !self.options.waits_for_purged_entries => {
                     return Err(self.gap(begins_at));
                 }
                 Err(error) if self.options.once || (self.entries == 0 && purged.is_empty()) => {

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 
 use futures::future::join_all;
+use prost::Message as _;
 use registry_proto::registry::{
-    ApplyChoiceReply, ApplyChoiceRequest, ApproveChoiceRequest, GetStatusReply, SignedDocument,
+    ApplyChoiceReply, ApplyChoiceRequest, ApproveChoiceRequest, GetStatusReply, RecoveryPlan,
+    SignedDocument,
 };
 use registry_wording::error_texts;
 
@@ -41,15 +43,6 @@ pub enum ChoiceError {
          list them in --endpoints, and run this command again"
     )]
     NoQuorum {
-        /// The city that was chosen.
-        city: String,
-    },
-    /// The other ledger has had more failovers.
-    #[error(
-        "the ledger in {city} cannot be chosen, because the other ledger has a later recovery \
-         epoch: keep the other ledger, and repeat the missing bookings there"
-    )]
-    EarlierEpoch {
         /// The city that was chosen.
         city: String,
     },
@@ -94,10 +87,11 @@ impl OperatorClient {
         // Stop nothing unless the choice can be completed.
         let is_rival = |it: &GetStatusReply| !voters(own).flatten().any(|id| *id == it.node_id);
         let rivals: Vec<_> = nodes.iter().map(|(_, it)| *it).filter(|it| is_rival(it)).collect();
-        if rivals.iter().any(|rival| rival.recovery_epoch > own.recovery_epoch) {
-            return Err(ChoiceError::EarlierEpoch { city: city.to_owned() });
-        }
-        if !block_quorum(&rivals, own.recovery_epoch) {
+        // Nodes that missed the other ledger's failover have an earlier epoch, and stop nothing.
+        let stopped_by = RecoveryPlan::decode(self.inspect(signer, "").await?.later_plan);
+        let epochs = rivals.iter().map(|rival| rival.recovery_epoch);
+        let rival_epoch = epochs.fold(stopped_by.unwrap_or_default().recovery_epoch, u64::max);
+        if !block_quorum(&rivals, rival_epoch) {
             return Err(may_serve());
         }
         let responds = |id: &&u64| nodes.iter().any(|(_, it)| it.node_id == **id);
@@ -120,7 +114,7 @@ impl OperatorClient {
                 Ok(_) | Err(_) => {}
             }
         }
-        if !block_quorum(&stopped, own.recovery_epoch) {
+        if !block_quorum(&stopped, rival_epoch) {
             return Err(may_serve());
         }
         outcome.stopped = stopped.iter().map(|node| node.node_name.clone()).collect();

@@ -6,6 +6,7 @@
 mod choice;
 mod evidence;
 mod plan;
+mod resume;
 mod sick;
 mod split;
 
@@ -22,12 +23,14 @@ use registry_proto::registry::{
 };
 use registry_wording::text;
 use sha2::{Digest as _, Sha256};
+use tokio::time::Instant;
 use tonic::transport::Channel;
 
 pub use self::choice::{Choice, ChoiceError};
 pub use self::evidence::Proof;
 pub use self::plan::{PlanError, Survey, plan_sha256};
-pub use self::split::{Branch, Comparison, SplitError};
+pub use self::resume::NextPlan;
+pub use self::split::{Bookings, Branch, Comparison, SplitError};
 use crate::error::{ClientError, Failure, classify};
 use crate::health::Health;
 use crate::roles::operator::OperatorClient;
@@ -50,6 +53,7 @@ impl OperatorClient {
     ///
     /// # Errors
     /// - `Answering` if a node of the lost city still responds.
+    /// - `OtherCityLost` if only that city responds.
     /// - `NobodyLeft` if no survivor responds.
     /// - `City` if `lost_city` is not one of the two main cities.
     /// - `NotInspected` if a voter responds, but does not complete the inspection.
@@ -66,14 +70,22 @@ impl OperatorClient {
         if epochs.len() < 2 {
             check_city(topology, lost_city)?;
         }
-        refuse_answering(&in_part, lost_city)?;
-        let asked = in_part.iter().map(|(endpoint, _)| self.inspect(endpoint, lost_city));
+        refuse_answering(&in_part, topology, lost_city)?;
+        let began = Instant::now();
+        let asked = in_part
+            .iter()
+            .map(async |(endpoint, _)| (self.inspect(endpoint, lost_city).await, began.elapsed()));
         let mut survivors = Vec::new();
-        for (reply, (endpoint, status)) in join_all(asked).await.into_iter().zip(&in_part) {
+        for ((reply, waited), (endpoint, status)) in join_all(asked).await.into_iter().zip(&in_part)
+        {
             let reply = match reply {
                 Ok(reply) => reply,
                 Err(ClientError::Unavailable { cause, .. }) => {
-                    if !sick::may_vote(topology, status.node_id) {
+                    // A node that closes its connection is not hung. It has stopped, or restarts
+                    // for a repair, and counts as down.
+                    let has_timed_out =
+                        waited >= INSPECT_TIMEOUT.min(self.connector().call_timeout());
+                    if !has_timed_out || !sick::may_vote(topology, status.node_id) {
                         continue;
                     }
                     let node_name = status.node_name.clone();
@@ -306,13 +318,18 @@ fn taking_part<'a>(health: &Health<'a>) -> Vec<(&'a str, &'a GetStatusReply)> {
     nodes
 }
 
-fn refuse_answering(nodes: &[(&str, &GetStatusReply)], lost_city: &str) -> Result<(), PlanError> {
+fn refuse_answering(
+    nodes: &[(&str, &GetStatusReply)],
+    topology: &Topology,
+    lost_city: &str,
+) -> Result<(), PlanError> {
     let alive = nodes.iter().filter(|(_, status)| status.city == lost_city);
     let alive: Vec<&str> = alive.map(|(_, status)| status.node_name.as_str()).collect();
-    match alive.is_empty() {
-        true => Ok(()),
-        false => {
-            Err(PlanError::Answering { lost: lost_city.to_owned(), answering: alive.join(", ") })
-        }
+    let other = topology.cities.iter().find(|it| it.city != lost_city && !it.is_witness);
+    let lost = lost_city.to_owned();
+    match other.filter(|other| nodes.iter().all(|(_, status)| status.city != other.city)) {
+        _ if alive.is_empty() => Ok(()),
+        Some(other) => Err(PlanError::OtherCityLost { lost, other: other.city.clone() }),
+        None => Err(PlanError::Answering { lost, answering: alive.join(", ") }),
     }
 }

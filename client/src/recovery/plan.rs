@@ -11,7 +11,7 @@ use crate::error::ClientError;
 
 /// How much a recovery increases the Raft term. The new term must exceed any term that the
 /// partitioned city could reach by repeated elections.
-const TERM_STEP: u64 = 1_000;
+pub(super) const TERM_STEP: u64 = 1_000;
 
 /// Why no recovery plan can be made.
 #[error_texts]
@@ -34,10 +34,21 @@ pub enum PlanError {
         /// Names or addresses of the nodes that respond.
         answering: String,
     },
+    /// Only the supposedly lost city responds, so the operator has probably named the wrong city.
+    #[error(
+        "only the nodes of {lost} respond, so {lost} is not the lost city: --lost names the city \
+         that does not respond, which is {other}"
+    )]
+    OtherCityLost {
+        /// The supposedly lost city.
+        lost: String,
+        /// The city that does not respond.
+        other: String,
+    },
     /// The city is not in the cluster, is a witness site, or is the cluster's only city.
     #[error(
-        "cannot fail over from {city:?}: the lost city must be one of two main cities, not a \
-         witness site; the cluster has {cities}"
+        "cannot fail over from {city:?}: name one of two main cities exactly as the cluster does, \
+         and not a witness site; the cluster has {cities}"
     )]
     City {
         /// The requested city.
@@ -289,15 +300,8 @@ impl Survey {
     ///   majority of the plan's survivors, or none of those nodes has the newest log.
     /// - `GoneOn` if the plan can never be completed.
     pub fn unfinished(&self) -> Result<Option<RecoveryPlan>, PlanError> {
-        let replies = || self.replies();
-        let plans = replies().flat_map(|reply| [&reply.kept_plan, &reply.later_plan]);
-        let plans = plans.filter(|plan| !plan.is_empty());
-        let plans = plans.filter_map(|plan| RecoveryPlan::decode(&plan[..]).ok());
-        let Some(plan) = plans.max_by_key(|plan| plan.recovery_epoch) else { return Ok(None) };
-        let recorded = |reply: &InspectReply| {
-            reply.topology.as_ref().is_some_and(|of| of.recovery_epoch >= plan.recovery_epoch)
-        };
-        let is_recorded = replies().any(recorded);
+        let Some(plan) = self.latest_plan() else { return Ok(None) };
+        let is_recorded = self.is_recorded(&plan);
         if !is_recorded {
             self.check_can_continue(&plan)?;
         }
@@ -306,7 +310,13 @@ impl Survey {
     }
 
     fn check_can_continue(&self, plan: &RecoveryPlan) -> Result<(), PlanError> {
-        let takes_part = |of: &&Survivor| self.has_begun(of.node_id, plan) || self.waits(of, plan);
+        // A survivor that has begun the plan may have lost its log since then.
+        let has_log = |of: &Survivor| {
+            self.replies().any(|it| it.node_id == of.node_id && it.position() >= of.position())
+        };
+        let takes_part = |of: &&Survivor| {
+            (self.has_begun(of.node_id, plan) && has_log(of)) || self.waits(of, plan)
+        };
         let there: Vec<&Survivor> = plan.survivors.iter().filter(takes_part).collect();
         let newest = plan.survivors.iter().map(Survivor::position).max();
         let names = |of: &mut dyn Iterator<Item = &Survivor>| {

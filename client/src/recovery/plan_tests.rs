@@ -234,3 +234,46 @@ fn where_a_city_is_out_the_rest_recovers_when_most_of_it_is_lost() {
     assert!(matches!(refused, PlanError::TooFew { survivors: 1, voters: 3, needed: 2 }));
     assert!(all.plan("shanghai", false, true).expect("accepted").with_possible_loss);
 }
+
+#[test]
+fn a_plan_whose_newest_log_is_gone_is_replaced_without_a_loss() {
+    let all = survey(&[(21, 4, 81), (22, 4, 80), (23, 4, 79)]);
+    let first = all.plan("shanghai", false, false).expect("three survived");
+    // Node 22 has begun the plan, and node 23 has only heard of it.
+    let mut found = survey(&[(22, 4, 80), (23, 4, 79)]);
+    let encoded: prost::bytes::Bytes = first.encode_to_vec().into();
+    (found.survivors[0].1.recovery_epoch, found.survivors[0].1.kept_plan) = (1, encoded.clone());
+    found.survivors[1].1.later_plan = encoded.clone();
+    let mut alone = Survey { survivors: found.survivors[..1].to_vec() };
+    let refused = alone.next_plan("shanghai", false, false);
+    assert!(matches!(refused, Err(PlanError::Unfinished { .. })), "{refused:?}");
+
+    let second = found.next_plan("shanghai", false, false).expect("two logs have every write");
+    assert!(!second.is_begun && !second.plan.with_possible_loss);
+    assert_eq!((second.plan.recovery_epoch, second.plan.new_term), (1, first.new_term + TERM_STEP));
+    assert!(found.waiting(&second.plan).map(|of| of.node_id).eq([22, 23]));
+
+    // The second plan is interrupted too, while node 22 is still in the first plan.
+    let mut found = survey(&[(22, 4, 80), (23, 4, 79)]);
+    (found.survivors[0].1.recovery_epoch, found.survivors[0].1.kept_plan) = (1, encoded);
+    found.survivors[1].1.recovery_epoch = 1;
+    found.survivors[1].1.kept_plan = second.plan.encode_to_vec().into();
+    let resumed = found.next_plan("shanghai", false, false).expect("both respond");
+    assert_eq!((resumed.is_begun, &resumed.plan), (true, &second.plan));
+    assert!(found.waiting(&second.plan).map(|of| of.node_id).eq([22]));
+}
+
+#[test]
+fn the_entry_of_an_abandoned_plan_never_hides_later_writes() {
+    let (mut gone_on, _) = begun(&[(21, 4, 95), (22, 1_004, 81), (23, 4, 95)]);
+    let plan = gone_on.next_plan("shanghai", false, false).expect("two have every write").plan;
+    assert!(
+        plan.survivors.iter().map(|of| (of.node_id, of.last_log_index)).eq([(21, 95), (23, 95)])
+    );
+}
+
+#[test]
+fn a_plan_that_has_had_a_leader_is_not_replaced_even_if_a_loss_is_accepted() {
+    let (mut found, _) = begun(&[(22, 1_005, 99), (23, 4, 95)]);
+    assert!(found.next_plan("shanghai", false, true).is_err());
+}

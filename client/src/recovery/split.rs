@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
+use registry_proto::registry::posting::Line;
 use registry_proto::registry::{
     AppliedRequest, Event, ListLocalEventsReply, ListLocalEventsRequest,
 };
@@ -72,6 +73,40 @@ pub struct Comparison {
     pub unreachable: Vec<String>,
 }
 
+/// Some of one ledger's events, with the facts that the remedy of a split needs.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Bookings {
+    /// The events, oldest first.
+    pub events: Vec<Event>,
+    /// The requests that caused the events.
+    pub requests: Vec<AppliedRequest>,
+    /// For each account, the first event that changes its balances or concerns one of its trades.
+    pub first_events: BTreeMap<u64, u64>,
+}
+
+impl Bookings {
+    fn add(&mut self, page: ListLocalEventsReply) {
+        let posted = page.events.iter().flat_map(|event| {
+            event.postings.iter().filter_map(|posting| match posting.line.as_ref()? {
+                Line::Goods(goods) => Some((goods.account_id, event.event)),
+                Line::Cash(cash) => Some((cash.account_id, event.event)),
+                Line::GoodsPot(_) | Line::CashPot(_) => None,
+            })
+        });
+        for (account, event) in
+            posted.chain(page.trade_parties.iter().map(|it| (it.account_id, it.event)))
+        {
+            let first = self.first_events.entry(account).or_insert(event);
+            *first = event.min(*first);
+        }
+        self.events.extend(page.events);
+        // A log entry's events can span two pages, which then both list its requests.
+        let listed = self.requests.last().map_or(0, |last| last.log_index);
+        self.requests.extend(page.requests.into_iter().filter(|it| it.log_index > listed));
+    }
+}
+
 impl OperatorClient {
     /// Finds the two ledgers among all endpoints, and the event after which they differ. The
     /// caller must be a registry officer or an auditor.
@@ -114,10 +149,10 @@ impl OperatorClient {
         after: u64,
         limit: u64,
     ) -> Result<Vec<Event>, ClientError> {
-        Ok(self.read_branch(branch, after, limit, false).await?.0)
+        Ok(self.read_branch(branch, after, limit, false).await?.events)
     }
 
-    /// Like [`Self::events_of_branch`], and also returns the requests that caused the events.
+    /// Like [`Self::events_of_branch`], and also returns the requests and the affected accounts.
     ///
     /// # Errors
     /// Any [`ClientError`].
@@ -126,7 +161,7 @@ impl OperatorClient {
         branch: &Branch,
         after: u64,
         limit: u64,
-    ) -> Result<(Vec<Event>, Vec<AppliedRequest>), ClientError> {
+    ) -> Result<Bookings, ClientError> {
         self.read_branch(branch, after, limit, true).await
     }
 
@@ -136,21 +171,17 @@ impl OperatorClient {
         after: u64,
         limit: u64,
         with_requests: bool,
-    ) -> Result<(Vec<Event>, Vec<AppliedRequest>), ClientError> {
-        let (mut events, mut position) = (Vec::new(), after);
-        let mut requests: Vec<AppliedRequest> = Vec::new();
+    ) -> Result<Bookings, ClientError> {
+        let (mut bookings, mut position) = (Bookings::default(), after);
         let last = branch.event_count.min(after.saturating_add(limit));
         while position < last {
             let size = u32::try_from(last - position).unwrap_or(u32::MAX).min(PAGE_EVENTS);
             let page = self.local_events(&branch.endpoint, position, size, with_requests).await?;
             let Some(newest) = page.events.last() else { break };
             position = newest.event;
-            events.extend(page.events);
-            // A log entry's events can span two pages, which then both list its requests.
-            let listed = requests.last().map_or(0, |last| last.log_index);
-            requests.extend(page.requests.into_iter().filter(|it| it.log_index > listed));
+            bookings.add(page);
         }
-        Ok((events, requests))
+        Ok(bookings)
     }
 
     /// Removes branches whose events another branch has too, until two branches remain. A node that

@@ -94,6 +94,16 @@ bugs! {
     /// Injected bug: a node follows any step of its wall clock, and relies only on the comparison
     /// with the other nodes' clocks.
     SharedStepFollowed = "step of all clocks followed",
+    /// Injected bug: a node compares its wall clock only with the previous reading, so many small
+    /// steps never add up to a hold.
+    SlewFollowed = "slewed clocks followed",
+    /// Injected bug: bookings do not count in a split, so an unused ledger can stop a used ledger.
+    UnusedLedgerWins = "unused ledger wins a split",
+    /// Injected bug: a node that finds damage when it opens its data exits instead of repairing it.
+    DamageEndsNode = "damage ends the node",
+    /// Injected bug: a node with a damaged ledger gives up its intact log too, so its repair needs
+    /// more intact peers than a failover may have.
+    IntactLogDiscarded = "intact log discarded in a repair",
     /// Injected bug: a read without a consistency level is served from local state, which may be
     /// stale.
     DefaultReadStale = "default consistency reads at once",

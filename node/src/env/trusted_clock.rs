@@ -78,6 +78,10 @@ impl Reference {
         if is_within {
             self.expected_offset_ms += deviation_ms.clamp(-drift_ms, drift_ms);
             self.trusted_offset_ms = reading.offset_ms();
+            #[cfg(feature = "planted")]
+            if crate::planted::is(crate::planted::Bug::SlewFollowed) {
+                self.expected_offset_ms = reading.offset_ms();
+            }
         }
         reading.steady_ms.saturating_add(self.trusted_offset_ms)
     }

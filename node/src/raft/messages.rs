@@ -104,6 +104,6 @@ registry_ledger::messages! {
          it on this node: have another operator run `registryctl failover approve`";
     recovery_no_choice() =
         "this node's ledger cannot be chosen: that needs a stopped ledger with bookings of its \
-         own, in the same recovery epoch as the continuing ledger";
+         own";
     recovery_not_chosen(cause: Text) = "this node did not accept the choice of a ledger: {cause}";
 }

@@ -211,7 +211,8 @@ pub(crate) async fn serve_client_port(
     Ok(())
 }
 
-/// Adds the cluster id to every response and, after a recovery, the recovery epoch.
+/// Adds the cluster id to every response and, after a recovery, the recovery epoch. A stopped node
+/// omits its epoch, because a client that adopted it might be refused by the ledger that continues.
 fn add_cluster_headers(directory: Directory) -> impl Fn(Response<Body>) -> Response<Body> + Clone {
     let cluster_id = HeaderValue::from_str(directory.cluster_id()).ok();
     move |mut response| {
@@ -219,7 +220,7 @@ fn add_cluster_headers(directory: Directory) -> impl Fn(Response<Body>) -> Respo
             response.headers_mut().insert(CLUSTER_ID, cluster_id.clone());
         }
         let epoch = directory.recovery_epoch();
-        if epoch > 0 {
+        if epoch > 0 && directory.later_epoch().is_none() {
             response.headers_mut().insert(RECOVERY_EPOCH, epoch.into());
         }
         response

@@ -78,9 +78,8 @@ pub struct Watch {
     /// Code of the settlement bank, as `bank list` shows it. Default for a bank: its own code.
     #[arg(long)]
     bank: Option<u32>,
-    /// Start after the event with this number; 0 starts with the first event.
-    #[arg(long, default_value_t = 0)]
-    after: u64,
+    #[command(flatten)]
+    start: feed::Start,
 }
 
 impl Verify {
@@ -200,7 +199,7 @@ impl Watch {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let (bank, reads) = (own::bank(self.bank, global)?, global.reads()?);
         notes::tell(view::NOTICE);
-        let watch = |on_reply: OnReply| reads.watch_pledges(bank, self.after, on_reply);
+        let watch = |on_reply: OnReply| reads.watch_pledges(bank, self.start.position(), on_reply);
         feed::print(global.output, watch).await?;
         // The events have already been printed line by line.
         Ok(Page::default())

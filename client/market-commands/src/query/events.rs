@@ -49,9 +49,8 @@ pub struct List {
 pub struct Watch {
     #[command(flatten)]
     about: EventFilterArgs,
-    /// Start after the event with this number; 0 starts with the first event.
-    #[arg(long, default_value_t = 0)]
-    after: u64,
+    #[command(flatten)]
+    start: feed::Start,
 }
 
 /// An optional filter that selects the events of one subject. Without it, a firm or a bank gets
@@ -164,7 +163,7 @@ impl List {
 impl Watch {
     async fn run(&self, global: &Global) -> Result<()> {
         let (reads, about) = (global.reads()?, self.about.filter(global).await?);
-        let watch = |on_reply: OnReply| reads.watch_events(self.after, about, on_reply);
+        let watch = |on_reply: OnReply| reads.watch_events(self.start.position(), about, on_reply);
         feed::print(global.output, watch).await
     }
 }

@@ -10,8 +10,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::Result;
+use clap::Args;
 use registry_client::proto::{Event, WatchEventsReply};
-use registry_client::{ClientError, WatchReport};
+use registry_client::{ClientError, FeedPosition, WatchReport};
 use registry_presentation::language::say;
 use registry_presentation::output::{self, Format, Lines};
 use registry_presentation::say;
@@ -26,6 +27,24 @@ const STALENESS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The callback that receives each reply of a watch.
 pub(crate) type OnReply = Box<dyn FnMut(&WatchEventsReply) -> ControlFlow<()> + Send>;
+
+/// Where a feed starts.
+#[derive(Debug, Args)]
+pub(crate) struct Start {
+    /// Start after the event with this number; 0 starts with the first event.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// The last `history` that the JSON output has shown. Give it with --after, so that a ledger
+    /// with other events refuses to continue the feed, for example after a split.
+    #[arg(long, requires = "after")]
+    history: Option<String>,
+}
+
+impl Start {
+    pub(crate) fn position(&self) -> FeedPosition {
+        FeedPosition { after_event: self.after, history: self.history.clone().unwrap_or_default() }
+    }
+}
 
 /// The state of an event feed.
 #[derive(Debug, Default)]
@@ -89,7 +108,7 @@ where
     let on_reply: OnReply = Box::new(move |reply| {
         let mut feed = lock(&printed);
         feed.heard(reply, Instant::now());
-        print_all(&reply.events, &mut lines).unwrap_or_else(|error| {
+        print_all(reply, format, &mut lines).unwrap_or_else(|error| {
             feed.failed = Some(error);
             ControlFlow::Break(())
         })
@@ -117,9 +136,17 @@ fn lock(feed: &Mutex<Feed>) -> MutexGuard<'_, Feed> {
     feed.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn print_all(events: &[Event], lines: &mut Lines) -> Result<ControlFlow<()>> {
-    for event in events {
-        if lines.print(event::event(event))?.is_break() {
+fn print_all(
+    reply: &WatchEventsReply,
+    format: Format,
+    lines: &mut Lines,
+) -> Result<ControlFlow<()>> {
+    for event in &reply.events {
+        let record = match format {
+            Format::Json => event::event(event).with_detail("history", reply.history.as_str()),
+            Format::Table | Format::Csv => event::event(event),
+        };
+        if lines.print(record)?.is_break() {
             return Ok(ControlFlow::Break(()));
         }
     }

@@ -130,7 +130,7 @@ codes! {
     DrillFailed "DRILL_FAILED" Warning "correct the failures in the report, then repeat the drill";
     DrillReportsBroken "DRILL_REPORTS_BROKEN" Error "restore the folder from your archive of reports";
     DrillNotChecked "DRILL_NOT_CHECKED" NotChecked
-        "give the folder with --reports, and use an operator's identity on an upgraded cluster";
+        "give the folder of the drills' reports with --reports, and use an operator's identity";
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -35,8 +35,15 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
     let (health, mut rows) = (survey.health(), Vec::new());
     for node in survey.responding() {
         let (status, name) = (node.status, [node.name()]);
-        for finding in own_findings(node) {
-            findings.add_for(&name, finding);
+        let is_superseded = status.superseded_by_epoch > 0;
+        for mut finding in own_findings(node) {
+            if finding.code == "SUPERSEDED" && is_out(survey, &status.city) {
+                finding.remedy = "follow `registryctl runbook city-returns`".to_owned();
+            }
+            // A superseded node will be wiped, so its other faults need no remedy.
+            if !is_superseded || ["SUPERSEDED", "LEDGER_SPLIT"].contains(&finding.code.as_str()) {
+                findings.add_for(&name, finding);
+            }
         }
         let is_repairing = fitness(status).sickness() == Some(Sickness::Repairing);
         if survey.is_bootstrapped() && !status.bootstrapped && !is_repairing {
@@ -76,6 +83,18 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
     rows
 }
 
+fn is_out(survey: &Survey, city: &str) -> bool {
+    let one_city = survey.topology().and_then(|topology| topology.one_city.as_ref());
+    one_city.is_some_and(|it| it.city_out == city)
+}
+
+/// Returns whether the cluster topology has only retired nodes at this address.
+fn is_retired(survey: &Survey, endpoint: &str) -> bool {
+    let nodes = survey.topology().into_iter().flat_map(|topology| &topology.nodes);
+    let mut there = nodes.filter(|node| node.client_address == endpoint).peekable();
+    there.peek().is_some() && there.all(|node| node.standing == "retired")
+}
+
 /// Converts microseconds to milliseconds with one decimal place.
 pub(super) fn milliseconds(us: u64) -> f64 {
     (us as f64 / 100.0).round() / 10.0
@@ -106,6 +125,7 @@ fn check_responses(survey: &Survey, findings: &mut Findings) {
     let health = survey.health();
     for node in &survey.nodes {
         match (&node.status, survey.diagnoses.get(&node.endpoint)) {
+            (Err(_), _) if is_retired(survey, &node.endpoint) => {}
             (Err(error), _) => {
                 let member = health.member_at(&node.endpoint);
                 let name = member.map_or(&node.endpoint, |member| &member.node_name);

@@ -34,7 +34,11 @@ pub(super) fn check(survey: &Survey, findings: &mut Findings) {
         let sick: Vec<&str> = survivors.iter().filter(is_sick).map(|node| node.name()).collect();
         let mut cause = sentence!("no node of {lost} responds to this machine or to {own}");
         if !sick.is_empty() {
-            let sick = sentence!("these survivors are not healthy: {}", sick.join(", "));
+            let sick = sentence!(
+                "these survivors are not healthy: {}. Give a running repair a minute. If the repair \
+                 is waiting, fail over now, and replace that node afterwards",
+                sick.join(", ")
+            );
             cause = [cause, sick].join("; ");
         }
         let sealed = if topology.recovery_city == *own { "" } else { " --override FILE" };

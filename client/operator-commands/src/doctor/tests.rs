@@ -290,3 +290,29 @@ fn a_disk_that_has_become_slow_is_the_cause_despite_a_good_average() {
         ("DISK_SLOW".into(), "follow `registryctl runbook disk`".into())
     );
 }
+
+#[test]
+fn after_a_failover_the_old_nodes_need_only_the_return_of_their_city() {
+    let mut survey = cluster(&[&[11, 12, 13], &[21, 22, 23]]);
+    for node in &mut survey.nodes {
+        let status = node.status.as_mut().expect("a status");
+        let topology = status.topology.as_mut().expect("a topology");
+        topology.one_city = Some(OneCity { city_out: "shanghai".to_owned(), ..Default::default() });
+        let old = &mut topology.nodes[2];
+        (old.standing, old.client_address) = ("retired".to_owned(), "13".to_owned());
+        if status.node_id == 12 {
+            let alarm = |code: &str| Alarm { code: code.to_owned(), ..Default::default() };
+            status.superseded_by_epoch = 1;
+            status.alarm_list = vec![alarm("DATA_DAMAGED"), alarm("SUPERSEDED")];
+        }
+    }
+    let cause = "no connection".to_owned();
+    survey.nodes[2].status = Err(ClientError::Unavailable { call: "status", write: false, cause });
+    let mut findings = Findings::default();
+    super::nodes::check(&survey, 100, &mut findings);
+    let records = findings.into_records();
+    let remedy =
+        |code| records.iter().find(|it| it.words("code") == code).map(|it| it.words("remedy"));
+    assert_eq!((remedy("DATA_DAMAGED"), remedy("NODE_UNREACHABLE")), (None, None));
+    assert!(remedy("SUPERSEDED").is_some_and(|it| it.contains("city-returns")));
+}

@@ -17,10 +17,12 @@ use registry_drill::alerts::AlertOptions;
 use registry_drill::chain::{LeftOut, ReportStore};
 use registry_drill::conditions::{Conditions, Plan};
 use registry_drill::drills::Drill;
+use registry_drill::html;
 use registry_drill::local::Local;
 use registry_drill::report::DrillReport;
 use registry_drill::session::{Session, Setting};
 use registry_drill::target::{LAYOUTS, Target};
+use registry_presentation::language;
 use registry_presentation::language::Language;
 use registry_presentation::output::{self, Page, Record};
 use registry_presentation::say;
@@ -161,6 +163,8 @@ impl DrillCommand {
                 registry_drill::record::compare(target).await?;
             }
         }
+        let translate = |text: &str| language::say(text).into_owned();
+        let language = html::Language { code: language::chosen().code(), translate };
         let mut store = ReportStore::open(&self.reports)?;
         let (stop, stopped) = tokio::sync::watch::channel(false);
         let (reports, note) = (self.reports.as_path(), output::note);
@@ -175,7 +179,7 @@ impl DrillCommand {
                     continue;
                 }
                 match self.rehearse(drill, place, store.newest(), &setting).await {
-                    Outcome::Rehearsed(report) => kept.push(store.keep(*report)?),
+                    Outcome::Rehearsed(report) => kept.push(store.keep(*report, language)?),
                     Outcome::LeftOut(why) if is_one => bail!(not_here(drill, &why)),
                     Outcome::LeftOut(why) => store.leave_out(left_out(drill, place, why))?,
                 }

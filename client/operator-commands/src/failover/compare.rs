@@ -1,11 +1,8 @@
 //! `failover compare`: lists the bookings in which the two ledgers of a split differ.
 
-use std::collections::BTreeMap;
-
 use anyhow::Result;
 use clap::Args;
-use registry_client::proto::posting::Line;
-use registry_client::proto::{AppliedRequest, Event};
+use registry_client::proto::AppliedRequest;
 use registry_client::recovery::{Branch, Comparison, SplitError};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
@@ -35,12 +32,12 @@ impl Compare {
         let (mut events, mut requests, mut accounts) = (Vec::new(), Vec::new(), Vec::new());
         for branch in &branches {
             let ledger = Record::default().with("node_name", branch.node_name.as_str());
-            let (own, applied) = client.bookings_of_branch(branch, after, self.limit).await?;
+            let own = client.bookings_of_branch(branch, after, self.limit).await?;
             if branch.is_superseded {
-                requests.extend(applied.iter().map(request));
-                accounts.extend(affected_accounts(&own));
+                requests.extend(own.requests.iter().map(request));
+                accounts.extend(own.first_events.iter().map(account));
             }
-            events.extend(own.iter().map(|event| ledger.clone().and(views::event::event(event))));
+            events.extend(own.events.iter().map(|it| ledger.clone().and(views::event::event(it))));
         }
         let last_listed = after.saturating_add(self.limit);
         let is_complete = branches.iter().all(|branch| branch.event_count <= last_listed);
@@ -86,21 +83,6 @@ fn request(applied: &AppliedRequest) -> Record {
         .with("log_index", applied.log_index)
 }
 
-/// Returns each account whose balances the events have changed, with the first such event.
-fn affected_accounts(events: &[Event]) -> Vec<Record> {
-    let mut first_events = BTreeMap::new();
-    for event in events {
-        for posting in &event.postings {
-            let account = match &posting.line {
-                Some(Line::Goods(goods)) => goods.account_id,
-                Some(Line::Cash(cash)) => cash.account_id,
-                Some(Line::GoodsPot(_) | Line::CashPot(_)) | None => continue,
-            };
-            first_events.entry(account).or_insert(event.event);
-        }
-    }
-    let record = |(account, event): (u64, u64)| {
-        Record::default().with("account_id", account).with("event", event)
-    };
-    first_events.into_iter().map(record).collect()
+fn account((account, event): (&u64, &u64)) -> Record {
+    Record::default().with("account_id", *account).with("event", *event)
 }

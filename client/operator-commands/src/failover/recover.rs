@@ -8,7 +8,7 @@ use clap::Args;
 use futures::future::join_all;
 use registry_client::health::Ailment;
 use registry_client::proto::{ApproveRecoveryReply, RecoveryPlan, Survivor};
-use registry_client::recovery::{Proof, SealedOverride, Survey, plan_sha256};
+use registry_client::recovery::{NextPlan, Proof, SealedOverride, Survey, plan_sha256};
 use registry_client::{ClientError, OperatorClient, hex};
 use registry_command_context::awaited::awaited;
 use registry_command_context::global::Global;
@@ -121,10 +121,11 @@ impl PreparedRecovery {
                  node and run this command again, or replace the node"
             ));
         }
-        for (name, _) in survey.omitted_as_sick(plan) {
+        for name in survey.left_out(plan) {
             parts.push(sentence!("{name} was left out: stop that node and replace it"));
         }
         parts.push("until `failover rebuild`, writes are stored in one city only".to_owned());
+        parts.push("take a backup and start a new archive now".to_owned());
         parts.join("; ")
     }
 }
@@ -142,8 +143,8 @@ impl Recover {
         let sealed = sealed_file.as_ref().map(SealedFile::opened).transpose()?;
         let mut refused: Option<(RecoveryPlan, anyhow::Error)> = None;
         let (prepared, approved_at) = loop {
-            let survey = operator.survey(&self.lost).await?;
-            let (plan, proof) = self.plan(&survey, sealed.is_some())?;
+            let mut survey = operator.survey(&self.lost).await?;
+            let (plan, proof) = self.plan(&mut survey, sealed.is_some())?;
             match refused.take() {
                 Some((before, error)) if before == plan => return Err(error),
                 Some(_) => output::note(
@@ -178,8 +179,11 @@ impl Recover {
             .with("rpo_entries", rpo_entries(proof, &after))
             .with("states_agree", after.states_agree)
             .with("took_ms", ms(took))
-            .with("approved_after_ms", ms(approved_at - began))
-            .with("not_resumed", after.not_resumed.join(", "));
+            .with("approved_after_ms", ms(approved_at - began));
+        let record = match after.not_resumed.join(", ") {
+            nobody if nobody.is_empty() => record.with_detail("not_resumed", nobody),
+            names => record.with("not_resumed", names),
+        };
         if let Some(path) = &self.report {
             report::write(path, plan, (&after, proof), Some(ms(took)))?;
         }
@@ -208,20 +212,16 @@ impl Recover {
     }
 
     /// Returns the recovery plan, and the evidence on whether it loses log entries.
-    fn plan(&self, survey: &Survey, with_override: bool) -> Result<(RecoveryPlan, Proof)> {
-        let unfinished = survey.unfinished()?;
-        let is_new = unfinished.is_none();
-        let mut plan = match unfinished {
-            Some(unfinished) => unfinished,
-            None => survey.plan(&self.lost, with_override, self.accept_loss)?,
-        };
+    fn plan(&self, survey: &mut Survey, with_override: bool) -> Result<(RecoveryPlan, Proof)> {
+        let NextPlan { mut plan, is_begun } =
+            survey.next_plan(&self.lost, with_override, self.accept_loss)?;
         check_obstacles(survey, &plan)?;
         let archive = self.archive.as_deref();
         let archived = archive.map(|folder| proof::archived(folder, &plan)).transpose()?.flatten();
         let proof = survey.proof(&plan, archived);
         // The plan already accounts for the losses that the survivors know of. Here the log archive
         // reveals a further loss, which the operator must accept too.
-        if let (true, Some(last)) = (is_new, proof.acknowledged_through) {
+        if let (false, Some(last)) = (is_begun, proof.acknowledged_through) {
             if !self.accept_loss {
                 bail!(say!(
                     "the archive ends at log entry {last}, but the surviving nodes' logs end at \
@@ -269,8 +269,8 @@ impl Recover {
         let with_override = if plan.with_override { " --with-override" } else { "" };
         let accept_loss = if plan.with_possible_loss { " --accept-loss" } else { "" };
         output::note(&say!(
-            "the plan waits for a second operator: registryctl failover approve --lost {lost} \
-             --plan {sha256}{with_override}{accept_loss}"
+            "leave this command running; for ten minutes, the plan waits for a second operator: \
+             registryctl failover approve --lost {lost} --plan {sha256}{with_override}{accept_loss}"
         ));
         let deadline = Instant::now() + APPROVAL_TIMEOUT;
         while Instant::now() < deadline {
@@ -279,18 +279,17 @@ impl Recover {
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        bail!("no second operator approved the plan in ten minutes; this run changed nothing")
+        bail!(
+            "no second operator approved the plan in ten minutes; this run changed nothing, so run the command again when that operator is ready"
+        )
     }
 }
 
 impl Approve {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let operator = global.operator()?;
-        let survey = operator.survey(&self.lost).await?;
-        let mut plan = match survey.unfinished()? {
-            Some(unfinished) => unfinished,
-            None => survey.plan(&self.lost, self.with_override, self.accept_loss)?,
-        };
+        let mut survey = operator.survey(&self.lost).await?;
+        let mut plan = survey.next_plan(&self.lost, self.with_override, self.accept_loss)?.plan;
         let seen = self.plan.to_ascii_lowercase();
         if self.accept_loss && !hex(&plan_sha256(&plan)).starts_with(&seen) {
             // The first operator's plan may be marked as possibly losing writes, because a log
@@ -298,10 +297,14 @@ impl Approve {
             plan.with_possible_loss = true;
         }
         let sha256 = hex(&plan_sha256(&plan));
-        if seen.len() < 16 || !sha256.starts_with(&seen) {
+        if seen.len() < 16 {
+            bail!(Usage("--plan needs at least the first 16 digits of the plan's hash".to_owned()));
+        }
+        if !sha256.starts_with(&seen) {
             bail!(Usage(say!(
                 "the surviving nodes' current state results in a different plan, with the hash \
-                 {sha256}: compare the two plans with `failover recover --dry-run`"
+                 {sha256}: check --plan for a typing error, or compare the two plans with \
+                 `failover recover --dry-run`"
             )));
         }
         if confirmation::is_asked(global) {

@@ -92,9 +92,6 @@ const NOT_HEARD: &[&str] = &[
     "/review/wording",
     "/tables/src/units",
     "/emissions/exemption",
-    // The page of a report is English, like its file.
-    "/drill/src/html",
-    "/drill/src/svg",
 ];
 
 fn root() -> PathBuf {

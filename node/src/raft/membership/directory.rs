@@ -299,10 +299,11 @@ impl Directory {
         recorded >= self.recovery_epoch()
     }
 
-    /// Returns the newer recovery epoch that other nodes have begun, if any. While such an epoch
-    /// exists, this node neither votes nor serves clients.
+    /// Returns the recovery epoch that has stopped this node, if any. The node then neither votes nor
+    /// serves clients. If a ledger of a lower epoch has stopped it, the result is its own epoch,
+    /// because clients take 0 for a node that has not stopped.
     pub(crate) fn later_epoch(&self) -> Option<u64> {
-        self.epochs().later().map(|later| later.id.number)
+        self.epochs().later().map(|later| later.id.number.max(self.recovery_epoch()))
     }
 
     /// Returns a recovery that names this node as a survivor, but that this node has not executed
@@ -320,7 +321,6 @@ impl Directory {
 
     /// Returns the later epoch, if any, in which the cluster continues without this node.
     pub(crate) fn superseded_by(&self) -> Option<u64> {
-        let later = self.epochs().later().filter(|_| self.unfinished().is_none());
-        later.map(|later| later.id.number)
+        self.later_epoch().filter(|_| self.unfinished().is_none())
     }
 }

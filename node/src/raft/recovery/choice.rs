@@ -1,6 +1,6 @@
 //! Lets two operators choose the ledger that the fixed rule of a split has stopped.
 //!
-//! Both operators approve on one survivor of the stopped ledger, which then signs its epoch's
+//! Both operators approve on one node of the stopped ledger, which then signs its epoch's
 //! statement with a higher choice. That statement supersedes the other ledger. The operator's
 //! command passes it to the other ledger's nodes first, so that the two ledgers never both serve.
 
@@ -12,7 +12,6 @@ use tokio::time::Instant;
 
 use super::epochs;
 use super::plan::RecoveryError;
-use super::split::Split;
 use super::survivors::Closed;
 use crate::raft::consensus::Consensus;
 use crate::storage::recovery::epoch::{RecoveryEpochRecord, Standing};
@@ -39,10 +38,8 @@ impl Consensus {
         &self,
         actor: String,
     ) -> Result<ApproveChoiceReply, RecoveryError> {
-        let is_rival = self.split() == Some(Split::RivalFailover);
-        let sides = self.survived().zip(self.later());
-        let sides = sides.filter(|(own, later)| is_rival && own.id.number == later.id.number);
-        let (own, later) = sides.ok_or(RecoveryError::NoChoice)?;
+        let later = self.later().filter(|_| self.split().is_some());
+        let later = later.ok_or(RecoveryError::NoChoice)?;
         tracing::warn!(actor, "an operator approved that this node's ledger continues");
         let approved_by = self.inner.recovering.choosers.lock().approve(actor, Instant::now());
         if approved_by.len() < 2 {
@@ -51,8 +48,8 @@ impl Consensus {
         let chosen = RecoveryEpochRecord {
             choice: later.choice.saturating_add(1),
             chosen_by: approved_by.clone(),
-            standing: Standing::Used,
-            ..(*own).clone()
+            overruled: Some(later.id),
+            ..self.directory().epochs().ledger(Standing::used(self.epoch_id().number))
         };
         let choice = epochs::state(&self.inner.config, &chosen);
         let choice = choice.map_err(|error| RecoveryError::NotSigned(error.to_string()))?;

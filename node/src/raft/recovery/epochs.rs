@@ -3,7 +3,7 @@
 //! Each recovery from the loss of a city begins a new epoch. Nodes in different epochs reject each
 //! other's calls. A node that hears of a later epoch requests the statement with which a survivor
 //! began that epoch. Only such a statement supersedes the node, which then stops voting and
-//! serving. The statement must be signed by a survivor of a plan that a maker and a checker
+//! serving. The statement must be signed by a node, and name a plan that a maker and a checker
 //! approved. An epoch number in a header or a file is not enough.
 //!
 //! - A survivor signs the statement with its peer key before it closes its storage, and stores it
@@ -14,12 +14,10 @@
 //!   status). If the plan names it as a survivor, it waits for the recovery to be completed on it.
 //!   Otherwise it may be wiped.
 //! - If two plans have the same epoch number, the plan that the ledger recorded wins. Unless a loss
-//!   was accepted, any two plans share a survivor. A node begins only one plan, so at most one plan
-//!   can be recorded.
-//! - If both cities have failed over, both plans were recorded. A side without bookings of its own
-//!   yields to a side that has some (see `standing`). Otherwise [`precedence`] decides.
-//!   The module `split` makes sure that the two sides meet. Two operators can overrule the result
-//!   (see `choice`).
+//!   was accepted, any two plans share a survivor. A node leaves a plan only while its log has no
+//!   entry of that plan, so at most one plan can be recorded.
+//! - If two ledgers both serve, the module `precedence` decides which of them continues. The module
+//!   `split` makes sure that they meet. Two operators can overrule the result (see `choice`).
 //! - If the operators accept a loss, the voters that are missing from the plan could run a recovery
 //!   of their own. Survivors therefore refuse the plan while a missing voter responds, and the plan
 //!   names the missing voters.
@@ -42,6 +40,7 @@ use registry_wording::text;
 use tokio::sync::mpsc;
 use tonic::Request;
 
+use super::precedence::{lacks_quorum, supersedes};
 use crate::config::Config;
 use crate::raft::consensus::Consensus;
 use crate::security::signed::{SignError, sign};
@@ -82,6 +81,20 @@ pub(crate) struct Epochs {
 struct State {
     own: Option<Arc<RecoveryEpochRecord>>,
     later: Option<Arc<RecoveryEpochRecord>>,
+    /// The operators' latest choice of this node's ledger. It shares a file with `later`.
+    chosen: Option<Arc<RecoveryEpochRecord>>,
+}
+
+impl State {
+    /// Returns the record of this node's ledger, with its standing and the latest choice of it.
+    fn ledger(&self, config: &Config, standing: Standing) -> RecoveryEpochRecord {
+        let plan = RecoveryPlan { cluster_id: config.cluster_id.clone(), ..Default::default() };
+        let first = RecoveryEpochRecord { plan, ..Default::default() };
+        let own = self.own.as_deref().unwrap_or(&first);
+        let chosen = self.chosen.as_deref().filter(|it| it.choice > own.choice).unwrap_or(own);
+        let RecoveryEpochRecord { choice, chosen_by, overruled, .. } = chosen.clone();
+        RecoveryEpochRecord { standing, choice, chosen_by, overruled, ..own.clone() }
+    }
 }
 
 impl Epochs {
@@ -101,40 +114,40 @@ impl Epochs {
                  from its peers"
             );
         };
-        let later = match epoch::read_later(data) {
+        let stored = match epoch::read_later(data) {
             Err(damaged @ StorageError::Corrupt { .. }) => {
                 not_believed(&damaged);
                 None
             }
-            // The node decided to yield when it stored the file, so the precedence is not checked.
-            later => later?.filter(|later| is_later(later, own.as_ref(), Standing::Unrecorded)),
+            stored => stored?,
         };
-        let later = later.filter(|later| match check(later.document.clone(), config) {
+        let stored = stored.filter(|stored| match check(stored.document.clone(), config) {
             Ok(_) => true,
             Err(why) => {
                 not_believed(&why);
                 false
             }
         });
-        Ok(Self::new(config.clone(), own, later))
+        let mut state = State { own: own.map(Arc::new), ..State::default() };
+        // The node decided to yield when it stored the file, so it now defends nothing.
+        let own = state.ledger(config, Standing::default());
+        match stored.map(Arc::new) {
+            Some(stored) if stored.id == own.id => state.chosen = Some(stored),
+            stored => state.later = stored.filter(|stored| supersedes(stored, &own)),
+        }
+        Ok(Self::new(config.clone(), state))
     }
 
     /// Creates the recovery epoch state of a read-only copy, which has no peers. `number` is the
     /// recovery epoch in the copy's ledger.
     pub(in crate::raft) fn of_copy(config: &Arc<Config>, number: u64) -> Self {
         let id = EpochId { number, ..EpochId::default() };
-        let own =
-            (number > 0).then(|| RecoveryEpochRecord { id, ..RecoveryEpochRecord::default() });
-        Self::new(config.clone(), own, None)
+        let own = (number > 0).then(|| Arc::new(RecoveryEpochRecord { id, ..Default::default() }));
+        Self::new(config.clone(), State { own, ..State::default() })
     }
 
-    fn new(
-        config: Arc<Config>,
-        own: Option<RecoveryEpochRecord>,
-        later: Option<RecoveryEpochRecord>,
-    ) -> Self {
+    fn new(config: Arc<Config>, state: State) -> Self {
         let (told, to_ask) = mpsc::channel(QUEUE);
-        let state = State { own: own.map(Arc::new), later: later.map(Arc::new) };
         Self { config, state: state.into(), told, to_ask: Some(to_ask).into() }
     }
 
@@ -148,34 +161,46 @@ impl Epochs {
         self.state.read().own.clone()
     }
 
-    /// Returns the signed statement that began a recovery epoch newer than this node's epoch, if
-    /// this node has received such a statement.
+    /// Returns the record of this node's ledger, with this standing and the latest choice of it.
+    pub(super) fn ledger(&self, standing: Standing) -> RecoveryEpochRecord {
+        self.state.read().ledger(&self.config, standing)
+    }
+
+    /// Returns the signed statement of the recovery epoch that has stopped this node, if any.
     pub(in crate::raft) fn later(&self) -> Option<Arc<RecoveryEpochRecord>> {
         self.state.read().later.clone()
+    }
+
+    /// Returns whether the files `recovery.epoch` and `recovery.later` must exist.
+    pub(in crate::raft) fn stored_files(&self) -> [bool; 2] {
+        let state = self.state.read();
+        [state.own.is_some(), state.later.is_some() || state.chosen.is_some()]
     }
 
     /// Writes the statements of both epochs again, to replace a damaged file.
     pub(in crate::raft) fn store_again(&self) -> Result<(), StorageError> {
         let (state, data) = (self.state.write(), &self.config.node.data_dir);
         state.own.iter().try_for_each(|own| epoch::write(data, own))?;
-        state.later.iter().try_for_each(|later| epoch::write_later(data, later))
+        let second = state.later.as_ref().or(state.chosen.as_ref());
+        second.into_iter().try_for_each(|second| epoch::write_later(data, second))
     }
 
-    /// Returns the proof of the latest recovery epoch that this node knows of. `standing` is that of
-    /// this node's own epoch.
+    /// Returns the proof of the ledger that continues, as far as this node knows. `standing` is that
+    /// of this node's own ledger.
     pub(in crate::raft) fn proof(
         &self,
         standing: Standing,
     ) -> Result<Option<SignedDocument>, SignError> {
-        let (own, later) = (self.own(), self.later());
-        match (later, own) {
-            (Some(later), _) => Ok(Some(later.document.clone())),
-            (None, Some(own))
-                if standing > Standing::Unrecorded && own.names(self.config.node.id) =>
-            {
-                state(&self.config, &RecoveryEpochRecord { standing, ..(*own).clone() }).map(Some)
-            }
-            (None, own) => Ok(own.map(|own| own.document.clone())),
+        if let Some(later) = self.later() {
+            return Ok(Some(later.document.clone()));
+        }
+        let ledger = self.ledger(standing);
+        // Nodes of release 1.0.0 accept only a survivor's statement, and compare no bookings.
+        let may_sign =
+            ledger.names(self.config.node.id) || standing != Standing::used(ledger.id.number);
+        match standing.is_recorded && may_sign {
+            true => state(&self.config, &ledger).map(Some),
+            false => Ok(self.own().map(|own| own.document.clone())),
         }
     }
 
@@ -225,18 +250,25 @@ impl Epochs {
     /// Stores that operators have chosen this node's ledger. The next start then ignores the epoch
     /// that has stopped this node. Returns whether this node needs that start.
     pub(super) fn adopt_choice(&self, chosen: RecoveryEpochRecord) -> anyhow::Result<bool> {
-        let Some(own) = self.own() else { return Ok(false) };
-        let is_freed =
-            self.later().is_some_and(|later| !is_later(&later, Some(&chosen), Standing::Used));
-        if chosen.choice > own.choice {
-            let RecoveryEpochRecord { choice, chosen_by, mut document, standing, .. } = chosen;
-            if own.names(self.config.node.id) {
-                let own = RecoveryEpochRecord { choice, chosen_by, standing, ..(*own).clone() };
-                document = state(&self.config, &own)?;
-            }
-            self.replace_own(check(document, &self.config)?)?;
+        let mut state = self.state.write();
+        let own = state.ledger(&self.config, Standing::default());
+        let is_latest = chosen.choice > state.later.as_deref().unwrap_or(&own).choice;
+        if is_latest {
+            epoch::write_later(&self.config.node.data_dir, &chosen)?;
+            state.chosen = Some(Arc::new(chosen));
         }
-        Ok(is_freed)
+        Ok(is_latest && state.later.is_some())
+    }
+
+    /// Moves the data folder into the epoch of a recovery that has stopped this node. The node must
+    /// restart afterwards.
+    pub(super) fn enter(&self, begun: &RecoveryEpochRecord) -> anyhow::Result<()> {
+        let begun = RecoveryEpochRecord { evidence: None, ..begun.clone() };
+        let own = check(state(&self.config, &begun)?, &self.config)?;
+        let mut state = self.state.write();
+        epoch::enter(&self.config.node.data_dir, &own)?;
+        state.own = Some(Arc::new(own));
+        Ok(())
     }
 
     /// Returns whether a peer is in the same recovery epoch as this node. `its` is the peer's
@@ -250,7 +282,7 @@ impl Epochs {
         }
         let is_news = its.number >= own.number
             && its != own
-            && self.later().is_none_or(|later| later.id.number < its.number);
+            && self.later().is_none_or(|it| it.id.number < its.number || !it.standing.is_recorded);
         if is_news {
             // If the queue is full, the peer's next message triggers the request for proof again.
             let _ = self.told.try_send(node_id);
@@ -277,16 +309,20 @@ impl Epochs {
             return Ok(self.replace_own(begun)?);
         }
         let mut state = self.state.write();
-        let own = state.own.as_ref().map_or_else(EpochId::default, |own| own.id);
-        let supersedes = match state.later.as_deref() {
-            Some(later) => begun.id != own && is_later(&begun, Some(later), later.standing),
-            None => is_later(&begun, state.own.as_deref(), standing),
+        let own = state.ledger(&self.config, standing);
+        let is_news = match state.later.as_deref() {
+            Some(later) if later.id == begun.id => {
+                begun.standing.is_recorded && !later.standing.is_recorded
+            }
+            Some(later) => begun.id != own.id && supersedes(&begun, later),
+            None => supersedes(&begun, &own) && !(standing.is_independent && lacks_quorum(&begun)),
         };
-        if !supersedes {
+        if !is_news {
             return Ok(());
         }
         let (data, epoch) = (&self.config.node.data_dir, begun.id.number);
         let Some(log) = log else {
+            anyhow::ensure!(epoch > 0, "this node has already adopted a later recovery epoch");
             epoch::write(data, &begun)?;
             tracing::info!(
                 epoch,
@@ -296,7 +332,7 @@ impl Epochs {
             return Ok(());
         };
         anyhow::ensure!(
-            begun.standing > Standing::Unrecorded
+            begun.standing.is_recorded
                 || !old_epoch_continued(&begun.plan, self.config.node.id, &log),
             text!(
                 "node {} began a recovery (epoch {epoch}) that was never completed, and the cluster \
@@ -306,7 +342,7 @@ impl Epochs {
             )
         );
         epoch::write_later(data, &begun)?;
-        match epoch == own.number + 1 && begun.names(self.config.node.id) {
+        match epoch == own.id.number + 1 && begun.names(self.config.node.id) {
             true => tracing::error!(
                 epoch,
                 "other nodes began a recovery that includes this node, but this node has not \
@@ -339,37 +375,11 @@ pub(in crate::raft) fn state(
 /// If so, a majority of the surviving city is still in the old epoch, and too few nodes remain to
 /// execute the plan. This does not apply to a plan that the ledger has recorded, because that plan
 /// was already executed.
-fn old_epoch_continued(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
+pub(super) fn old_epoch_continued(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
     match plan.survivors.iter().find(|survivor| survivor.node_id == own) {
         Some(survivor) => survivor.position() != log.position(),
         None => log.committed_index > plan.last_log_index(),
     }
-}
-
-/// Returns whether the recovery epoch `begun` supersedes the epoch `than`, which has this
-/// `standing`.
-///
-/// If their numbers are equal, the operators' latest choice wins, and then the epoch that has come
-/// further. If both were recorded and have come equally far, their precedence decides.
-fn is_later(
-    begun: &RecoveryEpochRecord,
-    than: Option<&RecoveryEpochRecord>,
-    standing: Standing,
-) -> bool {
-    let Some(than) = than else { return begun.id.number > 0 };
-    let wins_tie = begun.id != than.id
-        && begun.standing > Standing::Unrecorded
-        && (begun.choice, begun.standing, precedence(begun))
-            > (than.choice, standing, precedence(than));
-    begun.id.number > than.id.number || (begun.id.number == than.id.number && wins_tie)
-}
-
-/// Orders two recorded epochs of the same number. The greater epoch continues.
-///
-/// The recovery city needs no override, so it wins. Next, a recovery that lost nothing wins. The
-/// plan's hash makes the order total, so that both sides reach the same verdict without a vote.
-fn precedence(epoch: &RecoveryEpochRecord) -> (bool, bool, [u8; 32]) {
-    (!epoch.plan.with_override, !epoch.plan.with_possible_loss, epoch.id.plan_sha256)
 }
 
 /// Validates the signed statement that began this node's recovery epoch, as found in the data
@@ -405,8 +415,8 @@ fn check_own(begun: &RecoveryEpochRecord, config: &Config) -> anyhow::Result<()>
     })
 }
 
-/// Verifies the statement that begins a recovery epoch. The signer must be a survivor in the
-/// recovery plan, and two different people must have approved the plan.
+/// Verifies the statement that begins a recovery epoch. Two different people must have approved the
+/// plan. Until the recovery is recorded, only its survivors may sign.
 fn check(
     document: SignedDocument,
     config: &Config,
@@ -423,10 +433,12 @@ fn check(
         () if begun.plan.cluster_id != config.cluster_id => {
             wrong("the proof of the recovery epoch belongs to another cluster")
         }
-        () if !begun.names(begun.said_by) => {
+        () if !begun.standing.is_recorded && !begun.names(begun.said_by) => {
             wrong("the signer is not a survivor in the recovery plan")
         }
-        () if !are_two(&begun.approved_by) || (begun.choice > 0 && !are_two(&begun.chosen_by)) => {
+        () if (begun.id.number > 0 && !are_two(&begun.approved_by))
+            || (begun.choice > 0 && !are_two(&begun.chosen_by)) =>
+        {
             wrong("the recovery plan was not approved by two people")
         }
         () => Ok(begun),
@@ -496,8 +508,11 @@ pub(super) fn accept_document(
 ) -> anyhow::Result<()> {
     let directory = consensus.directory();
     // A node that is being refilled has a past, so it must not adopt the epoch as a new node does.
-    let log = (consensus.has_log() || consensus.is_repairing()).then(|| consensus.log_end());
-    directory.epochs().take(document, log, consensus.defended_standing())?;
+    let log = (consensus.has_log() || consensus.is_repairing())
+        .then(|| consensus.end_of_intact_log().unwrap_or_else(|| consensus.log_end()));
+    // The signature is verified before the statement has any effect.
+    let other = RecoveryEpochRecord::of(document.clone()).map_err(anyhow::Error::msg)?;
+    directory.epochs().take(document, log, consensus.standing_against(&other))?;
     step_down_if_superseded(consensus);
     Ok(())
 }

@@ -3,6 +3,7 @@
 mod choice;
 pub(crate) mod epochs;
 pub(crate) mod plan;
+mod precedence;
 pub(crate) mod preflight;
 pub(super) mod split;
 mod standing;

@@ -16,7 +16,6 @@ use registry_proto::peer::{EpochProofReply, EpochProofRequest};
 use super::epochs;
 use crate::raft::consensus::Consensus;
 use crate::security::signed::SignError;
-use crate::storage::recovery::epoch::Standing;
 
 /// Interval between the calls to retired nodes while a city is out of the quorum.
 const CONTACT_INTERVAL: Duration = Duration::from_secs(1);
@@ -48,11 +47,10 @@ impl Consensus {
         let retired = self.retired_members();
         let descends = later.id.number > own_epoch
             && !later.plan.survivors.iter().any(|survivor| retired.contains(&survivor.node_id));
-        if !descends
-            && own_epoch > 0
-            && self.may_have_served_in_epoch()
-            && self.defended_standing() == Standing::Used
-        {
+        let own = self.defended_standing();
+        // A booking belongs to this ledger alone if it follows a failover that only this side had.
+        let first_own_epoch = own_epoch.min(later.id.number).max(1);
+        if !descends && own.is_recorded && own.booked_through.0 >= first_own_epoch {
             return Some(Split::RivalFailover);
         }
         let has_more = later.id.number == own_epoch + 1
@@ -98,7 +96,7 @@ impl Consensus {
         Ok(proof.map(|proof| proof.encode_to_vec()).unwrap_or_default().into())
     }
 
-    fn retired_members(&self) -> BTreeSet<u64> {
+    pub(super) fn retired_members(&self) -> BTreeSet<u64> {
         let topology = self.directory().topology();
         let mut members: BTreeSet<u64> =
             topology.iter().flat_map(|topology| topology.members.keys().copied()).collect();

@@ -41,7 +41,7 @@ use crate::raft::recovery::plan::{
     check_whole, decode_plan,
 };
 use crate::storage::LogEnd;
-use crate::storage::recovery::epoch::{EpochId, RecoveryEpochRecord};
+use crate::storage::recovery::epoch::{EpochId, RecoveryEpochRecord, Standing};
 use crate::storage::scrub::Damage;
 
 /// A node that does not respond within this time counts as down.
@@ -142,11 +142,12 @@ impl Consensus {
     /// Returns the names of responding voters that have a log, are outside the lost city and are
     /// missing from the plan.
     ///
-    /// A plan that loses nothing may omit a voter that reports itself as sick, as it may omit a
-    /// voter that is down. Its survivors have every acknowledged entry, and no quorum can form
-    /// without them. A plan with a possible loss has neither guarantee.
+    /// A plan that loses nothing may omit a voter that reports itself as sick, or that has come back
+    /// only after another survivor began the plan. Its survivors have every acknowledged entry, and
+    /// no quorum can form without them. A plan with a possible loss has neither guarantee.
     async fn left_out(&self, topology: &Topology, plan: &RecoveryPlan) -> Vec<String> {
         let voters = plan::voters(topology);
+        let is_begun = self.later().is_some_and(|begun| begun.plan == *plan);
         let is_left_out = |member: &MemberConfig| {
             let votes = voters.contains(&member.id);
             let survives = plan.survivors.iter().any(|of| of.node_id == member.id);
@@ -156,7 +157,7 @@ impl Consensus {
         let asked = members.map(async |member| match self.probe_member(&member).await? {
             ProbeResult::Hello(hello) => {
                 let is_sick = Fitness::from_alarms(&hello.alarm_codes).sickness().is_some();
-                let may_be_omitted = is_sick && !plan.with_possible_loss;
+                let may_be_omitted = (is_sick || is_begun) && !plan.with_possible_loss;
                 (hello.has_log && !may_be_omitted).then_some(member.name)
             }
             ProbeResult::OfEarlierEpoch | ProbeResult::Refused => None,
@@ -257,12 +258,7 @@ impl Consensus {
             let so_far = if approved_by.is_empty() { "nobody" } else { &approved_by[0] };
             return Err(RecoveryError::Approvals(so_far.to_owned()));
         }
-        let unsigned = RecoveryEpochRecord {
-            plan: plan.clone(),
-            approved_by: approved_by.clone(),
-            evidence: Some(self.evidence()),
-            ..RecoveryEpochRecord::default()
-        };
+        let unsigned = self.statement_for(&plan, approved_by.clone());
         let document = epochs::state(&self.inner.config, &unsigned)
             .map_err(|error| RecoveryError::NotSigned(error.to_string()))?;
         let begun = RecoveryEpochRecord::of(document).map_err(RecoveryError::NotSigned)?;
@@ -274,6 +270,53 @@ impl Consensus {
         );
         self.inner.recovering.asked.send_replace(Some(Closed::Recover(Box::new(begun))));
         Ok(())
+    }
+
+    /// Returns the content of the statement with which this node begins a plan.
+    fn statement_for(&self, plan: &RecoveryPlan, approved_by: Vec<String>) -> RecoveryEpochRecord {
+        let previous_epoch = plan.recovery_epoch.saturating_sub(1);
+        let booked_through = match self.defended_standing().booked_through {
+            (epoch, log_index) if epoch < previous_epoch => (epoch, log_index),
+            _ => (previous_epoch, plan.last_log_index()),
+        };
+        let standing = Standing { booked_through, ..Default::default() };
+        let evidence = match self.survived().filter(|_| self.replaces_own_plan(plan)) {
+            Some(replaced) => replaced.evidence.clone(),
+            None => Some(self.evidence()),
+        };
+        let plan = plan.clone();
+        RecoveryEpochRecord { plan, approved_by, evidence, standing, ..Default::default() }
+    }
+
+    /// Returns whether `plan` is a newer plan for this node's own epoch, and may replace the plan
+    /// that this node has begun. That is safe until the first plan has written to the node's log.
+    fn replaces_own_plan(&self, plan: &RecoveryPlan) -> bool {
+        self.survived().is_some_and(|begun| {
+            plan.recovery_epoch == begun.id.number
+                && plan.new_term > begun.plan.new_term
+                && self.log_end().last_term < begun.plan.new_term
+        })
+    }
+
+    /// Lets a damaged survivor enter the epoch of the recovery that it has missed, because only the
+    /// nodes of that epoch can repair it. `log` is the end of its log, unless the log is lost.
+    /// Returns whether the node must restart.
+    pub(in crate::raft) fn enter_missed_epoch(&self, log: Option<LogEnd>) -> bool {
+        let own = self.inner.config.node.id;
+        let missed = self.directory().unfinished().filter(|begun| {
+            match log {
+                Some(log) => !epochs::old_epoch_continued(&begun.plan, own, &log),
+                // Before the recovery is recorded, no other survivor may have the log with which the epoch begins.
+                None => begun.standing.is_recorded,
+            }
+        });
+        let Some(missed) = missed else { return false };
+        let entered = self.directory().epochs().enter(&missed);
+        match &entered {
+            Ok(()) => tracing::warn!(epoch = missed.id.number, "joining the recovery for a repair"),
+            Err(error) => tracing::error!(%error, "the recovery could not be joined"),
+        }
+        entered.is_ok()
     }
 
     async fn check_no_obstacles(&self) -> Result<(), RecoveryError> {
@@ -365,7 +408,7 @@ impl Consensus {
             return Err(RecoveryError::OtherCluster { plan, own });
         }
         let own_epoch = self.directory().recovery_epoch();
-        if plan.recovery_epoch != own_epoch + 1 {
+        if plan.recovery_epoch != own_epoch + 1 && !self.replaces_own_plan(plan) {
             return Err(RecoveryError::Epoch { plan: plan.recovery_epoch, own: own_epoch });
         }
         check_cities(&topology, plan)?;

@@ -67,6 +67,28 @@ pub(super) async fn from_donor(
     }
 }
 
+/// Prepares a new ledger from the node's own snapshot and its intact log.
+pub(super) async fn from_own_snapshot(
+    consensus: &Consensus,
+    own: LogStore,
+    peers_vote: Option<LeaderId>,
+) -> anyhow::Result<()> {
+    let (folders, data) =
+        (consensus.repair_folders(), consensus.inner.config.node.data_dir.clone());
+    blocking(move || {
+        let path = SnapshotStore::open(&data.join("snapshots"))?.latest_path()?;
+        let snapshot = path.map(|path| SnapshotFolder::look(&path)).transpose()?;
+        let last = snapshot.map(|it| read_mark(&it.mark)).transpose()?.and_then(|mark| mark.0);
+        ensure!(own.purged() <= last, "the log begins after the snapshot");
+        // The repair leaves the node's snapshot in place if the copy has none.
+        data_dir::remove_if_present(&folders.snapshots())?;
+        let log = append_own_entries(&own, folders.new_log(last)?)?;
+        let vote = own.voted_for().max(peers_vote).context("its log is empty")?;
+        Ok(log.finish(vote, &own.cosigned()?)?)
+    })
+    .await?
+}
+
 /// Returns whether the connection broke or the donor's data moved on. Any other error, such as a
 /// damaged file or a stalled call, is likely to recur with this donor.
 fn is_interruption(error: &anyhow::Error) -> bool {

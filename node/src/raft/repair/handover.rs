@@ -54,7 +54,8 @@ pub(super) async fn run(consensus: Consensus) {
             was_ready = false;
             continue;
         };
-        if presence == Presence::LogDeleted {
+        let intact_log = (!damage.kind.is_part_of_log()).then(|| consensus.log_end());
+        if presence == Presence::LogDeleted || consensus.enter_missed_epoch(intact_log) {
             return consensus.close_for(Closed::Repair(damage));
         }
         let delay = check(&consensus, damage.kind).await.err();

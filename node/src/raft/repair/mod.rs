@@ -31,7 +31,7 @@ use self::scrubber::Scrubber;
 use super::consensus::Consensus;
 use crate::storage::later_members::LaterMembers;
 use crate::storage::repair::RepairFolders;
-use crate::storage::{SnapshotStore, StorageError};
+use crate::storage::{LogEnd, SnapshotStore, StorageError};
 
 /// The state of this node's scrubbing and repair.
 pub(in crate::raft) struct Repair {
@@ -93,6 +93,11 @@ impl Consensus {
     /// Returns whether this node runs without its data, and is being refilled from its peers.
     pub(crate) fn is_repairing(&self) -> bool {
         self.inner.repair.lost.is_some()
+    }
+
+    /// Returns the end of the intact log that this node keeps while its ledger is being refilled.
+    pub(in crate::raft) fn end_of_intact_log(&self) -> Option<LogEnd> {
+        Some(self.inner.repair.lost.as_ref()?.intact_log.as_ref()?.last())
     }
 
     pub(crate) fn data_condition(&self) -> DataCondition {

@@ -34,6 +34,8 @@ pub(in crate::raft) struct LostData {
     pub(super) vote: Option<LeaderId>,
     /// The ids and peer addresses of the members that the configuration does not list.
     pub(super) later_members: Vec<(u64, String)>,
+    /// Whether the files that an earlier repair replaced were still there.
+    pub(super) follows_repair: bool,
 }
 
 /// Returns whether the configuration names another node, from which a repair could begin.
@@ -54,6 +56,10 @@ pub(in crate::raft) fn open_stores(
         Some(damage) => (damage.cause, !damage.kind.is_part_of_log()),
         None => match open_own(config, threads, &mut own_log) {
             Ok(stores) => return folders.clean_up().map(|()| stores),
+            #[cfg(feature = "planted")]
+            Err(error) if crate::planted::is(crate::planted::Bug::DamageEndsNode) => {
+                return Err(error);
+            }
             Err(error) => (error.damage().filter(|_| has_peers(config)).ok_or(error)?, true),
         },
     };
@@ -68,7 +74,8 @@ pub(in crate::raft) fn open_stores(
     let vote = folders.surviving_vote();
     let open = || may_keep_log.then(|| open_log(config, threads).ok()).flatten();
     let intact_log = own_log.or_else(open).filter(|log| !log.is_empty() && log.cosigned().is_ok());
-    let lost = Some(LostData { cause, intact_log, vote, later_members });
+    let follows_repair = folders.has_set_aside();
+    let lost = Some(LostData { cause, intact_log, vote, later_members, follows_repair });
     let empty = folders.begin()?;
     let snapshots = SnapshotStore::open(&empty.join("snapshots"))?;
     let log = LogStore::open(&empty.join("log"), threads)?;

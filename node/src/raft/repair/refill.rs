@@ -1,7 +1,8 @@
 //! Refills a damaged node with a peer's snapshot and log, and then restarts the node.
 //!
 //! A node whose log is intact keeps its entries and its vote. It has broken no promise, so it needs
-//! only one peer with a ledger, and neither a leader nor a quorum.
+//! only one peer with a ledger, and neither a leader nor a quorum. Without such a peer, it uses its
+//! own snapshot if that is intact.
 //!
 //! The node copies the data itself, before it takes part in Raft again. A leader therefore never
 //! sees the node's log shrink, and needs no knowledge of the repair.
@@ -19,6 +20,7 @@ use crate::raft::Closed;
 use crate::raft::consensus::Consensus;
 use crate::raft::progress::durability::Durability;
 use crate::storage::LogStore;
+use crate::storage::scrub::{Damage, FileKind};
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a repair must look impossible before the node exits. Starting peers are unusable for up
@@ -37,13 +39,31 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
             .is_ok_and(|it| it.lacks().is_none())
     };
     let mut intact_log = repair.lost.as_ref().and_then(|it| it.intact_log.clone()).filter(is_whole);
+    #[cfg(feature = "planted")]
+    intact_log.take_if(|_| crate::planted::is(crate::planted::Bug::IntactLogDiscarded));
     let (mut failures, mut hopeless_since) = (0, None);
     let mut hopeless_round = Round::default();
+    // If the previous repair used the snapshot, the damage may have come from there.
+    let mut may_use_own_snapshot = repair.lost.as_ref().is_some_and(|lost| !lost.follows_repair);
     loop {
+        if consensus.enter_missed_epoch(consensus.end_of_intact_log()) {
+            let kind = if intact_log.is_some() { FileKind::Ledger } else { FileKind::Log };
+            let cause = repair.lost.iter().map(|lost| lost.cause.clone()).collect();
+            return consensus.close_for(Closed::Repair(Damage { kind, cause }));
+        }
         // Connect anew each time, because the certificates may be renewed during a long wait.
         let mut survey = Survey::new(&consensus);
         survey.discover().await;
         let (first, second) = (survey.round().await, survey.round().await);
+        if let Some(log) = &intact_log
+            && (failures > 0 || second.ledger_donors(own, &storage_id).is_empty())
+            && std::mem::take(&mut may_use_own_snapshot)
+        {
+            match copy::from_own_snapshot(&consensus, log.clone(), second.highest_vote()).await {
+                Ok(()) => return consensus.close_for(Closed::Refilled),
+                Err(error) => tracing::warn!(%error, "this node's own snapshot cannot repair it"),
+            }
+        }
         // A damaged peer that has reached the same verdict exits. Its silence is no reason for hope.
         hopeless_round = second.with_repairing_of(&hopeless_round);
         let is_hopeless = match intact_log {

@@ -187,7 +187,7 @@ async fn scrub(
         data: consensus.inner.config.node.data_dir.clone(),
         snapshots: snapshots.clone(),
         storage_id: directory.storage_id(),
-        has_epochs: [epochs.own().is_some(), epochs.later().is_some()],
+        has_epochs: epochs.stored_files(),
         later_members: consensus.inner.repair.later_members.clone(),
     };
     let (mut pace, _cancel) = Pace::new();

@@ -78,8 +78,9 @@ pub(super) async fn of(
     };
     let directory = replica.directory();
     let mut alarms = members::of_epochs(replica);
-    // Skip a retired node, whose copy of the topology has not been updated since its retirement.
-    if let Some(topology) = directory.topology().filter(|_| !directory.is_retired()) {
+    // The topology of a retired or superseded node no longer describes the cluster.
+    let is_member = !directory.is_retired() && directory.superseded_by().is_none();
+    if let Some(topology) = directory.topology().filter(|_| is_member) {
         alarms.extend(members::of_commits(config.node.id, &topology, directory, raft));
         alarms.extend(members::of_cluster(&topology, directory, raft));
     }

@@ -1,19 +1,23 @@
 //! The recovery service, with which operators fail over from a lost city, one node at a time.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use prost::Message as _;
 use registry_core::recovery_report::REPORT_PURPOSE;
 use registry_core::sealed_override::OVERRIDE_PURPOSE;
+use registry_ledger::{Ledger, TradeNumber};
+use registry_proto::registry::event::What;
 use registry_proto::registry::recovery_service_server::RecoveryService;
 use registry_proto::registry::{
     AppliedRequest, ApplyChoiceReply, ApplyChoiceRequest, ApproveChoiceReply, ApproveChoiceRequest,
-    ApproveRecoveryReply, ApproveRecoveryRequest, InspectReply, InspectRequest,
+    ApproveRecoveryReply, ApproveRecoveryRequest, Event, InspectReply, InspectRequest,
     ListLocalEventsReply, ListLocalEventsRequest, RecoverReply, RecoverRequest, RecoveryReport,
-    SignedDocument, WipeNodeReply, WipeNodeRequest,
+    SignedDocument, TradeParty, WipeNodeReply, WipeNodeRequest,
 };
 use tonic::{Request, Response, Status};
 
+use crate::decode::fields;
 use crate::raft::{Consensus, Replica, Split, Unavailable};
 use crate::security::Caller;
 use crate::security::signed::sign;
@@ -149,6 +153,13 @@ impl RecoveryService for Recovery {
             Some((first, last)) => self.requests(first.log_index..=last.log_index).await?,
             None => Vec::new(),
         };
+        let mut first_events = BTreeMap::new();
+        for event in events.iter().filter(|_| request.with_requests) {
+            for account in self.trade_parties(event).await? {
+                first_events.entry(account).or_insert(event.event);
+            }
+        }
+        let party = |(account_id, event)| TradeParty { account_id, event };
         let epoch = consensus.epoch_id();
         Ok(Response::new(ListLocalEventsReply {
             node_name: self.0.config.node.name.clone(),
@@ -159,6 +170,7 @@ impl RecoveryService for Recovery {
             events,
             failover_id: consensus.directory().failover_id(),
             requests,
+            trade_parties: first_events.into_iter().map(party).collect(),
         }))
     }
 
@@ -198,6 +210,37 @@ impl Recovery {
             write_request_id,
         };
         Ok(applied.into_iter().map(request).collect())
+    }
+
+    /// Returns the buyers and sellers of the trades that an event accepts, amends or delivers.
+    async fn trade_parties(&self, event: &Event) -> Result<Vec<u64>, Status> {
+        let (date, first, count, numbers) = match &event.what {
+            Some(What::TradesAccepted(it)) => {
+                (&it.date, it.first_sequence, it.trade_count, &[][..])
+            }
+            Some(What::TradesSettled(it)) => (&it.date, it.first_sequence, it.trade_count, &[][..]),
+            Some(What::TradesDelivered(it)) => {
+                (&it.date, it.first_sequence, it.trade_count, &[][..])
+            }
+            Some(What::HeldTradesTried(it)) => (&it.date, 0, 0, &it.results[..]),
+            Some(What::TradeAmended(it)) => {
+                let trades = it.before.iter().chain(&it.after);
+                return Ok(trades.flat_map(|it| [it.buyer_account, it.seller_account]).collect());
+            }
+            _ => return Ok(Vec::new()),
+        };
+        // Give the turn back, because the read below waits for its own.
+        let (_, _held) = self.0.fetch_own_day(date).await?;
+        let date = fields::date(date, "date").map_err(|no| status::rejected(&no))?;
+        let numbers: Vec<_> = numbers.iter().map(|it| TradeNumber(it.trade_number)).collect();
+        let parties = move |ledger: &Ledger| {
+            let range = ledger.trades_after(date, None, first.saturating_sub(1), count as usize);
+            let named = numbers.iter().filter_map(|number| ledger.trade(date, *number));
+            let trades = range.into_iter().flatten().chain(named).map(|record| record.trade);
+            trades.flat_map(|it| [it.buyer, it.seller]).map(|it| it.0.into()).collect()
+        };
+        let read = move |history: &LiveHistory| Ok(history.stamped(parties).1);
+        LiveHistory::of(&self.0, Basis::OwnState).read(read).await
     }
 
     /// Returns this node's signed report on the recovery in which it participated, if any.

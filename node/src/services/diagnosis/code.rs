@@ -36,6 +36,8 @@ codes! {
         "create the folder that node.data_dir names, and give it and its files to the node's user";
     DataFolderDamaged "DATA_FOLDER_DAMAGED" "error"
         "do not start the node with this folder: follow `registryctl runbook node-replaced`";
+    DataRepaired "DATA_REPAIRED" "warning"
+        "examine the disk, then delete that folder: see `registryctl runbook data-damaged`";
     FilesNotChecked "FILES_NOT_CHECKED" "not_checked"
         "run `registryctl doctor` again later: see `registryctl runbook data-damaged`";
     RestoreUnfinished "RESTORE_UNFINISHED" "error"

@@ -11,6 +11,7 @@ use rustix::fs::{Access, access, statfs};
 use super::code::Code;
 use super::messages;
 use crate::services::alarms;
+use crate::storage::repair::RepairFolders;
 use crate::storage::{data_dir, storage_id};
 
 /// The types that `statfs` reports for tmpfs and ramfs.
@@ -37,6 +38,9 @@ pub(super) fn check(folder: &Path) -> Vec<HostFinding> {
         findings.push(Code::DataFolderDamaged.because(messages::check_failed(error)));
     }
     let path = folder.display();
+    if RepairFolders::of(folder).has_set_aside() {
+        findings.push(Code::DataRepaired.because(messages::data_repaired(&path)));
+    }
     match statfs(existing).ok().and_then(|found| u32::try_from(found.f_type).ok()) {
         Some(kind) if MEMORY_FILE_SYSTEMS.contains(&kind) => {
             let cause = messages::data_folder_in_memory(path);

@@ -5,6 +5,8 @@ registry_ledger::messages! {
     signing_key_unusable(path: Text) = "the node cannot load a signing key from {path}";
     key_exposed(path: Text, mode: Text) =
         "the key {path} has the mode {mode}, so other users can read or change it";
+    data_repaired(path: Text) =
+        "the node has repaired itself, and its damaged files are in {path}/damaged";
     data_folder_in_memory(path: Text) =
         "{path} is in memory, so a reboot loses acknowledged writes";
     data_folder_on_network(path: Text) =

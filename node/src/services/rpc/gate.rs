@@ -139,6 +139,8 @@ impl<S> Gate<S> {
         let own = directory.recovery_epoch();
         match callers.parse::<u64>() {
             Ok(callers) if callers == own => Ok(()),
+            // A stopped ledger's epoch may be higher than that of the ledger that continues.
+            Ok(callers) if callers < own && directory.later_epoch().is_some() => Ok(()),
             Ok(callers) if callers < own => Err(status::earlier_epoch(own)),
             Ok(_) | Err(_) => Err(status::later_epoch(own)),
         }

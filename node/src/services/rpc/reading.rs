@@ -179,6 +179,14 @@ impl Gateway {
         date: &str,
     ) -> Result<(Turn, Option<FetchedDay>), Status> {
         self.must_serve()?;
+        self.fetch_own_day(date).await
+    }
+
+    /// Like [`Self::fetch_day`], but also on a node that has stopped serving.
+    pub(in crate::services) async fn fetch_own_day(
+        &self,
+        date: &str,
+    ) -> Result<(Turn, Option<FetchedDay>), Status> {
         let turn = self.scheduler.turn(QueryKind::Scan).await;
         let Some(date) = Date::parse(date) else { return Ok((turn, None)) };
         let evicted = self.replica.ledger().read().await.ledger.evicted_day(date);

@@ -1,8 +1,8 @@
 //! Stores a data folder's recovery epoch, in the form of the signed statement that began the epoch.
 //!
 //! The statement has its own file, because it is needed before the ledger is read. A missing file
-//! means epoch 0. If other nodes recovered without this node, a second file has the statement of
-//! their later epoch.
+//! means epoch 0. A second file has the statement that has stopped this node, or the statement with
+//! which operators have chosen this node's ledger.
 //!
 //! Each file starts with the SHA-256 of its remaining bytes, which are an encoded
 //! `registry.v1.SignedDocument`. The text form of an epoch is its number and the SHA-256 of its
@@ -15,9 +15,12 @@ use std::path::Path;
 use std::str::FromStr;
 
 use prost::Message as _;
-use registry_proto::registry::{EpochStatement, Evidence, RecoveryPlan, SignedDocument};
+use registry_proto::registry::{
+    BookedThrough, EpochStatement, Evidence, RecoveryPlan, SignedDocument,
+};
 use sha2::{Digest as _, Sha256};
 
+use crate::storage::data_dir::remove_if_present;
 use crate::storage::{StorageError, io_error};
 
 pub(in crate::storage) const OWN: &str = "recovery.epoch";
@@ -60,16 +63,22 @@ impl FromStr for EpochId {
     }
 }
 
-/// How far a recovery has come. Of two recoveries with the same epoch number, the one that has come
-/// further continues.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Standing {
-    /// No ledger is known to have recorded the recovery.
-    #[default]
-    Unrecorded,
-    /// The ledger has recorded the recovery, but has no booking since then.
-    Unused,
-    Used,
+/// The facts about a ledger that decide whether it continues after a split.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Standing {
+    /// Whether the ledger has recorded the recovery that began its epoch.
+    pub(crate) is_recorded: bool,
+    /// The recovery epoch and the log index after which the ledger has no booking.
+    pub(crate) booked_through: (u64, u64),
+    /// Whether the ledger can commit without the nodes of the other ledger.
+    pub(crate) is_independent: bool,
+}
+
+impl Standing {
+    /// Returns the standing of a ledger that counts as having bookings in its own epoch.
+    pub(crate) fn used(epoch: u64) -> Self {
+        Self { is_recorded: true, booked_through: (epoch, u64::MAX), is_independent: false }
+    }
 }
 
 /// A recovery epoch, with the signed statement in which a survivor declared that the epoch began.
@@ -85,12 +94,14 @@ pub(crate) struct RecoveryEpochRecord {
     /// The id of the node that signed the recovery epoch's statement, as the statement itself
     /// claims.
     pub(crate) said_by: u64,
-    /// How far the recovery had come when the statement was signed.
+    /// The ledger's standing when the statement was signed.
     pub(crate) standing: Standing,
     /// Counts the operators' choices between the ledgers of a split, up to the last choice of this
     /// epoch's ledger.
     pub(crate) choice: u32,
     pub(crate) chosen_by: Vec<String>,
+    /// The ledger against which that choice was made.
+    pub(crate) overruled: Option<EpochId>,
     /// The signed document, with purpose "recovery-epoch" and an `EpochStatement` as content.
     pub(crate) document: SignedDocument,
 }
@@ -100,9 +111,9 @@ impl RecoveryEpochRecord {
     pub(crate) fn of(document: SignedDocument) -> Result<Self, String> {
         let statement = EpochStatement::decode(&document.content[..]).map_err(|e| e.to_string())?;
         let plan = RecoveryPlan::decode(&statement.plan[..]).map_err(|e| e.to_string())?;
-        let id = EpochId {
-            number: plan.recovery_epoch,
-            plan_sha256: Sha256::digest(&statement.plan).into(),
+        let id = match plan.recovery_epoch {
+            0 => EpochId::default(),
+            number => EpochId { number, plan_sha256: Sha256::digest(&statement.plan).into() },
         };
         let EpochStatement {
             format,
@@ -110,16 +121,16 @@ impl RecoveryEpochRecord {
             approved_by,
             recorded,
             evidence,
-            is_unused,
+            booked_through,
+            is_independent,
             choice,
             chosen_by,
+            overruled,
             ..
         } = statement;
-        let standing = match (recorded, is_unused) {
-            (false, _) => Standing::Unrecorded,
-            (true, true) => Standing::Unused,
-            (true, false) => Standing::Used,
-        };
+        let booked_through = booked_through.map(|it| (it.recovery_epoch, it.log_index));
+        let booked_through = booked_through.unwrap_or(Standing::used(id.number).booked_through);
+        let standing = Standing { is_recorded: recorded, booked_through, is_independent };
         Ok(Self {
             id,
             plan,
@@ -130,22 +141,26 @@ impl RecoveryEpochRecord {
             standing,
             choice,
             chosen_by,
+            overruled: overruled.parse().ok(),
             document,
         })
     }
 
     /// Returns the statement's content.
     pub(crate) fn statement(&self) -> EpochStatement {
+        let (recovery_epoch, log_index) = self.standing.booked_through;
         EpochStatement {
             format: self.format,
             node_id: self.said_by,
             plan: self.plan.encode_to_vec().into(),
             approved_by: self.approved_by.clone(),
-            recorded: self.standing > Standing::Unrecorded,
+            recorded: self.standing.is_recorded,
             evidence: self.evidence.clone(),
-            is_unused: self.standing == Standing::Unused,
+            booked_through: Some(BookedThrough { recovery_epoch, log_index }),
+            is_independent: self.standing.is_independent,
             choice: self.choice,
             chosen_by: self.chosen_by.clone(),
+            overruled: self.overruled.map(|id| id.to_string()).unwrap_or_default(),
         }
     }
 
@@ -159,6 +174,12 @@ impl RecoveryEpochRecord {
 /// epoch 0.
 pub(crate) fn read(folder: &Path) -> Result<Option<RecoveryEpochRecord>, StorageError> {
     read_file(folder, OWN)
+}
+
+/// Moves the data folder into a new epoch, and forgets the statement that had stopped the node.
+pub(crate) fn enter(folder: &Path, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
+    write(folder, begun)?;
+    remove_if_present(&folder.join(LATER))
 }
 
 /// Durably stores the signed statement that began this data folder's recovery epoch.

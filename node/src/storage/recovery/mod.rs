@@ -35,6 +35,8 @@ pub(crate) enum NotBegun {
     LogChanged,
     #[error("the data directory could not be copied: {0}")]
     NotCopied(StorageError),
+    #[error("this node's log is damaged, so the node joins the recovery through its repair: {0}")]
+    Damaged(StorageError),
 }
 
 /// Copies the data directory and records the new epoch. Returns the path of the copy.
@@ -44,14 +46,17 @@ pub(crate) fn begin(
     begun: &RecoveryEpochRecord,
 ) -> Result<Result<PathBuf, NotBegun>, StorageError> {
     let own = begun.plan.survivors.iter().find(|survivor| survivor.node_id == node_id);
-    let (_, found) = store::load(store::open_disk(&folder.join("log"))?)?;
+    let (_, found) = match store::open_disk(&folder.join("log")).and_then(store::load) {
+        Err(error) if error.damage().is_some() => return Ok(Err(NotBegun::Damaged(error))),
+        loaded => loaded?,
+    };
     if !own.is_some_and(|own| ends_at(&found, own)) {
         return Ok(Err(NotBegun::LogChanged));
     }
     let copy = safety_copy::create(folder, begun.id.number).map_err(NotBegun::NotCopied);
     if copy.is_ok() {
         // Once the new epoch is stored, this node refuses nodes of the previous epoch.
-        epoch::write(folder, begun)?;
+        epoch::enter(folder, begun)?;
     }
     Ok(copy)
 }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::{Access, access};
 
+use super::epoch;
 use crate::storage::data_dir::{
     RECOVERY_COPY, companion, entries, free_bytes, own_entries, remove_if_present,
 };
@@ -23,6 +24,10 @@ pub(in crate::storage) fn create(
     recovery_epoch: u64,
 ) -> Result<PathBuf, StorageError> {
     let copy = companion(data_dir, &format!("{RECOVERY_COPY}{recovery_epoch}"))?;
+    // If a plan is being replaced, only the first plan's copy is from before the epoch.
+    if epoch::read(data_dir)?.is_some_and(|own| own.id.number == recovery_epoch) {
+        return Ok(copy);
+    }
     // An interrupted attempt may have left a copy. Removing it is safe, because that attempt
     // changed nothing else.
     remove_if_present(&copy)?;
