@@ -15,8 +15,8 @@ const SEEDS: u64 = 200;
 
 #[test]
 fn the_same_seed_gives_the_same_trace() {
-    // Seed 1 has a learner, a city is lost in seed 5, and both cities fail over in seed 13.
-    for seed in ["1", "2", "3", "5", "13"] {
+    // Seed 1 has a learner, seed 4 an upgrade, seed 5 a city's loss and return, and seed 29 a split.
+    for seed in ["1", "2", "3", "4", "5", "29"] {
         // Both at once, so that neither has the machine for itself.
         let begun = [(); 2].map(|()| {
             let report = tempfile::tempdir().expect("a folder");
@@ -48,8 +48,8 @@ fn nothing_is_lost_doubled_or_wrong_under_any_fault() {
     let totals = totals.unwrap_or_else(|error| panic!("{error:#}"));
     eprintln!("{totals}");
     assert!(totals.missing().is_empty(), "never bit: {:?}: {totals}", totals.missing());
-    // These seeds have only 25 failovers, so they cannot have all 42 pairs.
-    assert!(totals.missing_pairs().len() < 28, "too few pairs: {totals}");
+    // These seeds have only 25 failovers, so they cannot have all 85 pairs.
+    assert!(totals.missing_pairs().len() < 55, "too few pairs: {totals}");
     let never_accepted = totals.never_accepted();
     assert!(never_accepted.is_empty(), "never accepted: {never_accepted:?}: {totals}");
     assert!(totals.operations > 1_000 * SEEDS, "too weak a load: {totals}");

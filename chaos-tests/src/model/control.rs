@@ -125,7 +125,9 @@ impl Model {
                 )
                 | Command::Inclusive(InclusiveCommand::GrantQuota { .. })
                 | Command::Cluster(
-                    ClusterCommand::ActivateRules { .. } | ClusterCommand::IssueOverride { .. }
+                    ClusterCommand::ActivateRules { .. }
+                        | ClusterCommand::IssueOverride { .. }
+                        | ClusterCommand::ReturnCity { .. }
                 )
         );
         if !needs_two {

@@ -7,7 +7,6 @@
 //!
 //! With `--nodes` the bugs of signing go into real nodes under the nemesis instead.
 
-use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::Mutex;
@@ -21,13 +20,15 @@ use registry_ledger::planted::{Bug, VARIABLE, plant};
 use registry_reliability::check::Finding;
 use registry_reliability::processes::{self, Settings};
 use registry_reliability::report::{self, Planted};
-use registry_reliability::simulation::{Ground, SEPARABLE, on_its_clock, run};
+use registry_reliability::simulation::{Ground, SEPARABLE, has_finale, on_its_clock, run};
 
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// Those that real nodes get too: what they sign leaves the cluster, and cannot be taken back.
 const OF_REAL_NODES: [Bug; 3] = [Bug::SignsUnseen, Bug::HistoryRewritten, Bug::SignsLess];
+/// Only a seed that ends with a failover or an upgrade can find these bugs.
+const OF_FINALES: [Bug; 3] = [Bug::SlewFollowed, Bug::UnusedLedgerWins, Bug::IntactLogDiscarded];
 /// Under the nemesis clients work at least so long.
 const REAL_NODES_WORK: Duration = Duration::from_secs(20);
 
@@ -153,8 +154,10 @@ fn under_the_nemesis(name: &str, seed: u64) -> anyhow::Result<()> {
 /// Whether it was found and what showed it; and what is not as it should be.
 fn look_for(bug: Bug, args: &Args) -> anyhow::Result<(Planted, Option<String>)> {
     let (name, began) = (bug.name().to_owned(), Instant::now());
-    let last = args.seed.saturating_add(args.seeds - 1);
-    let found = first_failure(bug, args.seed..=last)?;
+    let seeds =
+        (args.seed..=u64::MAX).filter(|seed| has_finale(*seed) || !OF_FINALES.contains(&bug));
+    let seeds: Vec<u64> = seeds.take(usize::try_from(args.seeds)?).collect();
+    let (last, found) = (seeds.last().copied().unwrap_or_default(), first_failure(bug, seeds)?);
     let seconds = began.elapsed().as_secs_f64();
     let Some((seed, shown_by)) = found else {
         let planted = Planted { name, seed: last, seconds, ..Planted::default() };
@@ -167,7 +170,7 @@ fn look_for(bug: Bug, args: &Args) -> anyhow::Result<(Planted, Option<String>)> 
 
 /// Returns the first seed that fails with the bug, and the cause. A seed that also fails without
 /// the bug's intended fault is skipped.
-fn first_failure(bug: Bug, seeds: RangeInclusive<u64>) -> anyhow::Result<Option<(u64, String)>> {
+fn first_failure(bug: Bug, seeds: Vec<u64>) -> anyhow::Result<Option<(u64, String)>> {
     for seed in seeds {
         let Some(cause) = failure(bug.name(), None, seed)? else { continue };
         let left_out = intended_fault(bug);

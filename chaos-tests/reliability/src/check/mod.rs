@@ -24,16 +24,17 @@ use replay::Replay;
 
 /// As the nodes are configured.
 const CLOCK_AHEAD_LIMIT_MS: i64 = 10_000;
+/// The nodes' step limit, and a second for the drift that they allow.
+const SLEW_LIMIT_MS: i64 = 61_000;
 /// By so much a clock that is right may differ from another one.
 const CLOCK_BEHIND_LIMIT_MS: i64 = 1_000;
 
 /// A leader whose clock runs ahead stamps nothing with it: ledger time, which never goes
 /// back, stays near the right one. Nor does it stand still, once all clocks are right.
 fn check_times(history: &History, operations: &[Operation]) -> anyhow::Result<()> {
+    let limit_ms = if history.were_clocks_slewed() { SLEW_LIMIT_MS } else { CLOCK_AHEAD_LIMIT_MS };
     let is_to_come = |it: &&Operation| match &it.answer {
-        Answered::At(stamp, _) => {
-            stamp.ledger_time_ms > history.wall_ms(it.answered_at) + CLOCK_AHEAD_LIMIT_MS
-        }
+        Answered::At(stamp, _) => stamp.ledger_time_ms > history.wall_ms(it.answered_at) + limit_ms,
         _ => false,
     };
     let early = operations.iter().find(is_to_come);

@@ -197,6 +197,7 @@ pub struct History {
     waiting: Cell<usize>,
     last_done_at: Cell<Duration>,
     clocks_right_since: Cell<Duration>,
+    were_clocks_slewed: Cell<bool>,
     tells: bool,
 }
 
@@ -219,6 +220,7 @@ impl History {
             waiting: Cell::default(),
             last_done_at: Cell::default(),
             clocks_right_since: Cell::new(Duration::MAX),
+            were_clocks_slewed: Cell::default(),
             tells,
         }
     }
@@ -246,6 +248,15 @@ impl History {
     /// From now on no node's clock is wrong.
     pub(crate) fn clocks_are_right(&self) {
         self.clocks_right_since.set(self.now());
+    }
+
+    /// Records that clocks are being slewed, which nodes follow up to their step limit.
+    pub(crate) fn clocks_are_slewed(&self) {
+        self.were_clocks_slewed.set(true);
+    }
+
+    pub(crate) fn were_clocks_slewed(&self) -> bool {
+        self.were_clocks_slewed.get()
     }
 
     /// Since when no node's clock is wrong; never, unless somebody knows.

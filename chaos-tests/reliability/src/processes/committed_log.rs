@@ -3,6 +3,7 @@
 //! The nodes of a run keep only seconds of their log. A single stream would therefore lose entries
 //! whenever its node is paused or cut off, so the copy has one stream to each node.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use registry_client::proto::{FollowLogReply, FollowLogRequest};
 use registry_ledger::Entry;
 use registry_node::commands_in;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 
 /// Time for the last entries to arrive after all faults are healed.
 pub(super) const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(60);
@@ -26,6 +27,7 @@ type EncodedEntries = Vec<Vec<u8>>;
 pub(super) struct CommittedLog {
     entries: watch::Sender<EncodedEntries>,
     streams: JoinSet<Infallible>,
+    by_machine: BTreeMap<u64, AbortHandle>,
 }
 
 impl CommittedLog {
@@ -34,12 +36,12 @@ impl CommittedLog {
     /// A node may later move to a spare machine, but two machines of each city always keep a node.
     pub(super) async fn begin(cluster: &Cluster) -> anyhow::Result<Self> {
         let entries = watch::Sender::new(EncodedEntries::new());
-        let mut streams = JoinSet::new();
+        let (mut streams, mut by_machine) = (JoinSet::new(), BTreeMap::new());
         for machine in cluster.running() {
             let channel = cluster.channel("operator-1", machine).await?;
             let mut node = BackupServiceClient::new(channel).max_decoding_message_size(usize::MAX);
             let entries = entries.clone();
-            streams.spawn(async move {
+            let stream = streams.spawn(async move {
                 loop {
                     let from_index = entries.borrow().len() as u64;
                     let request = FollowLogRequest { from_index, ..FollowLogRequest::default() };
@@ -52,8 +54,14 @@ impl CommittedLog {
                     tokio::time::sleep(REOPEN_DELAY).await;
                 }
             });
+            by_machine.insert(machine, stream);
         }
-        Ok(Self { entries, streams })
+        Ok(Self { entries, streams, by_machine })
+    }
+
+    /// Stops reading from the machines of a lost city, whose log may later split off.
+    pub(super) fn leave(&self, machines: &[u64]) {
+        machines.iter().filter_map(|it| self.by_machine.get(it)).for_each(AbortHandle::abort);
     }
 
     /// Waits for the entry at `log_index`, and returns the commands of all copied entries in order.

@@ -1,4 +1,7 @@
-//! The copy of the committed log stays complete when the archive does not.
+//! The copy of the committed log stays complete when the archive does not, and a stalled archiver is
+//! noticed.
+
+use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::day::ExchangeDay;
@@ -57,12 +60,17 @@ async fn a_paused_node_leaves_no_gap_in_the_committed_log() -> anyhow::Result<()
     cluster.restart(follower).await?;
 
     let last_index = cluster.agreed_state(PATIENCE).await?.log_index;
-    let archived = archive.end(&cluster, last_index).await?;
+    let mut archived = archive.end(last_index, PATIENCE).await?;
     let committed = log.end(last_index).await?;
     let chunks = committed.iter().filter(|entry| matches!(entry.command, Command::SubmitTrades(_)));
     assert!(chunks.count() as u64 >= CHUNKS, "the copy lacks chunks");
-    eprintln!("{} of {} commands were archived", archived.len(), committed.len());
     archive::compare(&archived, &committed)?;
-    assert!(archive::compare(&archived[1..], &committed).is_err(), "a missing command is noticed");
+    archived[0].commands.remove(0);
+    assert!(archive::compare(&archived, &committed).is_err(), "a missing command is noticed");
+
+    cluster.pause(follower)?;
+    let stalled = Archive::begin(cluster.connect_to("operator-1", &[follower])?, &folder.join("b"));
+    let ended = stalled.end(last_index, Duration::from_secs(1)).await;
+    assert!(ended.is_err_and(|error| error.to_string().contains("has stalled")));
     Ok(())
 }

@@ -7,6 +7,7 @@
 
 mod archive;
 mod bed;
+mod city_loss;
 mod committed_log;
 #[cfg(test)]
 mod committed_log_tests;
@@ -19,7 +20,6 @@ mod links;
 mod members;
 mod nemesis;
 mod nodes;
-mod split;
 #[cfg(test)]
 mod unit;
 mod upgrade;
@@ -47,10 +47,10 @@ use tokio::task::{LocalSet, spawn_local};
 use crate::check::{self, Reference};
 use crate::history::{History, Operation};
 use crate::report::{Processes, Span, Timeline};
-use crate::workload::{Load, Seat, Site, Stage, users, workers};
+use crate::workload::{Finale, Load, Seat, Site, Stage, users, workers};
 use archive::Archive;
 use bed::{Bed, Links};
-use committed_log::CommittedLog;
+use committed_log::{CATCH_UP_TIMEOUT, CommittedLog};
 use disk::{Disk, unmount_all};
 pub use kind::{Coverage, Fault, Kind};
 use nemesis::Nemesis;
@@ -263,8 +263,7 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         chunk_trades: 500,
         singles: 24,
         lasts: settings.lasts,
-        loses: None,
-        splits: false,
+        finale: settings.upgrades.is_none().then_some(Finale::Split { loses_recovery_city: false }),
         learner: None,
         has_offsets_and_locks: true,
         has_emissions_and_insurers: true,
@@ -305,7 +304,15 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         }
         history.note("everything is healed");
         whole.notify_one();
-        anyhow::Ok((began_at, log, archive))
+        // An archive cannot continue after a failover, so it ends before the city is lost.
+        let has_failover = city_loss::next_step(&stage).await.is_some();
+        let archived = archive.end(history.agreed_state().0, CATCH_UP_TIMEOUT).await?;
+        let lost_at = history.now();
+        city_loss::run(&mut bed, &stage, &log).await.context("failing over in both cities")?;
+        let (kind, ended_at, bites) = (Kind::BothFailOver, history.now(), has_failover.into());
+        let split = Fault { kind, began_at: lost_at, ended_at, bites };
+        nemesis.coverage.borrow_mut().faults.extend(has_failover.then_some(split));
+        anyhow::Ok((began_at, log, archived))
     };
     let too_long = async {
         whole.notified().await;
@@ -313,34 +320,28 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         tokio::time::sleep(timeout).await;
         timeout
     };
-    let ((began_at, log, archive), _) = tokio::select! {
+    let ((began_at, log, archived), _) = tokio::select! {
         done = async { futures::try_join!(under_faults, working) } => done?,
         timeout = too_long => bail!("{timeout:?} after the last fault, a client still waits or the nodes do not agree"),
     };
     let lasted = history.now() - began_at;
     bed.all_stand()?;
-    // Clients may have been through before the last fault was.
-    let held = bed.cluster.agreed_state(PATIENCE).await?;
-    history.agreed(held.log_index, registry_client::hex(&held.digest));
     bed.nobody_panicked()?;
-    let (agreed_index, _) = history.agreed_state();
-    let archived = archive.end(&bed.cluster, agreed_index).await?;
-    let log = log.end(agreed_index).await?;
-    history.note(&format!("{} commands are compared, and {} archived", log.len(), archived.len()));
+    let log = log.end(history.agreed_state().0).await?;
+    let (commands, parts) =
+        (archived.iter().map(|it| it.commands.len()).sum::<usize>(), archived.len());
+    history.note(&format!(
+        "{} commands are compared, and {parts} archives have {commands}",
+        log.len()
+    ));
     archive::compare(&archived, &log)?;
     drop(archived);
     eprintln!("comparing the responses with {} commands of the log", log.len());
     let reference = if load.is_upgrade { Reference::Ledger } else { Reference::ModelAndLedger };
     let compared = check::check(history, &log, reference)?;
-    let mut coverage = nemesis.coverage.into_inner();
+    let coverage = nemesis.coverage.into_inner();
     if load.is_upgrade {
         upgrade::check_result(&bed).await?;
-    } else {
-        let began_at = history.now();
-        split::run(&mut bed).await.context("failing over in both cities")?;
-        bed.nobody_panicked()?;
-        let ended_at = history.now();
-        coverage.faults.push(Fault { kind: Kind::BothFailOver, began_at, ended_at, bites: 1 });
     }
     history.note("everything is right");
     Ok(Report { lasted, compared, operations: history.operations(), coverage })
@@ -349,9 +350,10 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
 /// Returns how long the clients may take to finish after the last fault.
 ///
 /// They read the whole journal twice from every node, and the journal grows with the requests. For
-/// example, those reads take four minutes after 1.5 million requests, and ten minutes are allowed.
+/// example, those reads take four minutes after 1.5 million requests, and twelve minutes are
+/// allowed. That includes the failovers.
 fn final_reads_timeout(request_count: usize) -> Duration {
-    PATIENCE + Duration::from_secs(request_count as u64 / 3_000)
+    2 * PATIENCE + Duration::from_secs(request_count as u64 / 3_000)
 }
 
 /// Returns how much log a leader keeps for a lagging node.

@@ -1,21 +1,20 @@
 //! What the nodes' logs say at the end.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use anyhow::ensure;
 use registry_ledger::Entry;
-use registry_node::SimulatedDisk;
 
 use crate::check::Broken;
 use crate::history::History;
 
 /// What the nodes committed, by place in the log. A log may begin late: after a power cut
 /// the ledger can be ahead of it, and then it goes on from there.
-pub(super) fn log(disks: &[SimulatedDisk]) -> anyhow::Result<Vec<Entry>> {
+pub(super) fn log(logs: Vec<Vec<Entry>>) -> anyhow::Result<Vec<Entry>> {
     let mut log: BTreeMap<u64, Vec<Entry>> = BTreeMap::new();
-    for disk in disks {
+    for entries in logs {
         let mut own: BTreeMap<u64, Vec<Entry>> = BTreeMap::new();
-        for entry in disk.committed()? {
+        for entry in entries {
             own.entry(entry.log_index).or_default().push(entry);
         }
         for (log_index, entries) in own {
@@ -36,16 +35,10 @@ pub(super) fn check_fenced(history: &History, put_back: Option<&str>) -> anyhow:
     Ok(())
 }
 
-/// One of two processes that are one node ends, and so may a node whose log is damaged while a
-/// failover rewrites it. No other node ends by itself.
-pub(super) fn check_ended(
-    history: &History,
-    twins: &[&str],
-    damaged: &BTreeSet<String>,
-) -> anyhow::Result<()> {
+/// One of two processes that are one node ends. No other node ends by itself.
+pub(super) fn check_ended(history: &History, twins: &[&str]) -> anyhow::Result<()> {
     let is_right = |(node, why): &(String, String)| {
-        (why.contains("is also running as node") && twins.contains(&node.as_str()))
-            || (why.contains("is corrupt") && damaged.contains(node))
+        why.contains("is also running as node") && twins.contains(&node.as_str())
     };
     let other = history.all_ends().into_iter().find(|end| !is_right(end));
     ensure!(other.is_none(), "a node ended by itself: {other:?}");

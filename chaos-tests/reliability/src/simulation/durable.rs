@@ -11,7 +11,7 @@ use registry_node::SimulatedDisk;
 use super::plan::Node;
 use crate::check::Broken;
 use crate::history::{Answered, History, Question};
-use crate::workload::{Load, Stage};
+use crate::workload::{Load, Stage, Step};
 
 /// Looks at every answer as it is given.
 pub(super) struct Durable {
@@ -21,6 +21,8 @@ pub(super) struct Durable {
     groups: BTreeMap<String, Vec<SimulatedDisk>>,
     /// The groups after the learner has replaced a voter. Without a replacement, they are `groups`.
     later_groups: BTreeMap<String, Vec<SimulatedDisk>>,
+    /// The disks of the nodes with which the lost city returns.
+    new_city: Vec<SimulatedDisk>,
     looked_at: Cell<usize>,
 }
 
@@ -29,6 +31,7 @@ impl Durable {
         layout: Layout,
         nodes: &[Node],
         disks: &[SimulatedDisk],
+        new_city: Vec<SimulatedDisk>,
         load: &Load,
         history: Rc<History>,
         stage: Rc<Stage>,
@@ -46,12 +49,11 @@ impl Durable {
         let replaced = load.learner.as_ref().and_then(|learner| Some(learner.replaces.as_ref()?.0));
         let (groups, later_groups) =
             (groups_without(learner), groups_without(replaced.or(learner)));
-        Self { history, stage, groups, later_groups, looked_at: Cell::new(0) }
+        Self { history, stage, groups, later_groups, new_city, looked_at: Cell::new(0) }
     }
 
     /// Looks at the answers that came since it was last called.
     pub(super) fn check(&self) -> anyhow::Result<()> {
-        let lost = self.stage.lost().map(|lost| lost.city);
         self.history.since(self.looked_at.get(), |operation| {
             self.looked_at.set(self.looked_at.get() + 1);
             let Answered::At(stamp, _) = &operation.answer else { return Ok(()) };
@@ -60,11 +62,14 @@ impl Durable {
                 return Ok(());
             };
             let has_it = |disk: &&SimulatedDisk| disk.has_synced(stamp.term, stamp.log_index);
-            // One city alone is enough only once operators said so.
-            let given_up = lost.filter(|_| stamp.recovery_epoch > 0);
+            let is_majority =
+                |group: &[SimulatedDisk]| group.iter().filter(has_it).count() * 2 > group.len();
             let is_safe = |(name, group): (&String, &Vec<SimulatedDisk>)| {
-                Some(name.as_str()) == given_up
-                    || group.iter().filter(has_it).count() * 2 > group.len()
+                match name == Step::LOST_CITY && stamp.recovery_epoch > 0 {
+                    // One city alone is enough only while the response says so.
+                    true => stamp.one_city || is_majority(&self.new_city) || is_majority(group),
+                    false => is_majority(group),
+                }
             };
             // A learner's copy counts only once an operator has asked to make it a voter.
             let is_durable = self.groups.iter().all(is_safe)

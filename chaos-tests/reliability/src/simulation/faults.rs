@@ -2,6 +2,7 @@
 
 mod begin;
 mod damage;
+mod finale;
 mod links;
 pub(super) mod pairs;
 mod twin;
@@ -11,13 +12,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use registry_chaos_tests::model::Rng;
-use registry_node::{DiskCopy, SimulatedDisk};
+use registry_ledger::Entry;
+use registry_node::SimulatedDisk;
 use turmoil::Sim;
 
 use super::machine::Machine;
 use super::put_back::OlderCopy;
 use crate::history::History;
-use crate::workload::{Loss, Lost, Procedure, Stage};
+use crate::workload::{Procedure, Stage};
 use pairs::{Trigger, pair_name};
 use twin::Twin;
 
@@ -25,7 +27,6 @@ const PUT_BACK: &str = "disk put back from an older copy";
 const LARGE_LOST: &str = "large packets lost";
 const HELD_IN_TURN: &str = "links held one by one";
 const COPIED: &str = "machine copied while it runs";
-const BOTH_FAIL_OVER: &str = "both cities fail over";
 const WITH_LEARNER: &str = "fault in a cluster with a learner";
 const WHILE_SEATING: &str = "fault while a learner replaces a voter";
 
@@ -62,8 +63,8 @@ pub(super) const FAULTS: [&str; 32] = [
     damage::SEVERAL,
     PUT_BACK,
     COPIED,
-    "city lost for good",
-    BOTH_FAIL_OVER,
+    finale::CITY_LOST,
+    finale::BOTH_FAIL_OVER,
     WITH_LEARNER,
     WHILE_SEATING,
 ];
@@ -92,6 +93,10 @@ enum Fault {
     SlowDisk(usize),
     /// Clocks are wrong, by as much.
     Clocks(Vec<usize>),
+    /// These clocks move by this many ms at every tick.
+    Slew(Vec<usize>, i64),
+    /// These nodes' ledgers are damaged. A node that has not noticed it by the end is restarted.
+    Ledgers(Vec<usize>),
 }
 
 /// Brings faults about, and ends them.
@@ -110,7 +115,7 @@ pub(super) struct Nemesis {
     faults: BTreeMap<&'static str, u64>,
     /// The faults that struck during a procedure.
     pairs: BTreeMap<String, u64>,
-    procedure: Option<(Procedure, &'static str)>,
+    procedure: Option<Procedure>,
     trigger: Trigger,
     /// Disks that will fail, and how.
     failing: BTreeMap<usize, &'static str>,
@@ -126,18 +131,23 @@ pub(super) struct Nemesis {
     /// Large packets that a node could not send so far, and when the last one was added.
     lost_packets: usize,
     lost_at: Option<Duration>,
-    /// As far as it was brought about.
-    lost: Option<Lost>,
+    /// The machines with which the lost city returns, until they start.
+    spares: Vec<Machine>,
+    /// The lost city's old machines, once they are switched off for its return.
+    switched_off: Vec<usize>,
+    /// How often each node's ledger was damaged. A snapshot may replace that ledger unnoticed.
+    damaged_ledgers: BTreeMap<usize, u64>,
     /// Who is down before a city is lost.
     lags: Option<usize>,
     /// The logs of the lost city's nodes, as they were before that city failed over too.
-    before_split: Vec<(usize, DiskCopy)>,
+    before_split: BTreeMap<usize, Vec<Entry>>,
 }
 
 impl Nemesis {
     pub(super) fn new(
         rng: Rng,
         machines: Vec<Machine>,
+        spares: Vec<Machine>,
         disks: Vec<SimulatedDisk>,
         history: Rc<History>,
         stage: Rc<Stage>,
@@ -165,9 +175,11 @@ impl Nemesis {
             twin: None,
             lost_packets: 0,
             lost_at: None,
-            lost: None,
+            spares,
+            switched_off: Vec::new(),
+            damaged_ledgers: BTreeMap::new(),
             lags: None,
-            before_split: Vec::new(),
+            before_split: BTreeMap::new(),
         }
     }
 
@@ -179,12 +191,12 @@ impl Nemesis {
         self.pairs.clone()
     }
 
-    /// Returns every node's log, after discarding the entries of a split ledger that has stopped.
-    pub(super) fn disks_without_split(&mut self) -> &[SimulatedDisk] {
-        for (node, copy) in std::mem::take(&mut self.before_split) {
-            self.disks[node].put_back(copy);
-        }
-        &self.disks
+    /// Returns every node's committed commands, except those of a split ledger that has stopped.
+    pub(super) fn logs(&self) -> anyhow::Result<Vec<Vec<Entry>>> {
+        let log = |(node, disk): (usize, &SimulatedDisk)| {
+            self.before_split.get(&node).map_or_else(|| disk.committed(), |log| Ok(log.clone()))
+        };
+        self.disks.iter().enumerate().map(log).collect()
     }
 
     /// The node whose disks were put back from an older copy.
@@ -219,7 +231,7 @@ impl Nemesis {
         self.let_small_pass(sim, now);
         if now >= until {
             self.heal(sim, now);
-            self.lose_city(sim);
+            self.take_step(sim);
             self.pair(sim, now);
             return Ok(());
         }
@@ -319,45 +331,6 @@ impl Nemesis {
         self.left_out.as_deref() != Some(kind)
     }
 
-    /// After all else a city is lost for good; once the others went on without it, its
-    /// nodes turn up again.
-    fn lose_city(&mut self, sim: &mut Sim<'_>) {
-        let lost = self.stage.lost();
-        let Some(Lost { city, phase }) = lost.filter(|_| lost != self.lost) else { return };
-        self.lost = lost;
-        let (nodes, others) = self.city(city);
-        match phase {
-            Loss::OneLags => {
-                let chosen = usize::try_from(self.rng.below(others.len() as u64));
-                let node = others[chosen.unwrap_or_default()];
-                self.crash(sim, node, "killed before a city is lost");
-                self.lags = Some(node);
-            }
-            Loss::Gone => {
-                for node in nodes {
-                    self.crash(sim, node, "lost with its city");
-                }
-                if let Some(node) = self.lags.take() {
-                    self.start(sim, node);
-                }
-                self.count("city lost for good");
-            }
-            Loss::TurnsUp => nodes.into_iter().for_each(|node| self.start(sim, node)),
-            Loss::TurnsUpCutOff => {
-                self.connect_city(sim, city, false);
-                if self.before_split.is_empty() {
-                    self.count(BOTH_FAIL_OVER);
-                    self.before_split =
-                        nodes.iter().map(|it| (*it, self.disks[*it].copied())).collect();
-                } else {
-                    nodes.iter().for_each(|node| self.crash(sim, *node, "killed after the split"));
-                }
-                nodes.into_iter().for_each(|node| self.start(sim, node));
-            }
-            Loss::Reconnects => self.connect_city(sim, city, true),
-        }
-    }
-
     fn name(&self, nodes: &[usize]) -> String {
         let names = nodes.iter().map(|node| self.machines[*node].name.as_str());
         names.collect::<Vec<_>>().join(",")
@@ -365,7 +338,7 @@ impl Nemesis {
 
     fn count(&mut self, kind: &'static str) {
         *self.faults.entry(kind).or_default() += 1;
-        if let Some((procedure, _)) = self.procedure {
+        if let Some(procedure) = self.procedure {
             *self.pairs.entry(pair_name(procedure, kind)).or_default() += 1;
         }
     }
@@ -436,7 +409,8 @@ impl Nemesis {
 
     /// A city's nodes, and all others.
     fn city(&self, city: &str) -> (Vec<usize>, Vec<usize>) {
-        (0..self.machines.len()).partition(|node| self.city_of(*node) == city)
+        let machines = (0..self.machines.len()).filter(|it| !self.switched_off.contains(it));
+        machines.partition(|node| self.city_of(*node) == city)
     }
 
     fn others(&self, node: usize) -> Vec<usize> {
@@ -457,7 +431,8 @@ impl Nemesis {
             }
             Fault::Narrow(node) => format!("{LARGE_LOST} around {}", self.name(&[*node])),
             Fault::SlowDisk(node) => format!("slow disk of {}", self.name(&[*node])),
-            Fault::Clocks(nodes) => {
+            Fault::Ledgers(nodes) => format!("damaged ledger of {}", self.name(nodes)),
+            Fault::Clocks(nodes) | Fault::Slew(nodes, _) => {
                 let by_ms = nodes.first().map_or(0, |node| self.machines[*node].clock.get());
                 format!("{} is {by_ms} ms ahead", self.name(nodes))
             }
@@ -478,7 +453,8 @@ impl Nemesis {
                 }
             }
             Fault::SlowDisk(node) => self.disks[node].fault(None),
-            Fault::Clocks(nodes) => {
+            Fault::Ledgers(nodes) => self.reveal_ledger_damage(sim, &nodes),
+            Fault::Clocks(nodes) | Fault::Slew(nodes, _) => {
                 nodes.iter().for_each(|node| self.machines[*node].clock.set(0));
                 if self.healed {
                     self.history.clocks_are_right();

@@ -1,8 +1,9 @@
 //! A machine of the simulated network, and the node that stands there.
 
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use registry_node::{SimulatedDisk, SimulatedDisks as _};
+use registry_node::{SimulatedDisk, SimulatedDisks as _, TrustedClock};
 use turmoil::Sim;
 
 use super::plan::Node;
@@ -16,6 +17,11 @@ pub(super) struct Machine {
     pub(super) name: String,
     pub(super) node: Node,
     pub(super) clock: Clock,
+    /// The trusted clock of the node's process. A new process has an unconfirmed clock, as after a
+    /// boot, but a recovery or a repair restarts the node within its process.
+    trusted_clock: Rc<RefCell<Rc<TrustedClock>>>,
+    /// The newest rules that the installed release knows.
+    pub(super) rules_known: Rc<Cell<u32>>,
     pub(super) world: Rc<World>,
     pub(super) history: Rc<History>,
 }
@@ -26,6 +32,8 @@ impl Machine {
             name: node.config.node.name.clone(),
             node: node.clone(),
             clock: Clock::default(),
+            trusted_clock: Rc::default(),
+            rules_known: Rc::new(node.config.rules_known.into()),
             world: world.clone(),
             history: history.clone(),
         }
@@ -44,9 +52,13 @@ impl Machine {
     /// One process of the node, from its start to its end.
     async fn run(self) -> turmoil::Result {
         let disk = self.disk();
-        let Self { name, node, clock, world, history } = self;
-        world.goes_by(clock);
-        let Node { config, address, .. } = node;
+        let Self { name, node, clock, trusted_clock, rules_known, world, history } = self;
+        let Node { mut config, address, .. } = node;
+        config.rules_known = rules_known.get();
+        if !world.waiting().contains(&address) {
+            trusted_clock.take();
+        }
+        world.goes_by(clock, trusted_clock.borrow().clone());
         history.started(&name);
         let runs = async {
             world.before_run(address)?;

@@ -30,9 +30,9 @@ use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::model::Rng;
 use serde::{Deserialize, Serialize};
 
-use crate::check;
+use crate::check::{self, Reference};
 use crate::history::History;
-use crate::workload::{Load, Seat, Site, Stage, accepted_commands, workers};
+use crate::workload::{Finale, Load, Seat, Site, Stage, accepted_commands, workers};
 use durable::Durable;
 pub use faults::SEPARABLE;
 use faults::{FAULTS, Nemesis};
@@ -97,6 +97,12 @@ fn layout_of(seed: u64) -> Layout {
     }
 }
 
+/// Returns whether a seed ends with a failover or an upgrade.
+#[must_use]
+pub fn has_finale(seed: u64) -> bool {
+    seed % 8 == 5 || seed % 16 == 4
+}
+
 /// Two groups of clients take turns, because every client makes a simulation slower. The parity of
 /// the seed's bits gives both groups every layout.
 fn has_emissions(seed: u64) -> bool {
@@ -143,6 +149,17 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
     let mut nodes = ground.nodes(layout, &tuning)?;
     let founders = nodes.len();
     let learner = (seed % 8 == 1).then(|| ground.add_learner(&mut nodes, &mut rng)).transpose()?;
+    let (new_nodes, new_city) =
+        if seed % 16 == 5 { ground.new_city(&nodes)? } else { Default::default() };
+    let finale = has_finale(seed).then_some(match seed % 16 {
+        5 => Finale::Return(new_city),
+        13 => Finale::Split { loses_recovery_city: seed % 32 == 29 },
+        _ => Finale::Upgrade,
+    });
+    let is_upgrade = matches!(finale, Some(Finale::Upgrade));
+    for node in nodes.iter_mut().filter(|_| is_upgrade) {
+        node.config.rules_known -= 1;
+    }
     // The simulation tells its time only to who is in it.
     let between_steps = Rc::new(Cell::new(Duration::ZERO));
     let elapsed = between_steps.clone();
@@ -158,12 +175,11 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         chunk_trades: 1 + rng.below(800),
         singles: 4,
         lasts: Duration::from_millis(shortest + rng.below(longest - shortest)),
-        loses: (seed % 8 == 5).then_some("shanghai"),
-        splits: seed % 16 == 13,
+        finale,
         learner,
         has_offsets_and_locks: !has_emissions(seed),
         has_emissions_and_insurers: has_emissions(seed),
-        is_upgrade: false,
+        is_upgrade,
     };
     let mut sim = turmoil::Builder::new()
         .rng_seed(rng.bits())
@@ -183,10 +199,13 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
 
     let chance = Rng::new(rng.bits());
     let disks: Vec<_> = machines.iter().map(Machine::disk).collect();
-    let durable = Durable::new(layout, &nodes, &disks, &load, history.clone(), stage.clone());
+    let spares: Vec<_> = new_nodes.iter().map(|it| Machine::new(it, &world, &history)).collect();
+    let new_disks = spares.iter().map(Machine::disk).collect();
+    let durable =
+        Durable::new(layout, &nodes, &disks, new_disks, &load, history.clone(), stage.clone());
     let left_out = ground.left_out.clone();
     let mut nemesis =
-        Nemesis::new(chance, machines, disks, history.clone(), stage.clone(), left_out);
+        Nemesis::new(chance, machines, spares, disks, history.clone(), stage.clone(), left_out);
     let outcome = loop {
         between_steps.set(sim.elapsed());
         let acted = nemesis.act(&mut sim);
@@ -204,14 +223,15 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
     drop(sim);
     let exported = ground.exports_to.as_ref().map(|to| history.export(to, &format!("seed-{seed}")));
     let checked = outcome.and_then(|()| {
-        committed::check_ended(&history, &nemesis.twins(), &stage.given_up.borrow())?;
+        committed::check_ended(&history, &nemesis.twins())?;
         nemesis.check_refills()?;
         committed::check_fenced(&history, nemesis.put_back())?;
-        let log = committed::log(nemesis.disks_without_split())?;
+        let log = committed::log(nemesis.logs()?)?;
         // What is wrong with the nodes is not to be wrong with what they are compared with.
         #[cfg(feature = "planted")]
         registry_ledger::planted::plant(None);
-        check::check(&history, &log, check::Reference::ModelAndLedger)
+        let reference = if is_upgrade { Reference::Ledger } else { Reference::ModelAndLedger };
+        check::check(&history, &log, reference)
     });
     let named = |counts: BTreeMap<&str, u64>| {
         counts.into_iter().map(|(name, count)| (name.to_owned(), count)).collect()

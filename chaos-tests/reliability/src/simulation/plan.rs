@@ -19,8 +19,8 @@ const CLIENT_PORT: u16 = 7_100;
 pub(super) const PEER_PORT: u16 = 7_200;
 /// The guard allows 30 days, because a simulation may leave all nodes down for 29 days.
 const DOWNTIME_LIMIT_MS: u64 = 30 * 24 * 3_600_000;
-/// The id and the name of the node that some seeds add to shanghai.
-const LEARNER: (u64, &str) = (14, "sh-4");
+/// The ids and the names of the nodes that some seeds add to shanghai.
+const NEW_NODES: [(u64, &str); 3] = [(14, "sh-4"), (15, "sh-5"), (16, "sh-6")];
 /// How folders begin; then comes the process.
 const FOLDER: &str = "registry-simulation-";
 
@@ -99,7 +99,7 @@ impl Ground {
         let dual = deployed_configs(&repository_root(), Layout::DualCity)?;
         let witnessed = deployed_configs(&repository_root(), Layout::Witnessed)?;
         let named = dual.iter().chain(&witnessed).map(|it| (it.node.id, it.node.name.clone()));
-        certified.nodes = named.chain([(LEARNER.0, LEARNER.1.to_owned())]).collect();
+        certified.nodes = named.chain(NEW_NODES.map(|(id, name)| (id, name.to_owned()))).collect();
         certified.nodes.sort();
         certified.nodes.dedup();
         certified.users.extend(workload::users());
@@ -165,10 +165,26 @@ impl Ground {
         nodes: &mut Vec<Node>,
         rng: &mut Rng,
     ) -> anyhow::Result<Learner> {
-        let (node_id, name) = (LEARNER.0, LEARNER.1.to_owned());
         let voters: Vec<&Node> =
             nodes.iter().filter(|it| it.config.node.city == "shanghai").collect();
-        let mut config = rng.pick(&voters).context("a node in shanghai")?.source.clone();
+        let (node, learner) = self.new_node(rng.pick(&voters).context("a node")?, NEW_NODES[0])?;
+        nodes.push(node);
+        Ok(Learner { replaces: learner.replaces.filter(|_| rng.chance(75)), ..learner })
+    }
+
+    /// Returns three empty nodes with which shanghai can return after its loss.
+    pub(super) fn new_city(&self, nodes: &[Node]) -> anyhow::Result<(Vec<Node>, Vec<Learner>)> {
+        let old = nodes.iter().filter(|it| it.config.node.city == "shanghai");
+        old.zip(NEW_NODES).map(|(old, new)| self.new_node(old, new)).collect()
+    }
+
+    /// Returns an empty node that can take the place of `old`.
+    fn new_node(
+        &self,
+        old: &Node,
+        (node_id, name): (u64, &str),
+    ) -> anyhow::Result<(Node, Learner)> {
+        let (mut config, name) = (old.source.clone(), name.to_owned());
         let old = (config.node.id, std::mem::replace(&mut config.node.name, name.clone()));
         let [client_address, peer_address] =
             [CLIENT_PORT, PEER_PORT].map(|port| SocketAddr::new(address_of(node_id), port));
@@ -183,9 +199,8 @@ impl Ground {
         let seat =
             Seat { name: name.clone(), city: city.clone(), endpoint: client_address.to_string() };
         config.members.push(Member { id: node_id, name, city, peer_address, client_address });
-        nodes.push(self.node(config)?);
-        let replaces = rng.chance(75).then_some(old);
-        Ok(Learner { node_id, seat, peer_address: peer_address.to_string(), replaces })
+        let (peer_address, replaces) = (peer_address.to_string(), Some(old));
+        Ok((self.node(config)?, Learner { node_id, seat, peer_address, replaces }))
     }
 
     /// Writes a node's configuration file, and creates its empty data folder.

@@ -22,7 +22,6 @@ pub(super) struct World {
     history: Rc<History>,
     disks: RefCell<BTreeMap<PathBuf, SimulatedDisk>>,
     clocks: RefCell<HashMap<runtime::Id, Clock>>,
-    /// Each process starts with an unconfirmed clock, as after a boot.
     trusted_clocks: RefCell<HashMap<runtime::Id, Rc<TrustedClock>>>,
     /// Of nodes that ended to begin anew.
     between_runs: RefCell<BTreeMap<IpAddr, BetweenRuns>>,
@@ -37,10 +36,10 @@ impl World {
         Self { history, disks, clocks, trusted_clocks, between_runs }
     }
 
-    /// Whoever runs in this runtime, as a node does from its start to its end, goes by
-    /// this clock.
-    pub(super) fn goes_by(&self, clock: Clock) {
+    /// Gives the node that runs in this runtime its machine's clock and its process's trusted clock.
+    pub(super) fn goes_by(&self, clock: Clock, trusted: Rc<TrustedClock>) {
         self.clocks.borrow_mut().insert(Handle::current().id(), clock);
+        self.trusted_clocks.borrow_mut().insert(Handle::current().id(), trusted);
     }
 
     /// A node ended, and wants this done before it starts again.

@@ -14,8 +14,8 @@ use tokio::time::sleep;
 
 use super::officers::{YEAR, generous_limits};
 use super::{
-    Desk, HOLDER, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, days, insurers, learner, locks,
-    lost_city, offsets, proofs, reads,
+    Desk, Finale, HOLDER, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, days, insurers, learner,
+    locks, offsets, proofs, reads,
 };
 use crate::check::Broken;
 
@@ -39,7 +39,7 @@ pub(super) async fn run(
         let cluster = desk.cluster(&format!("registry-officer-{number}"))?;
         anyhow::Ok(RegistryClient::new(cluster.connector()?).with_timeout(patience))
     };
-    let may_recover = load.loses.map_or("", |_| "wuhan");
+    let may_recover = load.finale.as_ref().map_or("", Finale::recovery_city);
     // It is not retried: the one attempt has all the time.
     let mut founding = desk.cluster("operator-1")?;
     (founding.attempt_timeout, founding.call_timeout) = (patience, patience);
@@ -69,20 +69,17 @@ pub(super) async fn run(
         sleep(INTERVAL).await;
     }
     all_agree(&desk, &operator).await?;
-    let is_whole = || desk.history.why_ended().is_empty() && desk.history.fenced().is_empty();
+    let is_whole = desk.history.why_ended().is_empty() && desk.history.fenced().is_empty();
     // The policy does not name the nodes that joined later, as real nodes always do.
     let has_first_nodes = desk.site.dialler.is_some() && load.learner.is_none();
-    proofs::in_the_end(&desk, &operator, is_whole() && has_first_nodes).await?;
+    proofs::in_the_end(&desk, &operator, is_whole && has_first_nodes).await?;
     all_agree(&desk, &operator).await?;
     // Two intact nodes of a city hold everything; where one is fenced, it may take the third.
-    let is_whole = is_whole();
-    if let Some(city) = load.loses.filter(|_| is_whole) {
-        lost_city::run(&desk, city, load.splits).await?;
-        let mut others = desk;
-        let given_up = others.stage.given_up.borrow().clone();
-        others.site.nodes.retain(|node| node.city != city && !given_up.contains(&node.name));
-        all_agree(&others, &operator).await?;
+    if let Some(finale) = load.finale.filter(|_| desk.running(|_| true).len() == 6) {
+        let after = Box::pin(finale.run(&desk)).await?;
+        all_agree(&after, &OperatorClient::new(after.cluster("operator-1")?.connector()?)).await?;
     }
+    desk.stage.is_over.set(true);
     Ok(())
 }
 
@@ -94,15 +91,8 @@ async fn all_agree(desk: &Desk, operator: &OperatorClient) -> anyhow::Result<()>
     while !agree(desk, operator).await? {
         sleep(INTERVAL).await;
     }
-    reads::answered_by_each(desk, &running(desk)).await
-}
-
-/// Where nodes answer that did not end by themselves, and take part.
-fn running(desk: &Desk) -> Vec<&str> {
-    let (ended, fenced) = (desk.history.why_ended(), desk.history.fenced());
-    let takes_part = |name: &str| !ended.contains_key(name) && !fenced.contains(name);
-    let running = desk.site.nodes.iter().filter(|node| takes_part(&node.name));
-    running.map(|node| node.endpoint.as_str()).collect()
+    let running = desk.running(|_| true);
+    reads::answered_by_each(desk, &running.iter().map(String::as_str).collect::<Vec<_>>()).await
 }
 
 /// Every trader owes tonnes of a year.
@@ -135,7 +125,7 @@ async fn emissions(desk: &Desk, officers: &TwoOfficers) -> anyhow::Result<()> {
 
 /// Whether every node that runs holds the same at one place of the log.
 async fn agree(desk: &Desk, operator: &OperatorClient) -> anyhow::Result<bool> {
-    let endpoints = running(desk);
+    let endpoints = desk.running(|_| true);
     let statuses = async |at_log_index| -> Vec<GetStatusReply> {
         let asked = endpoints.iter().map(|at| operator.status(at, at_log_index));
         futures::future::join_all(asked).await.into_iter().flatten().collect()

@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 pub(crate) struct Operators {
     pub(crate) first: OperatorClient,
     second: OperatorClient,
-    deciders: TwoOfficers,
+    pub(crate) deciders: TwoOfficers,
 }
 
 impl Operators {
@@ -41,20 +41,18 @@ impl Operators {
         Ok(SealedOverride { secret, statements })
     }
 
-    /// Fails over as `registryctl failover recover` does, once all survivors respond. With an
-    /// override, the operators also accept a loss. It can be repeated after a failure.
+    /// Fails over as `registryctl failover recover` does. A new recovery begins only once `awaited`
+    /// survivors respond. It can be repeated after a failure.
     pub(crate) async fn fail_over(
         &self,
         lost_city: &str,
-        survivor_count: usize,
+        awaited: usize,
         sealed: Option<&SealedOverride>,
     ) -> anyhow::Result<()> {
-        let survey = self.first.survey(lost_city).await?;
-        ensure!(survey.survivors.len() >= survivor_count, "a survivor does not respond yet");
-        let plan = match survey.unfinished()? {
-            Some(unfinished) => unfinished,
-            None => survey.plan(lost_city, sealed.is_some(), sealed.is_some())?,
-        };
+        let mut survey = self.first.survey(lost_city).await?;
+        let is_begun = survey.survivors.iter().any(|(_, reply)| reply.recovery_epoch > 0);
+        ensure!(is_begun || survey.survivors.len() >= awaited, "a survivor does not respond yet");
+        let plan = survey.next_plan(lost_city, sealed.is_some(), false)?.plan;
         let endpoints = survey.waiting(&plan).filter_map(|of| survey.endpoint_of(of.node_id));
         let waiting: Vec<&str> = endpoints.collect();
         for operator in [&self.first, &self.second] {
@@ -68,30 +66,20 @@ impl Operators {
         Ok(())
     }
 
-    /// Returns whether all of these nodes serve in the epoch that the first failover began.
-    pub(crate) async fn have_failed_over(&self, endpoints: &[String]) -> bool {
-        self.all_report(endpoints, |status| status.recovery_epoch == 1).await
-    }
-
-    /// Returns whether all of these nodes have stopped for another city's failover.
-    pub(crate) async fn are_superseded(&self, endpoints: &[String]) -> bool {
-        self.all_report(endpoints, |status| status.superseded_by_epoch == 1).await
-    }
-
-    async fn all_report(
-        &self,
-        endpoints: &[String],
-        holds: impl Fn(&registry_client::proto::GetStatusReply) -> bool,
-    ) -> bool {
+    /// Returns the endpoints of the failover's survivors, once each of them has recorded it.
+    pub(crate) async fn voters_after_failover(&self, endpoints: &[String]) -> Option<Vec<String>> {
+        let (mut recorded, mut voter_count) = (Vec::new(), None);
         for endpoint in endpoints {
-            if !self.first.status(endpoint, 0).await.is_ok_and(|status| holds(&status)) {
-                return false;
+            let topology = self.first.status(endpoint, 0).await.ok().and_then(|it| it.topology);
+            if let Some(topology) = topology.filter(|it| it.recovery_epoch == 1) {
+                voter_count = topology.in_force.first().map(|set| set.node_ids.len());
+                recorded.push(endpoint.clone());
             }
         }
-        true
+        (Some(recorded.len()) == voter_count).then_some(recorded)
     }
 
-    /// Returns whether a write is acknowledged. The write changes no state.
+    /// Returns whether a write is acknowledged. The write counts as a booking, but moves no asset.
     pub(crate) async fn can_write(&self) -> bool {
         self.first.prefer_city(Default::default()).await.is_ok()
     }

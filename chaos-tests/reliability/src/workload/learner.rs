@@ -22,22 +22,28 @@ pub struct Learner {
     pub replaces: Option<(u64, String)>,
 }
 
-/// Admits the learner, and seats it if it replaces a voter. Afterwards the desk's site lists the
-/// nodes that must agree in the end.
-pub(super) async fn run(desk: &mut Desk, operator: &OperatorClient, learner: &Learner) {
-    let Learner { node_id, seat, peer_address, replaces } = learner.clone();
-    sleep(Duration::from_millis(desk.rng.below(LONGEST_DELAY_MS))).await;
+/// Repeats the admission of a node until it succeeds.
+pub(super) async fn admit(operator: &OperatorClient, learner: &Learner) {
+    let Learner { node_id, seat, peer_address, .. } = learner.clone();
     let request = AdmitNodeRequest {
         node_id,
-        node_name: seat.name.clone(),
-        city: seat.city.clone(),
+        node_name: seat.name,
+        city: seat.city,
         peer_address,
-        client_address: seat.endpoint.clone(),
+        client_address: seat.endpoint,
         ..Default::default()
     };
     while operator.admit_node(request.clone()).await.is_err() {
         sleep(INTERVAL).await;
     }
+}
+
+/// Admits the learner, and seats it if it replaces a voter. Afterwards the desk's site lists the
+/// nodes that must agree in the end.
+pub(super) async fn run(desk: &mut Desk, operator: &OperatorClient, learner: &Learner) {
+    let Learner { node_id, seat, replaces, .. } = learner.clone();
+    sleep(Duration::from_millis(desk.rng.below(LONGEST_DELAY_MS))).await;
+    admit(operator, learner).await;
     desk.history.note(&format!("{} is a learner", seat.name));
     desk.site.nodes.push(seat);
     let Some((replaces_node_id, old_name)) = replaces else { return };

@@ -1,156 +1,142 @@
-//! A city is lost for good while money is credited: two operators let the other one go on,
-//! where one node lacks the latest entries, and whoever waits for an answer gets it. Nobody
-//! listens to what turns up again.
+//! A city is lost while money is credited and a bank searches for pledges. One survivor lacks the
+//! latest entries. Two operators fail over, and every waiting client gets its response.
 
 use std::cell::Cell;
+use std::time::Duration;
 
 use anyhow::ensure;
-use registry_client::OperatorClient;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{CityReturn, GetStatusReply};
 use registry_client::recovery::SealedOverride;
 use tokio::time::sleep;
 
 use super::credits::Cashiers;
 use super::failover::Operators;
-use super::{Desk, INTERVAL, Loss, Lost, Procedure, TRADERS, pledges, searches};
+use super::finale::{await_all, with_credits};
+use super::{Desk, INTERVAL, Learner, Procedure, Step, TRADERS, learner, pledges, searches};
 
-/// Numbers of credits that nobody used before a city was lost.
-pub(crate) const FIRST_CREDIT: u64 = 1_000_000;
 /// The firm that pledges just before the loss, and that a bank searches throughout the failover.
 const BORROWER: u64 = TRADERS + 1;
+/// The delay before the operators repeat their command.
+const RETRY_DELAY: Duration = Duration::from_millis(50);
+const LOST: &str = Step::LOST_CITY;
+const SURVIVING: &str = Step::SURVIVING_CITY;
 
-/// Loses the city. If the ledger `splits`, that city then fails over too.
-pub(super) async fn run(desk: &Desk, city: &'static str, splits: bool) -> anyhow::Result<()> {
-    let (lost, others) = (endpoints(desk, |of| of == city), endpoints(desk, |of| of != city));
-    let everywhere = [&lost[..], &others[..]].concat();
-    let operators = operators(desk, &everywhere)?;
-    let mut sealed = None;
-    while splits && sealed.is_none() {
-        sealed = operators.seal_override(city, &everywhere).await.ok();
+/// Loses the city, and brings it back with new nodes. `after` has the nodes of the final cluster.
+pub(super) async fn lose_and_return(
+    desk: &Desk,
+    after: &Desk,
+    nodes: &[Learner],
+) -> anyhow::Result<()> {
+    lose(desk, None).await?;
+    desk.take(Step::TurnsUp).await;
+    await_superseded(desk).await?;
+    desk.take(Step::NewNodes).await;
+    let operators = operators(after, |_| true)?;
+    let is_back = |status: &GetStatusReply| {
+        let topology = status.topology.as_ref();
+        topology.is_some_and(|it| it.recovery_epoch == 1 && it.one_city.is_none())
+    };
+    let returned = async {
+        for node in nodes {
+            learner::admit(&operators.first, node).await;
+        }
+        let order = CityReturn { city: LOST.to_owned(), document: "rebuilt".to_owned() };
+        while let Err(error) =
+            operators.deciders.carry_out("return", Command::CityReturn(order.clone())).await
+        {
+            ensure!(error.reason().is_none(), "the return was refused: {error}");
+            sleep(INTERVAL).await;
+        }
+        desk.stage.is_at_climax.set(true);
+        await_all(&operators.first, &after.running(|_| true), is_back).await;
+        desk.history.note("the city is back");
+        Ok(())
+    };
+    with_credits(after, desk.under_a_fault(Procedure::Return, returned)).await
+}
+
+/// Loses the city, which then fails over too while it is cut off. It must stop on contact, and stay
+/// stopped when it restarts without contact.
+pub(super) async fn lose_and_split(desk: &Desk, is_recovery_city: bool) -> anyhow::Result<()> {
+    let standby_city = if is_recovery_city { SURVIVING } else { LOST };
+    let (issuers, everywhere) = (operators(desk, |_| true)?, desk.running(|_| true));
+    let sealed = loop {
+        match issuers.seal_override(standby_city, &everywhere).await {
+            Ok(sealed) => break sealed,
+            Err(_) => sleep(INTERVAL).await,
+        }
+    };
+    lose(desk, is_recovery_city.then_some(&sealed)).await?;
+
+    desk.take(Step::TurnsUpCutOff).await;
+    let failover = fail_over(desk, LOST, (!is_recovery_city).then_some(&sealed));
+    desk.under_a_fault(Procedure::Split, failover).await?;
+    desk.history.note("both cities serve");
+    desk.take(Step::Reconnects).await;
+    desk.under_a_fault(Procedure::EndOfSplit, await_superseded(desk)).await?;
+    desk.take(Step::TurnsUpCutOff).await;
+    await_superseded(desk).await?;
+    let serves = operators(desk, |city| city == LOST)?.can_write().await;
+    ensure!(!serves, "{LOST} serves its split ledger again after a restart");
+    desk.take(Step::Reconnects).await;
+    Ok(())
+}
+
+/// Loses the city and fails over, while clients use the nodes of both cities.
+async fn lose(desk: &Desk, sealed: Option<&SealedOverride>) -> anyhow::Result<()> {
+    // A leader beside the lagging node would bring it up to date once it is back.
+    let operator = operators(desk, |_| true)?.first;
+    while operator.hand_over(LOST, 0).await.is_err() {
         sleep(INTERVAL).await;
     }
     let is_over = Cell::new(false);
     let recovered = async {
-        one_lags(desk, &operators.first, city).await?;
+        desk.take(Step::OneLags).await;
+        Cashiers::new(desk)?.credit(desk.next_credit()).await;
         pledges::make_lasting_pledge(desk, BORROWER).await?;
-        desk.stage.lost.set(Some(Lost { city, phase: Loss::Gone }));
-        let failover = fail_over(desk, &operators, city, &others, None);
-        under_a_fault(desk, Procedure::Failover, "wuhan", failover).await;
+        desk.take(Step::CityGone).await;
+        desk.under_a_fault(Procedure::Failover, fail_over(desk, SURVIVING, sealed)).await?;
         desk.history.note("the others go on");
-        if !splits {
-            desk.stage.lost.set(Some(Lost { city, phase: Loss::TurnsUp }));
-            await_superseded(desk, &operators, &lost).await;
-        }
         is_over.set(true);
-        anyhow::Ok(())
+        Ok(())
     };
     let searched = searches::repeat(desk, BORROWER, "failover", || is_over.get());
-    futures::try_join!(
-        recovered,
-        searched,
-        credits(desk, 1, &is_over),
-        credits(desk, 2, &is_over)
-    )?;
-    match sealed {
-        Some(sealed) => split(desk, city, &sealed).await,
-        None => Ok(()),
-    }
+    futures::try_join!(with_credits(desk, recovered), searched).map(drop)
 }
 
-/// The lost city fails over with its override while it is cut off. It must stop on contact, and
-/// stay stopped when it restarts without contact.
-async fn split(desk: &Desk, city: &'static str, sealed: &SealedOverride) -> anyhow::Result<()> {
-    let own = endpoints(desk, |of| of == city);
-    let rivals = operators(desk, &own)?;
-    let enter = |phase| desk.stage.lost.set(Some(Lost { city, phase }));
-    enter(Loss::TurnsUpCutOff);
-    let failover = fail_over(desk, &rivals, "wuhan", &own, Some(sealed));
-    under_a_fault(desk, Procedure::Split, city, failover).await;
-    desk.history.note("both cities serve");
-    enter(Loss::Reconnects);
-    under_a_fault(desk, Procedure::EndOfSplit, city, await_superseded(desk, &rivals, &own)).await;
-    enter(Loss::TurnsUpCutOff);
-    sleep(INTERVAL).await;
-    await_superseded(desk, &rivals, &own).await;
-    ensure!(!rivals.can_write().await, "{city} serves its split ledger again after a restart");
-    enter(Loss::Reconnects);
-    Ok(())
-}
-
-/// Lets the nemesis strike the nodes of `city` during the work, and waits until that fault has ended.
-async fn under_a_fault(
-    desk: &Desk,
-    procedure: Procedure,
-    city: &'static str,
-    work: impl Future<Output = ()>,
-) {
-    desk.stage.procedure.set(Some((procedure, city)));
-    Box::pin(work).await;
-    desk.stage.procedure.set(None);
-    while desk.stage.is_nemesis_active.get() {
-        sleep(INTERVAL).await;
-    }
-}
-
-fn endpoints(desk: &Desk, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
-    let nodes = desk.site.nodes.iter().filter(|node| is_wanted(&node.city));
-    nodes.map(|node| node.endpoint.clone()).collect()
-}
-
-fn operators(desk: &Desk, endpoints: &[String]) -> anyhow::Result<Operators> {
-    let connect = |user| anyhow::Ok(desk.cluster_of(user, endpoints.to_vec())?.connector()?);
+/// Returns two operators who can reach the nodes of the wanted cities.
+fn operators(desk: &Desk, is_wanted: impl Fn(&str) -> bool) -> anyhow::Result<Operators> {
+    let endpoints = desk.running(is_wanted);
+    let connect = |user| anyhow::Ok(desk.cluster_of(user, endpoints.clone())?.connector()?);
     Ok(Operators::new(connect("operator-1")?, connect("operator-2")?))
 }
 
-async fn fail_over(
-    desk: &Desk,
-    operators: &Operators,
-    lost_city: &str,
-    survivors: &[String],
-    sealed: Option<&SealedOverride>,
-) {
-    while !operators.have_failed_over(&desk.remaining(survivors)).await {
-        let count = desk.remaining(survivors).len();
-        if let Err(error) = operators.fail_over(lost_city, count, sealed).await {
+/// Repeats the operators' command until every survivor of its plan serves in `city`.
+async fn fail_over(desk: &Desk, city: &str, sealed: Option<&SealedOverride>) -> anyhow::Result<()> {
+    let (lost_city, operators) =
+        (if city == LOST { SURVIVING } else { LOST }, operators(desk, |it| it == city)?);
+    // Some operators wait for all three nodes, and the others continue with two nodes.
+    let awaited = if desk.rng.clone().chance(50) { 3 } else { 2 };
+    let nodes = desk.running(|it| it == city);
+    let voters = loop {
+        if let Some(voters) = operators.voters_after_failover(&nodes).await {
+            break voters;
+        }
+        if let Err(error) = operators.fail_over(lost_city, awaited, sealed).await {
             desk.history.note(&format!("no recovery yet: {error:#}"));
         }
-        sleep(INTERVAL).await;
-    }
-    while !operators.can_write().await {
-        sleep(INTERVAL).await;
-    }
-}
-
-async fn await_superseded(desk: &Desk, operators: &Operators, endpoints: &[String]) {
-    while !operators.are_superseded(&desk.remaining(endpoints)).await {
-        sleep(INTERVAL).await;
-    }
-}
-
-/// Has something acknowledged that a node outside of the city misses.
-async fn one_lags(
-    desk: &Desk,
-    operator: &OperatorClient,
-    city: &'static str,
-) -> anyhow::Result<()> {
-    // A leader beside that node would bring it up to date once it is back.
-    while operator.hand_over(city, 0).await.is_err() {
-        sleep(INTERVAL).await;
-    }
-    desk.stage.lost.set(Some(Lost { city, phase: Loss::OneLags }));
-    sleep(INTERVAL).await;
-    Cashiers::new(desk)?.credit(FIRST_CREDIT).await;
+        sleep(RETRY_DELAY).await;
+    };
+    let own = desk.site.nodes.iter().filter(|node| nodes.contains(&node.endpoint));
+    let left_out = own.filter(|node| !voters.contains(&node.endpoint));
+    desk.stage.given_up.borrow_mut().extend(left_out.map(|node| node.name.clone()));
     Ok(())
 }
 
-/// Books every second credit, so that two of these clients never send the same request.
-async fn credits(desk: &Desk, offset: u64, is_over: &Cell<bool>) -> anyhow::Result<()> {
-    let cashiers = Cashiers::new(desk)?;
-    for number in (FIRST_CREDIT + offset..).step_by(2) {
-        cashiers.credit(number).await;
-        if is_over.get() {
-            break;
-        }
-        sleep(INTERVAL).await;
-    }
+async fn await_superseded(desk: &Desk) -> anyhow::Result<()> {
+    let (operator, nodes) =
+        (operators(desk, |it| it == LOST)?.first, desk.running(|it| it == LOST));
+    await_all(&operator, &nodes, |status| status.superseded_by_epoch == 1).await;
     Ok(())
 }

@@ -11,6 +11,7 @@ mod director;
 mod emissions;
 pub(crate) mod failover;
 mod files;
+mod finale;
 mod insurers;
 mod learner;
 mod locks;
@@ -66,8 +67,9 @@ const PROVINCE: u32 = 42;
 pub(crate) use coverage::{REQUIRED_COMMANDS, accepted_commands};
 pub(crate) use credits::{credit_of, credited};
 pub(crate) use director::CASH_FEN as FIRST_CASH_FEN;
+pub use finale::Finale;
+pub(crate) use finale::{FIRST_CREDIT as FIRST_LATE_CREDIT, Procedure, Step};
 pub use learner::Learner;
-pub(crate) use lost_city::FIRST_CREDIT as FIRST_LATE_CREDIT;
 
 /// Accounts whose money only deposits change.
 pub(crate) fn accounts_without_trades() -> impl Iterator<Item = u64> {
@@ -123,10 +125,8 @@ pub struct Load {
     pub singles: u64,
     /// How long everybody works.
     pub lasts: Duration,
-    /// A city that is lost for good at the end, and the others go on without it.
-    pub loses: Option<&'static str>,
-    /// Whether the lost city then fails over too, so that the ledger splits.
-    pub splits: bool,
+    /// The procedure with which the run ends, once the other faults are healed.
+    pub finale: Option<Finale>,
     /// A node that joins the cluster while the faults happen.
     pub learner: Option<Learner>,
     /// Whether the bridge and the clearing house work.
@@ -135,51 +135,6 @@ pub struct Load {
     pub has_emissions_and_insurers: bool,
     /// Whether the registry begins under `basic` controls, and is upgraded while the clients work.
     pub is_upgrade: bool,
-}
-
-/// A city that is lost for good.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Lost {
-    pub city: &'static str,
-    /// How far it is.
-    pub phase: Loss,
-}
-
-/// How a city is lost.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Loss {
-    /// First a node elsewhere is down, and misses what is acknowledged meanwhile.
-    OneLags,
-    /// That one is back, and the city is gone.
-    Gone,
-    /// The city's nodes are started again, for the others went on.
-    TurnsUp,
-    /// The city's nodes are started again, but they and their operators cannot reach the others.
-    TurnsUpCutOff,
-    /// The link to the city is repaired.
-    Reconnects,
-}
-
-/// A change of the cluster that the simulation pairs with a second fault.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Procedure {
-    Failover,
-    /// The lost city fails over too, with its override.
-    Split,
-    /// The two ledgers meet, and one of them stops.
-    EndOfSplit,
-}
-
-impl Procedure {
-    pub(crate) const ALL: [Self; 3] = [Self::Failover, Self::Split, Self::EndOfSplit];
-
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Failover => "failover",
-            Self::Split => "split",
-            Self::EndOfSplit => "end of a split",
-        }
-    }
 }
 
 /// How far the work is.
@@ -192,9 +147,17 @@ pub struct Stage {
     /// The insured loan that was made before the faults began.
     first_loan: Cell<Option<PledgeStep>>,
     runs_twice: Cell<bool>,
-    lost: Cell<Option<Lost>>,
-    procedure: Cell<Option<(Procedure, &'static str)>>,
-    /// The nodes whose logs were damaged during a procedure. The operators continue without them.
+    /// The step that the clients wait for. The nemesis clears it once it has carried it out.
+    pub(crate) step: Cell<Option<Step>>,
+    /// The procedure that is under way.
+    pub(crate) procedure: Cell<Option<Procedure>>,
+    /// Whether the procedure has reached the moment at which it changes the cluster.
+    pub(crate) is_at_climax: Cell<bool>,
+    /// The number of credits that the finale has booked.
+    late_credits: Cell<u64>,
+    /// Whether the director has finished, so that no further step will come.
+    pub(crate) is_over: Cell<bool>,
+    /// The nodes that a failover's plan has left out.
     pub(crate) given_up: RefCell<BTreeSet<String>>,
     /// The keys of those who sign are registered.
     signs: Cell<bool>,
@@ -213,17 +176,6 @@ impl Stage {
     #[must_use]
     pub fn working_until(&self) -> Option<Duration> {
         self.working_until.get()
-    }
-
-    /// The city that is to be lost.
-    #[must_use]
-    pub fn lost(&self) -> Option<Lost> {
-        self.lost.get()
-    }
-
-    /// Returns the procedure that is under way, and the city whose nodes carry it out.
-    pub(crate) fn procedure(&self) -> Option<(Procedure, &'static str)> {
-        self.procedure.get()
     }
 
     /// Returns whether the learner may already count towards a quorum.
@@ -297,7 +249,7 @@ pub fn workers(
         add("plant", "wuhan", Box::pin(emissions::run(desk("wuhan"))));
         add("insurer", "shanghai", Box::pin(insurers::run(desk("shanghai"))));
     }
-    if load.is_upgrade {
+    if load.is_upgrade && load.finale.is_none() {
         add("open work", "wuhan", Box::pin(open_work::run(desk("wuhan"))));
     }
     add("prover", "wuhan", Box::pin(proofs::run(desk("wuhan"))));
@@ -326,11 +278,15 @@ struct Desk {
 }
 
 impl Desk {
-    /// Returns the endpoints of `endpoints` whose nodes the operators have not given up.
-    fn remaining(&self, endpoints: &[String]) -> Vec<String> {
+    /// Returns the endpoints of the nodes in the wanted cities that still take part. Such a node has
+    /// not ended by itself, is not fenced, and was not left out of a failover.
+    fn running(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
+        let (ended, fenced) = (self.history.why_ended(), self.history.fenced());
         let given_up = self.stage.given_up.borrow();
-        let nodes = self.site.nodes.iter().filter(|node| !given_up.contains(&node.name));
-        nodes.map(|node| node.endpoint.clone()).filter(|it| endpoints.contains(it)).collect()
+        let is_gone =
+            |it: &str| ended.contains_key(it) || fenced.contains(it) || given_up.contains(it);
+        let nodes = self.site.nodes.iter().filter(|it| is_wanted(&it.city) && !is_gone(&it.name));
+        nodes.map(|node| node.endpoint.clone()).collect()
     }
 
     fn works(&self) -> bool {

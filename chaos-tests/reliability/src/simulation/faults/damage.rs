@@ -1,5 +1,7 @@
-//! Silent damage to the logs of one or several nodes, which must repair themselves.
+//! Silent damage to the logs or the ledgers of one or several nodes, which must repair themselves.
 
+use std::fs;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::ensure;
@@ -8,6 +10,10 @@ use turmoil::Sim;
 use super::{Fault, Nemesis};
 
 pub(super) const WHILE_RUNNING: &str = "log damaged while its node runs";
+pub(super) const ONE_LEDGER: &str = "ledger damaged unnoticed";
+pub(super) const TWO_LEDGERS: &str = "two ledgers damaged unnoticed";
+/// The content with which a ledger's file `CURRENT` is overwritten.
+const GARBAGE: &[u8] = b"garbage";
 pub(super) const SEVERAL: &str = "several logs damaged at once";
 /// A simulated node scrubs its log within this time.
 const DETECTION_DELAY: Duration = Duration::from_secs(1);
@@ -70,6 +76,30 @@ impl Nemesis {
         self.count_damage(node, WHILE_RUNNING);
     }
 
+    /// Damages ledgers in a way that a simulated node notices only when it opens its storage.
+    pub(super) fn damage_ledgers(&mut self, nodes: Vec<usize>) -> Fault {
+        for node in &nodes {
+            // A node that is installing a snapshot may have no ledger to damage.
+            let is_damaged = fs::write(self.ledger_file(*node), GARBAGE).is_ok();
+            *self.damaged_ledgers.entry(*node).or_default() += u64::from(is_damaged);
+        }
+        Fault::Ledgers(nodes)
+    }
+
+    /// Restarts the nodes whose ledgers are still damaged.
+    pub(super) fn reveal_ledger_damage(&mut self, sim: &mut Sim<'_>, nodes: &[usize]) {
+        for node in nodes.iter().copied() {
+            if fs::read(self.ledger_file(node)).is_ok_and(|content| content == GARBAGE) {
+                self.crash(sim, node, "restarted with a damaged ledger");
+                self.start(sim, node);
+            }
+        }
+    }
+
+    fn ledger_file(&self, node: usize) -> PathBuf {
+        self.machines[node].node.config.node.data_dir.join("ledger/CURRENT")
+    }
+
     fn count_damage(&mut self, node: usize, kind: &'static str) {
         self.count(kind);
         *self.damaged.entry(node).or_default() += 1;
@@ -85,8 +115,10 @@ impl Nemesis {
                 (self.damaged.get(&node).copied().unwrap_or(0), disk.refills());
             let name = self.name(&[node]);
             // A node that a failover has left behind does not repair itself.
+            let is_stopped = self.is_given_up(node) || self.before_split.contains_key(&node);
+            let most = damaged + self.damaged_ledgers.get(&node).copied().unwrap_or(0);
             ensure!(
-                damaged == refills || (self.is_given_up(node) && damaged == refills + 1),
+                (damaged.saturating_sub(is_stopped.into())..=most).contains(&refills),
                 "{name} was damaged {damaged} times, but refilled {refills} times"
             );
         }

@@ -20,7 +20,7 @@ const IN_TURN_MS: u64 = 400;
 const ALL_HELD_MS: (u64, u64) = (1_000, 3_500);
 
 impl Nemesis {
-    fn address(&self, node: usize) -> IpAddr {
+    pub(super) fn address(&self, node: usize) -> IpAddr {
         self.machines[node].node.address
     }
 
@@ -61,7 +61,11 @@ impl Nemesis {
                 hold(pairs(&[*node], &self.others(*node)));
             }
             Fault::HeldLink(one, other) => hold(pairs(&[*one], &[*other])),
-            Fault::Down(_) | Fault::SlowDisk(_) | Fault::Clocks(_) => {}
+            Fault::Down(_)
+            | Fault::SlowDisk(_)
+            | Fault::Clocks(_)
+            | Fault::Slew(..)
+            | Fault::Ledgers(_) => {}
         }
     }
 

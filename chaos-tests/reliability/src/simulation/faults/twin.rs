@@ -12,7 +12,6 @@ use turmoil::Sim;
 use super::{COPIED, Nemesis};
 use crate::simulation::machine::Machine;
 use crate::simulation::put_back::OlderCopy;
-use crate::simulation::world::Clock;
 
 /// Whoever follows asks the others each five seconds, and is told then.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -36,9 +35,8 @@ impl Twin {
         log: &SimulatedDisk,
         sim: &mut Sim<'_>,
     ) -> anyhow::Result<Self> {
-        let mut machine = original.clone();
+        let mut machine = Machine::new(&original.node, &original.world, &original.history);
         machine.name = format!("{} copied", original.name);
-        machine.clock = Clock::default();
         // Nobody else has an address like this.
         machine.node.address = IpAddr::V4(Ipv4Addr::new(10, 0, 1, 1));
         let data = &mut machine.node.config.node.data_dir;
