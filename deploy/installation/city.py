@@ -41,6 +41,32 @@ def lose_city(cluster: Cluster, city: str) -> list[Node]:
     return lost
 
 
+def damage_ledger(node: Node) -> None:
+    """The node notices nothing until it checks its files or opens them again."""
+    node.terminal.run(f"echo damaged > /var/lib/registry/{node.name}/data/ledger/CURRENT")
+
+
+def check_doctor_advises_failover(cluster: Cluster, lost: str, damaged: list[Node]) -> None:
+    """Follows the runbook of a page until the damaged survivors have repaired themselves."""
+    doctor = runbook("paged", "Steps").command("doctor")
+    findings = cluster.office.query(doctor, 1)["findings"]
+    codes = {finding["code"] for finding in findings}
+    require({"CITY_LOST", "DATA_DAMAGED"} <= codes, f"doctor has found {codes}")
+    advice = f"failover recover --lost {lost} --dry-run"
+    require(any(advice in finding["remedy"] for finding in findings), f"no advice: {findings}")
+
+    def check_repaired() -> None:
+        for node in damaged:
+            node.terminal.run(f"test -d /var/lib/registry/{node.name}/data/damaged")
+        status = cluster.office.query("registryctl cluster status", 1)
+        require_equal(status["answering_nodes"], len(cluster.members), "answering_nodes")
+        alarms = status["node_alarms"]
+        codes = {alarm["code"] for alarm in alarms}
+        require(not codes & {"DATA_DAMAGED", "NODE_REPAIRING"}, f"alarms: {alarms}")
+
+    eventually(check_repaired)
+
+
 def recover(cluster: Cluster, books: Books, lost: str) -> None:
     """Two operators recover, with the sealed override if the recovery city is the lost one."""
     office = cluster.office

@@ -20,11 +20,20 @@ def _page(heading: str) -> Section:
 
 
 def with_playbook(cluster: Cluster, old_nodes: list[Node]) -> None:
-    """The lost machines boot with their old nodes. The first run of the playbook is interrupted."""
-    office = cluster.office
-    playbook, sign, approve = _page("Steps").commands("return.yml", "pki sign", "approve-rebuild")
+    """The lost machines boot with their old nodes, whose data the playbook must keep."""
     in_parallel(lambda node: node.host.power_on(), old_nodes)
     in_parallel(await_listening, old_nodes)
+    run_playbook(cluster, old_nodes)
+    for old in old_nodes:
+        old.terminal.run(f"test -d /var/lib/registry/{old.name}/data/ledger")
+    adopt_policy(cluster)
+    _verify(cluster)
+
+
+def run_playbook(cluster: Cluster, old_nodes: list[Node]) -> None:
+    """Brings Shanghai back on its machines. The first run of the playbook is interrupted."""
+    office = cluster.office
+    playbook, sign, approve = _page("Steps").commands("return.yml", "pki sign", "approve-rebuild")
     impatient = replace(playbook, text=f"{playbook.text} -e registry_return_timeout=1")
     output = office.run(impatient, EXIT_TASK_FAILED)
     require("is not signed yet" in output, f"the playbook did not wait for the CA:\n{output}")
@@ -36,12 +45,9 @@ def with_playbook(cluster: Cluster, old_nodes: list[Node]) -> None:
 
     for number, old in enumerate(old_nodes, start=4):
         require_equal(old.unit_property("UnitFileState"), "disabled", f"the unit of {old.name}")
-        old.terminal.run(f"test -d /var/lib/registry/{old.name}/data/ledger")
         cluster.members[f"sh-{number}"] = Node(old.terminal, f"sh-{number}")
     _page("Afterwards").require_mention("`override-N.json`")
     office.run("mv override-1.json sealed.json")
-    adopt_policy(cluster)
-    _verify(cluster)
 
 
 def _commands_by_hand() -> list[Command]:

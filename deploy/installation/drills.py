@@ -3,22 +3,27 @@
 import json
 import re
 import socket
+from collections.abc import Callable
 
 from checks import Failure, require, require_equal
 from cluster import Cluster
 from pages import Section
+from terminal import Job
 
 # The test's machine may be overloaded, so the drills' limits on time are not part of this test.
 TIME_LIMIT_EXCEEDED = re.compile(r".*: RTO p\d+ was \d+ ms, above the limit of \d+ ms")
 PEER_PORT = 7200
 
 
-def run_drill(cluster: Cluster, name: str) -> None:
+def run_drill(cluster: Cluster, name: str, meanwhile: Callable[[Job], None] | None = None) -> None:
     office = cluster.office
     if not office.host.path("/usr/bin/promtool").exists():
         office.host.receive(cluster.lab.tools / "promtool", "/usr/bin/promtool")
-    (drill,) = Section("operation/drills", "A drill in production").commands("drill leader-kill")
-    office.run(drill.filled({"leader-kill": name}), 0, 1)
+    (command,) = Section("operation/drills", "A drill in production").commands("drill leader-kill")
+    drill = office.start(command.filled({"leader-kill": name}))
+    if meanwhile:
+        meanwhile(drill)
+    drill.finish(0, 1)
     reports = list(office.host.path("drills").glob(f"*Z-{name}-dual-city.json"))
     require_equal(len(reports), 1, f"the number of reports of {name}")
     report = json.loads(reports[0].read_text())

@@ -21,6 +21,7 @@ from checks import Failure, eventually, require, require_equal, step
 from cluster import Cluster, Lab, Node, in_parallel
 from packages import Release
 from pages import Command
+from terminal import Job
 
 CLUSTER_ID = "carbon-registry"
 
@@ -341,10 +342,33 @@ def topology_drills(lab: Lab) -> None:
         books.check()
 
 
+def topology_two_faults(lab: Lab) -> None:
+    cluster, books = _install_from_topology(lab)
+    old_nodes = cluster.nodes("shanghai")
+
+    def bring_back(drill: Job) -> None:
+        eventually(lambda: drill.await_note("waiting for the operators to bring shanghai back"))
+        for node in old_nodes:
+            del cluster.members[node.name]
+        city_return.run_playbook(cluster, old_nodes)
+
+    with step("the drill city-loss waits while the playbook brings shanghai back"):
+        drills.run_drill(cluster, "city-loss", bring_back)
+        books.check()
+    with step("shanghai is lost, and doctor finds that two survivors have damaged ledgers"):
+        city.lose_city(cluster, "shanghai")
+        damaged = cluster.nodes()[:2]
+        in_parallel(city.damage_ledger, damaged)
+        city.check_doctor_advises_failover(cluster, "shanghai", damaged)
+    with step("wuhan continues alone with all three nodes"):
+        city.recover(cluster, books, "shanghai")
+
+
 SCENARIOS: dict[str, Callable[[Lab], None]] = {
     "topology": topology,
     "topology-upgrade": topology_upgrade,
     "topology-drills": topology_drills,
+    "topology-two-faults": topology_two_faults,
     "city-loss": city_loss,
     "recovery-city-loss": recovery_city_loss,
     "bad-link": bad_link,
