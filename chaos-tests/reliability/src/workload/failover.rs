@@ -66,17 +66,21 @@ impl Operators {
         Ok(())
     }
 
-    /// Returns the endpoints of the failover's survivors, once each of them has recorded it.
+    /// Returns the endpoints of the nodes that have recorded the failover, once no other survivor
+    /// can follow them. A survivor that began a second plan is superseded if the first plan wins.
     pub(crate) async fn voters_after_failover(&self, endpoints: &[String]) -> Option<Vec<String>> {
-        let (mut recorded, mut voter_count) = (Vec::new(), None);
+        let (mut recorded, mut settled, mut voters) = (Vec::new(), Vec::new(), None);
         for endpoint in endpoints {
-            let topology = self.first.status(endpoint, 0).await.ok().and_then(|it| it.topology);
-            if let Some(topology) = topology.filter(|it| it.recovery_epoch == 1) {
-                voter_count = topology.in_force.first().map(|set| set.node_ids.len());
+            let Ok(status) = self.first.status(endpoint, 0).await else { continue };
+            if let Some(topology) = status.topology.filter(|it| it.recovery_epoch == 1) {
+                voters = topology.in_force.into_iter().next();
                 recorded.push(endpoint.clone());
+            } else if status.superseded_by_epoch == 0 {
+                continue;
             }
+            settled.push(status.node_id);
         }
-        (Some(recorded.len()) == voter_count).then_some(recorded)
+        voters?.node_ids.iter().all(|id| settled.contains(id)).then_some(recorded)
     }
 
     /// Returns whether a write is acknowledged. The write counts as a booking, but moves no asset.
