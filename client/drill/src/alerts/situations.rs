@@ -111,7 +111,7 @@ impl Situation {
     pub(crate) const OLD_NODES_BACK: Self = Self {
         name: "old-nodes-back",
         alarms_of_serving_nodes: &["ONE_CITY"],
-        alarms_of_other_nodes: &["SUPERSEDED", "COMMITS_STALL"],
+        alarms_of_other_nodes: &["SUPERSEDED"],
         must_fire: &["RegistryOneCity", "RegistrySuperseded"],
         ..Self::SERVING
     };
