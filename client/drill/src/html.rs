@@ -91,7 +91,7 @@ pub fn escaped(text: &str) -> String {
 }
 
 /// Returns an element. `tag` may have attributes after its name.
-fn element(tag: &str, inside: &str) -> String {
+pub fn element(tag: &str, inside: &str) -> String {
     let name = tag.split(' ').next().unwrap_or(tag);
     format!(r"<{tag}>{inside}</{name}>")
 }

@@ -22,8 +22,7 @@ use registry_drill::local::Local;
 use registry_drill::report::DrillReport;
 use registry_drill::session::{Session, Setting};
 use registry_drill::target::{LAYOUTS, Target};
-use registry_presentation::language;
-use registry_presentation::language::Language;
+use registry_presentation::language::{self, Language};
 use registry_presentation::output::{self, Page, Record};
 use registry_presentation::say;
 use registry_support::errors::{Alarm, Coded, Usage};
@@ -163,8 +162,9 @@ impl DrillCommand {
                 registry_drill::record::compare(target).await?;
             }
         }
+        let of_pages = language::of_files(lang);
         let translate = |text: &str| language::say(text).into_owned();
-        let language = html::Language { code: language::chosen().code(), translate };
+        let language = html::Language { code: of_pages.code(), translate };
         let mut store = ReportStore::open(&self.reports)?;
         let (stop, stopped) = tokio::sync::watch::channel(false);
         let (reports, note) = (self.reports.as_path(), output::note);
@@ -179,7 +179,9 @@ impl DrillCommand {
                     continue;
                 }
                 match self.rehearse(drill, place, store.newest(), &setting).await {
-                    Outcome::Rehearsed(report) => kept.push(store.keep(*report, language)?),
+                    Outcome::Rehearsed(report) => {
+                        kept.push(language::reading(of_pages, || store.keep(*report, language))?)
+                    }
                     Outcome::LeftOut(why) if is_one => bail!(not_here(drill, &why)),
                     Outcome::LeftOut(why) => store.leave_out(left_out(drill, place, why))?,
                 }

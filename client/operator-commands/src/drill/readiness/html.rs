@@ -1,6 +1,6 @@
 //! Renders a readiness report as a printable page in the selected language.
 
-use registry_drill::html::escaped;
+use registry_drill::html::{element, escaped};
 use registry_presentation::language::{self, say};
 use registry_presentation::output;
 use registry_support::text;
@@ -256,10 +256,6 @@ fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]
     }
     let head = element("tr", &head.map(|title| element("th", &sentence(title))).concat());
     element("table", &(element("thead", &head) + &element("tbody", &rows)))
-}
-
-fn element(tag: &str, inside: &str) -> String {
-    format!(r"<{tag}>{inside}</{tag}>")
 }
 
 fn styled(tag: &str, class: &str, inside: &str) -> String {
