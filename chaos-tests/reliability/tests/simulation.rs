@@ -16,6 +16,7 @@ const SEEDS: u64 = 200;
 #[test]
 fn the_same_seed_gives_the_same_trace() {
     // Seed 1 has a learner, seed 4 an upgrade, seed 5 a city's loss and return, and seed 29 a split.
+    // Seed 4 also leaves a proposal open, whose record has its maker's certificate.
     for seed in ["1", "2", "3", "4", "5", "29"] {
         // Both at once, so that neither has the machine for itself.
         let begun = [(); 2].map(|()| {

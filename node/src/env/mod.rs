@@ -24,6 +24,7 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures::executor::block_on;
 use registry_core::dial::Dialler;
 use registry_core::ids::random_bytes;
@@ -87,6 +88,12 @@ pub(crate) fn now_ms() -> i64 {
 /// UTC. A simulation does not replace this time, because it uses real certificates.
 pub(crate) fn certificate_time_ms() -> i64 {
     TRUSTED_CLOCK.time(ClockReading::of_machine()).now_ms
+}
+
+/// Returns a TLS certificate as the log records it. A simulation records a placeholder, because its
+/// certificates have random keys and lengths.
+pub(crate) fn recorded_certificate(der: &[u8]) -> Bytes {
+    Bytes::copy_from_slice(if simulation().is_some() { b"simulated" } else { der })
 }
 
 /// Returns an identifier of the machine's current boot, or `None` if it is unknown. In a simulation,

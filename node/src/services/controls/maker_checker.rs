@@ -20,6 +20,7 @@ use registry_proto::storage::log_command::Command;
 use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 use tonic::{Request, Response, Status};
 
+use crate::env::recorded_certificate;
 use crate::operations::{self, ProposalAuthority};
 use crate::security::{AccessError, Caller, Port, Role, Scope};
 use crate::services::compliance::{carry_over, files};
@@ -296,7 +297,7 @@ impl Control {
     fn maker_certificate<T>(request: &Request<T>) -> Bytes {
         let connection = request.extensions().get::<TlsConnectInfo<TcpConnectInfo>>();
         let chain = connection.and_then(TlsConnectInfo::peer_certs);
-        chain.and_then(|chain| Some(Bytes::copy_from_slice(chain.first()?))).unwrap_or_default()
+        chain.and_then(|chain| Some(recorded_certificate(chain.first()?))).unwrap_or_default()
     }
 
     fn is_revoked(&self, certificate: Vec<u8>) -> bool {
