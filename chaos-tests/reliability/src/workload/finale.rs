@@ -19,7 +19,8 @@ pub(crate) const FIRST_CREDIT: u64 = 1_000_000;
 pub enum Finale {
     /// A city is lost, and returns with these new nodes after the failover.
     Return(Vec<Learner>),
-    /// A city is lost, and then fails over too. Its ledger gets no booking, so it must yield.
+    /// A city is lost, and then fails over too. It must yield, because it either has no booking or
+    /// is not the recovery city.
     Split { loses_recovery_city: bool },
     /// The nodes know only the released rules, and are upgraded one by one.
     Upgrade,

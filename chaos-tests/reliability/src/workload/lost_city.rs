@@ -74,7 +74,16 @@ pub(super) async fn lose_and_split(desk: &Desk, is_recovery_city: bool) -> anyho
     desk.under_a_fault(Procedure::Split, failover).await?;
     desk.history.note("both cities serve");
     desk.take(Step::Reconnects).await;
-    desk.under_a_fault(Procedure::EndOfSplit, await_superseded(desk)).await?;
+    let (has_stopped, rivals) = (Cell::new(false), operators(desk, |city| city == LOST)?);
+    let stops = async { await_superseded(desk).await.map(|()| has_stopped.set(true)) };
+    // The recovery city would continue if it had a booking.
+    let books = async {
+        while !is_recovery_city && !has_stopped.get() {
+            rivals.can_write().await;
+            sleep(INTERVAL).await;
+        }
+    };
+    desk.under_a_fault(Procedure::EndOfSplit, futures::future::join(stops, books)).await.0?;
     desk.take(Step::TurnsUpCutOff).await;
     await_superseded(desk).await?;
     let serves = operators(desk, |city| city == LOST)?.can_write().await;
