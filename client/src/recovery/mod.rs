@@ -121,9 +121,7 @@ impl OperatorClient {
             }
         }
         let epoch = survivors.iter().map(|(_, reply)| reply.recovery_epoch).max();
-        let plans = survivors.iter().filter_map(|(_, reply)| {
-            RecoveryPlan::decode(&reply.kept_plan[..]).ok().filter(|_| !reply.kept_plan.is_empty())
-        });
+        let plans = survivors.iter().filter_map(|(_, reply)| resume::decode(&reply.kept_plan));
         let plan = plans.filter(|plan| Some(plan.recovery_epoch) == epoch).last();
         Ok(plan.map(|plan| (Survey { survivors }, plan)))
     }

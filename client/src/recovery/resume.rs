@@ -1,7 +1,7 @@
 //! Continues an interrupted recovery, or replaces its plan if that plan can no longer finish.
 //!
-//! A plan that has written to no majority of its survivors' logs has acknowledged nothing. A survivor whose log has no entry
-//! of that plan can therefore take part in another plan for the same epoch.
+//! A plan that has written to no majority of its survivors' logs has acknowledged nothing. A survivor
+//! whose log has no entry of that plan can therefore take part in another plan for the same epoch.
 
 use prost::Message as _;
 use registry_proto::registry::{InspectReply, RecoveryPlan};
@@ -88,6 +88,7 @@ impl Survey {
     }
 }
 
-fn decode(bytes: &[u8]) -> Option<RecoveryPlan> {
+/// Decodes a plan from a node's response, in which empty bytes mean that there is no plan.
+pub(super) fn decode(bytes: &[u8]) -> Option<RecoveryPlan> {
     RecoveryPlan::decode(bytes).ok().filter(|_| !bytes.is_empty())
 }

@@ -306,7 +306,8 @@ impl Consensus {
         let missed = self.directory().unfinished().filter(|begun| {
             match log {
                 Some(log) => !epochs::old_epoch_continued(&begun.plan, own, &log),
-                // Before the recovery is recorded, no other survivor may have the log with which the epoch begins.
+                // Until the recovery is recorded, the other survivors may lack the log with which the
+                // epoch begins.
                 None => begun.standing.is_recorded,
             }
         });
