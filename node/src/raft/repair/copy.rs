@@ -50,10 +50,8 @@ pub(super) async fn from_donor(
         let offers_before = transfer.offers;
         let Err(error) = Box::pin(transfer.attempt(source)).await else { return true };
         let why = format!("{error:#}");
-        consensus
-            .inner
-            .repair
-            .set_obstacle(Some(text!("the copy from node {donor} failed: {why}")));
+        let obstacle = text!("the copy from node {} failed: {why}", consensus.name_of(donor));
+        consensus.inner.repair.set_obstacle(Some(obstacle));
         if transfer.offers > offers_before {
             resumes_until = Instant::now() + RESUME_TIMEOUT;
         }

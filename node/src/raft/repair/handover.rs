@@ -8,7 +8,6 @@
 use std::time::Duration;
 
 use registry_proto::peer::replica_state::Condition;
-use registry_wording::error_texts;
 use tokio::time::{sleep, timeout};
 
 use super::open::has_peers;
@@ -23,18 +22,6 @@ use crate::storage::scrub::{FileKind, Presence, Scope};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// Why a running node does not begin its repair yet.
-#[error_texts]
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum Delay {
-    #[error(transparent)]
-    Unsafe(#[from] Obstacle),
-    #[error("node {0} is being repaired first")]
-    OtherFirst(u64),
-    #[error("writes would stop without this node")]
-    Needed,
-}
 
 /// Waits for damage that needs a refill, and then for the moment to restart the node.
 pub(super) async fn run(consensus: Consensus) {
@@ -59,7 +46,7 @@ pub(super) async fn run(consensus: Consensus) {
             return consensus.close_for(Closed::Repair(damage));
         }
         let delay = check(&consensus, damage.kind).await.err();
-        repair.set_obstacle(delay.as_ref().map(ToString::to_string));
+        repair.set_obstacle(delay.map(|it| it.describe(|id| consensus.name_of(id))));
         // Check twice. A peer that decided at the same moment has left by the second check.
         if delay.is_none() && was_ready {
             return consensus.close_for(Closed::Repair(damage));
@@ -72,11 +59,11 @@ pub(super) async fn run(consensus: Consensus) {
     }
 }
 
-async fn check(consensus: &Consensus, kind: FileKind) -> Result<(), Delay> {
+async fn check(consensus: &Consensus, kind: FileKind) -> Result<(), Obstacle> {
     let config = &consensus.inner.config;
     // A fenced or superseded node must be replaced, and a refill must not hide that.
     if !has_peers(config) || consensus.serves().is_err() {
-        return Err(Obstacle::TooFewIntact.into());
+        return Err(Obstacle::TooFewIntact);
     }
     let mut survey = Survey::new(consensus);
     let (first, second) = (survey.round().await, survey.round().await);
@@ -87,14 +74,14 @@ async fn check(consensus: &Consensus, kind: FileKind) -> Result<(), Delay> {
 }
 
 /// Checks that the cluster can spare node `own` now, and that some peer has undamaged files.
-pub(super) fn check_turn(own: u64, round: &Round) -> Result<(), Delay> {
+pub(super) fn check_turn(own: u64, round: &Round) -> Result<(), Obstacle> {
     let first = round.reports.iter().find(|(id, report)| match report.condition {
         Condition::Repairing => true,
         Condition::Damaged => **id < own,
         Condition::Intact | Condition::Unusable | Condition::Unspecified => false,
     });
     if let Some((id, _)) = first {
-        return Err(Delay::OtherFirst(*id));
+        return Err(Obstacle::OtherFirst(*id));
     }
     let has_donor = round.reports.values().any(|report| report.condition == Condition::Intact);
     let newest = round.newest().filter(|_| has_donor).ok_or(Obstacle::TooFewIntact)?;
@@ -102,5 +89,5 @@ pub(super) fn check_turn(own: u64, round: &Round) -> Result<(), Delay> {
     // If writes have stopped anyway, as after the loss of a city, waiting would only delay a failover.
     let is_needed = !is_quorum(&newest.voter_sets, votes)
         && is_quorum(&newest.voter_sets, |id| id == own || votes(id));
-    if is_needed { Err(Delay::Needed) } else { Ok(()) }
+    if is_needed { Err(Obstacle::Needed) } else { Ok(()) }
 }

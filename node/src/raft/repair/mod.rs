@@ -121,6 +121,11 @@ impl Consensus {
         }
     }
 
+    /// Returns a member's name, or its id if this node has lost the name with its ledger.
+    fn name_of(&self, id: u64) -> String {
+        self.directory().member(id).map_or_else(|| id.to_string(), |member| member.name)
+    }
+
     fn repair_folders(&self) -> RepairFolders {
         RepairFolders::of(&self.inner.config.node.data_dir)
     }

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use registry_proof::Checkpoint;
 use registry_proto::peer::replica_state::Condition;
-use registry_wording::error_texts;
+use registry_wording::text;
 
 use crate::consensus_types::{LeaderId, LogId};
 use crate::raft::quorum::is_quorum;
@@ -109,16 +109,33 @@ pub(super) struct Plan {
     pub(super) cosigned: Vec<Checkpoint>,
 }
 
-/// Why a repair is not safe now.
-#[error_texts]
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+/// Why a repair must wait.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Obstacle {
-    #[error("too few nodes with intact data respond")]
     TooFewIntact,
-    #[error("node {0} may rely on this node's lost votes or entries, and it does not take part")]
     Silent(u64),
-    #[error("the voters are being changed, and too few nodes with intact data respond")]
     VotersChange,
+    OtherFirst(u64),
+    Needed,
+}
+
+impl Obstacle {
+    /// Describes the obstacle for an operator. `name_of` returns the name of a node.
+    pub(super) fn describe(self, name_of: impl Fn(u64) -> String) -> String {
+        match self {
+            Self::TooFewIntact => "too few nodes with intact data respond".to_owned(),
+            Self::Silent(id) => text!(
+                "node {} may rely on this node's lost votes or entries, and it does not take part",
+                name_of(id)
+            ),
+            Self::VotersChange => {
+                "the voters are being changed, and too few nodes with intact data respond"
+                    .to_owned()
+            }
+            Self::OtherFirst(id) => text!("node {} is being repaired first", name_of(id)),
+            Self::Needed => "writes would stop without this node".to_owned(),
+        }
+    }
 }
 
 /// Plans the repair of node `own`, whose last vote is `own_vote` or is unknown.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use openraft::vote::RaftLeaderId as _;
 use registry_proto::peer::replica_state::Condition;
 
-use super::handover::{Delay, check_turn};
+use super::handover::check_turn;
 use super::plan::{Obstacle, Plan, Report, Round, plan};
 use crate::consensus_types::LeaderId;
 use crate::storage::tests::log_id;
@@ -133,7 +133,14 @@ fn running_nodes_leave_for_their_repair_one_at_a_time_and_only_if_they_can_be_sp
     let all = || round(&[11, 12, 13, 22, 23]);
     let damaged = |it: &mut Report| it.condition = Condition::Damaged;
     assert_eq!(check_turn(OWN, &with(all(), &[22], damaged)), Ok(()));
-    assert_eq!(check_turn(OWN, &with(all(), &[13], damaged)), Err(Delay::OtherFirst(13)));
-    assert_eq!(check_turn(OWN, &with(all(), &[22], repairing)), Err(Delay::OtherFirst(22)));
-    assert_eq!(check_turn(OWN, &round(&[11, 12, 13, 22])), Err(Delay::Needed));
+    assert_eq!(check_turn(OWN, &with(all(), &[13], damaged)), Err(Obstacle::OtherFirst(13)));
+    assert_eq!(check_turn(OWN, &with(all(), &[22], repairing)), Err(Obstacle::OtherFirst(22)));
+    assert_eq!(check_turn(OWN, &round(&[11, 12, 13, 22])), Err(Obstacle::Needed));
+}
+
+#[test]
+fn an_obstacle_names_the_awaited_node() {
+    for obstacle in [Obstacle::Silent(13), Obstacle::OtherFirst(13)] {
+        assert!(obstacle.describe(|id| format!("sh-{}", id % 10)).starts_with("node sh-3 "));
+    }
 }

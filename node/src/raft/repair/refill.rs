@@ -41,12 +41,13 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
     let mut intact_log = repair.lost.as_ref().and_then(|it| it.intact_log.clone()).filter(is_whole);
     #[cfg(feature = "planted")]
     intact_log.take_if(|_| crate::planted::is(crate::planted::Bug::IntactLogDiscarded));
+    let describe = |obstacle: Obstacle| obstacle.describe(|id| consensus.name_of(id));
     let (mut failures, mut hopeless_since) = (0, None);
     let mut hopeless_round = Round::default();
     // If the previous repair used the snapshot, the damage may have come from there.
     let mut may_use_own_snapshot = repair.lost.as_ref().is_some_and(|lost| !lost.follows_repair);
     loop {
-        if consensus.enter_missed_epoch(consensus.end_of_intact_log()) {
+        if consensus.enter_missed_epoch(intact_log.as_ref().map(LogStore::last)) {
             let kind = if intact_log.is_some() { FileKind::Ledger } else { FileKind::Log };
             let cause = repair.lost.iter().map(|lost| lost.cause.clone()).collect();
             return consensus.close_for(Closed::Repair(Damage { kind, cause }));
@@ -74,7 +75,7 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
             (hopeless_since, hopeless_round) = (None, Round::default());
         } else if hopeless_since.get_or_insert_with(Instant::now).elapsed() >= HOPELESS_TIMEOUT {
             // Nothing else sets this value.
-            let _ = repair.impossible.set(Obstacle::TooFewIntact.to_string());
+            let _ = repair.impossible.set(describe(Obstacle::TooFewIntact));
             return;
         }
         let planned = match &intact_log {
@@ -86,7 +87,7 @@ pub(super) async fn run(consensus: Consensus, own_vote: Option<LeaderId>) {
                 .map(|plan| (plan.donors.clone(), Source::Donor(plan))),
         };
         match planned {
-            Err(obstacle) => repair.set_obstacle(Some(obstacle.to_string())),
+            Err(obstacle) => repair.set_obstacle(Some(describe(obstacle))),
             Ok((donors, source)) => {
                 if failures == 0 {
                     repair.set_obstacle(None);
