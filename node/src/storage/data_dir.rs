@@ -53,17 +53,28 @@ pub(crate) fn make_private(data_dir: &Path) -> Result<(), StorageError> {
             close(&entry.path()).map_err(|e| io_error("set the mode of", &entry.path(), e))?;
         }
     }
-    let copies = data_dir.with_added_extension(RECOVERY_COPY);
-    let copies = copies.as_os_str().as_encoded_bytes();
-    let siblings = data_dir.parent().into_iter().flat_map(fs::read_dir).flatten().flatten();
-    for path in siblings.map(|sibling| sibling.path()) {
-        if path.as_os_str().as_encoded_bytes().starts_with(copies)
-            && let Err(error) = close(&path)
-        {
+    for path in recovery_copies(&data_dir) {
+        if let Err(error) = close(&path) {
             tracing::warn!(%error, path = %path.display(), "cannot make a recovery's copy private");
         }
     }
     Ok(())
+}
+
+/// Lists the copies that recoveries have made beside the data directory or in it.
+pub(crate) fn recovery_copies(data_dir: &Path) -> Vec<PathBuf> {
+    let mut copies = Vec::new();
+    for prefix in [data_dir.with_added_extension(RECOVERY_COPY), data_dir.join(RECOVERY_COPY)] {
+        let listed = prefix.parent().into_iter().flat_map(fs::read_dir).flatten().flatten();
+        let prefix = prefix.as_os_str().as_encoded_bytes();
+        // A rehearsal's folder ends with a word instead of an epoch.
+        copies.extend(listed.map(|entry| entry.path()).filter(|path| {
+            let epoch = path.as_os_str().as_encoded_bytes().strip_prefix(prefix);
+            epoch.and_then(<[u8]>::first).is_some_and(u8::is_ascii_digit)
+        }));
+    }
+    copies.sort();
+    copies
 }
 
 /// Removes the permissions of the group and of all other users.

@@ -38,6 +38,9 @@ codes! {
         "do not start the node with this folder: follow `registryctl runbook node-replaced`";
     DataRepaired "DATA_REPAIRED" "warning"
         "examine the disk, then delete that folder: see `registryctl runbook data-damaged`";
+    FailoverCopyKept "FAILOVER_COPY_KEPT" "warning"
+        "delete the copy once the failover and a new backup are verified: see `registryctl runbook \
+         city-lost`";
     FilesNotChecked "FILES_NOT_CHECKED" "not_checked"
         "run `registryctl doctor` again later: see `registryctl runbook data-damaged`";
     RestoreUnfinished "RESTORE_UNFINISHED" "error"

@@ -41,6 +41,9 @@ pub(super) fn check(folder: &Path) -> Vec<HostFinding> {
     if RepairFolders::of(folder).has_set_aside() {
         findings.push(Code::DataRepaired.because(messages::data_repaired(&path)));
     }
+    for copy in data_dir::recovery_copies(folder) {
+        findings.push(Code::FailoverCopyKept.because(messages::failover_copy_kept(copy.display())));
+    }
     match statfs(existing).ok().and_then(|found| u32::try_from(found.f_type).ok()) {
         Some(kind) if MEMORY_FILE_SYSTEMS.contains(&kind) => {
             let cause = messages::data_folder_in_memory(path);
@@ -86,4 +89,22 @@ fn check_contents(folder: &Path) -> Result<(), Message> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_copies_of_failovers_are_reported_but_a_rehearsal_is_not() {
+        let home = tempfile::tempdir().expect("a folder");
+        for folder in ["data/before-epoch-2", "data.before-epoch-1", "data.before-epoch-trial"] {
+            fs::create_dir_all(home.path().join(folder)).expect("created");
+        }
+        let mut findings = check(&home.path().join("data"));
+        findings.retain(|finding| finding.code == "FAILOVER_COPY_KEPT");
+        let [inside, beside] = &findings[..] else { panic!("{findings:?}") };
+        assert!(inside.cause.contains("data/before-epoch-2"), "{inside:?}");
+        assert!(beside.cause.contains("data.before-epoch-1"), "{beside:?}");
+    }
 }

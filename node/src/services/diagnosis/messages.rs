@@ -7,6 +7,8 @@ registry_ledger::messages! {
         "the key {path} has the mode {mode}, so other users can read or change it";
     data_repaired(path: Text) =
         "the node has repaired itself, and its damaged files are in {path}/damaged";
+    failover_copy_kept(path: Text) =
+        "the copy {path} from before a failover takes more space over time";
     data_folder_in_memory(path: Text) =
         "{path} is in memory, so a reboot loses acknowledged writes";
     data_folder_on_network(path: Text) =
