@@ -2,7 +2,8 @@
 //!
 //! After a failover with an override or a possible loss, another ledger may exist whose numbers this
 //! ledger does not know. Such a failover therefore leaves a gap in every series of numbers. The
-//! recovery city's failover without a loss leaves none, so its numbers fall into that gap.
+//! recovery city's failover without a loss leaves none, so its numbers fall into that gap. A
+//! restore from a backup leaves a gap too.
 //!
 //! A series is divided into blocks. A gap is at least one block long. It ends before an even block
 //! in one city and before an odd block in the other, in case both cities leave a gap.
@@ -10,6 +11,7 @@
 use super::{Topology, record};
 use crate::collections::numbered::MIN_GAP;
 use crate::ledger::Ledger;
+use crate::replay::OldRule;
 
 /// The size of a block of most series. A rival ledger must assign fewer numbers than this.
 const BLOCK: u64 = 100_000;
@@ -79,8 +81,12 @@ impl Ledger {
             && earlier_gaps.next_back().is_none_or(|(_, through)| *through < number)
     }
 
-    /// Leaves a gap in every series. `after` is the topology after the failover.
+    /// Leaves a gap in every series. `after` is the topology after the failover, or that of the
+    /// restored backup.
     pub(super) fn skip_numbers(&mut self, after: &Topology) {
+        if self.replays(OldRule::FailoversReuseNumbers) {
+            return;
+        }
         let mut cities = after.seats.keys().filter(|city| !after.is_witness(city));
         let parity = u64::from(cities.next() != Some(&after.recovery_city));
         for series in Series::ALL.iter().copied() {

@@ -104,6 +104,8 @@ impl Ledger {
             rules_version: topology.rules_version,
             former_cluster_ids,
         };
+        // The source may have assigned numbers in entries that the restore has lost.
+        self.skip_numbers(&topology.clone());
         self.advance_time(cut.at);
         // Mark both records before changing either, because the topology's record depends on the
         // genesis.

@@ -102,7 +102,6 @@ impl Ledger {
         }
         if let ClusterCommand::RecordRecovery(recovery) = command
             && (recovery.with_override || recovery.with_possible_loss)
-            && !self.replays(OldRule::FailoversReuseNumbers)
         {
             self.skip_numbers(&after);
         }

@@ -4,6 +4,7 @@ use registry_ledger::{ClusterCommand, Recovery};
 
 use super::*;
 use crate::cluster::{asked, recovery};
+use crate::restoration::{cut_off, founding};
 
 /// Records a failover twice, as a repeated command does. Returns the next two account numbers.
 fn numbers_after(world: &World, lost: &str, with_override: bool, with_loss: bool) -> [u64; 2] {
@@ -28,4 +29,15 @@ fn only_a_failover_that_may_have_a_rival_skips_numbers_and_each_city_skips_to_it
     assert_eq!(numbers_after(&new, "wuhan", false, true), [200_001, 200_002]);
     assert_eq!(numbers_after(&new, "shanghai", true, false), [300_001, 300_002]);
     assert_eq!(numbers_after(&new, "shanghai", true, true), [300_001, 300_002]);
+}
+
+#[test]
+fn a_restored_ledger_does_not_reuse_the_numbers_of_lost_entries() {
+    let [old, new] = before_and_under(17, built_under(16, World::market)).map(|mut world| {
+        cut_off(&mut world, "restored").unwrap();
+        world.ok(founding("restored"));
+        let Receipt::Account(account) = world.ok(open_account(41)) else { panic!() };
+        account.0
+    });
+    assert!(old < 100 && new > 100_000, "{old} and {new}");
 }
