@@ -8,16 +8,16 @@
 //! interrupted exchange of the folders. The new log moves into place last, and every release refuses
 //! a data folder without a log, so no release can start from a mixture.
 
-use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use super::data_dir::remove_if_present;
 use super::ledger::write_behind::with_replacements;
 use super::log::durability_watermark::DurabilityWatermark;
 use super::log::simulated_disk::simulated;
 use super::scrub::{Damage, FileKind};
-use super::{RefilledLog, StorageError, io_error, sync_folder};
+use super::{RefilledLog, StorageError, UNREADABLE, io_error, sync_folder};
 use crate::consensus_types::{LeaderId, LogId};
 
 /// Name of the folder with the files of an unfinished repair.
@@ -179,6 +179,16 @@ pub(super) fn request_if_damaged(folder: &Path, error: &StorageError) {
     }
 }
 
+/// Requests a repair if the disk cannot read a file of the snapshot or the backup in `folder`. The
+/// live ledger shares those files. A missing file is no damage here, because a newer copy replaces
+/// such a folder at any time.
+pub(crate) fn report_if_unreadable(folder: &Path, error: &io::Error) {
+    let code = error.raw_os_error().filter(|code| UNREADABLE.contains(code));
+    if let Some((copies, code)) = folder.parent().zip(code) {
+        request_if_damaged(copies, &io_error("read", folder, io::Error::from_raw_os_error(code)));
+    }
+}
+
 fn remove_log(folder: &Path) -> Result<(), StorageError> {
     if let Some(disk) = simulated(folder) {
         disk.clear();
@@ -243,6 +253,16 @@ mod tests {
         let folder = with_finished_copy();
         RepairFolders::of(folder.path()).install().expect("installed");
         assert_eq!(ages(folder.path()), new);
+    }
+
+    #[test]
+    fn an_unreadable_snapshot_requests_a_repair_but_a_replaced_snapshot_does_not() {
+        let data = tempfile::tempdir().expect("a folder");
+        for (code, kind) in [(libc::ENOENT, None), (libc::ENODATA, Some(FileKind::Ledger))] {
+            let snapshot = data.path().join(SNAPSHOTS).join("7");
+            report_if_unreadable(&snapshot, &io::Error::from_raw_os_error(code));
+            assert_eq!(RepairFolders::of(data.path()).requested().map(|it| it.kind), kind);
+        }
     }
 
     #[test]

@@ -112,10 +112,12 @@ impl<K: Kind, V: Stored> Archive<K, V> {
         let Some(store) = &self.store else { return };
         let scanned = store.records.scan(prefix, &mut |bytes, value| {
             let key = K::read_parts(&mut Reader::new(bytes.get(1..).unwrap_or_default()));
-            let key = key.unwrap_or_else(|problem| lost(&corrupt(bytes, problem)));
+            let key = key.unwrap_or_else(|problem| lost(&store.reported(corrupt(bytes, problem))));
             match self.changed.contains_key(&key) {
                 true => ControlFlow::Continue(()),
-                false => visit(key, &|| decode(bytes, value).unwrap_or_else(|it| lost(&it))),
+                false => visit(key, &|| {
+                    decode(bytes, value).unwrap_or_else(|it| lost(&store.reported(it)))
+                }),
             }
         });
         scanned.unwrap_or_else(|problem| lost(&corrupt(prefix, problem)));

@@ -59,6 +59,7 @@ struct Handle<T> {
 impl<T> Handle<T> {
     fn read(&self) -> Result<T, CorruptRecord> {
         (self.decode)(&self.key, &self.store.bytes(&self.key)?)
+            .map_err(|it| self.store.reported(it))
     }
 }
 

@@ -29,6 +29,9 @@ pub trait StoredRecords: fmt::Debug + Send + Sync {
     /// # Errors
     /// Fails if the records cannot be read.
     fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) -> Result<(), String>;
+
+    /// Hears of a record that is missing or wrong, although the store has read it without an error.
+    fn report(&self, _corrupt: &CorruptRecord) {}
 }
 
 /// An in-memory store.
@@ -72,12 +75,18 @@ impl RecordStore {
 
     /// Returns the bytes of a record that must exist.
     pub(crate) fn bytes(&self, key: &[u8]) -> Result<Vec<u8>, CorruptRecord> {
-        self.find(key)?.ok_or_else(|| corrupt(key, "is missing".to_owned()))
+        self.find(key)?.ok_or_else(|| self.reported(corrupt(key, "is missing".to_owned())))
     }
 
     /// Returns a record's decoded value, if the record exists.
     pub(super) fn value<T: Stored>(&self, key: &[u8]) -> Result<Option<T>, CorruptRecord> {
-        self.find(key)?.map(|value| decode(key, &value)).transpose()
+        self.find(key)?.map(|value| decode(key, &value).map_err(|it| self.reported(it))).transpose()
+    }
+
+    /// Tells the store that a record is damaged, and returns that damage.
+    pub(crate) fn reported(&self, corrupt: CorruptRecord) -> CorruptRecord {
+        self.records.report(&corrupt);
+        corrupt
     }
 
     fn find(&self, key: &[u8]) -> Result<Option<Vec<u8>>, CorruptRecord> {

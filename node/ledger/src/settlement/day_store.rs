@@ -109,12 +109,13 @@ impl RecordStore {
                 if read.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             });
             stored.map_err(|problem| corrupt_day(away.date, problem))?;
-            read?;
+            read.map_err(|it| self.reported(it))?;
         }
         if day.records == away.records {
             return Ok(day);
         }
-        Err(corrupt_day(away.date, "its trades are not those that were put away".to_owned()))
+        let problem = "its trades are not those that were put away".to_owned();
+        Err(self.reported(corrupt_day(away.date, problem)))
     }
 }
 

@@ -2,11 +2,14 @@
 //! is decided by them is as if it had kept them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use proptest::prelude::*;
 use registry_ledger::{
-    AccountId, Answer, Chunk, Command, Date, DayState, Ledger, LedgerTime, Loader, Price, Quantity,
-    Receipt, RecordStore, StatusFilter, StoredRecords, Trade, TradeNumber, Visitor, calendar,
+    AccountId, Answer, Chunk, Command, CorruptRecord, Date, DayState, Ledger, LedgerTime, Loader,
+    Price, Quantity, Receipt, RecordStore, StatusFilter, StoredRecords, Trade, TradeNumber,
+    Visitor, calendar,
 };
 
 use crate::compliance::{carry, sold};
@@ -228,9 +231,9 @@ fn carry_over_counts_what_was_sold_on_days_that_are_put_away() {
     twins.ok(carry(SELLER, "CEA-2020", "CEA-2025", 10_150));
 }
 
-/// Records that were lost or changed since.
+/// Records that were lost or changed since, and whether the ledger has reported that.
 #[derive(Debug)]
-struct Broken(Records);
+struct Broken(Records, Arc<AtomicBool>);
 
 impl StoredRecords for Broken {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, String> {
@@ -243,6 +246,10 @@ impl StoredRecords for Broken {
         }
         self.0.scan(prefix, visit)
     }
+
+    fn report(&self, _: &CorruptRecord) {
+        self.1.store(true, Ordering::Relaxed);
+    }
 }
 
 #[test]
@@ -252,8 +259,11 @@ fn a_day_that_is_not_what_was_put_away_is_told() {
     twins.settle(next, &trades_on(next, &[(2, 2, 100, 4_306)]));
     let told = |records: Records| {
         let mut lean = twins.whole.ledger.clone();
-        lean.evict_trades(today(), &RecordStore::new(Broken(records)));
-        lean.evicted_day(today()).unwrap().fetch().unwrap_err().to_string()
+        let (was_read, is_reported) = (!records.is_empty(), Arc::new(AtomicBool::new(false)));
+        lean.evict_trades(today(), &RecordStore::new(Broken(records, is_reported.clone())));
+        let error = lean.evicted_day(today()).unwrap().fetch().unwrap_err().to_string();
+        assert_eq!(is_reported.load(Ordering::Relaxed), was_read, "{error}");
+        error
     };
     let prefix = |kind: u8| [&[kind][..], &today().yyyymmdd().to_be_bytes()].concat();
     let changed = |kind: u8, change: fn(&mut Vec<u8>)| {

@@ -13,7 +13,7 @@ use crate::env::blocking;
 use crate::raft::consensus::{Consensus, Unavailable};
 use crate::raft::state_machine::BackupCheckpoint;
 use crate::security::signed::SignError;
-use crate::storage::repair::RepairFolders;
+use crate::storage::repair::{RepairFolders, report_if_unreadable};
 use crate::storage::{BackupStore, LogPage, StorageError};
 
 /// Why a backup or a log export failed.
@@ -68,9 +68,15 @@ impl Consensus {
             let before = snapshots.latest().ok().flatten();
             let files = BackupStore::seal(&staging, of_files, before.as_ref(), &config.cluster_id);
             // The copy shares its files with the live ledger, so the live ledger is corrupt too.
-            if let Err(error @ StorageError::Corrupt { .. }) = &files {
-                let cause = error.damage().unwrap_or_default();
-                RepairFolders::of(&config.node.data_dir).report_ledger(cause);
+            match &files {
+                Err(error @ StorageError::Corrupt { .. }) => {
+                    RepairFolders::of(&config.node.data_dir)
+                        .report_ledger(error.damage().unwrap_or_default())
+                }
+                Err(StorageError::Io { what: "read", error, .. }) => {
+                    report_if_unreadable(&staging, error)
+                }
+                _ => {}
             }
             files
         });

@@ -25,7 +25,7 @@ use crate::consensus_types::wire;
 use crate::env::{blocking, spawn_busy};
 use crate::raft::Snapshot;
 use crate::raft::snapshots::pace::SnapshotRateLimiter;
-use crate::storage::repair::RepairFolders;
+use crate::storage::repair::{RepairFolders, report_if_unreadable};
 use crate::storage::{MANIFEST, SnapshotFolder, StorageError};
 
 /// Size of the parts in which a snapshot is sent. This size keeps both the overhead per part and
@@ -91,6 +91,7 @@ pub(in crate::raft) async fn report_if_damaged(snapshot: SnapshotFolder, folders
     let _ = blocking(move || match damage(&snapshot) {
         Ok(None) => {}
         Ok(Some(changed)) => folders.report_ledger(text!("{path} is corrupt: {changed}")),
+        Err(StorageError::Io { error, .. }) => report_if_unreadable(&snapshot.path, &error),
         Err(error) => tracing::error!(path, %error, "cannot verify this node's own snapshot"),
     })
     .await;
@@ -114,7 +115,9 @@ pub(in crate::raft) fn parts(
     let (sender, receiver) = mpsc::channel(QUEUE_PARTS);
     let reading = Reading { sender };
     spawn_busy(async move {
+        let path = folder.path.clone();
         if let Err(error) = reading.all(header, &manifest, folder, held).await {
+            report_if_unreadable(&path, &error);
             tracing::warn!(%error, "the snapshot transfer did not complete");
         }
     });

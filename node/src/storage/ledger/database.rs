@@ -10,7 +10,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::{Mutex, RwLock};
-use registry_ledger::{Ledger, Loader, RecordStore, StoredRecords, Visitor, is_dense};
+use registry_ledger::{
+    CorruptRecord, Ledger, Loader, RecordStore, StoredRecords, Visitor, is_dense,
+};
 use rocksdb::DB;
 
 use super::journal::SharedDb;
@@ -173,5 +175,25 @@ impl StoredRecords for LedgerDatabase {
 
     fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) -> Result<(), String> {
         self.read(|db| records::scan(db, prefix, visit))
+    }
+
+    fn report(&self, corrupt: &CorruptRecord) {
+        let error = StorageError::Corrupt { what: "the ledger".into(), why: corrupt.to_string() };
+        self.0.repair_folder.iter().for_each(|folder| repair::request_if_damaged(folder, &error));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_record_that_the_ledger_finds_wrong_requests_a_repair() {
+        let data = tempfile::tempdir().expect("a folder");
+        let database = LedgerDatabase::open(&data.path().join("ledger")).expect("opened");
+        let corrupt = Loader::default().add(&[0], &[]).expect_err("no such record");
+        database.report(&corrupt);
+        let damage = repair::RepairFolders::of(data.path()).requested().expect("a request");
+        assert!(damage.cause.contains(&corrupt.to_string()), "{}", damage.cause);
     }
 }

@@ -38,7 +38,7 @@ impl LogStore {
         let mut page = LogPage::default();
         let mut bytes = 0;
         let mut expected = from_index..end;
-        self.shared.disk.read(from_index, &mut |index, value| {
+        let read = self.shared.disk.read(from_index, &mut |index, value| {
             let Some(expected) = expected.next() else { return Ok(false) };
             if index != expected {
                 // A concurrent purge left a gap. End the page here.
@@ -51,7 +51,8 @@ impl LogStore {
             }
             page.entries.push(Bytes::copy_from_slice(value));
             Ok(true)
-        })?;
+        });
+        read.inspect_err(|error| self.shared.report(error))?;
         Ok(page)
     }
 }

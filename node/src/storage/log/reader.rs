@@ -23,16 +23,20 @@ pub(crate) struct LogReader {
     pub(in crate::storage) shared: Arc<Shared>,
 }
 
+impl Shared {
+    /// Requests a repair if a failed read shows damage.
+    pub(super) fn report(&self, error: &StorageError) {
+        self.repair_folder.iter().for_each(|folder| repair::request_if_damaged(folder, error));
+    }
+}
+
 impl LogReader {
     fn read(&self, range: Range<u64>, limit_bytes: usize) -> Result<Vec<Entry>, StorageError> {
         loop {
             let truncations = self.shared.cache.read().truncations();
-            let entries = self.read_once(range.clone(), limit_bytes).inspect_err(|error| {
-                self.shared
-                    .repair_folder
-                    .iter()
-                    .for_each(|it| repair::request_if_damaged(it, error));
-            })?;
+            let entries = self
+                .read_once(range.clone(), limit_bytes)
+                .inspect_err(|it| self.shared.report(it))?;
             // Retry if the log was truncated during the read. Otherwise the result could mix old
             // entries from disk with their replacements from the cache.
             if self.shared.cache.read().truncations() == truncations {
