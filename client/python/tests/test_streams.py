@@ -119,6 +119,14 @@ def test_a_delivery_resumes_until_every_trade_has_a_result(nodes: Nodes, connect
         next(settlement.deliver_day(date=DATE))
 
 
+def test_a_delivery_does_not_continue_on_a_rival_ledger(nodes: Nodes, connect: Connect) -> None:
+    first, second = delivered(1), delivered(2)
+    first.stamp.failover_id, second.stamp.failover_id = 7, 8
+    node = nodes.start([first, BROKEN], second)
+    with pytest.raises(ProtocolError, match="has split"):
+        list(connect(node).settlement.deliver_day(date=DATE))
+
+
 def test_a_chunk_is_resent_unchanged_until_it_is_acknowledged(
     nodes: Nodes, connect: Connect
 ) -> None:
@@ -209,11 +217,12 @@ def test_a_cursor_that_does_not_advance_ends_the_list(nodes: Nodes, connect: Con
 
 def test_a_page_of_events_with_a_gap_is_an_error(nodes: Nodes, connect: Connect) -> None:
     first = event_pb2.ListEventsReply(events=events(0, 5, 6).events, next_after_event=6)
+    first.history = "h"
     node = nodes.start(first, event_pb2.ListEventsReply(events=events(0, 7, 9).events))
     with pytest.raises(ProtocolError, match="event 8 is missing"):
         list(connect(node).event.list_events_pages(after_log_index=3))
     second = event_pb2.ListEventsRequest.FromString(node.calls[1].request)
-    assert second == event_pb2.ListEventsRequest(after_event=6)
+    assert second == event_pb2.ListEventsRequest(after_event=6, history="h")
 
 
 def payments(*lines: tuple[int, str]) -> cash_pb2.GetPaymentInstructionsReply:

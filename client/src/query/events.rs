@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use registry_proto::registry::{Consistency, Event, EventFilter, ListEventsRequest, Stamp};
 use registry_wording::text;
 
+use crate::FeedPosition;
 use crate::error::ClientError;
 use crate::roles::reads::ReadClient;
 
@@ -27,21 +28,12 @@ pub struct EventPages {
 impl EventPages {
     pub(crate) fn new(
         reads: ReadClient,
-        after_event: u64,
+        FeedPosition { after_event, history }: FeedPosition,
         filter: Option<EventFilter>,
         consistency: Consistency,
     ) -> Self {
         let page = VecDeque::new();
-        Self {
-            reads,
-            filter,
-            consistency,
-            after_event,
-            history: String::new(),
-            page,
-            stamp: None,
-            ended: false,
-        }
+        Self { reads, filter, consistency, after_event, history, page, stamp: None, ended: false }
     }
 
     /// Returns the response metadata of the last page. If that page was a stale read, later events

@@ -170,15 +170,16 @@ impl ReadClient {
         get_journal(GetJournalRequest) -> GetJournalReply;
     }
 
-    /// Returns an iterator over all events after `after_event`, which fetches pages on demand.
+    /// Returns an iterator over all events after a position, which fetches pages on demand. The
+    /// position may be a plain event number.
     #[must_use]
     pub fn all_events(
         &self,
-        after_event: u64,
+        after: impl Into<FeedPosition>,
         filter: Option<EventFilter>,
         consistency: Consistency,
     ) -> EventPages {
-        EventPages::new(self.clone(), after_event, filter, consistency)
+        EventPages::new(self.clone(), after.into(), filter, consistency)
     }
 
     /// Passes every event after a position to `on_reply`, including new events as they happen,

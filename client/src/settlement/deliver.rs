@@ -1,5 +1,6 @@
 //! Delivery of a day, with its results streamed back.
 
+use registry_core::backup::are_rivals;
 use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
     DeliverDayReply, DeliverDayRequest, Stamp, TradeResult, TradeStatus,
@@ -112,9 +113,17 @@ impl DeliveryReport {
                 self.through_sequence
             ));
         }
+        let stamp = reply.stamp.unwrap_or_default();
+        if stamp.recovery_epoch == self.stamp.recovery_epoch
+            && are_rivals(stamp.failover_id, self.stamp.failover_id)
+        {
+            return Err(
+                "the ledger has split, and the earlier results are from its other side".to_owned()
+            );
+        }
         self.through_sequence = reply.through_sequence;
         self.trade_count = reply.trade_count;
-        self.stamp = reply.stamp.unwrap_or_default();
+        self.stamp = stamp;
         for result in &reply.results {
             match result.status() {
                 TradeStatus::Delivered | TradeStatus::ReserveCovered => self.delivered += 1,
@@ -131,5 +140,20 @@ impl DeliveryReport {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_delivery_continues_after_a_failover_but_not_on_a_rival_ledger() {
+        let mut report = DeliveryReport::default();
+        let accepted = [(0, 0), (1, 7), (1, 7), (1, 8)].map(|(recovery_epoch, failover_id)| {
+            let stamp = Some(Stamp { recovery_epoch, failover_id, ..Stamp::default() });
+            report.take(&DeliverDayReply { stamp, ..DeliverDayReply::default() }).is_ok()
+        });
+        assert_eq!(accepted, [true, true, true, false]);
     }
 }

@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::services::messages;
 
-const VERSION: u8 = 1;
+const VERSION: u8 = 2;
 const CHECK_BYTES: usize = 4;
 
 /// An opaque token that the client returns unchanged. It grants no access, because the caller is
@@ -21,6 +21,8 @@ pub(super) struct Cursor {
     pub(super) period: [u8; 8],
     pub(super) after_event: u64,
     pub(super) through_event: u64,
+    /// A hash of that event, which differs in another ledger after a split or a restore.
+    pub(super) history: u64,
     /// The position of the last statement entry on the previous page.
     pub(super) place: EntryPlace,
 }
@@ -43,8 +45,8 @@ impl Cursor {
         bytes.extend_from_slice(&self.account.0.to_be_bytes());
         bytes.extend_from_slice(&self.bank.map_or(0, |bank| bank.0).to_be_bytes());
         bytes.extend_from_slice(&self.period);
-        for number in [self.after_event, self.through_event, self.place.event, self.place.sequence]
-        {
+        let EntryPlace { event, sequence } = self.place;
+        for number in [self.after_event, self.through_event, self.history, event, sequence] {
             bytes.extend_from_slice(&number.to_be_bytes());
         }
         let check: [u8; 32] = Sha256::digest(&bytes).into();
@@ -83,12 +85,12 @@ impl Cursor {
         let (account, rest) = rest.split_first_chunk()?;
         let (bank, rest) = rest.split_first_chunk()?;
         let (period, mut rest) = rest.split_first_chunk()?;
-        let mut numbers = [0; 4];
+        let mut numbers = [0; 5];
         for number in &mut numbers {
             let (bytes, behind) = rest.split_first_chunk()?;
             (*number, rest) = (u64::from_be_bytes(*bytes), behind);
         }
-        let [after_event, through_event, event, sequence] = numbers;
+        let [after_event, through_event, history, event, sequence] = numbers;
         let bank = u16::from_be_bytes(*bank);
         (*version == VERSION && rest.is_empty()).then_some(Self {
             account: AccountId(u32::from_be_bytes(*account)),
@@ -96,6 +98,7 @@ impl Cursor {
             period: *period,
             after_event,
             through_event,
+            history,
             place: EntryPlace { event, sequence },
         })
     }
@@ -115,6 +118,7 @@ mod tests {
             period: period(request),
             after_event: 3,
             through_event: 900,
+            history: 5,
             place: EntryPlace { event: 77, sequence: 4_096 },
         }
     }

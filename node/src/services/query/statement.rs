@@ -3,6 +3,7 @@
 use registry_ledger::history::{self, Edge, End, EntryPlace, Moment};
 use registry_ledger::{Reason, Rejection};
 use registry_proto::registry::{GetPeriodStatementReply, GetPeriodStatementRequest};
+use sha2::{Digest as _, Sha256};
 
 use super::cursor::{self, Cursor};
 use super::source::{HistoryError, LiveHistory};
@@ -21,7 +22,7 @@ pub(super) fn page(
     let at = if first {
         begin(source, request, asked, end)?
     } else {
-        resume_from_cursor(request, asked, end)?
+        resume_from_cursor(source, request, asked, end)?
     };
     let (account, through) = (asked.account, at.through_event);
     let balances = |event| -> Result<_, HistoryError> {
@@ -90,11 +91,13 @@ fn begin(
         period: cursor::period(request),
         after_event,
         through_event,
+        history: history_at(source, through_event)?,
         place: EntryPlace::behind(after_event),
     })
 }
 
 fn resume_from_cursor(
+    source: &LiveHistory,
     request: &GetPeriodStatementRequest,
     asked: AccountQuery,
     end: End,
@@ -104,5 +107,18 @@ fn resume_from_cursor(
         let text = messages::period_not_caught_up();
         return Err(Rejection::new(Reason::PositionAhead, "cursor", text).into());
     }
+    if cursor.history != history_at(source, cursor.through_event)? {
+        let text = messages::cursor_of_other_ledger();
+        return Err(Rejection::new(Reason::CursorMismatch, "cursor", text).into());
+    }
     Ok(cursor)
+}
+
+/// Returns a short hash of an event. Its salt makes the hash unique, and hides the event's content.
+fn history_at(source: &LiveHistory, event: u64) -> Result<u64, HistoryError> {
+    if event == 0 {
+        return Ok(0);
+    }
+    let hash = Sha256::digest(&source.journal().event(event)?.bytes);
+    Ok(hash.first_chunk().map_or(0, |first| u64::from_be_bytes(*first)))
 }

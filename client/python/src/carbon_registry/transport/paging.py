@@ -21,6 +21,7 @@ async def pages(
             _check_events(request, reply)
             # A node refuses this field in combination with the cursor.
             request.after_log_index = 0
+            request.history = reply.history
         following = {name: getattr(reply, f"next_{name}") for name in cursors}
         is_last = not any(following.values())
         if not is_last and following == {name: getattr(request, name) for name in cursors}:

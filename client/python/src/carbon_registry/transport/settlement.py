@@ -50,6 +50,7 @@ async def deliver_day(
     session: Session, date: str, after_sequence: int
 ) -> AsyncGenerator[DeliverDayReply, None]:
     attempts = Attempts(session, _DELIVER.name, _DELIVER.kind)
+    failover_of_epoch: dict[int, int] = {}
     while True:
         attempt = await attempts.next()
         request = DeliverDayRequest(date=date, after_sequence=after_sequence)
@@ -61,6 +62,12 @@ async def deliver_day(
                         raise ProtocolError(
                             f"DeliverDay: {len(reply.results)} results that end at sequence "
                             f"{reply.through_sequence} cannot follow sequence {after_sequence}"
+                        )
+                    epoch, failover = reply.stamp.recovery_epoch, reply.stamp.failover_id
+                    if failover and failover_of_epoch.setdefault(epoch, failover) != failover:
+                        raise ProtocolError(
+                            "DeliverDay: the ledger has split, and the earlier results are from "
+                            "its other side"
                         )
                     after_sequence = reply.through_sequence
                     is_complete = after_sequence >= reply.trade_count

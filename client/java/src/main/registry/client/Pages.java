@@ -67,9 +67,10 @@ public final class Pages<A extends Message> implements Iterable<A> {
       // A node refuses a request that has both kinds of position.
       ListEventsRequest events = (ListEventsRequest) request;
       long next = ((ListEventsReply) page).getNextAfterEvent();
+      String history = ((ListEventsReply) page).getHistory();
       return next <= events.getAfterEvent()
           ? null
-          : events.toBuilder().clearAfterLogIndex().setAfterEvent(next).build();
+          : events.toBuilder().clearAfterLogIndex().setAfterEvent(next).setHistory(history).build();
     }
     Message.Builder next = request.toBuilder();
     boolean hasMore = false;

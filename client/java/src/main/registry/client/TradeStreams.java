@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import registry.client.Nodes.Route;
+import registry.v1.Common.Stamp;
 import registry.v1.Settlement.DeliverDayReply;
 import registry.v1.Settlement.DeliverDayRequest;
 import registry.v1.Settlement.SettleTradeReply;
@@ -110,12 +111,24 @@ public final class TradeStreams {
                   "DeliverDay: %d results that end at sequence %d cannot follow sequence %d",
                   reply.getResultsCount(), reply.getThroughSequence(), request.getAfterSequence()));
         }
+        if (last.get() != null && areRivals(last.get().getStamp(), reply.getStamp())) {
+          throw new InvalidResponseException(
+              "DeliverDay: the ledger has split, and the earlier results are from its other side");
+        }
         request.setAfterSequence(reply.getThroughSequence());
         last.set(reply);
         onResults.accept(reply);
       }
     }
     return last.get().getTradeCount();
+  }
+
+  /** A node of release 1.0.0 sends the failover id 0, which matches either side of a split. */
+  private static boolean areRivals(Stamp one, Stamp other) {
+    return one.getRecoveryEpoch() == other.getRecoveryEpoch()
+        && one.getFailoverId() != other.getFailoverId()
+        && one.getFailoverId() != 0
+        && other.getFailoverId() != 0;
   }
 
   /**

@@ -49,6 +49,7 @@ public final class PagesTest {
 
   private static Step events(long next, long... numbers) {
     ListEventsReply.Builder page = ListEventsReply.newBuilder().setNextAfterEvent(next);
+    page.setHistory("through " + next);
     LongStream.of(numbers).forEach(number -> page.addEvents(Event.newBuilder().setEvent(number)));
     return respond(page);
   }
@@ -64,5 +65,6 @@ public final class PagesTest {
         () -> pages.items(ListEventsReply::getEventsList).toList());
     assertEquals(List.of(40L, 0L), cluster.field("after_log_index"));
     assertEquals(List.of(0L, 12L), cluster.field("after_event"));
+    assertEquals(List.of("", "through 12"), cluster.field("history"));
   }
 }

@@ -199,6 +199,24 @@ public final class StreamTest {
         () -> cluster.client("a:1").trades().deliver(DATE, 0, it -> {}));
   }
 
+  private static Step resultAfterFailover(long through, long failoverId) {
+    DeliverDayReply.Builder reply =
+        DeliverDayReply.newBuilder().setTradeCount(2).setThroughSequence(through);
+    reply.getStampBuilder().setFailoverId(failoverId);
+    return headers().then(send(reply.addResults(TradeResult.newBuilder())));
+  }
+
+  @Test
+  public void deliveryDoesNotContinueOnARivalLedger() {
+    cluster.script(
+        SettlementServiceGrpc.getDeliverDayMethod(),
+        resultAfterFailover(1, 7).then(BREAK),
+        resultAfterFailover(2, 8).then(END));
+    assertThrows(
+        InvalidResponseException.class,
+        () -> cluster.client("a:1").trades().deliver(DATE, 0, it -> {}));
+  }
+
   private static Step settled(String id) {
     return send(
         SettleTradesReply.newBuilder().setRequestId(id).setSettled(SettleTradeReply.newBuilder()));
