@@ -62,6 +62,7 @@ async fn check_archive(
         archive: "test".to_owned(),
         cluster_id: status.cluster_id,
         recovery_epoch: status.recovery_epoch,
+        failover_id: 0,
         after_index: status.applied_log_index - 1,
         once,
         waits_for_purged_entries: false,

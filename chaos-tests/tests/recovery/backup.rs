@@ -369,7 +369,7 @@ async fn refusals_of_archives(bench: &Bench, out: &Path, archive: &Path) -> anyh
         let own = read_manifest(out)?.0.cluster_id;
         let cluster_id = if cluster_id.is_empty() { &own } else { cluster_id };
         let folder = bench.path(name);
-        drop(ArchiveWriter::create(&folder, cluster_id, epoch, 0, 1 << 20)?);
+        drop(ArchiveWriter::create(&folder, cluster_id, epoch, 0, 0, 1 << 20)?);
         let folder = folder.to_string_lossy();
         let refused = bench.backup(&["follow", "--out", &folder, "--once"]).await;
         Bench::refused(refused, "OTHER_CLUSTER");

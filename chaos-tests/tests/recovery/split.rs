@@ -7,14 +7,14 @@ use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::link::Command;
 use registry_chaos_tests::market::{Market, credit_code, open_day};
-use registry_client::proto::{GetStatusReply, ListEventsRequest};
+use registry_client::proto::{GetPeriodStatementRequest, GetStatusReply, ListEventsRequest};
 use registry_client::{ExchangeClient, FeedPosition, ReadClient, SubmitOptions};
 use serde_json::Value;
 
 use super::{DEADLINE, await_superseded, lose, recover, start};
 
 /// Runs a command against the nodes of one city.
-async fn in_city(
+pub(crate) async fn in_city(
     cluster: &Cluster,
     city: &str,
     user: &str,
@@ -26,7 +26,7 @@ async fn in_city(
 }
 
 /// Opens an account in a city's ledger, and names it after that city.
-async fn open_account(
+pub(crate) async fn open_account(
     cluster: &Cluster,
     city: &str,
     firm: u64,
@@ -36,7 +36,7 @@ async fn open_account(
     in_city(cluster, city, "registry-officer-1", &[&open, more].concat()).await
 }
 
-async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Result<()> {
+pub(crate) async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Result<()> {
     for id in cluster.nodes_in(city) {
         cluster.await_alarm(id, code).await?;
     }
@@ -45,7 +45,7 @@ async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Resul
 
 /// Fails over in each city while the other city is down, and opens another account in each ledger.
 /// Leaves the link between the cities cut, and returns Wuhan's nodes, which are down.
-async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<Vec<u64>> {
+pub(crate) async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<Vec<u64>> {
     fail_over_twice_with(cluster, &[201]).await
 }
 
@@ -183,6 +183,11 @@ async fn neither_a_number_nor_a_feed_of_one_ledger_works_in_the_other() -> anyho
     in_city(&cluster, "shanghai", "bank-102", &pay).await?;
     in_city(&cluster, "shanghai", "auditor-1", &["audit"]).await?;
     let position = end_of_feed(&cluster, "shanghai").await?;
+    let mut statement =
+        GetPeriodStatementRequest { account_id: 1, page_size: 1, ..Default::default() };
+    let in_shanghai = reads_in(&cluster, "shanghai")?;
+    statement.cursor = in_shanghai.get_period_statement(statement.clone()).await?.next_cursor;
+    in_shanghai.get_period_statement(statement.clone()).await?;
 
     cluster.start_all(&wuhan).await?;
     cluster.links()?.heal();
@@ -196,6 +201,10 @@ async fn neither_a_number_nor_a_feed_of_one_ledger_works_in_the_other() -> anyho
     let (own, reads) = (end_of_feed(&cluster, "wuhan").await?, reads_in(&cluster, "wuhan")?);
     assert!(own.after_event > position.after_event, "{own:?} must be beyond {position:?}");
     reads.watch_events(own, None, |_| ControlFlow::Break(())).await?;
+    let moved = reads.get_period_statement(statement).await;
+    assert_eq!(moved.expect_err("another ledger").reason(), Some("CURSOR_MISMATCH"));
+    let moved = reads.all_events(position.clone(), None, Default::default()).next().await;
+    assert_eq!(moved.expect_err("another ledger").reason(), Some("POSITION_AHEAD"));
     let (after, history) = (position.after_event.to_string(), position.history.clone());
     let moved = reads.watch_events(position, None, |_| ControlFlow::Break(())).await;
     assert_eq!(moved.expect_err("another ledger").reason(), Some("POSITION_AHEAD"));

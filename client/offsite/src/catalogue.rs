@@ -116,8 +116,8 @@ impl Backup {
 /// All backups of a store.
 #[derive(Default)]
 pub struct Catalogue {
-    /// The complete backups, from the oldest state to the newest. Only signed facts determine the
-    /// order.
+    /// The complete backups, from the oldest state to the newest. The store's unsigned times alone
+    /// cannot change the order.
     pub complete: Vec<Backup>,
     /// The uploads that have no record.
     pub incomplete: Vec<Folder>,
@@ -149,9 +149,7 @@ impl Catalogue {
                 Err(error) => return Err(error),
             }
         }
-        catalogue.complete.sort_by_key(|Backup { record, .. }| {
-            (record.recovery_epoch, record.last_index, record.taken_at_ms)
-        });
+        sort(&mut catalogue.complete);
         Ok(catalogue)
     }
 
@@ -163,6 +161,21 @@ impl Catalogue {
             None => no_backup(store, FOLDER),
         })
     }
+}
+
+/// Orders backups from the oldest state to the newest.
+///
+/// After a split, the stopped ledger may have the higher epoch or the longer log. That ledger can no
+/// longer be backed up, so the latest backup shows which ledger continues. A node without a quorum
+/// proves nothing, because it may belong to a lost city.
+fn sort(backups: &mut [Backup]) {
+    let ledger = |backup: &Backup| (backup.record.recovery_epoch, backup.record.failover_id);
+    let latest = backups.iter().max_by_key(|backup| backup.times.agreed_ms());
+    let continuing = latest.filter(|backup| backup.record.had_quorum).map(ledger);
+    backups.sort_by_key(|backup| {
+        let Content { recovery_epoch, last_index, taken_at_ms, .. } = backup.record;
+        (Some(ledger(backup)) == continuing, recovery_epoch, last_index, taken_at_ms)
+    });
 }
 
 /// Returns the backup with this name, or without a name the newest backup. Fails if a later backup
@@ -196,7 +209,8 @@ async fn read_backup(store: &Store, folder: &Folder) -> Result<Option<Backup>> {
         Some((_, file)) => store.record(&format!("{FOLDER}/{name}/{file}")).await?,
         None => None,
     };
-    let record = signed.content;
+    let mut record = signed.content;
+    record.had_quorum &= signed.attestation.recovery_epoch == record.recovery_epoch;
     let (node, writer) = (Some(record.taken_at_ms), record.writer_clock_ms);
     let times = Times { node, writer, store: folder.began_at_ms };
     Ok(Some(Backup { name, record, times, tested_at_ms: test.map(|test| test.times.agreed_ms()) }))
@@ -230,6 +244,38 @@ mod tests {
         let fast = Backup { name: folder(160, 100).name, times, ..Backup::default() };
         assert!(folder(101, 101).may_follow(&fast));
         assert!(!folder(99, 99).may_follow(&fast));
+    }
+
+    /// Returns the day of the newest backup. Each row has a day, an epoch, a failover id, a log index
+    /// and whether the node had a quorum. The node's clock of the first row is 60 days ahead.
+    fn newest(rows: [(i64, u64, u64, u64, bool); 2]) -> String {
+        let mut error_ms = 60 * DAY_MS;
+        let mut backups = rows.map(|(day, recovery_epoch, failover_id, last_index, had_quorum)| {
+            let record = Content {
+                recovery_epoch,
+                failover_id,
+                last_index,
+                had_quorum,
+                ..Content::default()
+            };
+            let times = with_error(day * DAY_MS, 0, std::mem::take(&mut error_ms));
+            Backup { name: day.to_string(), record, times, tested_at_ms: None }
+        });
+        sort(&mut backups);
+        backups[1].name.clone()
+    }
+
+    #[test]
+    fn the_ledger_that_continues_after_a_split_has_the_newest_backup() {
+        assert_eq!(newest([(1, 1, 7, 900, true), (2, 1, 8, 500, true)]), "2", "a shorter log");
+        assert_eq!(newest([(1, 1, 7, 900, true), (2, 0, 0, 500, true)]), "2", "a lower epoch");
+        assert_eq!(newest([(1, 1, 7, 900, true), (2, 0, 0, 500, false)]), "1", "a lost city");
+        assert_eq!(
+            newest([(1, 0, 0, 500, true), (2, 1, 7, 900, false)]),
+            "2",
+            "a lagging survivor"
+        );
+        assert_eq!(newest([(1, 1, 7, 900, true), (2, 1, 7, 500, true)]), "1", "a lagging follower");
     }
 
     #[test]

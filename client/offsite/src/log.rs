@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use futures::{StreamExt as _, TryStreamExt as _};
-use registry_client::backup::BackupError;
+use registry_client::backup::{BackupError, are_rivals};
 use registry_client::{hex, new_request_id};
 use registry_support::errors::Advice;
 use registry_wording::text;
@@ -24,18 +24,34 @@ const RELEASED_HEAD: &str = "head.record";
 /// and a later record only adds a later time.
 const HEADS_READ: usize = 4;
 
+/// The part of an object's name that precedes the failover id.
+const FAILOVER: &str = ".failover-";
+
+/// Returns the part of a name that keeps the two sides of a split ledger apart.
+fn failover_part(failover_id: u64) -> String {
+    if failover_id == 0 { String::new() } else { format!("{FAILOVER}{failover_id}") }
+}
+
+/// Returns the failover id in an object's name, or 0.
+fn failover_in(name: &str) -> u64 {
+    name.split_once(FAILOVER).and_then(|it| it.1.split('.').next()?.parse().ok()).unwrap_or(0)
+}
+
 /// The first and the last log index of a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Span {
     pub first: u64,
     pub last: u64,
+    /// The id of the failover that began the segment's epoch, or 0 if it is unknown.
+    pub failover_id: u64,
 }
 
 impl Span {
     /// Returns the common start of the names of the segment's objects. The last index comes first,
     /// so that a listing can skip all segments that end before a given index.
     pub fn stem(self, epoch: u64) -> String {
-        format!("{FOLDER}/{epoch}/{:020}-{:020}", self.last, self.first)
+        let failover = failover_part(self.failover_id);
+        format!("{FOLDER}/{epoch}/{:020}-{:020}{failover}", self.last, self.first)
     }
 
     pub fn record(self, epoch: u64) -> String {
@@ -45,15 +61,17 @@ impl Span {
     /// Parses the name of a segment's record or data, without its folder.
     pub fn parse(name: &str) -> Option<Self> {
         let (last, first) = name.split_once('.')?.0.split_once('-')?;
-        let span = Self { first: first.parse().ok()?, last: last.parse().ok()? };
+        let failover_id = failover_in(name);
+        let span = Self { first: first.parse().ok()?, last: last.parse().ok()?, failover_id };
         (span.first <= span.last && span.last < u64::MAX).then_some(span)
     }
 }
 
 /// Returns a new name for a head record, which states that an archive ends at `last_index`. The
 /// name sorts among the segments, so that one listing finds both.
-pub fn new_head_record(epoch: u64, last_index: u64) -> Result<String> {
-    Ok(format!("{FOLDER}/{epoch}/{last_index:020}.head.{}{SUFFIX}", new_request_id()?))
+pub fn new_head_record(epoch: u64, failover_id: u64, last_index: u64) -> Result<String> {
+    let (random, failover) = (new_request_id()?, failover_part(failover_id));
+    Ok(format!("{FOLDER}/{epoch}/{last_index:020}.head.{random}{failover}{SUFFIX}"))
 }
 
 /// Returns the log index in the name of a head record, without its folder.
@@ -70,9 +88,11 @@ pub struct Tail {
 }
 
 impl Tail {
-    pub async fn read(store: &Store, epoch: u64, after_index: u64) -> Result<Self> {
-        let folder = format!("{FOLDER}/{epoch}");
-        let listed = store.bucket.list(&folder, &format!("{after_index:020}")).await?;
+    /// Reads the archive of the ledger from which `backup` was taken.
+    pub async fn read(store: &Store, backup: &Content, after_index: u64) -> Result<Self> {
+        let folder = format!("{FOLDER}/{}", backup.recovery_epoch);
+        let mut listed = store.bucket.list(&folder, &format!("{after_index:020}")).await?;
+        listed.retain(|object| !are_rivals(failover_in(&object.name), backup.failover_id));
         let records = || listed.iter().filter(|object| object.name.ends_with(SUFFIX));
         let spans = records().filter_map(|object| Span::parse(&object.name));
         let spans = spans.filter(|span| span.last > after_index).collect();
@@ -126,10 +146,10 @@ impl Continuation {
     /// Finds the segments from a backup to `to_index`, or to the end of the archive.
     pub async fn find(store: &Store, backup: &Backup, to: Option<u64>) -> Result<Self> {
         let (epoch, start) = (backup.record.recovery_epoch, backup.record.last_index);
-        let mut tail = Tail::read(store, epoch, start).await?;
+        let mut tail = Tail::read(store, &backup.record, start).await?;
         if tail.signed_end() > tail.spans.last().map_or(start, |span| span.last) {
             // `backup follow` may have added segments and a head record during the listing.
-            tail.spans = Tail::read(store, epoch, start).await?.spans;
+            tail.spans = Tail::read(store, &backup.record, start).await?.spans;
         }
         let path = select(&tail.spans, start, tail.signed_end(), to)?;
         let last_index = to.or(path.last().map(|span| span.last)).unwrap_or(start);
@@ -215,10 +235,23 @@ mod tests {
 
     /// Selects segments after a backup at index 10. Returns their first indexes or a reason code.
     fn firsts(listed: &[(u64, u64)], head: u64, to: Option<u64>) -> Result<Vec<u64>, String> {
-        let listed: Vec<Span> = listed.iter().map(|&(first, last)| Span { first, last }).collect();
+        let listed: Vec<Span> =
+            listed.iter().map(|&(first, last)| Span { first, last, failover_id: 0 }).collect();
         match select(&listed, 10, head, to) {
             Ok(path) => Ok(path.iter().map(|span| span.first).collect()),
             Err(error) => Err(error.downcast_ref::<BackupError>().expect("coded").reason().into()),
+        }
+    }
+
+    #[test]
+    fn names_keep_the_failover_id() {
+        for failover_id in [0, u64::MAX] {
+            let span = Span { first: 5, last: 9, failover_id };
+            assert_eq!(Span::parse(&span.record(1)["log/1/".len()..]), Some(span));
+            let head = new_head_record(1, failover_id, 9).expect("a name");
+            let head = &head["log/1/".len()..];
+            assert_eq!((head_index(head), failover_in(head)), (Some(9), failover_id));
+            assert_eq!(Span::parse(head), None);
         }
     }
 

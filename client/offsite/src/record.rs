@@ -35,6 +35,8 @@ pub struct Content {
     /// The record's own object name, so that a record cannot be moved.
     pub name: String,
     pub recovery_epoch: u64,
+    /// For a backup, the id of the failover that began that epoch, or 0.
+    pub failover_id: u64,
     /// The last log entry that the backup or the archive contains.
     pub last_index: u64,
     /// For a backup, the time at which its manifest was signed.
@@ -155,7 +157,14 @@ fn best_signer(
     members.into_iter().max_by_key(|(_, of)| {
         let is_on_time = of.clock_ms.abs_diff(agreed_ms) <= CLOCK_OFFSET_LIMIT_MS;
         let leads = of.raft_state == "leader";
-        (of.recovery_epoch, knows_log_end(of), is_on_time, leads, of.applied_log_index)
+        (
+            !is_superseded(of),
+            of.recovery_epoch,
+            knows_log_end(of),
+            is_on_time,
+            leads,
+            of.applied_log_index,
+        )
     })
 }
 

@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
 use registry_core::backup::archive::ArchiveWriter;
-use registry_core::backup::{BackupError, cluster_name};
+use registry_core::backup::{BackupError, RIVAL_ARCHIVE, are_rivals, cluster_name};
 
 use super::BackupClient;
 use crate::error::{ClientError, Failure, RejectedError, classify};
@@ -134,6 +134,8 @@ pub struct LogRequest {
     pub cluster_id: String,
     /// Recovery epoch of the log.
     pub recovery_epoch: u64,
+    /// Id of the failover that began that epoch, or 0 if it is unknown.
+    pub failover_id: u64,
     /// Index of the last entry that the caller already has.
     pub after_index: u64,
     /// Whether to stop after all entries that the node had applied at the start.
@@ -153,8 +155,11 @@ pub async fn stream_log(
     request: LogRequest,
     sender: mpsc::Sender<FollowLogReply>,
 ) -> Result<(), BackupError> {
-    let LogRequest { cluster_id, recovery_epoch, after_index: log_index, once, .. } = request;
-    let start = BackupManifest { cluster_id, recovery_epoch, log_index, ..Default::default() };
+    let LogRequest {
+        cluster_id, recovery_epoch, failover_id, after_index: log_index, once, ..
+    } = request;
+    let start =
+        BackupManifest { cluster_id, recovery_epoch, failover_id, log_index, ..Default::default() };
     let options = FollowOptions {
         from_backup: Some(start),
         once,
@@ -177,6 +182,9 @@ fn joins(archive: &ArchiveWriter, backup: &BackupManifest, out: &Path) -> Result
             expected: cluster_name(expected.0, expected.1),
             found: cluster_name(found.0, found.1),
         });
+    }
+    if are_rivals(archive.failover_id(), backup.failover_id) {
+        return Err(BackupError::Broken { path: out.to_owned(), why: RIVAL_ARCHIVE.to_owned() });
     }
     if archive.next_index() <= backup.log_index {
         return Err(BackupError::Gap {
@@ -333,7 +341,7 @@ impl<'a, P: FnMut(u64, u64)> Following<'a, P> {
     async fn find_latest_epoch(&self) -> Option<(String, u64)> {
         let nodes = OperatorClient::new(self.connector.clone()).statuses(0).await;
         let statuses = nodes.into_iter().filter_map(|node| node.status.ok());
-        let recovered = statuses.filter(|status| status.recovery_epoch > 0);
+        let recovered = statuses.filter(|it| it.recovery_epoch > 0 && !crate::is_superseded(it));
         let latest = recovered.max_by_key(|status| status.recovery_epoch)?;
         Some((latest.cluster_id, latest.recovery_epoch))
     }
@@ -442,9 +450,11 @@ impl<'a, P: FnMut(u64, u64)> Following<'a, P> {
 
     fn request(&self) -> FollowLogRequest {
         let (cluster_id, recovery_epoch) = self.cluster().unwrap_or_default();
+        let of_backup = self.options.from_backup.as_ref().map_or(0, |backup| backup.failover_id);
         FollowLogRequest {
             cluster_id: cluster_id.to_owned(),
             recovery_epoch,
+            failover_id: self.archive.as_ref().map_or(of_backup, ArchiveWriter::failover_id),
             from_index: self.next_index(),
             once: self.options.once,
         }
@@ -479,6 +489,7 @@ impl<'a, P: FnMut(u64, u64)> Following<'a, P> {
                 &self.options.out,
                 of_node.0,
                 of_node.1,
+                reply.stamp.map_or(0, |stamp| stamp.failover_id),
                 reply.first_index,
                 self.options.segment_bytes,
             )?),

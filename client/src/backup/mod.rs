@@ -12,8 +12,8 @@ mod session;
 mod throttle;
 
 pub use registry_core::backup::{
-    BACKUP_MANIFEST, BackupError, MANIFEST_PURPOSE, VerifiedBackup, archive, read_manifest,
-    verify_folder, verify_join, verify_manifest,
+    BACKUP_MANIFEST, BackupError, MANIFEST_PURPOSE, VerifiedBackup, archive, are_rivals,
+    read_manifest, verify_folder, verify_join, verify_manifest,
 };
 
 #[doc(hidden)]

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use prost::Message as _;
 use prost::bytes::Bytes;
 use registry_core::backup::archive::{chained, ends_unwritten, has_rotted_length};
+use registry_core::backup::{RIVAL_ARCHIVE, are_rivals};
 use registry_proto::registry::BackupManifest;
 use registry_proto::storage::LogBatch;
 use registry_wording::text;
@@ -20,6 +21,8 @@ use crate::storage::log::reader::decode_entry;
 
 const MAGIC: &[u8; 20] = b"registry.v1.archive\0";
 const FORMAT: u8 = 1;
+/// The format of a header that has a failover id.
+const FORMAT_WITH_FAILOVER: u8 = 2;
 const SUFFIX: &str = ".segment";
 /// Size of a record's header: the length and the chain hash.
 const RECORD_HEAD_BYTES: u32 = 4 + 32;
@@ -36,7 +39,7 @@ pub(super) struct ArchivedEntries {
     last: LogId,
     /// The archive's chain hash (a running hash of all entries) after the last entry that was read.
     chain: Option<[u8; 32]>,
-    of: (String, u64),
+    of: (String, u64, u64),
     failed: bool,
     /// Whether the last segment ends in a partial record, because its writer was interrupted.
     ends_within_record: bool,
@@ -70,7 +73,7 @@ impl ArchivedEntries {
         while segments.get(1).is_some_and(|(first_index, _)| *first_index <= wanted) {
             segments.pop_front();
         }
-        let of = (manifest.cluster_id.clone(), manifest.recovery_epoch);
+        let of = (manifest.cluster_id.clone(), manifest.recovery_epoch, manifest.failover_id);
         Ok(Self {
             segments,
             open: None,
@@ -170,7 +173,11 @@ impl Iterator for ArchivedEntries {
 }
 
 impl Segment {
-    fn open(path: PathBuf, named_index: u64, of: &(String, u64)) -> Result<Self, RestoreError> {
+    fn open(
+        path: PathBuf,
+        named_index: u64,
+        of: &(String, u64, u64),
+    ) -> Result<Self, RestoreError> {
         let file = File::open(&path).map_err(|e| io_error("open", &path, e))?;
         let mut segment = Self {
             path,
@@ -179,15 +186,17 @@ impl Segment {
             chain: [0; 32],
             cut: false,
         };
-        match segment.array::<{ MAGIC.len() + 1 }>()?.strip_prefix(MAGIC) {
-            Some([FORMAT]) => {}
+        let has_failover = match segment.array::<{ MAGIC.len() + 1 }>()?.strip_prefix(MAGIC) {
+            Some([FORMAT]) => false,
+            Some([FORMAT_WITH_FAILOVER]) => true,
             Some([found, ..]) => {
-                let (path, found, reads) = (segment.path, u32::from(*found), u32::from(FORMAT));
+                let (path, found, reads) =
+                    (segment.path, u32::from(*found), u32::from(FORMAT_WITH_FAILOVER));
                 let what = "a segment of format";
                 return Err(RestoreError::OtherFormat { path, what, found, reads });
             }
             _ => return Err(damaged(&segment.path, "the file is not an archive segment")),
-        }
+        };
         let name_bytes = segment.length(LONGEST_NAME_BYTES)?;
         let name = String::from_utf8_lossy(&segment.bytes(name_bytes)?).into_owned();
         let epoch = u64::from_be_bytes(segment.array()?);
@@ -197,6 +206,9 @@ impl Segment {
                 expected: named(&of.0, of.1),
                 found: named(&name, epoch),
             });
+        }
+        if has_failover && are_rivals(u64::from_be_bytes(segment.array()?), of.2) {
+            return Err(damaged(&segment.path, RIVAL_ARCHIVE));
         }
         let first_index = u64::from_be_bytes(segment.array()?);
         if first_index != named_index {

@@ -146,7 +146,7 @@ impl Kept {
         let mut entries = entries.peekable();
         let first_index = entries.peek().expect("an entry").log_id.index;
         let folder = self.path(name);
-        let created = ArchiveWriter::create(&folder, cluster, 0, first_index, SEGMENT_BYTES);
+        let created = ArchiveWriter::create(&folder, cluster, 0, 0, first_index, SEGMENT_BYTES);
         let mut writer = created.expect("an empty folder");
         for entry in entries {
             writer.append(&[wire::entry_out(&entry).encode_to_vec()]).expect("added");

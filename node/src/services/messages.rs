@@ -35,6 +35,8 @@ registry_ledger::messages! {
     tile_beyond_tree(size: Integer, tile: Text) =
         "the Merkle tree of {size} events does not contain {tile}";
     invalid_page_cursor() = "the cursor is not valid; pass next_cursor from the previous page";
+    cursor_of_other_ledger() =
+        "the cursor belongs to a ledger with other events; start again without a cursor";
     cursor_of_other_query() =
         "the cursor belongs to another account, bank or period; start again without a cursor";
     pledge_not_visible(pledge: Integer) =
@@ -138,6 +140,9 @@ registry_ledger::messages! {
     archive_of_other_cluster(cluster: Text, epoch: Integer, requested_cluster: Text, requested_epoch: Integer) =
         "this node belongs to cluster {cluster}, recovery epoch {epoch}; the request is for \
          cluster {requested_cluster}, epoch {requested_epoch}";
+    archive_of_rival_ledger() =
+        "the archive is from the other side of a split ledger; take a new backup, and start a new \
+         archive";
     fault() = "internal fault; the node's log has the details";
     wipe_of_other_node(name: Text, typed: Quoted) =
         "this is node {name}, not {typed}: nothing was removed";

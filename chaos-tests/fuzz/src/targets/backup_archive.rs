@@ -37,7 +37,7 @@ fn read_one(folder: &Path, manifest: &[u8]) {
 
 /// Entries, each with its length in front, written to an archive.
 fn archive(folder: &Path, place: u8, change: u8, mut entries: &[u8]) {
-    let mut writer = ArchiveWriter::create(folder, "model", 0, FIRST_INDEX, SEGMENT_BYTES)
+    let mut writer = ArchiveWriter::create(folder, "model", 0, 0, FIRST_INDEX, SEGMENT_BYTES)
         .expect("a folder of its own");
     while !entries.is_empty()
         && let Ok(entry) = Entry::decode_length_delimited(&mut entries)

@@ -1,9 +1,10 @@
 //! Encrypted backups of real nodes in SeaweedFS. `make test-offsite` starts that server and runs
-//! these tests. The tests of `strict_buckets` need no server.
+//! these tests. The tests of `split` and `strict_buckets` need no server.
 
 mod mock;
 mod relay;
 mod site;
+mod split;
 mod strict_buckets;
 
 use std::fs;

@@ -28,6 +28,9 @@ pub fn verify_join(
             found: cluster_name(found.0, found.1),
         });
     }
+    if super::are_rivals(report.failover_id, backup.failover_id) {
+        return Err(broken(archive, super::RIVAL_ARCHIVE));
+    }
     let behind = backup.log_index + 1;
     let gap = |from_index, begins_at, why: &str| {
         Err(BackupError::Gap { from_index, begins_at, why: why.to_owned() })

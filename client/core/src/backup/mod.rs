@@ -191,6 +191,17 @@ pub fn broken(path: &Path, why: impl Into<String>) -> BackupError {
     BackupError::Broken { path: path.to_owned(), why: why.into() }
 }
 
+/// Returns whether two copies of one recovery epoch are from different sides of a split ledger. The
+/// failover id 0 is unknown, because release 1.0.0 recorded no such id.
+#[must_use]
+pub fn are_rivals(failover_id: u64, other: u64) -> bool {
+    failover_id != other && failover_id != 0 && other != 0
+}
+
+/// Why a backup cannot be combined with an archive, if [`are_rivals`] holds for them.
+pub const RIVAL_ARCHIVE: &str =
+    "the archive and the backup are from different sides of a split ledger";
+
 /// Formats a cluster id and a recovery epoch for error messages.
 pub fn cluster_name(cluster_id: &str, recovery_epoch: u64) -> String {
     text!("cluster {cluster_id}, recovery epoch {recovery_epoch}")

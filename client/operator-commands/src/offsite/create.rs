@@ -83,6 +83,7 @@ impl Upload {
         let content = Content {
             name: completion_record(&name),
             recovery_epoch: manifest.recovery_epoch,
+            failover_id: manifest.failover_id,
             last_index: manifest.log_index,
             taken_at_ms: document.signed_at_ms,
             writer_clock_ms,

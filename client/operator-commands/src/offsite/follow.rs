@@ -51,6 +51,7 @@ pub(crate) async fn run(global: &Global, store_file: &Path, once: bool) -> Resul
         // The stream itself reports purged entries after the call timeout.
         silence_timeout: Duration::from_secs(global.timeout) + HEAD_INTERVAL,
         epoch: 0,
+        failover_id: 0,
         segment: SegmentBuffer::new("", 0, 0, None),
         upload_at: None,
         stored: None,
@@ -107,6 +108,7 @@ struct Archiver<'a> {
     /// After this time without a message from a node, the store is checked for a newer backup.
     silence_timeout: Duration,
     epoch: u64,
+    failover_id: u64,
     /// The entries that are not stored yet.
     segment: SegmentBuffer,
     /// When the segment must be uploaded. `None` while it contains only blank entries.
@@ -121,11 +123,10 @@ impl Archiver<'_> {
     /// next entry, continues after the newest backup instead.
     async fn archive(&mut self) -> Result<()> {
         let backup = Catalogue::read(self.store).await?.into_newest(self.store)?.record;
-        self.epoch = backup.recovery_epoch;
+        (self.epoch, self.failover_id) = (backup.recovery_epoch, backup.failover_id);
         let after_backup =
             SegmentBuffer::new(&self.store.cluster_id, self.epoch, backup.last_index + 1, None);
-        self.segment =
-            self.resume(backup.last_index).await?.unwrap_or_else(|| after_backup.clone());
+        self.segment = self.resume(&backup).await?.unwrap_or_else(|| after_backup.clone());
         let can_skip = self.segment.indexes().end <= backup.last_index;
         match self.stream(!can_skip).await {
             Err(error)
@@ -142,12 +143,12 @@ impl Archiver<'_> {
     }
 
     /// Returns the empty segment after the end of the stored archive, if there is an archive.
-    async fn resume(&self, backup_index: u64) -> Result<Option<SegmentBuffer>> {
-        let (store, epoch) = (self.store, self.epoch);
+    async fn resume(&self, backup: &Content) -> Result<Option<SegmentBuffer>> {
+        let (store, epoch, backup_index) = (self.store, self.epoch, backup.last_index);
         // The whole archive is listed only if it ends before the newest backup.
-        let mut tail = Tail::read(store, epoch, backup_index).await?;
+        let mut tail = Tail::read(store, backup, backup_index).await?;
         if tail.spans.is_empty() && tail.signed_end() < backup_index {
-            tail = Tail::read(store, epoch, 0).await?;
+            tail = Tail::read(store, backup, 0).await?;
         }
         let end = match tail.spans.pop().filter(|span| span.last > tail.signed_end()) {
             Some(span) => Some(log::segment_record(store, epoch, span).await?),
@@ -171,6 +172,7 @@ impl Archiver<'_> {
             archive: self.store.bucket.url(log::FOLDER),
             cluster_id: self.store.cluster_id.clone(),
             recovery_epoch: self.epoch,
+            failover_id: self.failover_id,
             after_index: self.segment.indexes().end - 1,
             once: self.once,
             waits_for_purged_entries,
@@ -233,7 +235,8 @@ impl Archiver<'_> {
         if indexes.is_empty() {
             return Ok(());
         }
-        let span = Span { first: indexes.start, last: indexes.end - 1 };
+        let span =
+            Span { first: indexes.start, last: indexes.end - 1, failover_id: self.failover_id };
         // An upload that had timed out may have been stored after all. Its record must stay.
         let name = span.record(self.epoch);
         match self.store.record(&name).await? {
@@ -271,7 +274,7 @@ impl Archiver<'_> {
     async fn write_head(&mut self) -> Result<()> {
         let (next, chain) = (self.segment.indexes().start, self.segment.previous_chain_sha256());
         let content = Content {
-            name: log::new_head_record(self.epoch, next - 1)?,
+            name: log::new_head_record(self.epoch, self.failover_id, next - 1)?,
             recovery_epoch: self.epoch,
             last_index: next - 1,
             chain_sha256: hex(&chain),

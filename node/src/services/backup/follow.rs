@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::Stream;
+use registry_core::backup::are_rivals;
 use registry_proto::registry::{FollowLogReply, FollowLogRequest};
 use tokio::sync::watch;
 use tonic::Status;
@@ -52,6 +53,9 @@ pub(super) fn follow(
     let asked = (request.cluster_id.as_str(), request.recovery_epoch);
     if !asked.0.is_empty() && asked != own {
         return Err(status::backup(&BackupRefusal::OtherCluster { own, asked }));
+    }
+    if are_rivals(request.failover_id, consensus.directory().failover_id()) {
+        return Err(status::backup(&BackupRefusal::RivalLedger));
     }
     let following = Following {
         gateway: gateway.clone(),

@@ -23,6 +23,7 @@ use crate::raft::{BackupCopy, Consensus, ExportError};
 use crate::security::signed;
 use crate::services::messages;
 use crate::services::rpc::status::{self, BackupRefusal};
+use crate::storage::repair::report_if_unreadable;
 use crate::storage::{BackupStore, SNAPSHOT_FORMAT, StorageError};
 
 /// Format version of the backup manifest.
@@ -116,7 +117,7 @@ impl Pins {
     ) -> Result<SignedDocument, ExportError> {
         let staging = self.backups.staging()?;
         let copy = consensus.copy_ledger(staging.clone()).await?;
-        let content = manifest(config, consensus.recovery_epoch(), id, copy).encode_to_vec();
+        let content = manifest(config, consensus, id, copy).encode_to_vec();
         let document = signed::sign(&config.tls, PURPOSE, content)?;
         let (backups, id, kept) = (self.backups.clone(), id.to_owned(), document.clone());
         spawn_blocking(move || backups.keep(&staging, &id, &kept)).await??;
@@ -148,6 +149,7 @@ impl Pins {
         Ok(futures::stream::try_unfold(from, |(pins, id, mut file)| async move {
             let mut chunk = vec![0; CHUNK_BYTES];
             let read = file.read(&mut chunk).await;
+            let read = read.inspect_err(|it| report_if_unreadable(&pins.backups.path(&id), it));
             let read = read.map_err(|e| status::fault(&text!("cannot read a backup file: {e}")))?;
             if read == 0 {
                 return Ok(None);
@@ -205,14 +207,15 @@ impl Pins {
     }
 }
 
-fn manifest(config: &Config, recovery_epoch: u64, id: &str, copy: BackupCopy) -> BackupManifest {
+fn manifest(config: &Config, consensus: &Consensus, id: &str, copy: BackupCopy) -> BackupManifest {
     let last = copy.mark.last_applied.unwrap_or_default();
     let leader = last.leader_id.unwrap_or_default();
     BackupManifest {
         format: FORMAT,
         backup_id: id.to_owned(),
         cluster_id: config.cluster_id.clone(),
-        recovery_epoch,
+        recovery_epoch: consensus.recovery_epoch(),
+        failover_id: consensus.directory().failover_id(),
         layout: config.layout.as_str().to_owned(),
         node_id: config.node.id,
         node_name: config.node.name.clone(),

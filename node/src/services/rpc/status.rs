@@ -709,6 +709,8 @@ pub(crate) enum BackupRefusal<'a> {
         /// The caller's cluster id and recovery epoch.
         asked: (&'a str, u64),
     },
+    /// The caller's archive is from the other side of a split.
+    RivalLedger,
 }
 
 /// Converts a refused backup or archiving request.
@@ -735,6 +737,10 @@ pub(crate) fn backup(refusal: &BackupRefusal<'_>) -> Status {
             &[("cluster_id", own.0), ("recovery_epoch", &own.1.to_string())],
             messages::archive_of_other_cluster(own.0, own.1, asked.0, asked.1),
         ),
+        BackupRefusal::RivalLedger => {
+            let message = messages::archive_of_rival_ledger();
+            status(Code::FailedPrecondition, transport::OTHER_CLUSTER, &[], message)
+        }
     }
 }
 

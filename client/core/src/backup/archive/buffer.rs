@@ -26,7 +26,7 @@ impl SegmentBuffer {
         first_index: u64,
         chain: Option<[u8; 32]>,
     ) -> Self {
-        let mut head = Head::first(cluster_id, recovery_epoch, first_index);
+        let mut head = Head::first(cluster_id, recovery_epoch, 0, first_index);
         head.chain = chain.unwrap_or(head.chain);
         Self { bytes: head.to_bytes(), next_index: first_index, chain: head.chain, head }
     }

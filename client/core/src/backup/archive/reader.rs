@@ -27,6 +27,8 @@ pub struct ArchiveReport {
     pub cluster_id: String,
     /// Recovery epoch that the archive belongs to.
     pub recovery_epoch: u64,
+    /// Id of the failover that began that epoch, or 0 if there is none or it is unknown.
+    pub failover_id: u64,
     /// Log index of the first entry. For an empty archive, the index that the first entry will
     /// have.
     pub first_index: u64,
@@ -181,7 +183,8 @@ fn read(
 }
 
 fn begin(head: Head, path: &Path) -> Result<ArchiveReport, BackupError> {
-    let first = Head::first(&head.cluster_id, head.recovery_epoch, head.first_index);
+    let first =
+        Head::first(&head.cluster_id, head.recovery_epoch, head.failover_id, head.first_index);
     if first.chain != head.chain {
         let why =
             "this file is not the archive's first segment, and the earlier segments are missing";
@@ -190,6 +193,7 @@ fn begin(head: Head, path: &Path) -> Result<ArchiveReport, BackupError> {
     Ok(ArchiveReport {
         cluster_id: head.cluster_id,
         recovery_epoch: head.recovery_epoch,
+        failover_id: head.failover_id,
         first_index: head.first_index,
         next_index: head.first_index,
         first: None,

@@ -1,6 +1,6 @@
 //! Format of one archive file (a segment): a header followed by records.
 //!
-//! The format is released and cannot change. It is encoded by hand, because the `binrw` 0.15
+//! A released format cannot change. It is encoded by hand, because the `binrw` 0.15
 //! library would add four crates to save only 12 lines. Even with `binrw`, this code would have to
 //! distinguish a truncated file from a corrupt file.
 
@@ -18,6 +18,8 @@ use crate::backup::{BackupError, NOT_A_SEGMENT, broken, failed, is_stray};
 
 const MAGIC: &[u8; 20] = b"registry.v1.archive\0";
 const FORMAT: u8 = 1;
+/// The format of a header that has a failover id.
+const FORMAT_WITH_FAILOVER: u8 = 2;
 /// Suffix of a segment's file name. The rest of the name is the index of its first entry.
 pub(super) const SUFFIX: &str = ".segment";
 /// File name suffix of a segment whose header is not yet durable.
@@ -32,6 +34,8 @@ const LONGEST_NAME_BYTES: u32 = 1 << 10;
 pub(super) struct Head {
     pub(super) cluster_id: String,
     pub(super) recovery_epoch: u64,
+    /// The id of the failover that began the epoch, or 0 if there is none or it is unknown.
+    pub(super) failover_id: u64,
     pub(super) first_index: u64,
     /// Chained hash of all records in earlier segments.
     pub(super) chain: [u8; 32],
@@ -39,40 +43,47 @@ pub(super) struct Head {
 
 impl Head {
     /// Builds the header of an archive's first segment.
-    pub(super) fn first(cluster_id: &str, recovery_epoch: u64, first_index: u64) -> Self {
-        let mut hash = Sha256::new();
-        hash.update(MAGIC);
-        hash.update(length(cluster_id.len()));
-        hash.update(cluster_id);
-        hash.update(recovery_epoch.to_be_bytes());
-        hash.update(first_index.to_be_bytes());
-        let (cluster_id, chain) = (cluster_id.to_owned(), hash.finalize().into());
-        Self { cluster_id, recovery_epoch, first_index, chain }
+    pub(super) fn first(
+        cluster_id: &str,
+        recovery_epoch: u64,
+        failover_id: u64,
+        first_index: u64,
+    ) -> Self {
+        let cluster_id = cluster_id.to_owned();
+        let head = Self { cluster_id, recovery_epoch, failover_id, first_index, chain: [0; 32] };
+        Self { chain: Sha256::digest([&MAGIC[..], &head.position()].concat()).into(), ..head }
+    }
+
+    /// Encodes the fields that say where the segment begins, and in which ledger.
+    fn position(&self) -> Vec<u8> {
+        let mut bytes = length(self.cluster_id.len()).to_vec();
+        bytes.extend(self.cluster_id.as_bytes());
+        bytes.extend(self.recovery_epoch.to_be_bytes());
+        if self.failover_id != 0 {
+            bytes.extend(self.failover_id.to_be_bytes());
+        }
+        bytes.extend(self.first_index.to_be_bytes());
+        bytes
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = MAGIC.to_vec();
-        bytes.push(FORMAT);
-        bytes.extend(length(self.cluster_id.len()));
-        bytes.extend(self.cluster_id.as_bytes());
-        bytes.extend(self.recovery_epoch.to_be_bytes());
-        bytes.extend(self.first_index.to_be_bytes());
-        bytes.extend(self.chain);
-        bytes
+        let format = if self.failover_id == 0 { FORMAT } else { FORMAT_WITH_FAILOVER };
+        [&MAGIC[..], &[format], &self.position(), &self.chain].concat()
     }
 
     pub(super) fn read(from: &mut impl Read, path: &Path) -> Result<Self, BackupError> {
         let mut magic = [0; MAGIC.len() + 1];
         let head = |e: io::Error| short(path, "the segment header", e);
         from.read_exact(&mut magic).map_err(head)?;
-        match magic.strip_prefix(MAGIC) {
-            Some([FORMAT]) => {}
+        let has_failover = match magic.strip_prefix(MAGIC) {
+            Some([FORMAT]) => false,
+            Some([FORMAT_WITH_FAILOVER]) => true,
             Some([found, ..]) => {
-                let (found, reads) = (u32::from(*found), u32::from(FORMAT));
+                let (found, reads) = (u32::from(*found), u32::from(FORMAT_WITH_FAILOVER));
                 return Err(BackupError::OtherFormat { path: path.to_owned(), found, reads });
             }
             _ => return Err(broken(path, "the file is not an archive segment")),
-        }
+        };
         let name_bytes = u32::from_be_bytes(array(from).map_err(head)?);
         if name_bytes > LONGEST_NAME_BYTES {
             return Err(broken(path, text!("invalid cluster id length of {name_bytes} bytes")));
@@ -84,6 +95,10 @@ impl Head {
         Ok(Self {
             cluster_id,
             recovery_epoch: u64::from_be_bytes(array(from).map_err(head)?),
+            failover_id: match has_failover {
+                true => u64::from_be_bytes(array(from).map_err(head)?),
+                false => 0,
+            },
             first_index: u64::from_be_bytes(array(from).map_err(head)?),
             chain: array(from).map_err(head)?,
         })

@@ -29,8 +29,8 @@ fn entries(indexes: std::ops::Range<u64>) -> Vec<Vec<u8>> {
 }
 
 fn archive(folder: &Path, indexes: std::ops::Range<u64>) -> ArchiveWriter {
-    let mut writer =
-        ArchiveWriter::create(folder, CLUSTER, 0, indexes.start, SMALL).expect("an empty folder");
+    let mut writer = ArchiveWriter::create(folder, CLUSTER, 0, 0, indexes.start, SMALL)
+        .expect("an empty folder");
     for entry in entries(indexes) {
         writer.append(&[entry]).expect("added");
     }
@@ -63,7 +63,7 @@ fn the_end_of_an_archive_is_found_also_while_it_is_written() {
     let folder = tempfile::tempdir().expect("a folder");
     let folder = folder.path().join("archive");
     let last = || end_of_archive(&folder).expect("whole").last.map(|last| (last.term, last.index));
-    let begun = ArchiveWriter::create(&folder, CLUSTER, 0, 5, SMALL).expect("an empty folder");
+    let begun = ArchiveWriter::create(&folder, CLUSTER, 0, 0, 5, SMALL).expect("an empty folder");
     assert_eq!(last(), None);
     drop(begun);
     fs::remove_dir_all(&folder).expect("removed");
@@ -98,7 +98,7 @@ fn an_archive_has_what_was_added_over_any_number_of_segments_and_starts() {
 #[test]
 fn a_segment_has_the_documented_bytes() {
     let folder = tempfile::tempdir().expect("a folder");
-    let mut writer = ArchiveWriter::create(folder.path(), CLUSTER, 0, 5, SMALL).expect("made");
+    let mut writer = ArchiveWriter::create(folder.path(), CLUSTER, 0, 0, 5, SMALL).expect("made");
     let log_id = LogId { leader_id: Some(LeaderId { term: 2, node_id: 11 }), index: 5 };
     let blank = Entry { log_id: Some(log_id), payload: Some(Payload::Blank(true)) };
     writer.append(&[blank.encode_to_vec()]).expect("added");
@@ -235,7 +235,7 @@ fn segments_that_are_missing_or_of_elsewhere_are_told() {
     fs::write(&paths[0], first).expect("as it was");
 
     let other = tempfile::tempdir().expect("a folder");
-    let mut writer = ArchiveWriter::create(other.path(), "other", 0, 7, SMALL).expect("made");
+    let mut writer = ArchiveWriter::create(other.path(), "other", 0, 0, 7, SMALL).expect("made");
     writer.append(&entries(7..8)).expect("added");
     drop(writer);
     let foreign = segments(other.path()).pop().expect("a segment");

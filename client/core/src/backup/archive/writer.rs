@@ -87,6 +87,7 @@ impl ArchiveWriter {
         folder: &Path,
         cluster_id: &str,
         recovery_epoch: u64,
+        failover_id: u64,
         first_index: u64,
         limit_bytes: u64,
     ) -> Result<Self, BackupError> {
@@ -95,7 +96,7 @@ impl ArchiveWriter {
         if !segment::list(folder)?.is_empty() {
             return Err(BackupError::Exists(folder.to_owned()));
         }
-        let head = Head::first(cluster_id, recovery_epoch, first_index);
+        let head = Head::first(cluster_id, recovery_epoch, failover_id, first_index);
         let (segment, segment_path) = begin_segment(folder, &head, None)?;
         Ok(Self {
             folder: folder.to_owned(),
@@ -144,6 +145,12 @@ impl ArchiveWriter {
     #[must_use]
     pub fn recovery_epoch(&self) -> u64 {
         self.head.recovery_epoch
+    }
+
+    /// Returns the id of the failover that began that epoch, or 0 if there is none or it is unknown.
+    #[must_use]
+    pub fn failover_id(&self) -> u64 {
+        self.head.failover_id
     }
 
     /// Returns the log index of the next entry to append.
