@@ -1,6 +1,6 @@
 //! Finds the backups in a store.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use futures::StreamExt as _;
@@ -165,16 +165,18 @@ impl Catalogue {
 
 /// Orders backups from the oldest state to the newest.
 ///
-/// After a split, the stopped ledger may have the higher epoch or the longer log. That ledger can no
-/// longer be backed up, so the latest backup shows which ledger continues. A node without a quorum
-/// proves nothing, because it may belong to a lost city.
+/// After a split, the stopped ledger may have the higher epoch or the longer log. A ledger counts as
+/// stopped if another ledger was backed up after its last backup. That later backup needs a quorum,
+/// because a node without one may belong to a lost city.
 fn sort(backups: &mut [Backup]) {
     let ledger = |backup: &Backup| (backup.record.recovery_epoch, backup.record.failover_id);
-    let latest = backups.iter().max_by_key(|backup| backup.times.agreed_ms());
-    let continuing = latest.filter(|backup| backup.record.had_quorum).map(ledger);
+    let with_quorum = backups.iter().filter(|backup| backup.record.had_quorum);
+    let latest_ms = with_quorum.map(|backup| backup.times.agreed_ms()).max();
+    let recent = backups.iter().filter(|backup| Some(backup.times.agreed_ms()) >= latest_ms);
+    let running: BTreeSet<_> = recent.map(ledger).collect();
     backups.sort_by_key(|backup| {
         let Content { recovery_epoch, last_index, taken_at_ms, .. } = backup.record;
-        (Some(ledger(backup)) == continuing, recovery_epoch, last_index, taken_at_ms)
+        (running.contains(&ledger(backup)), recovery_epoch, last_index, taken_at_ms)
     });
 }
 
@@ -248,7 +250,7 @@ mod tests {
 
     /// Returns the day of the newest backup. Each row has a day, an epoch, a failover id, a log index
     /// and whether the node had a quorum. The node's clock of the first row is 60 days ahead.
-    fn newest(rows: [(i64, u64, u64, u64, bool); 2]) -> String {
+    fn newest<const N: usize>(rows: [(i64, u64, u64, u64, bool); N]) -> String {
         let mut error_ms = 60 * DAY_MS;
         let mut backups = rows.map(|(day, recovery_epoch, failover_id, last_index, had_quorum)| {
             let record = Content {
@@ -262,13 +264,15 @@ mod tests {
             Backup { name: day.to_string(), record, times, tested_at_ms: None }
         });
         sort(&mut backups);
-        backups[1].name.clone()
+        backups[N - 1].name.clone()
     }
 
     #[test]
     fn the_ledger_that_continues_after_a_split_has_the_newest_backup() {
         assert_eq!(newest([(1, 1, 7, 900, true), (2, 1, 8, 500, true)]), "2", "a shorter log");
         assert_eq!(newest([(1, 1, 7, 900, true), (2, 0, 0, 500, true)]), "2", "a lower epoch");
+        let later_outage = [(1, 1, 7, 900, true), (2, 1, 8, 500, true), (3, 1, 8, 520, false)];
+        assert_eq!(newest(later_outage), "3");
         assert_eq!(newest([(1, 1, 7, 900, true), (2, 0, 0, 500, false)]), "1", "a lost city");
         assert_eq!(
             newest([(1, 0, 0, 500, true), (2, 1, 7, 900, false)]),

@@ -79,6 +79,7 @@ impl Survey {
             let Some(begun) = begun else { return true };
             *reply = InspectReply {
                 recovery_epoch: epoch.saturating_sub(1),
+                failover_id: 0,
                 evidence: reply.kept_evidence.take(),
                 kept_plan: Default::default(),
                 ..reply.clone()

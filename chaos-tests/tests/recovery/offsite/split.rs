@@ -3,7 +3,7 @@
 use anyhow::Result;
 
 use super::mock::MockStore;
-use super::site::Site;
+use super::site::{Site, refused};
 use crate::split::{await_alarm, fail_over_twice, in_city, open_account};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -22,6 +22,7 @@ async fn a_store_restores_the_continuing_ledger_although_the_stopped_one_is_long
     cluster.links()?.heal();
     await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
     let continuing = site.create().await?;
+    refused(site.run("create --node sh-1").await, "USAGE", 2);
     open_account(&cluster, "wuhan", 203, &[]).await?;
     let end = site.run("follow --once").await?["next_log_index"].as_u64();
     assert!(end < stopped_end, "{end:?} must be before {stopped_end:?}");
@@ -57,6 +58,12 @@ async fn an_archive_of_one_ledger_is_refused_by_the_other() -> Result<()> {
         let refused = backup(&cluster, "wuhan", mixing.clone()).await.expect_err(&mixing);
         assert!(refused.to_string().contains("of a split ledger"), "{mixing}: {refused}");
     }
+    let recover = ["failover", "recover", "--lost", "shanghai", "--accept-loss", "--dry-run"];
+    cluster.kill_each(&[11, 12, 13, 22, 23])?;
+    let recover = [&recover[..], &["--archive", &sh_log]].concat();
+    let refused = in_city(&cluster, "wuhan", "operator-1", &recover).await.expect_err("a rival");
+    assert!(refused.to_string().contains("of a split ledger"), "{refused}");
+    cluster.start_all(&[22, 23]).await?;
     open_account(&cluster, "wuhan", 204, &[]).await?;
     backup(&cluster, "wuhan", format!("follow --once --out {wh_log} --from-backup {wh}")).await?;
     let test = format!("test-restore --from {wh} --peer-ca {ca} --archive {wh_log}");

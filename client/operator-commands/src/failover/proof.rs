@@ -5,8 +5,9 @@ use std::path::Path;
 
 use anyhow::{Result, bail};
 use registry_client::backup::archive::end_of_archive;
+use registry_client::backup::are_rivals;
 use registry_client::proto::RecoveryPlan;
-use registry_client::recovery::Proof;
+use registry_client::recovery::{Proof, Survey};
 use registry_presentation::{say, sentence};
 use registry_support::errors::Usage;
 use serde_json::{Value, json};
@@ -14,8 +15,12 @@ use serde_json::{Value, json};
 use super::resumption::RecoveryOutcome;
 
 /// Returns the term, leader and index of an archive's last entry. Fails unless the archive belongs
-/// to the cluster and the recovery epoch from which the plan recovers.
-pub(super) fn archived(folder: &Path, plan: &RecoveryPlan) -> Result<Option<(u64, u64, u64)>> {
+/// to the ledger and the recovery epoch from which the plan recovers.
+pub(super) fn archived(
+    folder: &Path,
+    plan: &RecoveryPlan,
+    survey: &Survey,
+) -> Result<Option<(u64, u64, u64)>> {
     let end = end_of_archive(folder)?;
     let before = plan.recovery_epoch.saturating_sub(1);
     if (end.cluster_id.as_str(), end.recovery_epoch) != (plan.cluster_id.as_str(), before) {
@@ -26,6 +31,13 @@ pub(super) fn archived(folder: &Path, plan: &RecoveryPlan) -> Result<Option<(u64
             end.cluster_id,
             end.recovery_epoch,
             plan.cluster_id
+        )));
+    }
+    let mut of_epoch = survey.survivors.iter().filter(|(_, it)| it.recovery_epoch == before);
+    if of_epoch.any(|(_, it)| are_rivals(it.failover_id, end.failover_id)) {
+        bail!(Usage(say!(
+            "{} is an archive of the other side of a split ledger",
+            folder.display()
         )));
     }
     Ok(end.last.map(|last| (last.term, last.leader_node_id, last.index)))

@@ -217,7 +217,8 @@ impl Recover {
             survey.next_plan(&self.lost, with_override, self.accept_loss)?;
         check_obstacles(survey, &plan)?;
         let archive = self.archive.as_deref();
-        let archived = archive.map(|folder| proof::archived(folder, &plan)).transpose()?.flatten();
+        let archived =
+            archive.map(|folder| proof::archived(folder, &plan, survey)).transpose()?.flatten();
         let proof = survey.proof(&plan, archived);
         // The plan already accounts for the losses that the survivors know of. Here the log archive
         // reveals a further loss, which the operator must accept too.

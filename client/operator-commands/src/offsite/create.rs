@@ -3,9 +3,10 @@
 
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use prost::Message as _;
 use registry_client::backup::{BACKUP_MANIFEST, BackupClient, BackupSession};
+use registry_client::is_superseded;
 use registry_client::proto::BackupManifest;
 use registry_command_context::global::Global;
 use registry_command_context::progress::bar;
@@ -16,6 +17,7 @@ use registry_offsite::{Store, transfer};
 use registry_presentation::output::Page;
 use registry_presentation::say;
 use registry_support::clock::now_ms;
+use registry_support::errors::Usage;
 
 use super::stop::Stop;
 use crate::backup::{MB, manifest_record};
@@ -29,8 +31,17 @@ pub(crate) async fn run(
 ) -> Result<Page> {
     let store = Store::open(store_file, global.timeout)?;
     let recipients = store.recipients()?;
-    members(&global.operator()?, Some(&store.cluster_id)).await?;
-    let session = BackupSession::new(BackupClient::new(global.connector()?), endpoint.await?)?;
+    let members = members(&global.operator()?, Some(&store.cluster_id)).await?;
+    let endpoint = endpoint.await?;
+    // The store would take the ledger of its latest backup for the ledger that continues.
+    if let Some((_, stopped)) = members.iter().find(|(at, it)| *at == endpoint && is_superseded(it))
+    {
+        bail!(Usage(say!(
+            "{} no longer takes part in the ledger, so back it up with --out instead of --store",
+            stopped.node_name
+        )));
+    }
+    let session = BackupSession::new(BackupClient::new(global.connector()?), endpoint)?;
     let upload = Upload { store, recipients, session, stop: Stop::listen()?, limit_bytes_per_s };
     let stored = upload.stop.cancelling_late(Box::pin(upload.store(global))).await;
     upload.session.end(stored.is_ok()).await;

@@ -82,8 +82,8 @@ impl Ledger {
     }
 
     /// Leaves a gap in every series. `after` is the topology after the failover, or that of the
-    /// restored backup.
-    pub(super) fn skip_numbers(&mut self, after: &Topology) {
+    /// restored backup. The gap has at least this number of blocks.
+    pub(super) fn skip_numbers(&mut self, after: &Topology, blocks: u64) {
         if self.replays(OldRule::FailoversReuseNumbers) {
             return;
         }
@@ -91,7 +91,7 @@ impl Ledger {
         let parity = u64::from(cities.next() != Some(&after.recovery_city));
         for series in Series::ALL.iter().copied() {
             let size = series.block();
-            let block = self.next_number(series).div_ceil(size).saturating_add(1);
+            let block = self.next_number(series).div_ceil(size).saturating_add(blocks);
             let block = block.saturating_add((block ^ parity) & 1);
             let key = record::SkippedNumbers(series as u32, series.last(self));
             self.put(key, block.saturating_mul(size));

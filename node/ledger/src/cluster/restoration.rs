@@ -15,6 +15,10 @@ use crate::rejection::{Reason, Rejection};
 use crate::types::LedgerTime;
 use crate::validation::text;
 
+/// A restore skips this many blocks of numbers. The lost entries may include a failover, whose own
+/// gap has at most two whole blocks, and whose ledger has then used a third block.
+const SKIPPED_BLOCKS: u64 = 3;
+
 /// Describes the cluster and the backup from which a registry was restored. This record is never
 /// removed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,7 +109,7 @@ impl Ledger {
             former_cluster_ids,
         };
         // The source may have assigned numbers in entries that the restore has lost.
-        self.skip_numbers(&topology.clone());
+        self.skip_numbers(&topology.clone(), SKIPPED_BLOCKS);
         self.advance_time(cut.at);
         // Mark both records before changing either, because the topology's record depends on the
         // genesis.

@@ -103,7 +103,7 @@ impl Ledger {
         if let ClusterCommand::RecordRecovery(recovery) = command
             && (recovery.with_override || recovery.with_possible_loss)
         {
-            self.skip_numbers(&after);
+            self.skip_numbers(&after, 1);
         }
         if after.rules_version != self.rules_version() {
             self.keep_delays_under(after.rules_version);

@@ -67,6 +67,7 @@ impl RecoveryService for Recovery {
             node_name: config.node.name.clone(),
             city: config.node.city.clone(),
             recovery_epoch: directory.recovery_epoch(),
+            failover_id: directory.failover_id(),
             vote_term: end.vote_term,
             last_term: end.last_term,
             last_leader_node_id: end.last_leader_node_id,

@@ -59,6 +59,8 @@ pub struct ArchiveEnd {
     pub cluster_id: String,
     /// Recovery epoch that the archive belongs to.
     pub recovery_epoch: u64,
+    /// Id of the failover that began that epoch, or 0 if there is none or it is unknown.
+    pub failover_id: u64,
     /// The last entry, or `None` if the archive is empty.
     pub last: Option<EntryId>,
 }
@@ -89,8 +91,8 @@ pub fn end_of_archive(folder: &Path) -> Result<ArchiveEnd, BackupError> {
                 Next::End | Next::Cut => break,
             }
         }
-        let Head { cluster_id, recovery_epoch, .. } = head;
-        let end = ArchiveEnd { cluster_id, recovery_epoch, last };
+        let Head { cluster_id, recovery_epoch, failover_id, .. } = head;
+        let end = ArchiveEnd { cluster_id, recovery_epoch, failover_id, last };
         if end.last.is_some() {
             return Ok(end);
         }

@@ -39,5 +39,6 @@ fn a_restored_ledger_does_not_reuse_the_numbers_of_lost_entries() {
         let Receipt::Account(account) = world.ok(open_account(41)) else { panic!() };
         account.0
     });
-    assert!(old < 100 && new > 100_000, "{old} and {new}");
+    // A lost failover would have continued with 200,001 or 300,001.
+    assert!(old < 100 && new > 400_000, "{old} and {new}");
 }
