@@ -8,7 +8,7 @@ use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::link::Command;
 use registry_chaos_tests::market::{Market, credit_code, open_day};
 use registry_client::proto::{GetPeriodStatementRequest, GetStatusReply, ListEventsRequest};
-use registry_client::{ExchangeClient, FeedPosition, ReadClient, SubmitOptions};
+use registry_client::{ExchangeClient, FeedPosition, ReadClient, RegistryClient, SubmitOptions};
 use serde_json::Value;
 
 use super::{DEADLINE, await_superseded, lose, recover, start};
@@ -335,11 +335,19 @@ async fn the_comparison_lists_the_parties_of_the_stopped_ledgers_trades() -> any
         ExchangeClient::new(cluster.connect_to("exchange-sh", &cluster.nodes_in("shanghai"))?);
     let day = ExchangeDay::new(DATE, trades)?;
     exchange.submit_trades(DATE, day.chunks(10), &SubmitOptions::default(), |_| {}).await?;
+    let officer = cluster.connect_to("registry-officer-1", &cluster.nodes_in("shanghai"))?;
+    day.confirm(&RegistryClient::new(officer), &exchange).await?;
+    exchange.deliver_day(DATE, 0, |_| {}).await?;
     cluster.start_all(&wuhan).await?;
     cluster.links()?.heal();
     await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
     let listed = cluster.registryctl_json("auditor-1", &["failover", "compare"]).await?;
     let accounts = listed["accounts_to_restrict"].as_array().expect("a list");
     assert!(accounts.iter().map(|it| it["account_id"].as_u64()).eq([Some(1), Some(2)]), "{listed}");
+    let delivery = listed["requests_to_repeat"].as_array().and_then(|it| it.last()).expect("a row");
+    assert_eq!([&delivery["request_id"], &delivery["kinds"]], ["", "trades_delivered"], "{listed}");
+    let table = cluster.registryctl("auditor-1", ["failover", "compare"]).await?;
+    let is_row = |line: &str| line.starts_with("sh-") && line.contains("clearing_confirmed");
+    assert!(table.lines().any(is_row), "{table}");
     Ok(())
 }

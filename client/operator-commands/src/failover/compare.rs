@@ -1,14 +1,15 @@
 //! `failover compare`: lists the bookings in which the two ledgers of a split differ.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use anyhow::Result;
 use clap::Args;
-use registry_client::proto::AppliedRequest;
-use registry_client::recovery::{Branch, Comparison, SplitError};
+use registry_client::ClientError;
+use registry_client::recovery::{Bookings, Branch, Comparison, SplitError};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
-use registry_presentation::views;
-use registry_presentation::{say, sentence};
-use registry_support::errors::Usage;
+use registry_presentation::{language, say, sentence, views};
+use registry_support::errors::{Advice, Usage};
 
 #[derive(Debug, Args)]
 pub struct Compare {
@@ -24,6 +25,11 @@ impl Compare {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let client = global.operator()?;
         let comparison = client.compare_ledgers().await.map_err(|error| match error {
+            SplitError::Client(error @ ClientError::Unavailable { .. }) => {
+                let advice = "start a node of each ledger, and list both in --endpoints. A wiped ledger \
+                              can no longer be compared";
+                anyhow::Error::from(error).context(Advice(advice.to_owned()))
+            }
             SplitError::Client(error) => anyhow::Error::from(error),
             other => Usage(other.to_string()).into(),
         })?;
@@ -34,7 +40,7 @@ impl Compare {
             let ledger = Record::default().with("node_name", branch.node_name.as_str());
             let own = client.bookings_of_branch(branch, after, self.limit).await?;
             if branch.is_superseded {
-                requests.extend(own.requests.iter().map(request));
+                requests.extend(requests_to_repeat(&own));
                 accounts.extend(own.first_events.iter().map(account));
             }
             events.extend(own.events.iter().map(|it| ledger.clone().and(views::event::event(it))));
@@ -49,7 +55,7 @@ impl Compare {
             .with_headline(say!("the two ledgers differ after event {common_events}"))
             .one(summary)
             .many("ledgers", ledgers)
-            .told("events", events)
+            .many("events", events)
             .many("requests_to_repeat", requests)
             .many("accounts_to_restrict", accounts);
         if !is_complete {
@@ -76,11 +82,33 @@ fn ledger(branch: &Branch, common_events: u64) -> Record {
         .with("own_events", branch.event_count - common_events)
 }
 
-fn request(applied: &AppliedRequest) -> Record {
-    Record::default()
-        .with("actor", applied.actor.as_str())
-        .with("request_id", applied.write_request_id.as_str())
-        .with("log_index", applied.log_index)
+/// Returns a row for each request, in the order of the log. A delivery stores no request id, and
+/// neither does a request that is more than 30 days old, so their rows come from their events.
+fn requests_to_repeat(bookings: &Bookings) -> Vec<Record> {
+    let mut entries: BTreeMap<(u64, &str), (Vec<&str>, BTreeSet<String>)> = BTreeMap::new();
+    for request in &bookings.requests {
+        let (ids, _) = entries.entry((request.log_index, &request.actor)).or_default();
+        ids.push(&request.write_request_id);
+    }
+    let is_of_caller = |actor: &str| !actor.is_empty() && !actor.starts_with("node/");
+    for event in bookings.events.iter().filter(|event| is_of_caller(&event.actor)) {
+        let (_, kinds) = entries.entry((event.log_index, &event.actor)).or_default();
+        kinds.insert(views::event::what(event).0);
+    }
+    let mut rows = Vec::new();
+    for ((log_index, actor), (ids, kinds)) in entries {
+        let kinds = Vec::from_iter(kinds);
+        let titles = kinds.iter().map(|kind| language::chosen().field(kind).unwrap_or(kind));
+        let titles = Vec::from_iter(titles).join(", ");
+        rows.extend(if ids.is_empty() { vec![""] } else { ids }.into_iter().map(|id| {
+            Record::default()
+                .with("actor", actor)
+                .with("request_id", id)
+                .with("log_index", log_index)
+                .with_words("kinds", kinds.join(", "), titles.clone())
+        }));
+    }
+    rows
 }
 
 fn account((account, event): (&u64, &u64)) -> Record {
