@@ -301,6 +301,11 @@ async fn an_archive_follows_the_log_over_a_leader_s_death_and_purges() -> anyhow
         bench.backup(&[&["test-restore", "--peer-ca", &ca], &folders[..]].concat()).await?;
     assert_eq!(tested["log_index"], next_index - 1);
     assert_eq!(tested["recorded_by_nodes"], true);
+    let absent = ["test-restore", "--peer-ca", &ca, "--node-program", "absent"];
+    let failed = bench.backup(&[&absent[..], &folders].concat()).await.expect_err("no program");
+    assert!(failed.to_string().contains("install the package"), "{failed}");
+    let alarms = bench.cluster.leader().await?.alarm_list;
+    assert!(alarms.iter().all(|alarm| alarm.code != "BACKUP_UNVERIFIED"), "{alarms:?}");
     let without_archive = ["--from", &out_text, "--work-dir", &work, "--max-age", "1ms"];
     let test = [&["test-restore", "--peer-ca", &ca], &without_archive[..]].concat();
     let failed = bench.backup(&test).await.expect_err("the later writes are missing");

@@ -329,6 +329,11 @@ fn hint(error: &anyhow::Error, asked: &AdviceContext) -> String {
         (None, None) if is_other_root(error) => OTHER_ROOT_HINT.to_owned(),
         (None, None) if is_broken_report(error) => BROKEN_REPORT_HINT.to_owned(),
         (None, None) if is_broken_override(error) => BROKEN_OVERRIDE_HINT.to_owned(),
+        (None, None) if matches!(error.downcast_ref(), Some(PlanError::CityOut(_))) => {
+            "no failover is needed now. If a failover has just finished, `registryctl failover \
+             report` writes its report"
+                .to_owned()
+        }
         (None, None) => backup_error(error).map_or_else(String::new, backup_hint),
     }
 }
@@ -342,6 +347,10 @@ fn backup_hint(error: &BackupError) -> String {
         BackupError::NoSpace { .. } => "free some disk space, or choose another disk for --out",
         BackupError::File { .. } if error.reason() == "NO_SPACE" => {
             "free some disk space, then repeat the command: it continues where it stopped"
+        }
+        BackupError::File { what: "run", .. } => {
+            "install the package registry-node on this machine, or give its program with \
+             --node-program"
         }
         BackupError::File { .. } => {
             "check that the folder exists and that you can read and write it"

@@ -129,6 +129,8 @@ fn errors_for_programs_are_one_object() {
     assert_eq!(as_json(&unread, &asked)["reason"], "FILE");
     let no_plan = PlanError::NobodyLeft("wuhan".to_owned());
     assert_eq!(as_json(&no_plan.into(), &asked)["reason"], "NO_PLAN");
+    let repeated = as_json(&PlanError::CityOut("wuhan".to_owned()).into(), &asked);
+    assert!(repeated["hint"].to_string().contains("failover report"), "{repeated}");
     let refused = anyhow::Error::from(PlanError::Client(rejected()));
     assert_eq!((&as_json(&refused, &asked)["reason"], code(&refused)), (&json!("PRICE_LIMIT"), 3));
     let coded = Coded { reason: "TARGET_DIFFERS", text: "x".to_owned(), hint: "look" };

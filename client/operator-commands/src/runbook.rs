@@ -11,7 +11,8 @@ use registry_support::errors::Usage;
 /// Show the runbook for an alarm or a cluster change; works offline.
 #[derive(Debug, Args)]
 pub struct Runbook {
-    /// Name of a page, or the code of an alarm, such as DISK_LOW. Default: list all pages.
+    /// Name of a page or of an alert, or the code of an alarm, such as DISK_LOW. Default: list all
+    /// pages.
     name: Option<String>,
 }
 

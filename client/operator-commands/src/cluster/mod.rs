@@ -324,7 +324,7 @@ pub fn page(observation: &Observation) -> Page {
 }
 
 fn alarm(text: String) -> Alarm {
-    let hint = "see `registryctl runbook commits-stall`".to_owned();
+    let hint = "run `registryctl doctor`, which names the cause and the next command".to_owned();
     Alarm { text, exit_code: exit::OTHER, hint }
 }
 

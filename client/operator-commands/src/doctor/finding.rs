@@ -171,7 +171,8 @@ const CAUSES: [&str; 25] = [
     "CITY_WITHOUT_QUORUM",
 ];
 /// The errors that only follow from other errors, or that concern a missing precaution.
-const CONSEQUENCES: [&str; 4] = ["CITY_LOSS_UNSAFE", "NO_OVERRIDE", "NO_ARCHIVE", "ONE_CITY"];
+const CONSEQUENCES: [&str; 5] =
+    ["CITY_LOSS_UNSAFE", "NO_OVERRIDE", "NO_ARCHIVE", "ONE_CITY", "VOTERS_MISSING"];
 
 /// The distinct findings, each with the names of the nodes that it concerns.
 #[derive(Default)]

@@ -37,7 +37,14 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
         let (status, name) = (node.status, [node.name()]);
         let is_superseded = status.superseded_by_epoch > 0;
         for mut finding in own_findings(node) {
-            if finding.code == "SUPERSEDED" && is_out(survey, &status.city) {
+            let awaits_return = match finding.code.as_str() {
+                "SUPERSEDED" => city_out(survey) == Some(&status.city),
+                "VOTERS_MISSING" => {
+                    city_out(survey).is_some_and(|city| finding.cause.contains(city))
+                }
+                _ => false,
+            };
+            if awaits_return {
                 finding.remedy = "follow `registryctl runbook city-returns`".to_owned();
             }
             // A superseded node will be wiped, so its other faults need no remedy.
@@ -83,9 +90,8 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
     rows
 }
 
-fn is_out(survey: &Survey, city: &str) -> bool {
-    let one_city = survey.topology().and_then(|topology| topology.one_city.as_ref());
-    one_city.is_some_and(|it| it.city_out == city)
+fn city_out(survey: &Survey) -> Option<&String> {
+    Some(&survey.topology()?.one_city.as_ref()?.city_out)
 }
 
 /// Returns whether the cluster topology has only retired nodes at this address.
@@ -135,7 +141,7 @@ fn check_responses(survey: &Survey, findings: &mut Findings) {
                 };
                 findings.add_for(&[name], code.because(format!("{}: {error}", node.endpoint)));
             }
-            (Ok(status), Some(Err(error))) => {
+            (Ok(status), Some(Err(error))) if status.superseded_by_epoch == 0 => {
                 let why = match is_not_authorised(error) {
                     true => "the caller is not an operator".to_owned(),
                     false => error.to_string(),

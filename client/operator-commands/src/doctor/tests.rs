@@ -304,6 +304,9 @@ fn after_a_failover_the_old_nodes_need_only_the_return_of_their_city() {
             let alarm = |code: &str| Alarm { code: code.to_owned(), ..Default::default() };
             status.superseded_by_epoch = 1;
             status.alarm_list = vec![alarm("DATA_DAMAGED"), alarm("SUPERSEDED")];
+        } else if status.node_id == 21 {
+            let (code, text) = ("VOTERS_MISSING".to_owned(), "shanghai lacks 3 voters".to_owned());
+            status.alarm_list = vec![Alarm { code, text, ..Default::default() }];
         }
     }
     let cause = "no connection".to_owned();
@@ -314,5 +317,7 @@ fn after_a_failover_the_old_nodes_need_only_the_return_of_their_city() {
     let remedy =
         |code| records.iter().find(|it| it.words("code") == code).map(|it| it.words("remedy"));
     assert_eq!((remedy("DATA_DAMAGED"), remedy("NODE_UNREACHABLE")), (None, None));
-    assert!(remedy("SUPERSEDED").is_some_and(|it| it.contains("city-returns")));
+    for code in ["SUPERSEDED", "VOTERS_MISSING"] {
+        assert!(remedy(code).is_some_and(|it| it.contains("city-returns")), "{code}");
+    }
 }

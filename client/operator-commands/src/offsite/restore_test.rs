@@ -7,7 +7,7 @@ use std::time::Instant;
 use anyhow::Result;
 use clap::{ArgGroup, Args};
 use futures::future::join_all;
-use registry_client::backup::{BackupClient, RestoreOptions, read_manifest, restore};
+use registry_client::backup::{BackupClient, BackupError, RestoreOptions, read_manifest, restore};
 use registry_client::new_request_id;
 use registry_command_context::duration::Period;
 use registry_command_context::global::Global;
@@ -60,7 +60,10 @@ impl TestRestore {
         let (restored, record) = match stop.cancelling(Box::pin(self.restore(global))).await {
             Ok(passed) => passed,
             Err(error) => {
-                if !stop.is_requested() {
+                // A program that cannot be started says nothing about the backup.
+                let has_not_run =
+                    matches!(error.downcast_ref(), Some(BackupError::File { what: "run", .. }));
+                if !stop.is_requested() && !has_not_run {
                     // The test's own error matters more than a failure to report it.
                     let _ = report(global, None).await;
                 }

@@ -93,8 +93,8 @@ pub const BACKGROUND: &[Page] = pages! {
 };
 
 impl Page {
-    /// Finds a page by its name, by its path as given in alarms and monitoring rules, or by an
-    /// alarm code.
+    /// Finds a page by its name, by its path as given in alarms and monitoring rules, by an
+    /// alarm code, or by the name of an alert.
     pub fn find(asked: &str) -> Option<Self> {
         let name = asked.rsplit('/').next().unwrap_or(asked);
         let name = name.strip_suffix(".md").unwrap_or(name).to_lowercase();
@@ -103,6 +103,7 @@ impl Page {
             .find(|page| page.path == asked || page.name == name)
             .copied()
             .or_else(|| of_alarm(asked))
+            .or_else(|| of_alert(asked))
     }
 
     /// Returns the Markdown in the user's language, or in English if there is no translation.
@@ -136,6 +137,14 @@ fn of_alarm(code: &str) -> Option<Page> {
     let (_, link) = row.split_once("](../runbooks/")?;
     let (name, _) = link.split_once(".md)")?;
     RUNBOOKS.iter().find(|page| page.name == name).copied()
+}
+
+/// Returns the runbook that the rules for Prometheus name for an alert.
+fn of_alert(name: &str) -> Option<Page> {
+    let rules = include_str!("../../../../deploy/prometheus/registry.rules.yml");
+    let (_, rule) = rules.split_once(&(format!(r"- alert: {name}") + "\n"))?;
+    let path = rule.split_once("runbook: ")?.1.lines().next()?;
+    RUNBOOKS.iter().find(|page| page.path == path).copied()
 }
 
 /// Returns the text of a table cell or a sentence without Markdown links.

@@ -24,6 +24,8 @@ fn a_page_is_found_by_name_by_path_and_by_an_alarm() {
     assert_eq!(found("docs/runbooks/disk.md"), Some("disk"));
     assert_eq!(found("DISK_LOW"), Some("disk"));
     assert_eq!(found("rules_behind"), Some("rolling-upgrade"));
+    assert_eq!(found("RegistryDiskLow"), Some("disk"));
+    assert_eq!(found("RegistryDisk"), None);
     assert_eq!(found("no-such-page"), None);
     assert_eq!(found(""), None);
 }

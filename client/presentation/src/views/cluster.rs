@@ -32,7 +32,7 @@ pub fn topology_with_unreachable(topology: &Topology, silent: &[&NodeRecord]) ->
         let names: Vec<&str> = names.map(|node| node.node_name.as_str()).collect();
         let silent = match names.is_empty() {
             true => String::new(),
-            false => sentence!(", no answer from {}", names.join(" and ")),
+            false => sentence!(", no answer from {}", names.join(", ")),
         };
         let told = sentence!("{} ({taken} of {seats} voters{json_witness}{json_out})", of.city);
         let words =
