@@ -12,7 +12,7 @@ use registry_client::backup::{
 };
 use registry_client::proto::{BackupManifest, GetStatusReply};
 use registry_client::signed::PeerAuthority;
-use registry_client::{NodeStatus, hex};
+use registry_client::{NodeStatus, hex, is_superseded};
 use registry_command_context::global::Global;
 use registry_command_context::progress::bar;
 use registry_command_context::stop::stop_asked;
@@ -377,6 +377,20 @@ impl Verify {
     }
 }
 
+/// Returns a client for the log of the ledger that continues. A superseded node still hands out its
+/// old log, and an archive of that log would seem up to date.
+pub(crate) async fn log_source(global: &Global) -> Result<BackupClient> {
+    let nodes = global.operator()?.statuses(0).await;
+    let mut statuses = nodes.iter().filter_map(|it| Some((&it.endpoint, it.status.as_ref().ok()?)));
+    let has_superseded = statuses.clone().any(|(_, status)| is_superseded(status));
+    let leader = statuses.find(|(_, it)| it.raft_state == "leader" && !is_superseded(it));
+    // The archiver learns the other members from the leader.
+    Ok(BackupClient::new(match leader.filter(|_| has_superseded) {
+        Some((endpoint, _)) => global.connector_at(endpoint)?,
+        None => global.connector()?,
+    }))
+}
+
 impl Follow {
     async fn run(&self, global: &Global) -> Result<Page> {
         if let Some(store) = &self.store {
@@ -390,7 +404,7 @@ impl Follow {
             segment_bytes: ArchiveWriter::SEGMENT_BYTES,
             waits_for_purged_entries: true,
         };
-        let client = BackupClient::new(global.connector()?);
+        let client = log_source(global).await?;
         let progress = bar("log entries");
         let signal = stop_asked();
         let stop = async {

@@ -58,6 +58,11 @@ async fn an_archive_of_one_ledger_is_refused_by_the_other() -> Result<()> {
         let refused = backup(&cluster, "wuhan", mixing.clone()).await.expect_err(&mixing);
         assert!(refused.to_string().contains("of a split ledger"), "{mixing}: {refused}");
     }
+    cluster.links()?.heal();
+    await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
+    let at_both =
+        cluster.registryctl("operator-1", ["backup", "follow", "--once", "--out", &sh_log]);
+    assert!(at_both.await.expect_err("it has stopped").to_string().contains("of a split ledger"));
     let recover = ["failover", "recover", "--lost", "shanghai", "--accept-loss", "--dry-run"];
     cluster.kill_each(&[11, 12, 13, 22, 23])?;
     let recover = [&recover[..], &["--archive", &sh_log]].concat();

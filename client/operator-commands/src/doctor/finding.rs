@@ -172,7 +172,7 @@ const CAUSES: [&str; 25] = [
 ];
 /// The errors that only follow from other errors, or that concern a missing precaution.
 const CONSEQUENCES: [&str; 5] =
-    ["CITY_LOSS_UNSAFE", "NO_OVERRIDE", "NO_ARCHIVE", "ONE_CITY", "VOTERS_MISSING"];
+    ["CITY_LOSS_UNSAFE", "NO_OVERRIDE", "NO_ARCHIVE", "ONE_CITY", "SUPERSEDED"];
 
 /// The distinct findings, each with the names of the nodes that it concerns.
 #[derive(Default)]

@@ -37,14 +37,12 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
         let (status, name) = (node.status, [node.name()]);
         let is_superseded = status.superseded_by_epoch > 0;
         for mut finding in own_findings(node) {
-            let awaits_return = match finding.code.as_str() {
-                "SUPERSEDED" => city_out(survey) == Some(&status.city),
-                "VOTERS_MISSING" => {
-                    city_out(survey).is_some_and(|city| finding.cause.contains(city))
-                }
-                _ => false,
-            };
-            if awaits_return {
+            // The finding ONE_CITY already says how a whole city gets its voters back.
+            let is_of_city_out = city_out(survey).is_some_and(|city| finding.cause.contains(city));
+            if finding.code == "VOTERS_MISSING" && is_of_city_out {
+                continue;
+            }
+            if finding.code == "SUPERSEDED" && city_out(survey) == Some(&status.city) {
                 finding.remedy = "follow `registryctl runbook city-returns`".to_owned();
             }
             // A superseded node will be wiped, so its other faults need no remedy.

@@ -317,7 +317,6 @@ fn after_a_failover_the_old_nodes_need_only_the_return_of_their_city() {
     let remedy =
         |code| records.iter().find(|it| it.words("code") == code).map(|it| it.words("remedy"));
     assert_eq!((remedy("DATA_DAMAGED"), remedy("NODE_UNREACHABLE")), (None, None));
-    for code in ["SUPERSEDED", "VOTERS_MISSING"] {
-        assert!(remedy(code).is_some_and(|it| it.contains("city-returns")), "{code}");
-    }
+    assert_eq!(remedy("VOTERS_MISSING"), None);
+    assert!(remedy("SUPERSEDED").is_some_and(|it| it.contains("city-returns")));
 }

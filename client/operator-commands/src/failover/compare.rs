@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use clap::Args;
 use registry_client::ClientError;
+use registry_client::proto::Event;
 use registry_client::recovery::{Bookings, Branch, Comparison, SplitError};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
@@ -37,13 +38,12 @@ impl Compare {
         let after = self.after_event.max(common_events);
         let (mut events, mut requests, mut accounts) = (Vec::new(), Vec::new(), Vec::new());
         for branch in &branches {
-            let ledger = Record::default().with("node_name", branch.node_name.as_str());
             let own = client.bookings_of_branch(branch, after, self.limit).await?;
             if branch.is_superseded {
                 requests.extend(requests_to_repeat(&own));
                 accounts.extend(own.first_events.iter().map(account));
             }
-            events.extend(own.events.iter().map(|it| ledger.clone().and(views::event::event(it))));
+            events.extend(own.events.iter().map(|it| event(&branch.node_name, it)));
         }
         let last_listed = after.saturating_add(self.limit);
         let is_complete = branches.iter().all(|branch| branch.event_count <= last_listed);
@@ -55,7 +55,7 @@ impl Compare {
             .with_headline(say!("the two ledgers differ after event {common_events}"))
             .one(summary)
             .many("ledgers", ledgers)
-            .many("events", events)
+            .told("events", events)
             .many("requests_to_repeat", requests)
             .many("accounts_to_restrict", accounts);
         if !is_complete {
@@ -80,6 +80,13 @@ fn ledger(branch: &Branch, common_events: u64) -> Record {
         .with("failover_id", branch.failover_id.to_string())
         .with("stopped", branch.is_superseded)
         .with("own_events", branch.event_count - common_events)
+}
+
+/// Returns an event under a heading that names its ledger's node.
+fn event(node: &str, event: &Event) -> Record {
+    let view = views::event::event(event);
+    let heading = [node, &event.event.to_string(), &view.words("kind"), &event.actor].join("  ");
+    Record::default().with("node_name", node).with_text(heading).and(view)
 }
 
 /// Returns a row for each request, in the order of the log. A delivery stores no request id, and

@@ -44,7 +44,7 @@ pub(crate) async fn run(global: &Global, store_file: &Path, once: bool) -> Resul
     let mut archiver = Archiver {
         recipients: store.recipients()?,
         records: RecordWriter::new(&store, global.operator()?),
-        client: BackupClient::new(global.connector()?),
+        client: crate::backup::log_source(global).await?,
         store: &store,
         stop: stop.clone(),
         once,
