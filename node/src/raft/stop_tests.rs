@@ -27,8 +27,12 @@ pub(super) struct Node {
 
 impl Node {
     pub(super) async fn start(config: &Arc<Config>) -> Self {
+        Self::start_on(config, &StorageThreads::default()).await
+    }
+
+    async fn start_on(config: &Arc<Config>, threads: &StorageThreads) -> Self {
         let certificates = Arc::new(Certificates::load(config).expect("certificates"));
-        let running = start(config.clone(), certificates, &StorageThreads::default()).await;
+        let running = start(config.clone(), certificates, threads).await;
         let running = Arc::new(running.expect("the node starts"));
         let (serving, config) = (running.clone(), config.clone());
         tokio::spawn(async move { serving.serve_peer_port(config).await.expect("a free port") });
@@ -82,8 +86,8 @@ async fn a_node_with_a_corrupt_ledger_stops_alone_and_recovers_from_its_own_disk
         nodes.push(Node::start(config).await);
     }
     // The sixth node has its own runtime, whose end closes its connections as an exit would.
-    let process = Runtime::new().expect("a runtime");
-    let faulty = block_in_place(|| process.block_on(Node::start(&configs[5])));
+    let (process, threads) = (Runtime::new().expect("a runtime"), StorageThreads::default());
+    let faulty = block_in_place(|| process.block_on(Node::start_on(&configs[5], &threads)));
     let leader = nodes[0].consensus().clone();
     until(async || leader.bootstrap("operator/1".into(), "", RULES_KNOWN).await.ok()).await;
     let instrument = RegisterInstrumentRequest {
@@ -125,15 +129,16 @@ async fn a_node_with_a_corrupt_ledger_stops_alone_and_recovers_from_its_own_disk
     // The runbook: start the node once with its own data, and compare the digests.
     drop(faulty);
     block_in_place(|| drop(process));
+    block_in_place(|| threads.join_when_idle());
     // This process may still hold the locks of the folder, so the node starts from a copy.
     let mut config = Config::clone(&configs[5]);
     config.node.data_dir = config.node.data_dir.with_extension("copy");
-    // RocksDB may still be closing the original, so copy it until the copy is consistent.
-    let mut copy = std::process::Command::new("sh");
-    copy.args(["-c", r#"until rm -rf "$1" && cp -a "$0" "$1" && diff -rq "$0" "$1"; do :; done"#]);
-    let copy = copy.arg(&configs[5].node.data_dir).arg(&config.node.data_dir);
-    assert!(copy.status().expect("sh runs").success());
+    let mut copy = std::process::Command::new("cp");
+    let copy = copy.arg("-a").arg(&configs[5].node.data_dir).arg(&config.node.data_dir);
+    assert!(copy.status().expect("cp runs").success());
     let restarted = Node::start(&Arc::new(config)).await;
+    // Only `crate::run` can finish a repair, so a damaged copy would wait forever.
+    assert_eq!(restarted.consensus().data_condition().damage, [""; 0]);
     restarted.applied(closed).await;
     let expected = leader.ledger().read().await.digest;
     let view = restarted.consensus().ledger().read().await;

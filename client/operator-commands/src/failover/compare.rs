@@ -89,10 +89,13 @@ fn event(node: &str, event: &Event) -> Record {
     Record::default().with("node_name", node).with_text(heading).and(view)
 }
 
+/// One caller's request ids in a log entry, and the kinds of the events that they caused.
+type IdsAndKinds<'a> = (Vec<&'a str>, BTreeSet<String>);
+
 /// Returns a row for each request, in the order of the log. A delivery stores no request id, and
 /// neither does a request that is more than 30 days old, so their rows come from their events.
 fn requests_to_repeat(bookings: &Bookings) -> Vec<Record> {
-    let mut entries: BTreeMap<(u64, &str), (Vec<&str>, BTreeSet<String>)> = BTreeMap::new();
+    let mut entries: BTreeMap<(u64, &str), IdsAndKinds<'_>> = BTreeMap::new();
     for request in &bookings.requests {
         let (ids, _) = entries.entry((request.log_index, &request.actor)).or_default();
         ids.push(&request.write_request_id);
