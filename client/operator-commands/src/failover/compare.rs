@@ -89,38 +89,53 @@ fn event(node: &str, event: &Event) -> Record {
     Record::default().with("node_name", node).with_text(heading).and(view)
 }
 
-/// One caller's request ids in a log entry, and the kinds of the events that they caused.
-type IdsAndKinds<'a> = (Vec<&'a str>, BTreeSet<String>);
-
 /// Returns a row for each request, in the order of the log. A delivery stores no request id, and
 /// neither does a request that is more than 30 days old, so their rows come from their events.
 fn requests_to_repeat(bookings: &Bookings) -> Vec<Record> {
-    let mut entries: BTreeMap<(u64, &str), IdsAndKinds<'_>> = BTreeMap::new();
-    for request in &bookings.requests {
-        let (ids, _) = entries.entry((request.log_index, &request.actor)).or_default();
-        ids.push(&request.write_request_id);
-    }
+    let mut kinds: BTreeMap<(u64, &str), BTreeSet<String>> = BTreeMap::new();
     let is_of_caller = |actor: &str| !actor.is_empty() && !actor.starts_with("node/");
     for event in bookings.events.iter().filter(|event| is_of_caller(&event.actor)) {
-        let (_, kinds) = entries.entry((event.log_index, &event.actor)).or_default();
-        kinds.insert(views::event::what(event).0);
+        let of_entry = kinds.entry((event.log_index, &event.actor)).or_default();
+        of_entry.insert(views::event::what(event).0);
     }
-    let mut rows = Vec::new();
-    for ((log_index, actor), (ids, kinds)) in entries {
-        let kinds = Vec::from_iter(kinds);
+    let stored = bookings.requests.iter();
+    let mut rows: Vec<_> =
+        stored.map(|it| ((it.log_index, &*it.actor), &*it.write_request_id)).collect();
+    let with_id: BTreeSet<_> = rows.iter().map(|(key, _)| *key).collect();
+    rows.extend(kinds.keys().filter(|key| !with_id.contains(key)).map(|key| (*key, "")));
+    // The sort is stable, so the requests of one log entry keep their order.
+    rows.sort_by_key(|((log_index, _), _)| *log_index);
+    let rows = rows.into_iter().map(|(key @ (log_index, actor), id)| {
+        let kinds: Vec<&str> = kinds.get(&key).into_iter().flatten().map(String::as_str).collect();
         let titles = kinds.iter().map(|kind| language::chosen().field(kind).unwrap_or(kind));
-        let titles = Vec::from_iter(titles).join(", ");
-        rows.extend(if ids.is_empty() { vec![""] } else { ids }.into_iter().map(|id| {
-            Record::default()
-                .with("actor", actor)
-                .with("request_id", id)
-                .with("log_index", log_index)
-                .with_words("kinds", kinds.join(", "), titles.clone())
-        }));
-    }
-    rows
+        Record::default()
+            .with("actor", actor)
+            .with("request_id", id)
+            .with("log_index", log_index)
+            .with_words("kinds", kinds.join(", "), Vec::from_iter(titles).join(", "))
+    });
+    rows.collect()
 }
 
 fn account((account, event): (&u64, &u64)) -> Record {
     Record::default().with("account_id", *account).with("event", *event)
+}
+
+#[cfg(test)]
+mod tests {
+    use registry_client::proto::AppliedRequest;
+
+    use super::*;
+
+    #[test]
+    fn the_requests_of_one_log_entry_keep_their_order() {
+        let mut bookings = Bookings::default();
+        let actors = ["firm/1", "bank/102", "firm/1"];
+        bookings.requests.extend(actors.map(|actor| AppliedRequest {
+            log_index: 7,
+            actor: actor.to_owned(),
+            write_request_id: "id".to_owned(),
+        }));
+        assert!(requests_to_repeat(&bookings).iter().map(|row| row.words("actor")).eq(actors));
+    }
 }
