@@ -290,6 +290,9 @@ pub(super) fn file_approval_bytes(command: &Command) -> Option<Vec<u8>> {
     Some(proto::ControlledCommand { command }.encode_to_vec())
 }
 
+/// After a failover with an override, the ids that are derived from events start here.
+const FIRST_ID: u64 = 20_000_000_000;
+
 fn new_number(what: &What) -> Option<(&'static str, u64)> {
     Some(match what {
         What::AccountOpened { account, .. } => ("account", *account),
@@ -307,6 +310,10 @@ fn new_number(what: &What) -> Option<(&'static str, u64)> {
         What::OffsetReceived { offset, .. } => ("offset", *offset),
         What::InclusiveAccountsOpened { first, .. } => ("personal account", *first),
         What::VoucherIssued { voucher, .. } => ("voucher", *voucher),
+        // A smaller id is from before the failover.
+        What::RestrictionLifted { restriction: id @ FIRST_ID.., .. } => ("restriction", *id),
+        What::UndertakingEnded { undertaking: id @ FIRST_ID.., .. } => ("undertaking", *id),
+        What::FilePartApplied { file: id @ FIRST_ID.., .. } => ("file", *id),
         _ => return None,
     })
 }
@@ -343,7 +350,7 @@ fn after_a_failover_with_an_override_no_number_is_one_that_a_rival_assigns() {
         assert_eq!(loaded.state_digest(), ledger.state_digest());
         assert_eq!(loaded.accounts_after(0, usize::MAX).len(), ledger.account_count() as usize);
     }
-    assert_eq!(series.len(), 13, "{series:?}");
+    assert_eq!(series.len(), 16, "{series:?}");
 }
 
 /// How to see the same market again.

@@ -4,6 +4,7 @@
 use registry_wording::text;
 
 use super::finding::{CheckResult, Violation, same};
+use super::id_offset::IdOffset;
 use super::journal::code::ClusterChange;
 use super::journal::event::{Event, EventKind, topic_events};
 use super::state::stored_books::kept;
@@ -166,9 +167,10 @@ pub(crate) struct Cluster {
     cluster_id: String,
     /// After a restore, the id of the new cluster. The next event must be `Founded` with this id.
     to_be_founded: Option<String>,
+    pub(crate) ids: IdOffset,
 }
 
-kept!(Cluster: activations, recovery_epoch, out, admitted, cluster_id, to_be_founded);
+kept!(Cluster: activations, recovery_epoch, out, admitted, cluster_id, to_be_founded, ids);
 
 impl Cluster {
     /// Checks that a `Founded` event appears as the first event and directly after a restore, and
@@ -203,7 +205,7 @@ impl Cluster {
             ));
         }
         let (to_be_founded, activations) = (Some(cluster_id.to_owned()), self.activations);
-        *self = Self { to_be_founded, activations, ..Self::default() };
+        *self = Self { to_be_founded, activations, ids: self.ids, ..Self::default() };
         Ok(())
     }
 

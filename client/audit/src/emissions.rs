@@ -92,7 +92,7 @@ impl Auditor {
                 same(label!("installation of account {account}"), &known.name, name)?;
                 let is_earlier = measure.base_year < measure.start.year();
                 same("whether the base year ended before the period", true, is_earlier)?;
-                plants.measures.insert((*account, event.number), measure.clone());
+                plants.measures.insert((*account, self.cluster.ids.id_of(event)), measure.clone());
             }
             EventKind::IntensityCertified { account, uscc, name, .. }
             | EventKind::MeasureCertified { account, uscc, name, .. } => {

@@ -8,6 +8,7 @@ use crate::journal::event::{Event, EventKind};
 
 impl Auditor {
     pub(super) fn check_cluster_event(&mut self, event: &Event) -> CheckResult {
+        self.cluster.ids.record(event);
         match &event.what {
             EventKind::Founded { cluster_id, .. } => self.cluster.found(cluster_id)?,
             EventKind::Restored {

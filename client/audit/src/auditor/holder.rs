@@ -29,7 +29,7 @@ impl Auditor {
             EventKind::AccountRestricted { account, .. }
             | EventKind::RestrictionLifted { account, .. } => {
                 self.books.account(*account)?;
-                step.follows.extend(self.holders.restrict(event)?);
+                step.follows.extend(self.holders.restrict(event, self.cluster.ids.id_of(event))?);
             }
             EventKind::LimitsSet { account, limits, .. } => {
                 self.books.account(*account)?;

@@ -93,7 +93,7 @@ topic_events! {
     191 PendingRecallSet (Recall, since 13, Derived, Checker) {
         account: u64, instrument: Instrument, tonnes: i64, document: String,
     }
-    /// The upload of a compliance file began. The file is identified by this event's number.
+    /// The upload of a compliance file began. The file's id is derived from this event's number.
     204 FileBegun (File, since 15, None, Alone) { header: FileHeader, }
     /// Rows of a compliance file were uploaded. They have no effect yet.
     205 FilePartUploaded (File, since 15, None, Alone) { file: u64, part: u32, rows: Vec<FirmRow>, }

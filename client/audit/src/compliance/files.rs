@@ -177,7 +177,7 @@ impl Auditor {
                 by_uploader(event, header)?;
                 between("number of rows in the file", (1, u32::MAX), header.row_count)?;
                 let file = File { header: header.clone(), parts: Vec::new(), applied_parts: 0 };
-                files.unapproved.insert(event.number, file);
+                files.unapproved.insert(self.cluster.ids.id_of(event), file);
             }
             EventKind::FilePartUploaded { file: number, part, rows } => {
                 let mut file = files.take_unapproved(*number)?;

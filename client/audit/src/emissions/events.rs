@@ -28,7 +28,7 @@ topic_events! {
         account: u64, uscc: String, name: String, period: IntensityPeriod,
         classes: Vec<ClassIntensity>,
     }
-    /// A firm recorded a reduction measure. The measure is identified by this event's number.
+    /// A firm recorded a reduction measure. The measure's id is derived from this event's number.
     217 MeasureRecorded (Emissions, since 15, None, Alone) { account: u64, measure: Measure, }
     /// A proof certificate was issued of an installation's verified intensity in a measure's base
     /// year and in `year`.

@@ -18,7 +18,7 @@ topic_events! {
         account: u64, uscc: String, name: String, former_uscc: String, former_name: String,
         document: String,
     }
-    /// An account was restricted. The restriction is identified by this event's number.
+    /// An account was restricted. The restriction's id is derived from this event's number.
     28 AccountRestricted (Holder, since 8, None, ByTopic) {
         account: u64, by: Authority, scope: RestrictionScope, reason: String, document: String,
     }

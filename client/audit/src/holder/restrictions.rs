@@ -23,7 +23,7 @@ const BUYING: &[Scope] = &[Scope::Trading, Scope::Cash];
 
 #[derive(Clone, Debug)]
 pub(super) struct Restriction {
-    /// The number of the event that imposed the restriction.
+    /// The id, which is derived from the event that imposed the restriction.
     pub(super) number: u64,
     pub(super) by: Authority,
     pub(super) scope: Scope,
@@ -42,13 +42,14 @@ impl Holders {
         }
     }
 
-    /// Imposes or lifts a restriction, and returns the approval that must follow.
-    pub(crate) fn restrict(&mut self, event: &Event) -> CheckResult<Option<Awaited>> {
+    /// Imposes or lifts a restriction, and returns the approval that must follow. A new
+    /// restriction gets the number `id`.
+    pub(crate) fn restrict(&mut self, event: &Event, id: u64) -> CheckResult<Option<Awaited>> {
         let by = match &event.what {
             EventKind::AccountRestricted { account, by, scope, reason, document } => {
                 let standing = self.restrictions.entry(*account).or_default();
                 standing.push(Restriction {
-                    number: event.number,
+                    number: id,
                     by: *by,
                     scope: *scope,
                     reason: reason.clone(),

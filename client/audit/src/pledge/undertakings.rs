@@ -83,10 +83,11 @@ impl Auditor {
             EventKind::UndertakingMade { account, ref terms } => {
                 self.check_undertaking(event, account, terms)?;
                 let open = Undertaking { terms: terms.clone(), is_allocated: false };
-                self.pledges.undertakings.insert((account, event.number), open);
+                let id = self.cluster.ids.id_of(event);
+                self.pledges.undertakings.insert((account, id), open);
                 if self.cluster.rules_version() >= COMPLETE_REVERSALS {
                     let last = self.compliance.last_allocation();
-                    self.controls.allowances.before_undertakings.insert(event.number, last);
+                    self.controls.allowances.before_undertakings.insert(id, last);
                 }
             }
             EventKind::UndertakingPostponed { undertaking, account, .. } => {

@@ -7,6 +7,9 @@
 //!
 //! A series is divided into blocks. A gap is at least one block long. It ends before an even block
 //! in one city and before an odd block in the other, in case both cities leave a gap.
+//!
+//! Restrictions, undertakings, measures and compliance files are identified by the events that
+//! create them. A journal cannot have gaps, so their ids are event numbers plus an offset.
 
 use super::{Topology, record};
 use crate::collections::numbered::MIN_GAP;
@@ -16,6 +19,40 @@ use crate::replay::OldRule;
 /// The size of a block of most series. A rival ledger must assign fewer numbers than this.
 const BLOCK: u64 = 100_000;
 const BLOCK_OF_PERSONS: u64 = 10_000_000;
+/// The unit of the ids' offset. No journal has this many events.
+const BLOCK_OF_IDS: u64 = 10_000_000_000;
+/// The key under which the ids' offset is stored with the gaps. No series has the code 0.
+const ID_OFFSET: (u32, u64) = (0, 0);
+
+/// The reason why another ledger may have assigned numbers that this ledger does not know.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum GapCause {
+    PossibleLoss,
+    Override,
+    /// The lost entries may include a failover, whose own gap has at most two whole blocks, and
+    /// whose ledger has then used a third block.
+    Restore,
+}
+
+impl GapCause {
+    /// Returns the minimum number of blocks in the gap of a series.
+    fn blocks(self) -> u64 {
+        match self {
+            Self::PossibleLoss | Self::Override => 1,
+            Self::Restore => 3,
+        }
+    }
+
+    /// Returns the number of blocks by which the ids' offset grows. Only the side of a split that
+    /// lacks the recovery right uses an override, so the two sides get different offsets.
+    fn blocks_of_ids(self) -> u64 {
+        match self {
+            Self::PossibleLoss => 1,
+            Self::Override => 2,
+            Self::Restore => 10,
+        }
+    }
+}
 
 macro_rules! series {
     ($($code:literal $name:ident, $block:expr, $last:expr;)+) => {
@@ -73,6 +110,15 @@ impl Ledger {
         skipped_through.copied().unwrap_or(last).saturating_add(1)
     }
 
+    /// Returns the id of a thing that the next event creates.
+    pub(crate) fn next_id(&self) -> u64 {
+        self.next_event().saturating_add(self.id_offset())
+    }
+
+    fn id_offset(&self) -> u64 {
+        self.cluster.skipped.get(&ID_OFFSET).copied().unwrap_or_default()
+    }
+
     /// Returns whether this ledger has ever assigned a number.
     pub(crate) fn is_assigned(&self, series: Series, number: u64) -> bool {
         let mut earlier_gaps =
@@ -82,8 +128,8 @@ impl Ledger {
     }
 
     /// Leaves a gap in every series. `after` is the topology after the failover, or that of the
-    /// restored backup. The gap has at least this number of blocks.
-    pub(super) fn skip_numbers(&mut self, after: &Topology, blocks: u64) {
+    /// restored backup.
+    pub(super) fn skip_numbers(&mut self, after: &Topology, cause: GapCause) {
         if self.replays(OldRule::FailoversReuseNumbers) {
             return;
         }
@@ -91,10 +137,13 @@ impl Ledger {
         let parity = u64::from(cities.next() != Some(&after.recovery_city));
         for series in Series::ALL.iter().copied() {
             let size = series.block();
-            let block = self.next_number(series).div_ceil(size).saturating_add(blocks);
+            let block = self.next_number(series).div_ceil(size).saturating_add(cause.blocks());
             let block = block.saturating_add((block ^ parity) & 1);
             let key = record::SkippedNumbers(series as u32, series.last(self));
             self.put(key, block.saturating_mul(size));
         }
+        let growth = cause.blocks_of_ids().saturating_mul(BLOCK_OF_IDS);
+        let key = record::SkippedNumbers(ID_OFFSET.0, ID_OFFSET.1);
+        self.put(key, self.id_offset().saturating_add(growth));
     }
 }

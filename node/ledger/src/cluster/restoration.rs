@@ -6,6 +6,7 @@
 //!
 //! A detached ledger rejects every command until a new cluster is bootstrapped on it.
 
+use super::numbering::GapCause;
 use super::{ClusterEvent, messages, record};
 use crate::cluster::topology::Topology;
 use crate::encoding::stored::stored_struct;
@@ -14,10 +15,6 @@ use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::LedgerTime;
 use crate::validation::text;
-
-/// A restore skips this many blocks of numbers. The lost entries may include a failover, whose own
-/// gap has at most two whole blocks, and whose ledger has then used a third block.
-const SKIPPED_BLOCKS: u64 = 3;
 
 /// Describes the cluster and the backup from which a registry was restored. This record is never
 /// removed.
@@ -109,7 +106,7 @@ impl Ledger {
             former_cluster_ids,
         };
         // The source may have assigned numbers in entries that the restore has lost.
-        self.skip_numbers(&topology.clone(), SKIPPED_BLOCKS);
+        self.skip_numbers(&topology.clone(), GapCause::Restore);
         self.advance_time(cut.at);
         // Mark both records before changing either, because the topology's record depends on the
         // genesis.

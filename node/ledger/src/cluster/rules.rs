@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::numbering::GapCause;
 use super::{ClusterEvent, messages, record};
 use crate::cluster::command::{ClusterCommand, NodeDescription};
 use crate::cluster::topology::{
@@ -100,10 +101,14 @@ impl Ledger {
         if matches!(command, ClusterCommand::RecordRecovery(of) if of.with_possible_loss) {
             self.void_policies();
         }
-        if let ClusterCommand::RecordRecovery(recovery) = command
-            && (recovery.with_override || recovery.with_possible_loss)
-        {
-            self.skip_numbers(&after, 1);
+        match command {
+            ClusterCommand::RecordRecovery(of) if of.with_override => {
+                self.skip_numbers(&after, GapCause::Override);
+            }
+            ClusterCommand::RecordRecovery(of) if of.with_possible_loss => {
+                self.skip_numbers(&after, GapCause::PossibleLoss);
+            }
+            _ => {}
         }
         if after.rules_version != self.rules_version() {
             self.keep_delays_under(after.rules_version);

@@ -77,7 +77,7 @@ impl Ledger {
         self.require_open(account, FIELD)?;
         check_verified(verified)?;
         text::check_line(document, "document")?;
-        self.note_corrected_figures(account, year, self.next_event());
+        self.note_corrected_figures(account, year, self.next_id());
         Ok(self.note_emissions(Emissions {
             number: self.next_number(Series::Emissions),
             account,

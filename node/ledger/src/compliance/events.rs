@@ -236,7 +236,7 @@ topic_events! {
         quantity: Quantity,
         document: String,
     }
-    /// The upload of a compliance file began. The file's id is the number of this event.
+    /// The upload of a compliance file began. The file's id is derived from this event's number.
     FileBegun = 204 {
         header: FileHeader,
     }

@@ -213,4 +213,11 @@ impl Ledger {
         self.post_and_record(what, postings);
         MarketReceipt::Recorded { event }.into()
     }
+
+    /// Records the event that creates a thing, and returns the thing's id as the receipt.
+    pub(crate) fn record_creation(&mut self, what: impl Into<EventKind>) -> Receipt {
+        let id = self.next_id();
+        self.record(what, Vec::new());
+        MarketReceipt::Recorded { event: id }.into()
+    }
 }

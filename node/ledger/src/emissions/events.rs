@@ -35,7 +35,7 @@ topic_events! {
         bank: BankId,
         until: Option<Date>,
     }
-    /// A firm recorded a reduction measure. Its id is the number of this event.
+    /// A firm recorded a reduction measure. Its id is derived from this event's number.
     MeasureRecorded = 217 {
         account: AccountId,
         measure: Box<Measure>,

@@ -66,11 +66,8 @@ impl Ledger {
         }
 
         let measure = Box::new(Measure { installation, ..measure.clone() });
-        self.put(record::Measure(account, self.next_event()), (*measure).clone());
-        Ok(self.record_decision(
-            EventKind::Emissions(EmissionsEvent::MeasureRecorded { account, measure }),
-            Vec::new(),
-        ))
+        self.put(record::Measure(account, self.next_id()), (*measure).clone());
+        Ok(self.record_creation(EmissionsEvent::MeasureRecorded { account, measure }))
     }
 
     pub(crate) fn measure_certificate(

@@ -17,7 +17,7 @@ topic_events! {
         name: String,
         kind: AccountKind,
     }
-    /// An account was restricted. The restriction's id is this event's number.
+    /// An account was restricted. The restriction's id is derived from this event's number.
     AccountRestricted = 28 {
         account: AccountId,
         by: Authority,

@@ -32,7 +32,7 @@ impl Ledger {
 
         let (reason, document) = (reason.to_owned(), document.to_owned());
         let restriction = Restriction {
-            number: self.next_event(),
+            number: self.next_id(),
             by,
             scope,
             reason: reason.clone(),

@@ -29,7 +29,7 @@ pub enum Restricted {
 /// A restriction that has not been lifted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restriction {
-    /// The number of the event that imposed the restriction.
+    /// The id, which is derived from the event that imposed the restriction.
     pub number: u64,
     pub by: Authority,
     pub scope: Restricted,

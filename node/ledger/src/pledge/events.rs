@@ -151,7 +151,7 @@ topic_events! {
         date: Date,
         prices: Vec<(InstrumentCode, Price)>,
     }
-    /// A firm undertook to pledge. The undertaking's id is the number of this event.
+    /// A firm undertook to pledge. The undertaking's id is derived from this event's number.
     UndertakingMade = 219 {
         account: AccountId,
         terms: Box<UndertakingTerms>,

@@ -168,7 +168,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::TooLong, "account_id", message));
         }
 
-        let (id, due) = (self.next_event(), (terms.end(), 0));
+        let (id, due) = (self.next_id(), (terms.end(), 0));
         let earlier_allocation = if self.replays(OldRule::IncompleteReversals) {
             0
         } else {
@@ -178,10 +178,7 @@ impl Ledger {
         self.put(record::Undertaking(account, id), undertaking);
         self.schedule_undertaking(account, id, Some(due));
         let terms = Box::new(terms.clone());
-        Ok(self.record_decision(
-            EventKind::Pledge(PledgeEvent::UndertakingMade { account, terms }),
-            Vec::new(),
-        ))
+        Ok(self.record_creation(PledgeEvent::UndertakingMade { account, terms }))
     }
 
     /// Either party may end an undertaking, just as either may decline the offer that it becomes.

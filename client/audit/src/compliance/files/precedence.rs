@@ -62,7 +62,8 @@ impl Auditor {
             && let Some((&(year, account), _)) =
                 self.compliance.owed.iter().find(|(_, owed)| owed.emissions == corrects)
         {
-            self.compliance.files.corrections.insert((account, year), (event.number, event.number));
+            let now = self.cluster.ids.id_of(event);
+            self.compliance.files.corrections.insert((account, year), (now, now));
         }
     }
 
@@ -97,7 +98,7 @@ impl Auditor {
             return Err(Violation::new(what, "a row that no newer decision supersedes", &row.uscc));
         }
         if corrects && let Some(key) = key {
-            files.corrections.insert(key, (file, event.number));
+            files.corrections.insert(key, (file, self.cluster.ids.id_of(event)));
         }
         if files.unfinished().any(|(older, of)| older < file && is_same_subject(of, header)) {
             files.overtaking_rows.insert((row.uscc.clone(), file), (header.clone(), row.clone()));

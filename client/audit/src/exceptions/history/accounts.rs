@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::settlement::fee_fen;
+use crate::id_offset::IdOffset;
 use crate::journal::code::{Date, HolderKind, Instrument, RestrictionScope};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::posting::Posting;
@@ -41,7 +42,7 @@ kept!(
 );
 
 impl Accounts {
-    pub(super) fn record(&mut self, event: &Event) {
+    pub(super) fn record(&mut self, event: &Event, ids: IdOffset) {
         match event.what {
             E::AccountOpened { account, holder, .. } => {
                 self.kinds.insert(account, holder);
@@ -56,7 +57,7 @@ impl Accounts {
                 self.freezes.remove(&(account, freeze));
             }
             E::AccountRestricted { account, scope, .. } => {
-                self.restrictions.insert((account, event.number), scope);
+                self.restrictions.insert((account, ids.id_of(event)), scope);
             }
             E::RestrictionLifted { account, restriction, .. } => {
                 self.restrictions.remove(&(account, restriction));

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::id_offset::IdOffset;
 use crate::journal::event::{Event, EventKind as E};
 use crate::state::stored_books::kept;
 
@@ -26,10 +27,10 @@ pub(crate) struct Files {
 kept!(Files: approvers, documents, rows; without approving, applying);
 
 impl Files {
-    pub(super) fn record(&mut self, event: &Event) {
+    pub(super) fn record(&mut self, event: &Event, ids: IdOffset) {
         match (&event.what, self.approving.take()) {
             (E::FileBegun { header }, _) => {
-                self.documents.insert(event.number, header.document.clone());
+                self.documents.insert(ids.id_of(event), header.document.clone());
             }
             (E::FilePartUploaded { file, part, rows }, _) => {
                 let rows = rows.iter().map(|row| (row.line, row.uscc.clone(), row.tonnes));

@@ -15,6 +15,7 @@ pub use calendar::Controls;
 use crate::compliance::entitlements::Entitlements;
 use crate::controls::ReversedTrade;
 use crate::finding::CheckResult;
+use crate::id_offset::IdOffset;
 use crate::journal::code::{TradeStatus, beijing_days};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::trade::TradeLine;
@@ -33,20 +34,22 @@ pub(super) struct History {
     pub(super) settlement: settlement::Settlement,
     pub(super) files: files::Files,
     pub(super) entitlements: Entitlements,
+    ids: IdOffset,
 }
 
 kept!(
     History: accounts, banks, calendar, contracts, obligations, reserve, settlement, files,
-    entitlements
+    entitlements, ids
 );
 
 impl History {
     pub(super) fn record(&mut self, event: &Event) -> CheckResult {
         self.calendar.record(event)?;
-        self.accounts.record(event);
+        self.ids.record(event);
+        self.accounts.record(event, self.ids);
         self.banks.record(event);
         self.contracts.record(event);
-        self.files.record(event);
+        self.files.record(event, self.ids);
         self.entitlements.record(event);
         self.obligations.record(event);
         self.reserve.record(event);

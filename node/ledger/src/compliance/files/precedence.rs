@@ -168,8 +168,8 @@ impl Ledger {
         None
     }
 
-    /// Returns the events at which a firm's verified figures were last corrected: the decision and
-    /// the booking. Both are 0 if no correction is on record.
+    /// Returns when a firm's verified figures were last corrected, on the scale of files' ids: the
+    /// decision and the booking. Both are 0 if no correction is on record.
     pub(super) fn last_correction(&self, account: AccountId, year: ComplianceYear) -> (u64, u64) {
         self.compliance.last_corrections.get(&(account, year.into())).copied().unwrap_or_default()
     }
@@ -181,7 +181,7 @@ impl Ledger {
         decided: u64,
     ) {
         if !self.replays(OldRule::SupersededFiguresCount) {
-            self.put(record::LastCorrection(account, year.into()), (decided, self.next_event()));
+            self.put(record::LastCorrection(account, year.into()), (decided, self.next_id()));
         }
     }
 }

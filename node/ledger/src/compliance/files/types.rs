@@ -155,7 +155,7 @@ stored_numbers!(FileState, "state of a file": Uploading = 1, Uploaded = 2, Apply
 /// A compliance file, without its rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ComplianceFile {
-    /// The number of the event that began the file.
+    /// The id, which is derived from the event that began the file.
     pub id: u64,
     pub header: FileHeader,
     pub state: FileState,

@@ -52,7 +52,7 @@ impl Ledger {
         }
 
         let file = ComplianceFile {
-            id: self.next_event(),
+            id: self.next_id(),
             header: header.clone(),
             state: FileState::Uploading,
             uploaded_parts: 0,
@@ -65,10 +65,7 @@ impl Ledger {
             begun_at: self.now(),
         };
         self.put(file.key(), file);
-        Ok(self.record_decision(
-            EventKind::Compliance(ComplianceEvent::FileBegun { header: header.clone() }),
-            Vec::new(),
-        ))
+        Ok(self.record_creation(ComplianceEvent::FileBegun { header: header.clone() }))
     }
 
     pub(super) fn upload_part(
