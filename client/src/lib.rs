@@ -76,7 +76,7 @@ mod settlement;
 mod transport;
 pub mod workflow;
 
-pub use registry_core::{amount, folder, formats, key_file, pem, signed};
+pub use registry_core::{actor, amount, folder, formats, key_file, pem, signed};
 pub use registry_keys as keys;
 pub use registry_proto::registry as proto;
 

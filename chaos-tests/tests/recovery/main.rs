@@ -210,6 +210,10 @@ async fn a_lost_city_is_given_up_and_new_nodes_bring_it_back() -> anyhow::Result
     cluster.ended(old, DEADLINE).await?;
     let data = cluster.data_dir(old)?;
     assert_eq!(std::fs::read_dir(&data)?.count(), 0, "its data is gone");
+    cluster.restart(old).await?;
+    let again = ["failover", "wipe", "--node", &name, "--endpoints", &endpoint];
+    assert!(cluster.registryctl_alone("operator-1", again).await?.contains("already wiped"));
+    cluster.kill(old)?;
 
     // New nodes take the places of the lost ones, and the city is back.
     for (id, _, _) in spares {

@@ -3,6 +3,7 @@
 
 use std::ops::ControlFlow;
 
+use anyhow::Context as _;
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::link::Command;
@@ -218,6 +219,43 @@ async fn neither_a_number_nor_a_feed_of_one_ledger_works_in_the_other() -> anyho
     let last = requests.last().map(|it| [&it["actor"], &it["request_id"]]);
     assert_eq!((requests.len(), last), (3, Some([&"bank/102".into(), &"payment-1".into()])));
     assert_eq!(listed["accounts_to_restrict"][0]["account_id"].to_string(), account);
+    assert_eq!(listed["accounts_to_restrict"][0]["only_in_stopped_ledger"], true);
+    Ok(())
+}
+
+/// Restricts account 1 in a city's ledger, and returns the restriction's id.
+async fn restrict(cluster: &Cluster, city: &str) -> anyhow::Result<u64> {
+    let restrict = ["restrict", "--account", "1", "--scope", "all", "--reason", city];
+    change_account(cluster, city, &restrict).await?;
+    let get = ["account", "get", "--account", "1", "--output", "json"];
+    let account: Value = serde_json::from_str(&in_city(cluster, city, "auditor-1", &get).await?)?;
+    account["restrictions"][0]["restriction_id"].as_u64().with_context(|| account.to_string())
+}
+
+async fn change_account(cluster: &Cluster, city: &str, change: &[&str]) -> anyhow::Result<()> {
+    let propose = [&["account"], change, &["--document", city, "--output", "json"]].concat();
+    let proposal = in_city(cluster, city, "registry-officer-1", &propose).await?;
+    let proposal: Value = serde_json::from_str(&proposal)?;
+    let (id, hash) = (proposal["proposal_id"].to_string(), proposal["content_sha256"].as_str());
+    let approve = ["control", "approve", "--proposal", &id, "--sha256", hash.context("a hash")?];
+    in_city(cluster, city, "registry-officer-2", &approve).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_id_from_an_event_number_is_unknown_in_the_other_ledger() -> anyhow::Result<()> {
+    let mut cluster = start("split-ids", &[]).await?;
+    let wuhan = fail_over_twice(&mut cluster).await?;
+    cluster.start_all(&wuhan).await?;
+    let ids = [restrict(&cluster, "wuhan").await?, restrict(&cluster, "shanghai").await?];
+    assert_eq!(ids.map(|id| id / 10_000_000_000), [0, 2]);
+    for (city, own) in [("wuhan", ids[0]), ("shanghai", ids[1])] {
+        for id in [ids[0] + ids[1] - own, own] {
+            let lift = ["lift", "--account", "1", "--restriction", &id.to_string()];
+            let lifted = change_account(&cluster, city, &lift).await;
+            assert_eq!(lifted.is_ok(), id == own, "{lifted:?}");
+        }
+        in_city(&cluster, city, "auditor-1", &["audit"]).await?;
+    }
     Ok(())
 }
 
@@ -344,6 +382,7 @@ async fn the_comparison_lists_the_parties_of_the_stopped_ledgers_trades() -> any
     let listed = cluster.registryctl_json("auditor-1", &["failover", "compare"]).await?;
     let accounts = listed["accounts_to_restrict"].as_array().expect("a list");
     assert!(accounts.iter().map(|it| it["account_id"].as_u64()).eq([Some(1), Some(2)]), "{listed}");
+    assert_eq!(accounts[0]["only_in_stopped_ledger"], false);
     let delivery = listed["requests_to_repeat"].as_array().and_then(|it| it.last()).expect("a row");
     assert_eq!([&delivery["request_id"], &delivery["kinds"]], ["", "trades_delivered"], "{listed}");
     let table = cluster.registryctl("auditor-1", ["failover", "compare"]).await?;

@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+pub mod actor;
 pub mod amount;
 pub mod attestation;
 pub mod backup;

@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
 use registry_core::backup::archive::ArchiveWriter;
-use registry_core::backup::{BackupError, RIVAL_ARCHIVE, are_rivals, cluster_name};
+use registry_core::backup::{BackupError, check_same_ledger};
 
 use super::BackupClient;
 use crate::error::{ClientError, Failure, RejectedError, classify};
@@ -174,18 +174,15 @@ pub async fn stream_log(
 }
 
 fn joins(archive: &ArchiveWriter, backup: &BackupManifest, out: &Path) -> Result<(), BackupError> {
-    let found = (archive.cluster_id(), archive.recovery_epoch());
-    let expected = (backup.cluster_id.as_str(), backup.recovery_epoch);
-    if found != expected {
-        return Err(BackupError::OtherCluster {
-            path: out.to_owned(),
-            expected: cluster_name(expected.0, expected.1),
-            found: cluster_name(found.0, found.1),
-        });
-    }
-    if are_rivals(archive.failover_id(), backup.failover_id) {
-        return Err(BackupError::Broken { path: out.to_owned(), why: RIVAL_ARCHIVE.to_owned() });
-    }
+    check_same_ledger(
+        (&backup.cluster_id, backup.recovery_epoch, backup.failover_id),
+        (archive.cluster_id(), archive.recovery_epoch(), archive.failover_id()),
+    )
+    .map_err(|(expected, found)| BackupError::OtherCluster {
+        path: out.to_owned(),
+        expected,
+        found,
+    })?;
     if archive.next_index() <= backup.log_index {
         return Err(BackupError::Gap {
             from_index: archive.next_index(),

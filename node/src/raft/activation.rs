@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use prost::Message as _;
+use registry_core::actor::UPGRADE_ACTOR;
 use registry_core::ids::new_request_id;
 use registry_ledger::Receipt;
 use registry_proto::registry::controlled_command::Command as Controlled;
@@ -22,8 +23,6 @@ use super::consensus::Consensus;
 /// The newest rules version of release 1.0.0. A rolling upgrade starts from that release, so every
 /// member supports this version.
 pub(super) const RELEASED_RULES: u32 = 16;
-/// The start of the names under which the leader activates rules after an upgrade.
-pub(super) const UPGRADE_ACTOR: &str = "registry/upgrade";
 /// How long a command is retried while the cluster has no leader or no quorum.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval between the checks whether newer rules can be activated.

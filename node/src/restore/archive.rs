@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use prost::Message as _;
 use prost::bytes::Bytes;
 use registry_core::backup::archive::{chained, ends_unwritten, has_rotted_length};
-use registry_core::backup::{RIVAL_ARCHIVE, are_rivals};
+use registry_core::backup::check_same_ledger;
 use registry_proto::registry::BackupManifest;
 use registry_proto::storage::LogBatch;
 use registry_wording::text;
@@ -200,16 +200,9 @@ impl Segment {
         let name_bytes = segment.length(LONGEST_NAME_BYTES)?;
         let name = String::from_utf8_lossy(&segment.bytes(name_bytes)?).into_owned();
         let epoch = u64::from_be_bytes(segment.array()?);
-        if (name.as_str(), epoch) != (of.0.as_str(), of.1) {
-            let named = |id: &str, epoch| text!("cluster {id}, recovery epoch {epoch}");
-            return Err(RestoreError::OtherCluster {
-                expected: named(&of.0, of.1),
-                found: named(&name, epoch),
-            });
-        }
-        if has_failover && are_rivals(u64::from_be_bytes(segment.array()?), of.2) {
-            return Err(damaged(&segment.path, RIVAL_ARCHIVE));
-        }
+        let failover_id = if has_failover { u64::from_be_bytes(segment.array()?) } else { 0 };
+        check_same_ledger((&of.0, of.1, of.2), (&name, epoch, failover_id))
+            .map_err(|(expected, found)| RestoreError::OtherCluster { expected, found })?;
         let first_index = u64::from_be_bytes(segment.array()?);
         if first_index != named_index {
             return Err(damaged(

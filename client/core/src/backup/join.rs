@@ -6,7 +6,7 @@ use registry_proto::registry::BackupManifest;
 use registry_wording::text;
 
 use super::archive::{ArchiveReport, EntryId, verify_archive};
-use super::{BackupError, broken, cluster_name};
+use super::{BackupError, broken, check_same_ledger};
 
 /// Verifies an archive, and checks that it continues from the backup's last entry without a gap.
 ///
@@ -19,18 +19,15 @@ pub fn verify_join(
     on_progress: impl FnMut(u64, u64),
 ) -> Result<ArchiveReport, BackupError> {
     let report = verify_archive(archive, Some(backup.log_index), on_progress)?;
-    let found = (report.cluster_id.as_str(), report.recovery_epoch);
-    let expected = (backup.cluster_id.as_str(), backup.recovery_epoch);
-    if found != expected {
-        return Err(BackupError::OtherCluster {
-            path: archive.to_owned(),
-            expected: cluster_name(expected.0, expected.1),
-            found: cluster_name(found.0, found.1),
-        });
-    }
-    if super::are_rivals(report.failover_id, backup.failover_id) {
-        return Err(broken(archive, super::RIVAL_ARCHIVE));
-    }
+    check_same_ledger(
+        (&backup.cluster_id, backup.recovery_epoch, backup.failover_id),
+        (&report.cluster_id, report.recovery_epoch, report.failover_id),
+    )
+    .map_err(|(expected, found)| BackupError::OtherCluster {
+        path: archive.to_owned(),
+        expected,
+        found,
+    })?;
     let behind = backup.log_index + 1;
     let gap = |from_index, begins_at, why: &str| {
         Err(BackupError::Gap { from_index, begins_at, why: why.to_owned() })

@@ -198,9 +198,24 @@ pub fn are_rivals(failover_id: u64, other: u64) -> bool {
     failover_id != other && failover_id != 0 && other != 0
 }
 
-/// Why a backup cannot be combined with an archive, if [`are_rivals`] holds for them.
-pub const RIVAL_ARCHIVE: &str =
-    "the archive and the backup are from different sides of a split ledger";
+/// Checks that an archive is of a backup's ledger. Each is given as its cluster id, its recovery
+/// epoch and its failover id.
+///
+/// # Errors
+/// Returns the names of the backup's ledger and of the archive's ledger if they differ.
+pub fn check_same_ledger(
+    backup: (&str, u64, u64),
+    archive: (&str, u64, u64),
+) -> Result<(), (String, String)> {
+    let (expected, found) = (cluster_name(backup.0, backup.1), cluster_name(archive.0, archive.1));
+    if expected != found {
+        return Err((expected, found));
+    }
+    if are_rivals(backup.2, archive.2) {
+        return Err((expected, text!("the other side of a split ledger")));
+    }
+    Ok(())
+}
 
 /// Formats a cluster id and a recovery epoch for error messages.
 pub fn cluster_name(cluster_id: &str, recovery_epoch: u64) -> String {

@@ -1,6 +1,7 @@
 //! Checks whether the cluster serves, and reports each node's own findings and alarms.
 
 use registry_client::health::{Sickness, fitness};
+use registry_client::is_superseded;
 use registry_client::proto::{Alarm, GetStatusReply};
 use registry_command_context::operations::is_not_authorised;
 use registry_presentation::language::messages;
@@ -35,18 +36,14 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
     let (health, mut rows) = (survey.health(), Vec::new());
     for node in survey.responding() {
         let (status, name) = (node.status, [node.name()]);
-        let is_superseded = status.superseded_by_epoch > 0;
-        for mut finding in own_findings(node) {
-            // The finding ONE_CITY already says how a whole city gets its voters back.
-            let is_of_city_out = city_out(survey).is_some_and(|city| finding.cause.contains(city));
-            if finding.code == "VOTERS_MISSING" && is_of_city_out {
-                continue;
-            }
+        for mut finding in own_findings(node, city_out(survey)) {
             if finding.code == "SUPERSEDED" && city_out(survey) == Some(&status.city) {
                 finding.remedy = "follow `registryctl runbook city-returns`".to_owned();
             }
             // A superseded node will be wiped, so its other faults need no remedy.
-            if !is_superseded || ["SUPERSEDED", "LEDGER_SPLIT"].contains(&finding.code.as_str()) {
+            if !is_superseded(status)
+                || ["SUPERSEDED", "LEDGER_SPLIT"].contains(&finding.code.as_str())
+            {
                 findings.add_for(&name, finding);
             }
         }
@@ -139,7 +136,7 @@ fn check_responses(survey: &Survey, findings: &mut Findings) {
                 };
                 findings.add_for(&[name], code.because(format!("{}: {error}", node.endpoint)));
             }
-            (Ok(status), Some(Err(error))) if status.superseded_by_epoch == 0 => {
+            (Ok(status), Some(Err(error))) if !is_superseded(status) => {
                 let why = match is_not_authorised(error) {
                     true => "the caller is not an operator".to_owned(),
                     false => error.to_string(),
@@ -155,7 +152,7 @@ fn check_responses(survey: &Survey, findings: &mut Findings) {
 
 /// Returns a node's alarms and the findings about its host. A finding that repeats an alarm is left
 /// out.
-fn own_findings(node: Node<'_>) -> Vec<Finding> {
+fn own_findings(node: Node<'_>, city_out: Option<&String>) -> Vec<Finding> {
     let coded = &node.status.alarm_list;
     let is_coded = |text: &String| coded.iter().any(|alarm| alarm.text == *text);
     let of_host = node.diagnosis.iter().flat_map(|diagnosis| &diagnosis.findings);
@@ -165,7 +162,12 @@ fn own_findings(node: Node<'_>) -> Vec<Finding> {
         cause: messages::in_result(&finding.cause_parts, &finding.cause),
         remedy: finding.remedy.clone(),
     });
-    coded.iter().map(from_alarm).chain(of_host).collect()
+    // The finding ONE_CITY already says how a whole city gets its voters back.
+    let is_explained = |alarm: &Alarm| {
+        alarm.code == "VOTERS_MISSING"
+            && alarm.text_parts.iter().any(|part| Some(&part.value) == city_out)
+    };
+    coded.iter().filter(|alarm| !is_explained(alarm)).map(from_alarm).chain(of_host).collect()
 }
 
 fn from_alarm(alarm: &Alarm) -> Finding {

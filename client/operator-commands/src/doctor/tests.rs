@@ -305,8 +305,10 @@ fn after_a_failover_the_old_nodes_need_only_the_return_of_their_city() {
             status.superseded_by_epoch = 1;
             status.alarm_list = vec![alarm("DATA_DAMAGED"), alarm("SUPERSEDED")];
         } else if status.node_id == 21 {
-            let (code, text) = ("VOTERS_MISSING".to_owned(), "shanghai lacks 3 voters".to_owned());
-            status.alarm_list = vec![Alarm { code, text, ..Default::default() }];
+            let (key, value) = ("arg_city".to_owned(), "shanghai".to_owned());
+            let text_parts = vec![registry_client::proto::MessagePart { key, value }];
+            let code = "VOTERS_MISSING".to_owned();
+            status.alarm_list = vec![Alarm { code, text_parts, ..Default::default() }];
         }
     }
     let cause = "no connection".to_owned();

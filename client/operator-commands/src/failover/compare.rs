@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use clap::Args;
 use registry_client::ClientError;
+use registry_client::actor::is_node;
 use registry_client::proto::Event;
+use registry_client::proto::event::What;
 use registry_client::recovery::{Bookings, Branch, Comparison, SplitError};
 use registry_command_context::global::Global;
 use registry_presentation::output::{Page, Record};
@@ -41,7 +43,7 @@ impl Compare {
             let own = client.bookings_of_branch(branch, after, self.limit).await?;
             if branch.is_superseded {
                 requests.extend(requests_to_repeat(&own));
-                accounts.extend(own.first_events.iter().map(account));
+                accounts.extend(accounts_to_restrict(&own));
             }
             events.extend(own.events.iter().map(|it| event(&branch.node_name, it)));
         }
@@ -93,8 +95,7 @@ fn event(node: &str, event: &Event) -> Record {
 /// neither does a request that is more than 30 days old, so their rows come from their events.
 fn requests_to_repeat(bookings: &Bookings) -> Vec<Record> {
     let mut kinds: BTreeMap<(u64, &str), BTreeSet<String>> = BTreeMap::new();
-    let is_of_caller = |actor: &str| !actor.is_empty() && !actor.starts_with("node/");
-    for event in bookings.events.iter().filter(|event| is_of_caller(&event.actor)) {
+    for event in bookings.events.iter().filter(|event| !is_node(&event.actor)) {
         let of_entry = kinds.entry((event.log_index, &event.actor)).or_default();
         of_entry.insert(views::event::what(event).0);
     }
@@ -117,8 +118,22 @@ fn requests_to_repeat(bookings: &Bookings) -> Vec<Record> {
     rows.collect()
 }
 
-fn account((account, event): (&u64, &u64)) -> Record {
-    Record::default().with("account_id", *account).with("event", *event)
+fn accounts_to_restrict(bookings: &Bookings) -> Vec<Record> {
+    let opened = bookings.events.iter().flat_map(|event| match &event.what {
+        Some(What::AccountOpened(it)) => it.account_id..it.account_id + 1,
+        Some(What::AccountsLoaded(it)) => {
+            it.first_account_id..it.first_account_id + u64::from(it.account_count)
+        }
+        _ => 0..0,
+    });
+    let opened: BTreeSet<u64> = opened.collect();
+    let rows = bookings.first_events.iter().map(|(account, event)| {
+        Record::default()
+            .with("account_id", *account)
+            .with("event", *event)
+            .with("only_in_stopped_ledger", opened.contains(account))
+    });
+    rows.collect()
 }
 
 #[cfg(test)]

@@ -7,6 +7,8 @@ use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use futures::future::join_all;
 use registry_client::health::Ailment;
+use registry_client::health::fitness;
+use registry_client::proto::GetStatusReply;
 use registry_client::proto::{ApproveRecoveryReply, RecoveryPlan, Survivor};
 use registry_client::recovery::{NextPlan, Proof, SealedOverride, Survey, plan_sha256};
 use registry_client::{ClientError, OperatorClient, hex};
@@ -344,7 +346,15 @@ impl Wipe {
         let operator = global.operator()?;
         let (node_name, discard_split_ledger) = (self.node.clone(), self.discard_split_ledger);
         let request = registry_client::proto::WipeNodeRequest { node_name, discard_split_ledger };
-        operator.wipe_node_with(endpoint, request).await?;
+        if let Err(error) = operator.wipe_node_with(endpoint, request).await {
+            let status = operator.status(endpoint, 0).await;
+            if !status.is_ok_and(|status| status.node_name == self.node && is_empty(&status)) {
+                return Err(error.into());
+            }
+            let headline =
+                say!("{} is already wiped, and has none of the cluster's data", self.node);
+            return Ok(Page::default().with_headline(headline));
+        }
         let what = sentence!("{} to exit", self.node);
         let ended = awaited(global, &what, async || match operator.status(endpoint, 0).await {
             // A node that responds but is not bootstrapped also counts as exited, because its
@@ -366,6 +376,11 @@ impl Wipe {
         );
         Ok(Page::default().with_headline(headline))
     }
+}
+
+/// Returns whether a node has no ledger, and is not fetching one for a repair either.
+fn is_empty(status: &GetStatusReply) -> bool {
+    !status.bootstrapped && fitness(status).sickness().is_none()
 }
 
 /// Refuses a plan that a survivor could not complete, before any survivor closes its storage.

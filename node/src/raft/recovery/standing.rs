@@ -8,12 +8,12 @@
 use std::time::Duration;
 
 use prost::Message as _;
+use registry_core::actor::is_node;
 use registry_ledger::journal::{ClusterEvent, Event, EventKind};
 use registry_ledger::{ClusterChange, SAFE_BY_DEFAULT};
 use registry_proto::storage::LogBatch;
 
 use crate::consensus_types::{Entry, EntryContent};
-use crate::raft::activation::UPGRADE_ACTOR;
 use crate::raft::consensus::Consensus;
 use crate::storage::recovery::epoch::{RecoveryEpochRecord, Standing};
 
@@ -121,11 +121,6 @@ fn epoch_begun_by(event: &EventKind) -> Option<u64> {
         }) => Some(*recovery_epoch),
         _ => None,
     }
-}
-
-/// Returns whether the nodes act under this name. An expiry has no actor.
-fn is_node(actor: &str) -> bool {
-    actor.is_empty() || actor.starts_with("node/") || actor.starts_with(UPGRADE_ACTOR)
 }
 
 fn has_booking(entry: &Entry) -> bool {

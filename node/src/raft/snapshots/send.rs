@@ -91,8 +91,12 @@ pub(in crate::raft) async fn report_if_damaged(snapshot: SnapshotFolder, folders
     let _ = blocking(move || match damage(&snapshot) {
         Ok(None) => {}
         Ok(Some(changed)) => folders.report_ledger(text!("{path} is corrupt: {changed}")),
-        Err(StorageError::Io { error, .. }) => report_if_unreadable(&snapshot.path, &error),
-        Err(error) => tracing::error!(path, %error, "cannot verify this node's own snapshot"),
+        Err(error) => {
+            tracing::error!(path, %error, "cannot verify this node's own snapshot");
+            if let StorageError::Io { error, .. } = &error {
+                report_if_unreadable(&snapshot.path, error);
+            }
+        }
     })
     .await;
 }

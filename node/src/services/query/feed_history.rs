@@ -4,7 +4,6 @@
 //! events. A response therefore names its last event together with a hash of that event. The event
 //! contains its log position, its time and a salt, so no other journal has the same hash.
 
-use registry_core::ids::hex;
 use registry_ledger::{Reason, Rejection};
 use sha2::{Digest as _, Sha256};
 
@@ -21,8 +20,17 @@ pub(super) fn through(journal: &Journal, event: u64) -> Result<String, HistoryEr
     if !(1..=*journal.last().borrow()).contains(&event) {
         return Ok(String::new());
     }
+    Ok(format!("{event}-{:016x}", hash(journal, event)?))
+}
+
+/// Returns a short hash of an event, or 0 for the start of the journal. The event's salt hides its
+/// content.
+pub(super) fn hash(journal: &Journal, event: u64) -> Result<u64, HistoryError> {
+    if event == 0 {
+        return Ok(0);
+    }
     let hash = Sha256::digest(&journal.event(event)?.bytes);
-    Ok(format!("{event}-{}", hex(&hash[..HASH_BYTES])))
+    Ok(hash.first_chunk().map_or(0, |first| u64::from_be_bytes(*first)))
 }
 
 /// Checks a text from [`through`] against this node's journal. An empty text passes.

@@ -3,9 +3,9 @@
 use registry_ledger::history::{self, Edge, End, EntryPlace, Moment};
 use registry_ledger::{Reason, Rejection};
 use registry_proto::registry::{GetPeriodStatementReply, GetPeriodStatementRequest};
-use sha2::{Digest as _, Sha256};
 
 use super::cursor::{self, Cursor};
+use super::feed_history;
 use super::source::{HistoryError, LiveHistory};
 use super::{AccountQuery, encode_history, moment};
 use crate::services::messages;
@@ -91,7 +91,7 @@ fn begin(
         period: cursor::period(request),
         after_event,
         through_event,
-        history: history_at(source, through_event)?,
+        history: feed_history::hash(source.journal(), through_event)?,
         place: EntryPlace::behind(after_event),
     })
 }
@@ -107,18 +107,9 @@ fn resume_from_cursor(
         let text = messages::period_not_caught_up();
         return Err(Rejection::new(Reason::PositionAhead, "cursor", text).into());
     }
-    if cursor.history != history_at(source, cursor.through_event)? {
+    if cursor.history != feed_history::hash(source.journal(), cursor.through_event)? {
         let text = messages::cursor_of_other_ledger();
         return Err(Rejection::new(Reason::CursorMismatch, "cursor", text).into());
     }
     Ok(cursor)
-}
-
-/// Returns a short hash of an event. Its salt makes the hash unique, and hides the event's content.
-fn history_at(source: &LiveHistory, event: u64) -> Result<u64, HistoryError> {
-    if event == 0 {
-        return Ok(0);
-    }
-    let hash = Sha256::digest(&source.journal().event(event)?.bytes);
-    Ok(hash.first_chunk().map_or(0, |first| u64::from_be_bytes(*first)))
 }

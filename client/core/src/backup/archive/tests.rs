@@ -271,6 +271,21 @@ fn an_archive_joins_the_backups_whose_end_it_reaches() {
 }
 
 #[test]
+fn the_other_sides_archive_belongs_to_another_ledger_and_is_not_corrupt() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut writer = ArchiveWriter::create(folder.path(), CLUSTER, 1, 7, 5, SMALL).expect("empty");
+    writer.append(&entries(5..7)).expect("added");
+    drop(writer);
+    let join = |failover_id| {
+        let of = BackupManifest { cluster_id: CLUSTER.to_owned(), ..Default::default() };
+        let backup = BackupManifest { recovery_epoch: 1, failover_id, log_index: 4, ..of };
+        verify_join(&backup, folder.path(), |_, _| {})
+    };
+    assert_eq!(join(8).expect_err("a rival").reason(), "OTHER_CLUSTER");
+    assert!(join(7).is_ok());
+}
+
+#[test]
 fn stray_files_are_ignored_when_an_archive_is_created_continued_and_verified() {
     let folder = tempfile::tempdir().expect("a folder");
     let folder = folder.path();
