@@ -21,6 +21,18 @@ use crate::statement::{
 use crate::xml::{ASK_FOR_NEW_FILE, ASK_FOR_SUPPORTED_FORMAT, Element};
 
 const NAMESPACE_PREFIX: &str = "urn:iso:std:iso:20022:tech:xsd:";
+/// The sub-families of ISO 20022's bank transaction codes that undo a payment.
+#[rustfmt::skip]
+const REVERSAL_CODES: [&str; 14] = [
+    // A credit transfer or an ACH payment was cancelled, returned or reversed.
+    "RPCR", "RRTN", "XRTN", "ARET", "AREV",
+    // A direct debit was cancelled, unpaid or reversed.
+    "RCDD", "UPDD", "PRDD",
+    // A cheque was reversed, or a cheque, a foreign cheque, a card payment or a draft was unpaid.
+    "CQRV", "UPCQ", "XPCQ", "UPCT", "UDFT",
+    // The bank corrects a posting error.
+    "PSTE",
+];
 
 /// Reads every statement of a file.
 pub(crate) fn read(root: &Element) -> Result<Vec<Statement>> {
@@ -80,15 +92,29 @@ fn statement(element: &Element, message: &Element) -> Result<Statement> {
     let last_page = last_page.or(message.optional("GrpHdr/MsgPgntn/LastPgInd")?);
     let is_partial = last_page.map(boolean).transpose()? == Some(false);
     let balances = (element.name == "Stmt").then(|| balances(element, &entries, is_partial));
+    if let Some(stated) = element.optional("Acct/Ccy")? {
+        check_account_currency(stated.text(), stated)?;
+    }
     let account = element.first_of(&["Acct/Id/IBAN", "Acct/Id/Othr/Id"])?;
     Ok(Statement {
         position: element.position(),
         bank_account: account.map(|account| normalise(account.text())),
+        masked_account: None,
         issuer: issuer(element)?,
         sequence: element.optional("ElctrncSeqNb")?.map(number).transpose()?,
         balances: balances.transpose()?,
         entries,
     })
+}
+
+fn check_account_currency(currency: &str, element: &Element) -> Result<()> {
+    if currency == CNY {
+        return Ok(());
+    }
+    Err(element.position().refuse(
+        say!("the bank account is kept in {currency}, not in CNY"),
+        "import only statements of the registry's settlement account at one bank",
+    ))
 }
 
 /// Returns the issuing bank's code, which is the first three digits of its 12-digit CNAPS code
@@ -152,13 +178,7 @@ fn balance<'e>(statement: &'e Element, code: &str) -> Result<Option<Balance<'e>>
             return Err(element.position().refuse(cause, ASK_FOR_NEW_FILE));
         }
         let amount = element.required("Amt")?;
-        let currency = currency(amount)?;
-        if currency != CNY {
-            return Err(amount.position().refuse(
-                say!("the bank account is kept in {currency}, not in CNY"),
-                "import only statements of the registry's settlement account at one bank",
-            ));
-        }
+        check_account_currency(currency(amount)?, amount)?;
         let fen = sign(element.required("CdtDbtInd")?)? * unsigned_fen(amount)?;
         let date = element.first_of(&["Dt/Dt", "Dt/DtTm"])?.ok_or_else(|| element.missing("Dt"))?;
         found = Some(Balance { element, date: day(date)?, fen });
@@ -176,15 +196,14 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
         announced = announced.saturating_add(number(count)?);
     }
     let listed = transactions.len();
-    let has_details_elsewhere = listed == 0 && element.optional("AddtlInfInd")?.is_some();
-    // If a batch announces several transactions but lists at most one, treat it as a total without
-    // details. A single listed transaction then only repeats that total.
-    whole.is_unsplit_batch = (announced > 1 && listed <= 1) || has_details_elsewhere;
+    whole.is_unsplit_batch = listed <= 1 && !is_one_payment(&whole, element, announced)?;
     if let [only] = transactions[..] {
         describe(&mut whole, only)?;
         let own = reference(only, "Refs/AcctSvcrRef")?;
         match &whole.reference {
             None => whole.reference = own,
+            // The transaction is only a part of this credit, so its reference names other money.
+            Some(_) if whole.is_unsplit_batch && whole.fen > 0 => {}
             entry => whole.related_reference = own.filter(|own| Some(own) != entry.as_ref()),
         }
     }
@@ -212,6 +231,46 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
     Ok(parts)
 }
 
+/// Returns whether an entry that lists at most one transaction is a single payment. Every count and
+/// amount in the details is optional, so any sign of further payments makes the entry a batch.
+fn is_one_payment(whole: &Entry, element: &Element, announced: u64) -> Result<bool> {
+    if announced > 1 || element.all("NtryDtls").len() > 1 {
+        return Ok(false);
+    }
+    let transaction = element.optional("NtryDtls/TxDtls")?;
+    if let Some(direction) = element.optional("NtryDtls/TxDtls/CdtDbtInd")?
+        && sign(direction)? * whole.fen < 0
+    {
+        return Ok(false);
+    }
+    for path in [
+        "NtryDtls/TxDtls/Amt",
+        "NtryDtls/TxDtls/AmtDtls/TxAmt/Amt",
+        "NtryDtls/TxDtls/AmtDtls/CntrValAmt/Amt",
+        "NtryDtls/TxDtls/AmtDtls/InstdAmt/Amt",
+        "NtryDtls/Btch/TtlAmt",
+    ] {
+        let Some(amount) = element.optional(path)? else { continue };
+        // A batch's total says nothing about the number of its payments.
+        if currency(amount)? != whole.currency || (path.ends_with("TtlAmt") && announced == 0) {
+            continue;
+        }
+        let difference = whole.fen - whole.fen.signum() * unsigned_fen(amount)?;
+        // Other banks may have deducted charges from the amount that the payer instructed.
+        let is_reduced = difference < 0 && path.contains("InstdAmt");
+        return Ok(difference == 0
+            || is_reduced
+            || (difference < 0 && charges::explain(difference, whole, element, transaction)?));
+    }
+    let has_details_elsewhere = element.optional("AddtlInfInd")?.is_some();
+    let is_batch = has_details_elsewhere || element.optional("NtryDtls/Btch")?.is_some();
+    Ok(announced == 1 || !is_batch)
+}
+
+fn has_reversal_code(parent: &Element) -> bool {
+    texts(parent, "BkTxCd/Domn/Fmly/SubFmlyCd").any(|code| REVERSAL_CODES.contains(&&*code))
+}
+
 fn entry(element: &Element, message: &Element) -> Result<Entry> {
     let amount = element.required("Amt")?;
     let status = element.first_of(&["Sts/Cd", "Sts/Prtry", "Sts"])?;
@@ -223,7 +282,6 @@ fn entry(element: &Element, message: &Element) -> Result<Entry> {
         None if !is_final => day(message.required("GrpHdr/CreDtTm")?)?,
         None => return Err(element.missing("BookgDt")),
     };
-    let is_returned = texts(element, "BkTxCd/Domn/Fmly/SubFmlyCd").any(|code| code == "RRTN");
     let is_reversed = element.optional("RvslInd")?.map(boolean).transpose()? == Some(true);
     Ok(Entry {
         position: element.position(),
@@ -231,8 +289,9 @@ fn entry(element: &Element, message: &Element) -> Result<Entry> {
         fen: sign(element.required("CdtDbtInd")?)? * unsigned_fen(amount)?,
         currency: currency(amount)?.to_owned(),
         is_final,
-        is_reversal: is_reversed || is_returned,
+        is_reversal: is_reversed || has_reversal_code(element),
         is_unsplit_batch: false,
+        batch_fen: None,
         reference: reference(element, "AcctSvcrRef")?,
         related_reference: None,
         counterparty: String::new(),
@@ -257,6 +316,7 @@ fn part(whole: &Entry, batch: &Element, transaction: &Element) -> Result<Entry> 
         fen: sign(direction)? * unsigned_fen(amount)?,
         reference: reference(transaction, "Refs/AcctSvcrRef")?,
         related_reference: whole.reference.clone(),
+        batch_fen: Some(whole.fen),
         ..whole.clone()
     };
     describe(&mut part, transaction)?;
@@ -283,7 +343,8 @@ fn describe(entry: &mut Entry, transaction: &Element) -> Result<()> {
         false => ["RltdPties/Dbtr/Nm", "RltdPties/Dbtr/Pty/Nm"],
     };
     entry.counterparty = transaction.first_of(&party)?.map_or("", Element::text).to_owned();
-    entry.is_reversal |= transaction.optional("RtrInf")?.is_some();
+    entry.is_reversal |=
+        transaction.optional("RtrInf")?.is_some() || has_reversal_code(transaction);
     // Join the lines with a space. If a bank broke a line inside an account number, the number then
     // reads as ambiguous, and its first digits are not mistaken for a whole account number.
     let lines = texts(transaction, "RmtInf/Ustrd").collect::<Vec<_>>().join(" ");

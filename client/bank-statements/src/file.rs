@@ -9,7 +9,7 @@ use registry_support::reporter::Reporter;
 use registry_support::table_file;
 
 use crate::layout::Layout;
-use crate::statement::{Position, Statement, check_entry_count};
+use crate::statement::{Position, Statement, accounts_agree, check_entry_count};
 use crate::{archive, camt, table, xml};
 
 const FILE_LIMIT_MIB: u64 = 32;
@@ -96,9 +96,10 @@ pub fn parse_in_layout(
 /// Rejects statements of different bank accounts, because the registry stores one balance for each
 /// bank.
 fn check_one_account(statements: &[Statement]) -> Result<()> {
-    let mut accounts = statements.iter().filter_map(|of| Some((of, of.bank_account.as_ref()?)));
-    let Some((_, first)) = accounts.next() else { return Ok(()) };
-    match accounts.find(|(_, account)| *account != first) {
+    let mut accounts = statements.iter().filter_map(|of| Some((of, of.shown_account()?)));
+    let whole = accounts.clone().min_by_key(|(_, account)| account.contains('*'));
+    let Some((_, first)) = whole else { return Ok(()) };
+    match accounts.find(|(_, account)| !accounts_agree(first, account)) {
         None => Ok(()),
         Some((statement, other)) => Err(statement.position.refuse(
             say!("the statements are for different bank accounts, {first} and {other}"),

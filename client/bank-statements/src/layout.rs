@@ -16,7 +16,7 @@ use registry_support::table_file;
 use registry_tables::{DateOrder, Dialect};
 use serde::Deserialize;
 
-use crate::statement::Position;
+use crate::statement::{Position, normalise};
 use crate::table::{AMOUNT_COLUMNS, DATE_COLUMNS};
 
 const FILE_LIMIT_KIB: u64 = 64;
@@ -34,8 +34,8 @@ const BUILT_IN: [(&str, &str); 10] = [
     ("icbc", include_str!("../layouts/icbc.toml")),
     ("pingan", include_str!("../layouts/pingan.toml")),
 ];
-/// The layout that is tried first. Its headings must never change, because a file that gave other
-/// references than before would be booked twice.
+/// The layout that is tried first. Its reference headings must never change, because a file that
+/// gave other references than before would be booked twice.
 pub(crate) const STANDARD: &str = "standard";
 /// The layout for a table that belongs to no particular bank.
 const GENERAL: &str = "general";
@@ -51,6 +51,8 @@ pub struct Layout {
     date_order: DateOrder,
     /// The headings of each column.
     columns: BTreeMap<&'static str, Vec<String>>,
+    /// The headings of the columns that cannot change a payment.
+    ignored: Vec<String>,
     words: BTreeMap<Meaning, Vec<String>>,
     pub(crate) labels: BTreeMap<Label, Vec<String>>,
 }
@@ -100,6 +102,7 @@ impl Meaning {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Label {
     BankAccount,
+    Currency,
     /// Marks a row whose totals are in the columns of amounts.
     TotalRow,
     CreditTotal,
@@ -107,6 +110,13 @@ pub(crate) enum Label {
     CreditCount,
     DebitCount,
     Count,
+}
+
+impl Label {
+    /// Returns whether the label belongs to a total or a count.
+    pub(crate) fn is_total(self) -> bool {
+        !matches!(self, Self::BankAccount | Self::Currency)
+    }
 }
 
 /// Returns the names of the built-in layouts.
@@ -157,6 +167,11 @@ impl Layout {
         Some(layout.expect("the built-in layouts are valid"))
     }
 
+    /// Returns whether a normalised word is the bank's own word for CNY.
+    pub(crate) fn means_cny(&self, word: &str) -> bool {
+        self.words.get(&Meaning::Cny).into_iter().flatten().any(|own| normalise(own) == word)
+    }
+
     /// Returns the part of the layout that the reader of tables needs.
     pub(crate) fn dialect(&self) -> Dialect {
         let is_standard = self.name == STANDARD;
@@ -174,9 +189,10 @@ impl Layout {
             let (column, own) = meaning.column_and_word();
             words.iter().map(move |word| (column, word.clone(), own))
         });
-        let totals = self.labels.iter().filter(|(label, _)| **label != Label::BankAccount);
+        let totals = self.labels.iter().filter(|(label, _)| label.is_total());
         Dialect {
             headings: headings.collect(),
+            ignored: self.ignored.clone(),
             required,
             has_translations: !is_standard,
             words: words.collect(),

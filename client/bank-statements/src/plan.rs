@@ -74,6 +74,15 @@ pub fn decide<'s>(
     Ok(items)
 }
 
+/// Sets aside for review each credit that is dated after `today`, which is the registry's current
+/// day. That money has not arrived yet.
+pub fn hold_future_credits(items: &mut [Item<'_>], today: Date) {
+    for item in items.iter_mut().filter(|item| item.outcome.is_booking() && item.entry.date > today)
+    {
+        (item.outcome, item.account) = (Outcome::Review(ReviewReason::OutsidePeriod), None);
+    }
+}
+
 fn is_reversal(entry: &Entry) -> bool {
     entry.is_reversal || entry.texts.iter().any(|text| mentions_reversal(text))
 }
@@ -170,7 +179,7 @@ fn prefer_transactions_to_totals(items: &mut [Item<'_>]) {
 /// credit is not booked.
 ///
 /// A reversal cancels the credit that has the same reference. If no credit has that reference, it
-/// may cancel any credit of the same amount that is dated on or before the reversal.
+/// may cancel any credit or batch of the same amount that is dated on or before the reversal.
 fn hold_reversed_credits(items: &mut [Item<'_>]) {
     let references = |entry: &'_ Entry| -> Vec<String> {
         entry.reference.iter().chain(&entry.related_reference).cloned().collect()
@@ -192,8 +201,9 @@ fn hold_reversed_credits(items: &mut [Item<'_>]) {
     let flagged = entries().filter(|entry| entry.movement_fen() > 0 && is_reversal(entry));
     reversed.extend(flagged.filter_map(|entry| entry.reference.clone()));
     for item in items.iter_mut().filter(|item| item.outcome == Outcome::Deposit) {
+        let mut amounts = item.entry.batch_fen.iter().chain([&item.entry.fen]);
         if references(item.entry).iter().any(|reference| reversed.contains(reference))
-            || last_days.get(&item.entry.fen).is_some_and(|last| item.entry.date <= *last)
+            || amounts.any(|fen| last_days.get(fen).is_some_and(|last| item.entry.date <= *last))
         {
             item.outcome = Outcome::Review(ReviewReason::PossiblyReversed);
         }

@@ -55,6 +55,8 @@ pub struct Statement {
     pub position: Position,
     /// The number of the account at the bank, if the file states it.
     pub bank_account: Option<String>,
+    /// The visible part of the number, such as `3100*0002`, if the file does not state all of it.
+    pub(super) masked_account: Option<String>,
     /// The three-digit code of the issuing bank, if the file states it.
     pub(super) issuer: Option<u32>,
     /// The sequence number that the bank gave this statement.
@@ -89,6 +91,8 @@ pub struct Entry {
     pub(super) is_reversal: bool,
     /// Whether the entry is the total of a batch whose transactions the file does not list.
     pub(super) is_unsplit_batch: bool,
+    /// The total of the batch of which the entry is one transaction.
+    pub(super) batch_fen: Option<i64>,
     /// The bank's reference, normalised as the ledger compares it.
     pub reference: Option<String>,
     /// Another reference under which a different file may list the same money.
@@ -111,6 +115,11 @@ impl Entry {
 }
 
 impl Statement {
+    /// Returns the account's number as far as the file shows it, with `*` for hidden digits.
+    pub fn shown_account(&self) -> Option<&str> {
+        self.bank_account.as_deref().or(self.masked_account.as_deref())
+    }
+
     /// Rejects a statement that another bank issued. The ledger detects duplicate references only
     /// within one bank, so it would book that statement's payments a second time.
     pub fn check_issuer(&self, bank: u32) -> Result<()> {
@@ -122,6 +131,16 @@ impl Statement {
             _ => Ok(()),
         }
     }
+}
+
+/// Returns whether two numbers may name the same bank account. `*` stands for hidden digits.
+pub fn accounts_agree(first: &str, second: &str) -> bool {
+    if !first.contains('*') && !second.contains('*') {
+        return first == second;
+    }
+    let [a, b] = [first, second].map(|it| it.split('*').next().unwrap_or_default());
+    let [y, z] = [first, second].map(|it| it.rsplit('*').next().unwrap_or_default());
+    (a.starts_with(b) || b.starts_with(a)) && (y.ends_with(z) || z.ends_with(y))
 }
 
 /// Parses a signed amount that has a point before its decimals and no other separators.

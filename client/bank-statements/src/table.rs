@@ -13,13 +13,16 @@ use registry_presentation::say;
 use registry_support::errors::with_further;
 use registry_support::reporter::Reporter;
 use registry_support::table_file;
-use registry_tables::{Column, Fault, Holds, Margins, Options, Problem, Row};
+use registry_tables::{Column, Fault, Holds, Options, Place, Problem, Row};
 
+use self::labels::LabelledValue;
 use self::line::{Line, Signs, check_references_are_intact};
 use self::totals::Turnover;
 use crate::layout::{Label, Layout, MissingReference, STANDARD, choice};
 use crate::running_balance::{self, Step};
-use crate::statement::{CNY, ENTRY_LIMIT, Position, Statement, check_entry_count};
+use crate::statement::{
+    CNY, ENTRY_LIMIT, Position, Statement, check_entry_count, excerpt, normalise,
+};
 
 type Words = &'static [(&'static str, &'static [&'static str])];
 
@@ -53,6 +56,8 @@ const FLAGS: Words = &[
     ("no", &["N", "false", "0", "否", "正常", "未冲正"]),
 ];
 const CURRENCIES: Words = &[(CNY, &["RMB", "156", "人民币", "人民币元", "CNY人民币", "人民币CNY"])];
+/// The code of ISO 4217 for an unknown currency.
+const NO_CURRENCY: &str = "XXX";
 
 const fn optional(name: &'static str, also: &'static [&'static str], holds: Holds) -> Column {
     Column::optional(name, also, holds).or_absent()
@@ -75,11 +80,11 @@ pub const COLUMNS: &[Column] = &[
     optional("status", &["状态"], Holds::Word(STATUSES)),
     optional("reversal", &["冲正标志"], Holds::Word(FLAGS)),
     optional("registry_account", &["登记账户"], Holds::Name),
-    optional("counterparty", &["对方户名"], Holds::Name),
-    optional("remittance", &["附言"], Holds::Name),
-    optional("purpose", &["用途"], Holds::Name),
-    optional("description", &["摘要"], Holds::Name),
-    optional("remarks", &["备注"], Holds::Name),
+    optional("counterparty", &["对方户名"], Holds::Text),
+    optional("remittance", &["附言"], Holds::Text),
+    optional("purpose", &["用途"], Holds::Text),
+    optional("description", &["摘要"], Holds::Text),
+    optional("remarks", &["备注"], Holds::Text),
     optional("bank_account", &["本方账号"], Holds::Name),
 ];
 pub(crate) const DATE_COLUMNS: [&str; 3] = ["date", "transaction_date", "transaction_time"];
@@ -151,7 +156,7 @@ fn read_in(
 ) -> Result<Statement> {
     let (mut headings, mut count) = (Vec::new(), 0);
     let options = (reporter.options)(path);
-    let export = registry_tables::read_export_with(
+    let export = registry_tables::read_export(
         bytes,
         COLUMNS,
         &layout.dialect(),
@@ -171,8 +176,9 @@ fn read_in(
     let (table, margins) =
         export.map_err(|fault| table_file::misread(with_layout_advice(fault), path, reporter))?;
     let mut table = table_file::rows(path, Ok(table), reporter)?;
-    warnings.append(&mut table.notes);
     let file = Position { file: table.file.into(), ..Position::default() };
+    check_columns_are_known(&margins.unknown, layout, &file)?;
+    warnings.append(&mut table.notes);
     let position = |line| Position { line, ..file.clone() };
     check_entry_count(table.rows.len(), &position(table.lines.of(ENTRY_LIMIT)))?;
     let lines = table.rows.iter().enumerate().map(|(index, cells)| Line {
@@ -186,7 +192,11 @@ fn read_in(
     let lacks_references = lines.first().is_some_and(|line| !line.has_column("bank_reference"));
     let derives = lacks_references && layout.missing_reference == MissingReference::Derive;
     let (mut statement, turnover) = statement(&lines, derives, &file)?;
-    statement.bank_account = stated_account(layout, &margins, &lines, &file)?;
+    let labelled = [&margins.titles, &margins.summaries, &margins.footers];
+    let labelled: Vec<_> = labelled.iter().flat_map(|rows| labels::find(rows, layout)).collect();
+    check_currency(&labelled, layout, &lines, &file)?;
+    (statement.bank_account, statement.masked_account) =
+        bank_account::find(&labelled, &lines, &file)?;
     let unchecked = totals::check(&margins, layout, &turnover, &file)?;
     let file = &file.file;
     warnings.extend(unchecked.map(|line| {
@@ -214,10 +224,13 @@ fn statement(
     file: &Position,
 ) -> Result<(Statement, Vec<Turnover>)> {
     let signs = Signs::of(lines);
+    // An export may state a currency only in the first of several rows.
+    let mut currencies = lines.iter().map(|line| line.cell("currency"));
+    let unstated = if currencies.all(|it| ["", CNY].contains(&it)) { CNY } else { NO_CURRENCY };
     let (mut entries, mut steps) = (Vec::new(), Vec::new());
     let (mut turnover, mut balances) = (Vec::new(), Vec::new());
     let mut read = lines.iter().map(|line| {
-        let entry = (!line.is_balance_only()?).then(|| line.entry(signs)).transpose()?;
+        let entry = (!line.is_balance_only()?).then(|| line.entry(signs, unstated)).transpose()?;
         // Skip the balance in the row of a pending or foreign-currency entry, because it is not the
         // booked balance in CNY.
         let is_booked = entry.as_ref().is_none_or(|entry| entry.is_final && entry.currency == CNY);
@@ -254,20 +267,55 @@ fn statement(
     Ok((Statement { position, balances, entries, ..Statement::default() }, turnover))
 }
 
-/// Returns the bank account that the titles or the rows state.
-fn stated_account(
+/// Refuses a table with values in a column that the layout does not account for. Such a column may
+/// say that a row is in another currency, on another account, or cancelled.
+fn check_columns_are_known(unknown: &[Place], layout: &Layout, file: &Position) -> Result<()> {
+    let Some(first) = unknown.first() else { return Ok(()) };
+    let quoted =
+        |text: &str| format!("{:?}", text.split_whitespace().collect::<Vec<_>>().join(" "));
+    let headings: Vec<String> = unknown.iter().map(|place| quoted(&place.heading)).collect();
+    let (headings, name) = (headings.join(", "), &layout.name);
+    let remedy = match crate::layout::text(name) {
+        Some(_) => say!(
+            "write out the layout with `bank layout {name} --out FILE`, and pass it with --layout. \
+             Enter each column that matters under [columns]. If no column can change a payment, \
+             add {headings} to the list ignored"
+        ),
+        None => say!(
+            "in {name}, enter each column that matters under [columns]. If no column can change a \
+             payment, add {headings} to the list ignored, above the first table"
+        ),
+    };
+    let position = Position { line: first.line, column: first.heading.clone(), ..file.clone() };
+    Err(position
+        .refuse(say!("these columns have values, but are not in the layout: {headings}"), &remedy))
+}
+
+/// Refuses a table that is labelled with another currency, unless each row states its own currency.
+fn check_currency(
+    labelled: &[LabelledValue<'_>],
     layout: &Layout,
-    margins: &Margins,
     lines: &[Line<'_>],
     file: &Position,
-) -> Result<Option<String>> {
-    let titles = labels::find(&margins.titles, layout).into_iter();
-    let titles = titles.filter(|title| title.label == Label::BankAccount);
-    let titles = titles.map(|of| (Position { line: Some(of.line), ..file.clone() }, of.value));
-    let rows = lines.iter().map(|line| (line.at("bank_account"), line.cell("bank_account")));
-    // Earlier releases read a table in the standard layout whatever accounts it states.
-    bank_account::find(titles.chain(rows))
-        .or_else(|error| if layout.name == STANDARD { Ok(None) } else { Err(error) })
+) -> Result<()> {
+    if lines.iter().all(|line| !line.cell("currency").is_empty()) {
+        return Ok(());
+    }
+    // An empty label may be followed by the next label.
+    let stated =
+        labelled.iter().filter(|it| it.label == Label::Currency && !it.value.contains([':', '：']));
+    for LabelledValue { value, line, .. } in stated {
+        let word = normalise(value.split_whitespace().next().unwrap_or(CNY));
+        let mut names = CURRENCIES[0].1.iter().copied().chain([CNY]);
+        if !names.any(|name| word.contains(name)) && !layout.means_cny(&word) {
+            let currency = excerpt(&word);
+            return Err(Position { line: Some(*line), ..file.clone() }.refuse(
+                say!("the bank account is kept in {currency}, not in CNY"),
+                "import only statements of the registry's settlement account at one bank",
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Replaces the advice to edit the header or the dates, because a bank's export should stay as it

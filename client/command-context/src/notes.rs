@@ -94,8 +94,8 @@ mod tests {
         let header = "trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,\
             seller_bank,quantity_tco2e,price_yuan,traded_at";
         let row = "1,listed,CEA-2020,17,4,102,308,500,43.65,2021-12-16 09:30";
-        std::fs::write(&path, format!("{header},colour\n{row},red\n")).expect("a file");
-        let note = format!("{}: unneeded columns were ignored: colour", path.display());
+        std::fs::write(&path, format!("{header},colour (info)\n{row},red\n")).expect("a file");
+        let note = format!("{}: unneeded columns were ignored: colour (info)", path.display());
         let own = Page::default().one(Record::default().with_detail("notes", json!(["own", note])));
         for (page, expected) in [(Page::default(), json!([note])), (own, json!(["own", note]))] {
             let page =

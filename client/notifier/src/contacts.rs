@@ -31,6 +31,7 @@ pub struct Contact {
 
 /// Reads the table. A later row replaces an earlier row of the same identity.
 pub fn read_contacts(input: impl Read, options: Options) -> Result<Table<Contact>, Fault> {
+    let options = Options { skips_unknown_columns: true, ..options };
     registry_tables::read_with(input, COLUMNS, options, |row| {
         let [identity, email, phone, language] =
             ["identity", "email", "phone", "language"].map(|column| row.text(column).to_owned());

@@ -73,7 +73,7 @@ pub fn misread(fault: Fault, path: &Path, reporter: Reporter) -> Error {
         let (advice, doubts) = match &fault.problem {
             Problem::Unconfirmed(doubts) if concerns_a_column(doubts) => (
                 text!(
-                    "if a listed column has the right values, give it the heading from the template. Otherwise correct the file, or add --confirm-file {file} to read the file without that column"
+                    "if a listed column has the right values, give it the heading from the template. If it cannot change the result, add (info) to its heading, or add --confirm-file {file} to read the file without that column"
                 ),
                 doubts.clone(),
             ),

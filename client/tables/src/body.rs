@@ -32,6 +32,7 @@ struct Body<'h> {
     totals: Totals,
     finder: SummaryFinder,
     summaries: Vec<TextRow>,
+    footers: Vec<TextRow>,
     is_in_footer: bool,
     faults: Vec<Fault>,
 }
@@ -76,6 +77,7 @@ impl<'h> Body<'h> {
             totals: Totals::new(head),
             finder: SummaryFinder::new(head),
             summaries: Vec::new(),
+            footers: Vec::new(),
             is_in_footer: false,
             faults: Vec::new(),
         }
@@ -127,13 +129,19 @@ impl<'h> Body<'h> {
     fn read_any(&mut self, record: &Record, take: Take<'_>) -> Result<(), Fault> {
         let (head, line) = (self.head, record.line);
         if self.finder.is_summary(head, record) {
-            return self.read_summary(record);
+            let row = self.margin_row(record)?;
+            self.summaries.push(row);
+            return self.examine_footer(record);
         }
         head.fence(record).map_or(Ok(()), Err)?;
         let is_units = head.is_row_of_units(record);
         self.is_in_footer = !is_units && is_footer(head, record, self.is_in_footer);
         if self.is_in_footer {
             self.review.show(Note::Footer { line, text: shortened(&record.text()) });
+            if head.dialect.is_some() {
+                let row = self.margin_row(record)?;
+                self.footers.push(row);
+            }
             return self.examine_footer(record);
         }
         if is_units {
@@ -144,10 +152,11 @@ impl<'h> Body<'h> {
             return Ok(());
         }
         self.review.is_settled = true;
-        let scales = self.unused.review(head, record, &mut self.review)?;
+        let scales = self.unused.scales(head, record, &mut self.review)?;
         let scales = scales.unwrap_or(&self.review.scales);
         match head.spell(record, scales, &mut self.cells) {
             Ok(()) => {
+                self.unused.review(head, record, &mut self.review)?;
                 self.totals.add(&self.cells);
                 take(&Row { head, record, cells: &self.cells })
             }
@@ -156,20 +165,20 @@ impl<'h> Body<'h> {
                 self.totals.state(head, record, scales).ok_or(fault)?;
                 self.review.show(Note::Total { line });
                 let place = head.locate(Some(line), None, &record.text());
-                self.review.examine(head, Source::Cell, &record.joined(), place).map(drop)
+                self.review.examine(head, Source::Total, &record.joined(), place).map(drop)
             }
             Err(fault) => Err(fault),
         }
     }
 
-    fn read_summary(&mut self, record: &Record) -> Result<(), Fault> {
-        if self.summaries.len() == SUMMARY_LIMIT {
+    /// Copies a row for the [`Margins`], unless they are full.
+    fn margin_row(&self, record: &Record) -> Result<TextRow, Fault> {
+        if self.summaries.len() + self.footers.len() == SUMMARY_LIMIT {
             let why = text!("a table can have at most {SUMMARY_LIMIT} rows of totals");
             let problem = Problem::Unusable { why, remedy: "export fewer rows".to_owned() };
             return Err(self.head.in_row(record, problem).finding(&record.text()));
         }
-        self.summaries.push(TextRow::of(record));
-        self.examine_footer(record)
+        Ok(TextRow::of(record))
     }
 
     fn finish(mut self) -> Result<Origin, Fault> {
@@ -196,14 +205,15 @@ impl<'h> Body<'h> {
         if !left_out.is_empty() {
             notes.push(Note::LeftOut(left_out.join(", ")));
         }
-        notes.extend(self.unused.unnamed);
         if let Rounded::Perhaps(note) = self.cells.rounded {
             notes.push(note);
         }
         let places = head.columns.iter().zip(&header.places).filter(|(_, at)| **at != ABSENT);
         let places = places.map(|(column, place)| (column.name, *place)).collect();
         let (titles, headings) = (header.titles.clone(), header.headings.clone());
-        let margins = Margins { titles, summaries: self.summaries, headings, places };
+        let (summaries, footers) = (self.summaries, self.footers);
+        let unknown = self.unused.unknown.into_values().collect();
+        let margins = Margins { titles, summaries, footers, unknown, headings, places };
         Ok(Origin { head: head.clone(), notes, margins, review: self.review })
     }
 }

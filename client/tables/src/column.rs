@@ -79,6 +79,9 @@ pub enum Holds {
     /// A name. It is read exactly as the user entered it, except that surrounding blanks are
     /// removed.
     Name,
+    /// Free text from a third party, such as a payer's message. It is never an error. Line breaks
+    /// and other control characters are read as spaces.
+    Text,
     /// One of a fixed set of words, each of which may have aliases.
     Word(&'static [(&'static str, &'static [&'static str])]),
     /// An alphanumeric identifier, such as a credit code or an instrument.

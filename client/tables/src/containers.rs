@@ -72,12 +72,32 @@ pub(crate) fn load(bytes: &[u8], budget: &Budget) -> Result<Vec<Grid>, Fault> {
     let sheets = match Container::of(bytes) {
         Some(Container::Xlsx) | None => xlsx::load(bytes, budget),
         Some(Container::Xls) => xls::load(bytes, budget),
-        Some(Container::Html) => html::load(&decode(bytes, budget)?, budget),
-        Some(Container::Xml2003) => xml_2003::load(&decode(bytes, budget)?, budget),
+        Some(Container::Html) => load_markup(html::load, bytes, budget),
+        Some(Container::Xml2003) => load_markup(xml_2003::load, bytes, budget),
     };
     // A parser that ran into a limit only knows that its input failed.
     budget.check()?;
-    sheets?.into_iter().map(|sheet| sheet.finish(budget)).collect()
+    let sheets = sheets?;
+    // A formula may depend on a stale formula of another sheet.
+    let is_stale = sheets.iter().any(|sheet| sheet.is_stale);
+    sheets.into_iter().map(|sheet| sheet.finish(is_stale, budget)).collect()
+}
+
+/// Loads a web page or an XML workbook. A spreadsheet writes the same settings into both, and a
+/// file without those settings has never been computed.
+fn load_markup(
+    load: fn(&str, &Budget) -> Result<Vec<Grid>, Fault>,
+    bytes: &[u8],
+    budget: &Budget,
+) -> Result<Vec<Grid>, Fault> {
+    let text = decode(bytes, budget)?;
+    let is_stale = !text.contains("ExcelWorkbook")
+        || ["Uncalced", "DoNotCalculateBeforeSave"].iter().any(|mark| text.contains(mark));
+    let mut sheets = load(&text, budget)?;
+    for sheet in &mut sheets {
+        sheet.is_stale = is_stale;
+    }
+    Ok(sheets)
 }
 
 /// Returns the encoding that a byte order mark or the first `<` proves.

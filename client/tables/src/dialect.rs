@@ -28,6 +28,8 @@ pub enum DateOrder {
 pub struct Dialect {
     /// Each column's name with one of its headings. They replace the headings of the [`Column`]s.
     pub headings: Vec<(&'static str, String)>,
+    /// The headings of harmless columns. An empty text stands for cells without a heading.
+    pub ignored: Vec<String>,
     /// Groups of columns. The header must have at least one column of each group.
     pub required: Vec<Vec<&'static str>>,
     /// Whether a translation may follow a heading, as in `余额[ Balance ]`.
@@ -124,7 +126,7 @@ impl SummaryFinder {
             return false;
         };
         let awaited = std::mem::take(&mut self.awaits_figures);
-        if self.labels.is_empty() || has_date(head, dialect, record) {
+        if self.labels.is_empty() || is_dated_export_row(head, record) {
             return false;
         }
         let is_label = |cell: &str| {
@@ -137,7 +139,9 @@ impl SummaryFinder {
     }
 }
 
-fn has_date(head: &Head, dialect: &Dialect, record: &Record) -> bool {
+/// Returns whether a row of an export has a date. No text makes such a row a total.
+pub(crate) fn is_dated_export_row(head: &Head, record: &Record) -> bool {
+    let Some(dialect) = &head.dialect else { return false };
     let columns = head.columns.iter().zip(&head.header.places);
     let mut dates = columns.filter(|(of, _)| matches!(of.holds, Holds::Date | Holds::Moment));
     dates.any(|(column, place)| {

@@ -23,7 +23,7 @@ pub enum Concern {
     /// A text names another year or day than the caller expects.
     #[error("this text names another period than the period of this import")]
     Period,
-    /// A column that is not read resembles a missing column, or withdraws or corrects rows.
+    /// A column has values, but is neither understood nor declared harmless.
     #[error("this column is not read, but its values may change the result")]
     Column,
     /// A remark may withdraw a row or correct a value.

@@ -6,7 +6,7 @@ use crate::cells::Record;
 use crate::column::Column;
 use crate::containers::is_workbook;
 use crate::dialect::Dialect;
-use crate::fault::{Fault, REPORT_LIMIT};
+use crate::fault::{Fault, Place, REPORT_LIMIT};
 use crate::header::Search;
 use crate::numbers::{self, Commas};
 use crate::row::Row;
@@ -39,31 +39,22 @@ pub struct Margins {
     pub titles: Vec<TextRow>,
     /// The rows below the header that have one of the dialect's summary labels, or their figures.
     pub summaries: Vec<TextRow>,
+    /// The signatures and remarks below the header.
+    pub footers: Vec<TextRow>,
+    /// The first value of each column that the dialect neither reads nor ignores.
+    pub unknown: Vec<Place>,
     /// The header's cells.
     pub headings: Vec<String>,
     /// The name of each column that the file has, with the index of its cell.
     pub places: Vec<(&'static str, usize)>,
 }
 
-/// Reads a table like [`read`](crate::read), but in a dialect.
-///
-/// # Errors
-/// Returns the first error, which comes either from reading the file or from the callback `row`.
-pub fn read_export<T>(
-    mut bytes: &[u8],
-    columns: &'static [Column],
-    dialect: &Dialect,
-    row: impl FnMut(&Row<'_>) -> Result<T, Fault>,
-) -> Result<(Table<T>, Margins), Fault> {
-    let search = Search::in_dialect(columns, Some(Rc::new(dialect.clone())));
-    collect(row, |take| read_any(&mut bytes, search, take))
-}
-
-/// Reads a table like [`read_with`](crate::read_with), but in a dialect.
+/// Reads a table like [`read_with`](crate::read_with), but in a dialect. The caller must
+/// refuse the file if it has [`Margins::unknown`] columns.
 ///
 /// # Errors
 /// Returns up to 50 faults, which [`Fault::all`] lists, or else the unconfirmed doubts.
-pub fn read_export_with<T>(
+pub fn read_export<T>(
     mut bytes: &[u8],
     columns: &'static [Column],
     dialect: &Dialect,

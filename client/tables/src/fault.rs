@@ -143,8 +143,7 @@ pub enum Problem {
     /// A cell contains a spreadsheet error such as `#N/A`.
     #[error("the spreadsheet could not compute this cell")]
     NotComputed,
-    /// A formula has no stored result, because the program that wrote the file does not evaluate
-    /// formulas.
+    /// A formula has no stored result, or only a placeholder such as 0.
     #[error("the file contains this formula but not its result")]
     NoResult,
     /// A declared unit contradicts another unit, or cannot be assigned to rows and columns safely.
@@ -357,8 +356,8 @@ impl Problem {
             Self::LineBreak | Self::ControlCharacter => "retype the text on one line".to_owned(),
             Self::NotComputed => "correct the formula, or write the value itself".to_owned(),
             Self::NoResult => {
-                "open the file in a spreadsheet and save it again so that the formula is \
-                 computed; or write the value itself"
+                "recalculate the file in a spreadsheet and save it as xlsx, or write the value \
+                 itself"
                     .to_owned()
             }
             Self::Unit | Self::HeadingUnit | Self::RowOfUnits => {

@@ -54,7 +54,9 @@ fn is_section(text: &str) -> bool {
 /// be an incomplete row of the table.
 fn is_in_name(head: &Head, record: &Record) -> bool {
     head.columns.iter().zip(&head.header.places).any(|(column, place)| {
-        matches!(column.holds, Holds::Name) && *place > 0 && !record.cell(*place).is_empty()
+        matches!(column.holds, Holds::Name | Holds::Text)
+            && *place > 0
+            && !record.cell(*place).is_empty()
     })
 }
 

@@ -8,6 +8,7 @@ use crate::header::Search;
 use crate::scales::{Scale, Scales};
 use crate::totals;
 use crate::units::{self, Unit};
+use crate::write::INFORMATION_ENDINGS;
 
 /// The columns that a row of headings names.
 pub(crate) struct Matches {
@@ -25,7 +26,8 @@ impl Search {
         let (places, scales) = (vec![None; self.columns.len()], Scales::new(self.columns.len()));
         let mut found = Matches { places, scales, twice: None, other_unit: None };
         let mut unknown = Vec::new();
-        for (place, heading) in headings.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
+        let is_read = |heading: &str| !heading.is_empty() && !is_for_information(heading);
+        for (place, heading) in headings.iter().enumerate().filter(|(_, name)| is_read(name)) {
             match self.name(heading) {
                 Some(name) => found.add(name.column, place, name.has_unit.then(Rc::default)),
                 None => unknown.push((place, heading)),
@@ -114,4 +116,10 @@ impl Matches {
 /// Splits a heading before its unit, which may be empty.
 pub(crate) fn split_unit(heading: &str) -> (&str, &str) {
     heading.split_at(heading.find(['(', '（', '/', '万', '亿']).unwrap_or(heading.len()))
+}
+
+/// Returns whether a heading or a sheet's name ends with one of [`INFORMATION_ENDINGS`].
+pub(crate) fn is_for_information(name: &str) -> bool {
+    let name = units::folded(name);
+    INFORMATION_ENDINGS.iter().any(|ending| name.ends_with(units::folded(ending).trim_start()))
 }

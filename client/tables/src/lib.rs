@@ -7,7 +7,8 @@
 //! [`Row::refuse`].
 //!
 //! A stated unit such as 万吨 is converted. Any other part of the file that could change a number, a
-//! row or the period is a [`Doubt`]. Reading then fails, unless the [`Options`] confirm the file.
+//! row or the period is a [`Doubt`], and so is an unknown column with values. Reading then fails,
+//! unless the [`Options`] confirm the file.
 //!
 //! [`read_export`] reads a table that another program wrote, in the [`Dialect`] of that program.
 //!
@@ -57,7 +58,7 @@ pub use column::{Column, Holds};
 pub use containers::is_workbook;
 pub use dialect::{DateOrder, Dialect};
 pub use doubt::{Concern, Doubt};
-pub use export::{Margins, TextRow, first_rows, plain_amount, read_export, read_export_with};
+pub use export::{Margins, TextRow, first_rows, plain_amount, read_export};
 pub use fault::{Fault, Place, Problem};
 pub use lines::Lines;
 pub use note::Note;

@@ -36,7 +36,7 @@ pub enum Note {
         /// The line, starting at 1.
         line: u64,
     },
-    /// A remark or a comment has no word that is known to change a row.
+    /// A comment has no word that is known to change a row.
     #[error("the remark in line {line} was not applied: {text}")]
     Remark {
         /// The line, starting at 1.
@@ -77,14 +77,6 @@ pub enum Note {
         line: u64,
         /// The line's text, truncated if it is long.
         text: String,
-    },
-    /// Cells that have no heading above them were not read.
-    #[error("cells without a heading were ignored, beginning with {found} in line {line}")]
-    NoHeading {
-        /// The first line with such a cell, starting at 1.
-        line: u64,
-        /// The cell's text, truncated if it is long.
-        found: String,
     },
     /// Rows that the sheet hides, for example with a filter, were read like all other rows.
     #[error("hidden rows were read too: {count} in all, beginning with line {line}")]

@@ -41,10 +41,10 @@ pub(crate) enum Source {
     Footer,
     /// A text box or a printed page header. It may be a title or a remark.
     TextBox,
-    /// A remark beside a row, or a comment.
+    /// A cell of an unknown column, or a comment.
     Remark,
-    /// A cell of another column that is not read.
-    Cell,
+    /// A row of totals.
+    Total,
     /// The upper row of a header, or the title of another sheet. Only its period counts.
     Caption,
 }
@@ -137,7 +137,7 @@ impl Review {
         let is_disclaimer = (is_margin || is_title) && head.dialect.is_some();
         let is_changed = has_any(&text, wording::WITHDRAWALS)
             || (source != Source::Title && has_any(&text, wording::CORRECTIONS))
-            || (!is_title && source != Source::Cell && wording::states_amount(&text))
+            || (!is_title && source != Source::Total && wording::states_amount(&text))
             || (matches!(source, Source::Footer | Source::TextBox) && wording::names_row(&text))
             || (source == Source::Remark && wording::spells_amount(&text))
             || wording::states_measurement(&text)
@@ -154,7 +154,7 @@ impl Review {
     ) -> Result<Option<Concern>, Problem> {
         let is_margin = matches!(source, Source::Title | Source::Footer);
         let mut concern = mentions::has_unknown_unit(text).then_some(Concern::Unit);
-        if source != Source::Cell
+        if source != Source::Total
             && head.has_money()
             && text.split(',').any(units::mentions_other_money)
         {
@@ -243,32 +243,12 @@ impl Review {
         Ok(())
     }
 
-    /// Doubts the visible columns of amounts that are not read, if a hidden amount is read. The
-    /// person then sees other figures than the import does.
-    pub(crate) fn examine_hidden_columns(
-        &mut self,
-        head: &Head,
-        is_hidden: impl Fn(usize) -> bool,
-    ) {
-        let header = &head.header;
-        if !head.amount_columns().any(|column| is_hidden(header.places[column])) {
-            return;
-        }
-        for (place, heading) in header.headings.iter().enumerate() {
-            let is_amount = heading.contains(['量', '额', '吨', '元']) || heading.ends_with('数');
-            if is_amount && !is_hidden(place) && !header.places.contains(&place) {
-                self.doubt(Concern::Column, head.locate(Some(header.line), Some(place), heading));
-            }
-        }
-    }
-
-    /// Records a doubt. A doubt about a whole column is recorded for its first cell only.
+    /// Records a doubt, unless it repeats an earlier doubt.
     pub(crate) fn doubt(&mut self, concern: Concern, place: Place) {
         let is_repeated = |known: &Doubt| {
             let is_same_text = known.place.found == place.found;
             (known.concern, &known.place.heading) == (concern, &place.heading)
                 && match concern {
-                    Concern::Column => true,
                     Concern::Unit | Concern::Period => is_same_text,
                     _ => is_same_text && known.place.line == place.line,
                 }

@@ -8,7 +8,7 @@ use registry_wording::text;
 use crate::cells::{Mark, Record};
 use crate::characters::typed;
 use crate::column::{Column, Holds};
-use crate::dialect::Dialect;
+use crate::dialect::{Dialect, is_dated_export_row};
 use crate::fault::{Fault, Place, Problem, REPORT_LIMIT, shortened};
 use crate::footer::{has_label, has_values, is_number};
 use crate::header::{ABSENT, Header};
@@ -229,7 +229,9 @@ impl Head {
     ) -> Result<Option<Rc<Scale>>, Problem> {
         let definition = &self.columns[column];
         let holds = &definition.holds;
-        check_marks(record, self.header.places[column], holds)?;
+        if !matches!(holds, Holds::Text) {
+            check_marks(record, self.header.places[column], holds)?;
+        }
         if holds.is_amount()
             && let Some(scale) = self.convert(record, column, scales, to).map_err(of_figure)?
         {
@@ -287,10 +289,9 @@ impl Head {
     }
 
     fn normalize_cell(&self, holds: &Holds, cell: &str, to: &mut String) -> Result<(), Problem> {
-        if words::is_not_computed(cell) {
-            return Err(Problem::NotComputed);
-        }
         match holds {
+            Holds::Text => words::name(&cell.replace(char::is_control, " "), to),
+            _ if words::is_not_computed(cell) => Err(Problem::NotComputed),
             // The rows may have been sorted since, so the cell above need not be the intended one.
             Holds::Name if self.dialect.is_none() && words::is_ditto(cell) => Err(Problem::Value {
                 remedy: "write the value itself instead of referring to another cell".to_owned(),
@@ -341,6 +342,9 @@ impl Head {
     /// could be a real name, so the row must also be incomplete or count its firms, as 3家 does. In a row that is incomplete,
     /// or that merged cells complete, the word may be in any cell.
     fn total(&self, record: &Record, is_lacking: bool) -> Option<Fault> {
+        if is_dated_export_row(self, record) {
+            return None;
+        }
         let is_anywhere = is_lacking || record.has_repeated_cells();
         let label =
             is_anywhere.then(|| record.cells().find(|cell| totals::is_label(cell))).flatten();
@@ -367,7 +371,8 @@ impl Head {
             return None;
         }
         let column = self.header.places.iter().position(|of_column| *of_column == place);
-        let is_name = column.is_none_or(|column| matches!(self.columns[column].holds, Holds::Name));
+        let is_name = column
+            .is_none_or(|column| matches!(self.columns[column].holds, Holds::Name | Holds::Text));
         let is_count =
             |cell: &str| cell.trim_start_matches('共').strip_suffix('家').is_some_and(is_number);
         (!is_name || record.cells().any(is_count))

@@ -24,6 +24,8 @@ pub struct Options {
     pub day: Option<time::Date>,
     /// Whether faults list missing columns and allowed values in Chinese.
     pub is_chinese: bool,
+    /// Whether an unknown column is only noted. This suits only a table that moves no value.
+    pub skips_unknown_columns: bool,
 }
 
 /// The parsed content of a file.
@@ -51,7 +53,8 @@ pub(crate) struct Origin {
 /// The callback that processes each row.
 pub(crate) type Take<'t> = &'t mut dyn FnMut(&Row<'_>) -> Result<(), Fault>;
 
-/// Reads a table that has these columns. `row` converts each row to the value that is stored.
+/// Reads a table that moves no value, and so may have further columns. `row` converts each row to
+/// the value that is stored.
 ///
 /// # Errors
 /// Returns the first error, which comes either from reading the file or from the callback `row`.
@@ -60,10 +63,12 @@ pub fn read<T>(
     columns: &'static [Column],
     row: impl FnMut(&Row<'_>) -> Result<T, Fault>,
 ) -> Result<Table<T>, Fault> {
-    collect(row, |take| read_any(&mut input, Search::new(columns), take)).map(|(table, _)| table)
+    let options = Options { skips_unknown_columns: true, ..Options::default() };
+    let search = Search::new(columns).with(options, 1);
+    collect(row, |take| read_any(&mut input, search, take)).map(|(table, _)| table)
 }
 
-/// Reads a table like [`read`], but with options, and goes on after a bad row.
+/// Reads a table like [`read`], but accounts for every column, and goes on after a bad row.
 ///
 /// # Errors
 /// Returns up to 50 faults, which [`Fault::all`] lists, or else the unconfirmed doubts.

@@ -35,7 +35,12 @@ pub fn write_template_with_choices(
     for (place, column) in (0..).zip(columns) {
         let heading = column.heading(is_chinese);
         let format = match column.holds {
-            Holds::Name | Holds::Word(_) | Holds::Unit(_) | Holds::Code | Holds::Id => "@",
+            Holds::Name
+            | Holds::Text
+            | Holds::Word(_)
+            | Holds::Unit(_)
+            | Holds::Code
+            | Holds::Id => "@",
             // A format without decimals would hide a fraction that the reader refuses.
             Holds::Tonnes | Holds::Grams | Holds::Figure(_) => "General",
             // A spreadsheet would turn 2025.10 into 2025.1.

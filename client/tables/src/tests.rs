@@ -85,7 +85,6 @@ fn lines_are_those_of_an_editor() {
         let table = table(file.as_bytes()).expect("a table");
         assert_eq!([0, 1].map(|row| table.lines.of(row)), [Some(4), Some(7)]);
         assert_eq!(table.notes[0], Note::LeftOut("remark".to_owned()));
-        assert!(matches!(table.notes[1..], [Note::Remark { line: 4, .. }]));
     }
 }
 
@@ -224,9 +223,6 @@ fn a_formula_without_a_result_is_not_empty() {
         assert!(told.starts_with(expected), "{told}");
     }
     assert_eq!(rows(&with_sheet(&row("<c><f>6*2</f><v>12</v></c>".to_owned())))[0][2], "12");
-    // Its result is an empty text.
-    let empty = "<c t=\"str\"><f>IF(1,&quot;&quot;)</f><v></v></c>".to_owned();
-    assert_eq!(rows(&with_sheet(&row(empty)))[0][2], "");
     // A row of nothing else is no blank one, and other columns may have what they like.
     let only = sheet("<c><f>A9</f></c>");
     assert!(table(&with_sheet(&only)).expect_err("a row").in_full().contains("column code"));

@@ -22,6 +22,7 @@ use crate::export::TextRow;
 use crate::fault::{Fault, Problem};
 use crate::footer::is_footer;
 use crate::header::{ROWS_ABOVE, Search};
+use crate::headings::is_for_information;
 use crate::moments::DayCount;
 use crate::note::Note;
 use crate::numbers::Commas;
@@ -62,11 +63,10 @@ pub(crate) fn read(
         let mut origin = read_rows(&head, |record| rows.next(record), take)?;
         let Origin { head, review, notes, .. } = &mut origin;
         notes.extend(rows.notes(&head.header));
-        review.examine_hidden_columns(head, |place| rows.is_hidden_column(place));
         review.examine_marks(head, &rows.annotations())?;
         let mut head = head.clone();
         for (other, is_hidden) in all.iter().filter(|(other, _)| *other != sheet) {
-            if crate::INFORMATION_ENDINGS.iter().any(|ending| other.ends_with(ending)) {
+            if is_for_information(other) {
                 continue;
             }
             head.sheet = Some(other.clone());

@@ -13,8 +13,8 @@ use crate::words::looks_like_formula;
 const KEPT_DIGITS: usize = 15;
 /// Maximum column width in characters. Up to this limit, a column is as wide as its longest cell.
 const WIDEST: usize = 72;
-/// The English and the Chinese ending of the name of a sheet that only explains another sheet. The
-/// reader does not search such a sheet for stray rows of the table.
+/// The English and the Chinese ending of a heading or a sheet's name that is only for information.
+/// The reader skips such a column, and does not search such a sheet for stray rows of the table.
 pub const INFORMATION_ENDINGS: [&str; 2] = [" (info)", "（参阅）"];
 const DATE_FORMAT: &str = "yyyy-mm-dd";
 const MOMENT_FORMAT: &str = "yyyy-mm-dd hh:mm:ss";

@@ -41,6 +41,18 @@ pub(super) fn apply(whole: &Entry, batch: &Element, parts: &mut Vec<Entry>) -> R
     Ok(true)
 }
 
+/// Returns whether the charges of an entry, its only transaction, or both equal this difference.
+pub(super) fn explain(
+    difference_fen: i64,
+    whole: &Entry,
+    entry: &Element,
+    transaction: Option<&Element>,
+) -> Result<bool> {
+    let of_entry = effect_fen(entry, whole)?;
+    let own = transaction.map_or(Ok(0), |transaction| effect_fen(transaction, whole))?;
+    Ok([of_entry, own, of_entry.saturating_add(own)].contains(&difference_fen))
+}
+
 /// Returns the effect on the balance of the charges of an entry or a transaction.
 fn effect_fen(parent: &Element, whole: &Entry) -> Result<i64> {
     let mut sum = 0_i64;

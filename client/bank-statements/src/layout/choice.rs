@@ -6,7 +6,7 @@ use anyhow::Result;
 use registry_presentation::say;
 use registry_tables::{Dialect, TextRow};
 
-use super::{GENERAL, Layout, MissingReference, names};
+use super::{GENERAL, Layout, names};
 use crate::statement::Position;
 
 /// Returns the only bank's layout that fits a header among `rows`, or else the general layout if
@@ -55,24 +55,14 @@ fn fits(layout: &Layout, dialect: &Dialect, standard: &Dialect, row: &TextRow) -
     {
         return false;
     }
-    match (place(standard, "bank_reference", row), place(dialect, "bank_reference", row)) {
-        (Some(of_standard), own) => layout.name == GENERAL || own == Some(of_standard),
-        // An unknown column may have the bank's references. If a clerk named that column later, the
-        // payments with derived references would be booked again.
-        (None, None) if layout.missing_reference == MissingReference::Derive => {
-            !row.cells.iter().any(|cell| may_head_references(cell))
-        }
-        (None, _) => true,
-    }
+    let of_standard = place(standard, "bank_reference", row);
+    layout.name == GENERAL
+        || of_standard.is_none()
+        || of_standard == place(dialect, "bank_reference", row)
 }
 
 fn place(dialect: &Dialect, column: &str, row: &TextRow) -> Option<usize> {
     let headings = dialect.headings.iter().filter(|(name, _)| *name == column);
     let keys: HashSet<String> = headings.flat_map(|(_, heading)| dialect.keys(heading)).collect();
     row.cells.iter().position(|cell| keys.contains(&dialect.key(cell)))
-}
-
-fn may_head_references(heading: &str) -> bool {
-    let heading = heading.to_lowercase();
-    ["流水", "参考号", "日志号", "ref", "serial"].iter().any(|word| heading.contains(word))
 }

@@ -23,6 +23,8 @@ struct Description {
     missing_reference: Option<MissingReference>,
     date_format: Option<DateFormat>,
     #[serde(default)]
+    ignored: Vec<String>,
+    #[serde(default)]
     columns: BTreeMap<String, Vec<String>>,
     #[serde(default)]
     words: BTreeMap<Meaning, Vec<String>>,
@@ -75,7 +77,8 @@ pub(super) fn parse(name: &str, text: &str) -> Result<Layout> {
             source.find(base).refuse(cause, CORRECT_THE_LAYOUT)
         })?,
     };
-    check_one_meaning(description.columns.values(), &source, heading_key)?;
+    let headings = description.columns.values().chain([&description.ignored]);
+    check_one_meaning(headings, &source, heading_key)?;
     check_one_meaning(description.labels.values(), &source, heading_key)?;
     let mut columns = BTreeMap::new();
     for (name, headings) in description.columns {
@@ -86,6 +89,11 @@ pub(super) fn parse(name: &str, text: &str) -> Result<Layout> {
         };
         columns.insert(column.name, headings);
     }
+    let ignored: HashSet<String> = description.ignored.iter().map(|it| heading_key(it)).collect();
+    for headings in layout.columns.values_mut() {
+        headings.retain(|heading| !ignored.contains(&heading_key(heading)));
+    }
+    layout.ignored.extend(description.ignored);
     replace(&mut layout.columns, columns);
     replace(&mut layout.labels, description.labels);
     layout.words.extend(description.words);

@@ -10,7 +10,7 @@ use time::macros::format_description;
 use super::{
     AMOUNT_COLUMNS, COLUMNS, DATE_COLUMNS, DIRECTIONS, FLAGS, STATUSES, TEXT_COLUMNS, Words,
 };
-use crate::statement::{CNY, Entry, Position, excerpt, parse_amount, parse_reference};
+use crate::statement::{Entry, Position, excerpt, parse_amount, parse_reference};
 
 /// The number of significant digits that a spreadsheet program keeps in a number.
 const SPREADSHEET_DIGITS: usize = 15;
@@ -112,7 +112,8 @@ impl<'t> Line<'t> {
         Ok(!has_amount && !has_reference && !self.cell("balance_yuan").is_empty())
     }
 
-    pub(super) fn entry(&self, signs: Signs) -> Result<Entry> {
+    /// Converts the row to an entry. `default_currency` applies if the row states no currency.
+    pub(super) fn entry(&self, signs: Signs, default_currency: &str) -> Result<Entry> {
         let date = self.date()?;
         let (fen, is_red_ink) = self.signed_fen(signs)?;
         let status = match self.cell("status") {
@@ -131,10 +132,11 @@ impl<'t> Line<'t> {
             position: self.position.clone(),
             date,
             fen,
-            currency: currency.unwrap_or(CNY).to_owned(),
+            currency: currency.unwrap_or(default_currency).to_owned(),
             is_final: status != "PDNG",
             is_reversal: is_red_ink || is_flagged || status == "reversed",
             is_unsplit_batch: false,
+            batch_fen: None,
             reference: parse_reference(self.cell("bank_reference"), || self.at("bank_reference"))?,
             related_reference: None,
             counterparty: self.cell("counterparty").to_owned(),

@@ -49,7 +49,7 @@ impl Sums {
             Label::DebitCount => self.debits,
             Label::Count => self.credits + self.debits,
             // The total of a single column of amounts may be net or gross.
-            Label::TotalRow | Label::BankAccount => {
+            Label::TotalRow | Label::BankAccount | Label::Currency => {
                 return [self.credit_fen + self.debit_fen, self.credit_fen - self.debit_fen];
             }
         };
@@ -127,7 +127,7 @@ fn figures<'m>(margins: &'m Margins, layout: &Layout) -> BTreeMap<u64, Vec<Figur
     let mut figures: BTreeMap<u64, Vec<Figure<'m>>> = BTreeMap::new();
     let labelled = [&margins.titles, &margins.summaries].map(|rows| labels::find(rows, layout));
     for LabelledValue { label, heading, value, line } in labelled.into_iter().flatten() {
-        let is_figure = !matches!(label, Label::TotalRow | Label::BankAccount);
+        let is_figure = label.is_total() && label != Label::TotalRow;
         if let Some(value) = number(value, label).filter(|_| is_figure) {
             figures.entry(line).or_default().push(Figure { label, heading, value });
         }

@@ -147,3 +147,77 @@ fn entries_that_cannot_be_booked_safely_need_review() {
         assert_eq!(planned(&[read(edited(NOTIFICATION_08, from, to))])[index], expected, "{to}");
     }
 }
+
+/// A notification of entries, each with its amount in yuan and its further elements.
+fn notification(entries: &[(i32, &str)]) -> String {
+    let entries = entries.iter().enumerate().map(|(index, (yuan, more))| {
+        let (amount, side) = (yuan.abs(), if *yuan < 0 { "DBIT" } else { "CRDT" });
+        format!(
+            "<Ntry><Amt Ccy='CNY'>{amount}</Amt><CdtDbtInd>{side}</CdtDbtInd><Sts>BOOK</Sts>\
+             <BookgDt><Dt>2024-03-05</Dt></BookgDt><AcctSvcrRef>E{index}</AcctSvcrRef>{more}</Ntry>"
+        )
+    });
+    format!(
+        "<Document xmlns='urn:iso:std:iso:20022:tech:xsd:camt.054.001.06'><BkToCstmrDbtCdtNtfctn>\
+         <Ntfctn>{}</Ntfctn></BkToCstmrDbtCdtNtfctn></Document>",
+        entries.collect::<String>()
+    )
+}
+
+#[test]
+fn the_only_listed_payer_never_gets_the_total_of_a_batch() {
+    let amount = |yuan| format!("<Amt Ccy='CNY'>{yuan}</Amt>");
+    let detailed = |kind, yuan| format!("<AmtDtls><{kind}>{}</{kind}></AmtDtls>", amount(yuan));
+    let (total, one) =
+        ("<Btch><TtlAmt Ccy='CNY'>700</TtlAmt></Btch>", "<Btch><NbOfTxs>1</NbOfTxs></Btch>");
+    let (review, deposit) = ("REVIEW UNSPLIT_BATCH", "DEPOSIT 1");
+    for (batch, details, expected) in [
+        ("", amount(300), review),
+        (total, amount(300), review),
+        (one, amount(300), review),
+        ("", detailed("TxAmt", 300), review),
+        ("", detailed("InstdAmt", 300), review),
+        ("", amount(900), review),
+        ("", amount(700) + "<CdtDbtInd>DBIT</CdtDbtInd>", review),
+        (total, String::new(), review),
+        ("</NtryDtls><NtryDtls>", String::new(), review),
+        ("", String::new(), deposit),
+        (one, String::new(), deposit),
+        (total, amount(700), deposit),
+        ("", detailed("InstdAmt", 705), deposit),
+        ("", format!("{}<Chrgs>{}</Chrgs>", amount(705), amount(5)), deposit),
+    ] {
+        let details = format!(
+            "<NtryDtls>{batch}<TxDtls>{details}<RmtInf><Ustrd>登记账户1</Ustrd></RmtInf></TxDtls></NtryDtls>"
+        );
+        let found = planned(&[read(notification(&[(700, &details)]))]);
+        assert_eq!(found, [format!("E0 700.00 {expected}")], "{details}");
+    }
+}
+
+#[test]
+fn a_reversal_code_holds_the_credits_that_it_may_cancel() {
+    let part = |yuan| {
+        format!(
+            "<TxDtls><Refs><AcctSvcrRef>T{yuan}</AcctSvcrRef></Refs><Amt Ccy='CNY'>{yuan}</Amt></TxDtls>"
+        )
+    };
+    let batch = format!("<NtryDtls>{}{}</NtryDtls>", part(300), part(400));
+    for code in "RPCR RRTN XRTN ARET AREV RCDD UPDD PRDD CQRV UPCQ XPCQ UPCT UDFT PSTE".split(' ') {
+        let of_entry =
+            format!("<BkTxCd><Domn><Fmly><SubFmlyCd>{code}</SubFmlyCd></Fmly></Domn></BkTxCd>");
+        let of_transaction = format!("<NtryDtls><TxDtls>{of_entry}</TxDtls></NtryDtls>");
+        for reversal in [of_entry, of_transaction] {
+            let found =
+                planned(&[read(notification(&[(700, ""), (700, &batch), (-700, &reversal)]))]);
+            assert!(found[..3].iter().all(|it| it.ends_with("POSSIBLY_REVERSED")), "{found:?}");
+            assert_eq!(found[3], "E2 -700.00 REVIEW REVERSAL");
+        }
+    }
+}
+
+#[test]
+fn a_notification_of_an_account_in_another_currency_is_refused() {
+    let content = edited(&notification(&[(7, "")]), "<Ntry>", "<Acct><Ccy>USD</Ccy></Acct><Ntry>");
+    assert_refused(&content, &place_of(&content, "<Ccy>"), "kept in USD");
+}

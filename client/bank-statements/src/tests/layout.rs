@@ -84,12 +84,29 @@ fn each_built_in_layout_is_chosen_by_its_headings() {
 }
 
 #[test]
-fn a_file_that_the_standard_layout_reads_keeps_its_references() {
+fn a_second_reference_column_never_replaces_the_standard_column() {
     let content = "日期,流水号,核心唯一流水号,收入,账户余额\n2024-03-05,OLD,NEW,80,80\n";
-    assert_eq!(planned(&[read(content)]), ["OLD 80.00 SUSPENSE NO_ACCOUNT"]);
-    // A total must not make the import switch to the other column.
-    let error = || try_read(format!("{content}合计,,,80,\n")).expect_err("two references");
-    assert_refusal(error, "line 1 of f", "two columns have the same meaning");
+    // The unknown column must not make the import switch to a layout that reads it.
+    assert_refused(content, "line 1 of f", "two columns have the same meaning");
+    let declared = read_in("based_on = 'general'\nignored = ['核心唯一流水号']", content);
+    assert_eq!(planned(&declared.expect("a statement")), ["OLD 80.00 SUSPENSE NO_ACCOUNT"]);
+}
+
+#[test]
+fn an_unknown_column_refuses_the_file_until_the_layout_declares_it() {
+    let content = "日期,流水号,收入,结算货币,渠道,网点,\n2024-03-05,A,8,SGD,网银,,x\n";
+    let (place, cause) = ("line 2, column 结算货币 of f", r#"layout: "结算货币", "渠道", """#);
+    assert_refused(content, place, cause);
+    assert_refusal(|| read_in("based_on = 'general'", content).expect_err("unknown"), place, cause);
+    let mut confirming = Reporter::SILENT;
+    confirming.options = |_| registry_tables::Options { confirmed: true, ..Default::default() };
+    let confirmed = crate::file::parse(Path::new("f"), content.as_bytes(), &mut vec![], confirming);
+    assert!(confirmed.is_err());
+    let layout = "based_on = 'general'\nignored = ['渠道', '']\n[columns]\ncurrency = ['结算货币']";
+    assert_eq!(
+        planned(&read_in(layout, content).expect("known")),
+        ["A 8.00 REVIEW OTHER_CURRENCY"]
+    );
 }
 
 #[test]
@@ -175,8 +192,7 @@ fn a_credit_without_a_distinct_reference_needs_review() {
     assert_eq!(planned(&[read(format!("{WITHOUT_REFERENCES}{rows}"))]), expected);
     let unknown_column = WITHOUT_REFERENCES.replace("交易用途", "柜员流水");
     let content = format!("{unknown_column}2024-03-05,50,,150,甲,K7\n");
-    assert_eq!(planned(&[read(&content)]), [review]);
-    assert!(notes(&content).iter().any(|note| note.contains("credits need review")));
+    assert_refused(content, "line 2, column 柜员流水 of f", "not in the layout");
 }
 
 #[test]
@@ -187,8 +203,35 @@ fn only_a_whole_account_number_identifies_the_bank_account() {
     {
         assert_eq!(account(title), None, "{title}");
     }
-    let two = "日期,核心流水号,收入,本方账号\n2024-03-05,A,8,1111111\n2024-03-05,B,8,2222222\n";
-    assert_refused(two, "line 3, column 本方账号 of f", "different bank accounts");
+}
+
+#[test]
+fn entries_of_two_bank_accounts_are_refused() {
+    let table = |title: &str, heading: &str, first: &str, second: &str| {
+        format!(
+            "{title}\n日期,流水号,收入,{heading}\n2024-03-05,A,8,{first}\n2024-03-05,B,8,{second}\n"
+        )
+    };
+    for (heading, first, second) in [
+        ("本方账号", "1111111", "2222222"),
+        ("本方帐号", "111", "999"),
+        ("我方账号", "3100****0002", "3100****0003"),
+        ("本方账户", "基本户", "一般户"),
+    ] {
+        let place = format!("line 4, column {heading} of f");
+        assert_refused(table("", heading, first, second), &place, "different bank accounts");
+    }
+    let account =
+        |title, cell| try_read(table(title, "本方账号", cell, cell)).map(|mut it| it.remove(0));
+    assert_eq!(account("", "999").expect("a table").bank_account.as_deref(), Some("999"));
+    assert_eq!(account("", "31**02").expect("a table").shown_account(), Some("31**02"));
+    for (same, other) in [("3100****0002", "3100****0003"), ("0002", "0003")] {
+        let statement = account("账号：3100010002", same).expect(same);
+        assert_eq!(statement.bank_account.as_deref(), Some("3100010002"));
+        assert!(account("账号：3100010002", other).is_err(), "{other}");
+    }
+    let joined = "账号：1111111\n日期,流水号,收入\n2024-03-05,A,8\n打印人：甲\n账号：2222222\n2024-03-05,B,8\n";
+    assert_refused(joined, "line 5 of f", "different bank accounts");
 }
 
 #[test]

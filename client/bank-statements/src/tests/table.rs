@@ -71,12 +71,11 @@ fn balances_are_not_guessed_when_both_orders_add_up() {
 }
 
 #[test]
-fn statuses_currencies_and_red_ink_decide_what_is_booked() {
+fn statuses_and_red_ink_decide_what_is_booked() {
     let content = "日期,流水号,收入,支出,状态,币种,冲正标志,登记账户\n\
         2021-12-16,A,1,,交易成功,RMB,否,7\n\
         2021-12-16,B,2,,处理中,RMB,,7\n\
-        2021-12-16,C,3,,成功,USD,,7\n\
-        2021-12-16,D,-4,,成功,,,7\n\
+                2021-12-16,D,-4,,成功,,,7\n\
         2021-12-16,E,5,,成功,,是,7\n\
         2021-12-16,--,6,,成功,,,7\n\
         2021-12-16,G,,7,成功,,,7\n\
@@ -85,7 +84,6 @@ fn statuses_currencies_and_red_ink_decide_what_is_booked() {
     let expected = [
         "A 1.00 DEPOSIT 7",
         "B 2.00 NOT_FINAL",
-        "C 3.00 REVIEW OTHER_CURRENCY",
         "D -4.00 REVIEW REVERSAL",
         "E 5.00 REVIEW REVERSAL",
         "- 6.00 REVIEW NO_REFERENCE",
@@ -115,7 +113,7 @@ fn ambiguous_cells_are_refused_with_line_and_column() {
         (CHINESE, "摘要", "状态", "line 2, column 状态", "is not recognised"),
         (ENGLISH, "debit", "2", "line 5, column direction", "is not recognised"),
         (ENGLISH, "debit", "", "line 5, column amount_yuan", "credit or a debit"),
-        (ENGLISH, "direction", "side", "line 2, column amount_yuan", "credit or a debit"),
+        (ENGLISH, "direction", "side", "line 2, column side", "not in the layout"),
     ];
     for (sample, from, to, place, cause) in cases {
         let refuse = || try_read(edited(sample, from, to)).expect_err(to);
@@ -149,4 +147,49 @@ fn every_bad_line_is_reported() {
     let further = error.downcast_ref::<registry_support::errors::FurtherErrors>().expect("errors");
     let places: Vec<_> = further.errors.iter().map(ToString::to_string).collect();
     assert_eq!(places, ["line 4, column date of f"]);
+}
+
+#[test]
+fn only_a_credit_in_yuan_is_booked() {
+    for heading in ["币种", "交易货币", "货币代码", "Currency Code"] {
+        let rows = "2021-12-16,A,1,人民币\n2021-12-16,B,2,USD\n2021-12-16,C,3,\n";
+        let expected = [
+            "A 1.00 SUSPENSE NO_ACCOUNT",
+            "B 2.00 REVIEW OTHER_CURRENCY",
+            "C 3.00 REVIEW OTHER_CURRENCY",
+        ];
+        assert_eq!(planned(&[read(format!("日期,流水号,收入,{heading}\n{rows}"))]), expected);
+    }
+    let titled = |title| format!("{title}\n日期,流水号,收入\n2021-12-16,A,1\n");
+    for title in ["币种：泰铢", "币别,840"] {
+        assert_refused(titled(title), "line 1 of f", "not in CNY");
+    }
+    for title in ["币种：CNY-人民币 单位：元", "币种：,单位：元", "币种："] {
+        assert_eq!(read(titled(title)).entries.len(), 1, "{title}");
+    }
+}
+
+#[test]
+fn a_credit_that_is_dated_after_today_needs_review() {
+    let statements = [read("日期,流水号,收入,登记账户\n2021-12-16,A,1,7\n2021-12-17,B,1,7\n")];
+    let mut items = crate::plan::decide(&statements, &[], Reporter::SILENT).expect("a plan");
+    crate::plan::hold_future_credits(&mut items, time::macros::date!(2021 - 12 - 16));
+    assert_eq!([0, 1].map(|index| items[index].outcome.result().0), ["DEPOSIT", "REVIEW"]);
+}
+
+#[test]
+fn a_payers_text_is_never_an_error() {
+    let table = |text: &str| {
+        format!("对方户名,日期,流水号,收入,附言,摘要\n\"{text}\",2021-12-16,A,1,\"{text}\",3家\n")
+    };
+    for text in
+        ["货款\r\n十二月", "a\tb", "#N/A", "\u{1b}[0m\0", "合计", "同上", "单位：万元", "作废"]
+    {
+        assert_eq!(planned(&[read(table(text))]), ["A 1.00 SUSPENSE NO_ACCOUNT"], "{text}");
+    }
+    assert_eq!(planned(&[read(table("货款\n登记账户17"))]), ["A 1.00 DEPOSIT 17"]);
+    assert_eq!(planned(&[read(table("登记账户1\n7"))]), ["A 1.00 SUSPENSE AMBIGUOUS_ACCOUNT"]);
+    let page = "<table><tr><td>日期<td>流水号<td>收入<td>对方户名<td>附言<td>用途\
+        <tr><td>2021-12-16<td>A<td>1<td colspan=2>甲<td x:fmla='=货款'></table>";
+    assert_eq!(planned(&[read(page)]), ["A 1.00 SUSPENSE NO_ACCOUNT"]);
 }

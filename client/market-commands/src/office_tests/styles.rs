@@ -7,13 +7,12 @@ use super::known::{Field, KnownTable, YEAR};
 use super::sheet::{Cell, Sheet};
 use super::{chance, pick};
 
-/// Columns that no import needs, each with the texts of its cells.
-const EXTRAS: [(&str, &[&str]); 5] = [
-    ("所在地市", &["武汉市", "宜昌市", "黄石市"]),
-    ("联系人", &["张伟", "万芳", "李元"]),
-    ("联系电话", &["027-87654321", "13800000000"]),
-    ("录入时间", &["2026-01-12", "2026/2/3"]),
-    ("备注", &["", "", "无", "已核对", "央企", "2019年投产", "材料齐全"]),
+/// Columns that the office has declared harmless, each with the texts of its cells.
+const EXTRAS: [(&str, &[&str]); 4] = [
+    ("所在地市（参阅）", &["武汉市", "宜昌市", "黄石市"]),
+    ("联系人（参阅）", &["张伟", "万芳", "李元"]),
+    ("联系电话（参阅）", &["027-87654321", "13800000000"]),
+    ("录入时间（参阅）", &["2026-01-12", "2026/2/3"]),
 ];
 const SUBTITLES: [&str; 4] = [
     "填报单位（盖章）：湖北省生态环境厅",
@@ -208,8 +207,8 @@ fn arrange_columns(
         rows.iter_mut().for_each(|row| row.swap(0, 1));
     }
     for (name, texts) in EXTRAS {
-        // A statement's remarks are data.
-        if chance(random, 25) && !(table.is_statement() && name == "备注") {
+        // Only a layout can declare a column of a statement harmless.
+        if chance(random, 25) && !table.is_statement() {
             let place = pick(random, &[2, fields.len(), fields.len()]);
             fields.insert(place, Field { name, headings: name, unit: "" });
             rows.iter_mut().for_each(|row| row.insert(place, pick(random, texts)));

@@ -66,13 +66,10 @@ pub(super) fn set(
             let column = amount.and_then(|field| sheet.column(field.name)).expect("an amount");
             sheet.rows[row][column].comment = Some(text.to_owned());
         }
-        Trap::Remark(text) => match sheet.column("备注") {
-            Some(column) => sheet.rows[row][column] = Cell::text(text),
-            None => {
-                sheet.rows[sheet.header].push(Cell::text(pick(random, &["备注", "说明", ""])));
-                sheet.rows[row].push(Cell::text(text));
-            }
-        },
+        Trap::Remark(text) => {
+            sheet.rows[sheet.header].push(Cell::text(pick(random, &["备注", "说明", ""])));
+            sheet.rows[row].push(Cell::text(text));
+        }
         Trap::Footnote(text) => sheet.push_banner(format!("注：第{}行{text}。", row + 1)),
         Trap::OtherYear => {
             let (year, other) = (YEAR.to_string(), pick(random, &[YEAR - 1, YEAR + 1]).to_string());

@@ -29,6 +29,11 @@ pub(crate) struct Merge {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Value,
+    /// The stored result of a formula. [`Grid::finish`] decides whether it can be trusted.
+    Result,
+    /// A result that may be a placeholder, followed by its formula, as in `0=A1*2`.
+    /// [`Grid::finish`] keeps one of the two.
+    ZeroResult,
     /// The stored result of a formula, which may be out of date.
     Doubtful,
     /// A formula without a result. The text is the formula.
@@ -50,6 +55,8 @@ pub(crate) struct Grid {
     pub(crate) name: String,
     pub(crate) is_hidden: bool,
     pub(crate) is_from_1904: bool,
+    /// Whether the file says that the stored results of formulas may be out of date.
+    pub(super) is_stale: bool,
     pub(crate) cells: Vec<Cell>,
     pub(crate) merges: Vec<Merge>,
     pub(crate) hidden_rows: Vec<u32>,
@@ -100,6 +107,45 @@ impl Grid {
         Ok(())
     }
 
+    /// Stores a formula's result. `is_dirty` means that this formula is marked for recalculation.
+    ///
+    /// Libraries that do not compute formulas store no result, 0 or an empty text. A template that
+    /// a program has filled in keeps the zeros and empty texts of its blank state.
+    pub(super) fn put_formula(
+        &mut self,
+        at: Position,
+        (formula, result, is_dirty): (&str, Option<&str>, bool),
+        style: Style,
+        budget: &Budget,
+    ) -> Result<(), Fault> {
+        // A shared formula is stored only with its first cell.
+        let formula = if formula.is_empty() { "…" } else { formula.trim_start_matches('=') };
+        let is_zero = |result: &str| result.chars().all(|c| "0.,:- ".contains(c));
+        let (kind, text) = match result {
+            Some(result) if !is_zero(result) => (Kind::Result, result.to_owned()),
+            Some(result) if !is_dirty => (Kind::ZeroResult, format!("{result}={formula}")),
+            _ => (Kind::NoResult, format!("={formula}")),
+        };
+        self.put(at, (kind, &text), style, budget)
+    }
+
+    /// Decides which results of formulas are values. A mark for recalculation may follow the cells.
+    fn judge_results(&mut self, is_stale: bool) {
+        self.cells.retain_mut(|Cell { kind, text, .. }| {
+            if *kind == Kind::ZeroResult {
+                let result = self.text[text.start as usize..].bytes().take_while(|c| *c != b'=');
+                let formula = result.fold(text.start, |offset, _| offset + 1);
+                (*kind, *text) = match is_stale {
+                    true => (Kind::NoResult, formula..text.end),
+                    false => (Kind::Value, text.start..formula),
+                };
+            } else if *kind == Kind::Result {
+                *kind = if is_stale { Kind::Doubtful } else { Kind::Value };
+            }
+            text.start < text.end
+        });
+    }
+
     /// Formats a stored number as it would appear in a text file.
     pub(super) fn spell(&self, number: f64, style: &Style) -> String {
         match style.format.as_ref().and_then(|format| format.time) {
@@ -142,7 +188,8 @@ impl Grid {
     }
 
     /// Sorts the sheet, and charges the cells that gaps and merged ranges will add to its rows.
-    pub(super) fn finish(mut self, budget: &Budget) -> Result<Self, Fault> {
+    pub(super) fn finish(mut self, is_stale: bool, budget: &Budget) -> Result<Self, Fault> {
+        self.judge_results(is_stale);
         self.cells.sort_unstable_by_key(|cell| (cell.at, cell.text.start));
         self.merges.retain(|merge| merge.first.0 <= merge.last.0 && merge.first.1 <= merge.last.1);
         self.merges.sort_unstable_by_key(|merge| merge.first);

@@ -61,6 +61,8 @@ struct Reader {
     /// The exact value, which Excel stores beside the rounded text.
     number: Option<f64>,
     formula: String,
+    /// Whether the cell has `x:str`, with which an empty text is the result of its formula.
+    may_be_empty: bool,
     /// The text of the open style sheet or comment.
     aside: String,
 }
@@ -270,9 +272,8 @@ impl Reader {
         (self.column, self.next_column, self.is_in_row) = (Some(left), right, true);
         self.look = look.clone();
         self.number = attribute(tag, "x:num").and_then(|number| number.parse().ok());
-        // With `x:str`, an empty cell is the true result of its formula.
-        let formula = attribute(tag, "x:fmla").filter(|_| attribute(tag, "x:str").is_none());
-        self.formula = formula.unwrap_or_default().into_owned();
+        self.formula = attribute(tag, "x:fmla").unwrap_or_default().into_owned();
+        self.may_be_empty = attribute(tag, "x:str").is_some();
         Ok(())
     }
 
@@ -300,9 +301,11 @@ impl Reader {
         };
         self.is_in_row = true;
         let formula = take(&mut self.formula);
-        let content =
-            if text.is_empty() { (Kind::NoResult, &*formula) } else { (Kind::Value, &*text) };
-        self.grid.put((self.row, column), content, style, budget)
+        if formula.is_empty() {
+            return self.grid.put((self.row, column), (Kind::Value, &text), style, budget);
+        }
+        let result = (!text.is_empty() || self.may_be_empty).then_some(&*text);
+        self.grid.put_formula((self.row, column), (&formula, result, false), style, budget)
     }
 
     fn end_row(&mut self, budget: &Budget) -> Result<(), Fault> {

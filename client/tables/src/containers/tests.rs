@@ -214,14 +214,37 @@ fn paragraphs_and_nested_tables_keep_their_places() {
 }
 
 #[test]
-fn a_formula_in_markup_needs_a_result_which_may_be_an_empty_text() {
-    let xml = "<Worksheet><Row><Cell ss:Formula='=1'/>\
-               <Cell ss:Formula='=2'><Data ss:Type='String'/></Cell></Row></Worksheet>";
-    for file in [xml_2003(xml), "<table><td x:fmla='=1'><td x:fmla='=2' x:str></table>".into()] {
-        let grid = sheet(&file, 0);
-        assert_eq!(cells(&grid), ["0.0 =1"]);
-        assert_eq!(grid.cells[0].kind, Kind::NoResult);
+fn a_zero_or_empty_result_in_markup_counts_only_if_a_spreadsheet_computed_it() {
+    let sheet_xml = "<Worksheet><Row><Cell ss:Formula='=1'/>\
+        <Cell ss:Formula='=2'><Data ss:Type='String'/></Cell>\
+        <Cell ss:Formula='=3'><Data ss:Type='Number'>0</Data></Cell></Row></Worksheet>";
+    let table = "<table><td x:fmla='=1'><td x:fmla='=2' x:str><td x:fmla='=3'>0</table>";
+    let stale = ["0.0 =1", "0.1 =2", "0.2 =3"];
+    for (settings, expected) in [
+        ("<ExcelWorkbook></ExcelWorkbook>", &["0.0 =1", "0.2 0"][..]),
+        ("<ExcelWorkbook><Uncalced/></ExcelWorkbook>", &stale),
+        ("", &stale),
+    ] {
+        let page = format!("<!--{settings}-->{table}");
+        for file in [xml_2003(&format!("{settings}{sheet_xml}")), page.into()] {
+            let grid = sheet(&file, 0);
+            assert_eq!(cells(&grid), expected);
+            assert_eq!(grid.cells[0].kind, Kind::NoResult);
+        }
     }
+}
+
+#[test]
+fn a_zero_in_an_xls_workbook_is_no_result_if_it_awaits_computing() {
+    let kind = |shared: &[u8], settings: &[u8], flags| {
+        let zero = record(6, &[0, 0, 0, 0, 0, 0, 0, flags, 0, 0, 0], &[]);
+        sheet(&xls(0x600, shared, &[settings, &zero].concat()), 0).cells[0].kind
+    };
+    let manual = |on_saving| [record(0x0D, &[0], &[]), record(0x5F, &[on_saving], &[])].concat();
+    assert_eq!(kind(&[], &manual(1), 0), Kind::Value);
+    let no_engine = record(0x1C1, &[0x1C1, 0, 0, 0], &[]);
+    let stale = [kind(&[], &manual(0), 0), kind(&no_engine, &[], 0), kind(&[], &[], 2)];
+    assert_eq!(stale, [Kind::NoResult; 3]);
 }
 
 #[test]

@@ -14,6 +14,7 @@ use crate::fault::Fault;
 
 const FORMULA: u16 = 0x0006;
 const EOF: u16 = 0x000A;
+const CALC_MODE: u16 = 0x000D;
 const HEADER: u16 = 0x0014;
 const FOOTER: u16 = 0x0015;
 const NOTE: u16 = 0x001C;
@@ -23,6 +24,7 @@ const FONT: u16 = 0x0031;
 const CODE_PAGE: u16 = 0x0042;
 const OBJ: u16 = 0x005D;
 const UNCALCED: u16 = 0x005E;
+const SAVE_RECALC: u16 = 0x005F;
 const COL_INFO: u16 = 0x007D;
 const BOUND_SHEET: u16 = 0x0085;
 const MUL_RK: u16 = 0x00BD;
@@ -32,6 +34,7 @@ const MERGE_CELLS: u16 = 0x00E5;
 const SST: u16 = 0x00FC;
 const LABEL_SST: u16 = 0x00FD;
 const TXO: u16 = 0x01B6;
+const RECALC_ID: u16 = 0x01C1;
 const NUMBER: u16 = 0x0203;
 const LABEL: u16 = 0x0204;
 const BOOL_ERR: u16 = 0x0205;
@@ -60,6 +63,7 @@ struct Shared {
     /// Each sheet, with the offset of its records.
     sheets: Vec<(Grid, usize)>,
     is_from_1904: bool,
+    is_stale: bool,
 }
 
 pub(super) fn load(bytes: &[u8], budget: &Budget) -> Result<Vec<Grid>, Fault> {
@@ -75,10 +79,10 @@ pub(super) fn load(bytes: &[u8], budget: &Budget) -> Result<Vec<Grid>, Fault> {
         style.format = Some(shared.formats.get(*format, budget)?);
     }
     let sheets = std::mem::take(&mut shared.sheets).into_iter().map(|(mut grid, offset)| {
-        grid.is_from_1904 = shared.is_from_1904;
+        (grid.is_from_1904, grid.is_stale) = (shared.is_from_1904, shared.is_stale);
         let records = Records::new(stream.get(offset..).unwrap_or_default(), records.code_page);
         let (shared, comments) = (&shared, BTreeMap::new());
-        SheetReader { grid, records, shared, budget, comment: None, comments, is_stale: false }
+        SheetReader { grid, records, shared, budget, comment: None, comments, is_manual: false }
             .read()
     });
     sheets.collect()
@@ -97,6 +101,8 @@ impl Shared {
                 records.code_page = Some(codepage::to_encoding(page).ok_or_else(unreadable)?);
             }
             DATE_1904 => self.is_from_1904 = records.words()? == [1],
+            // Libraries request a recalculation by naming version 0 as the last engine.
+            RECALC_ID => self.is_stale = matches!(records.words()?, [_, _, 0, 0]),
             FONT => {
                 let [_, flags, colour] = records.words()?;
                 let (ink, is_struck) = (style::ink(&format!("indexed {colour}")), flags & 8 != 0);
@@ -154,8 +160,8 @@ struct SheetReader<'s> {
     comment: Option<u16>,
     /// The texts of comments whose cells are not known yet, by their ids.
     comments: BTreeMap<u16, String>,
-    /// Whether the sheet was saved without computing its formulas.
-    is_stale: bool,
+    /// Whether formulas are computed only on request.
+    is_manual: bool,
 }
 
 impl SheetReader<'_> {
@@ -168,7 +174,9 @@ impl SheetReader<'_> {
                 EOF if depth <= 1 => break,
                 EOF => depth -= 1,
                 _ if depth > 1 => {}
-                UNCALCED => self.is_stale = true,
+                UNCALCED => self.grid.is_stale = true,
+                CALC_MODE => self.is_manual = self.records.words()? == [0],
+                SAVE_RECALC => self.grid.is_stale |= self.is_manual && self.records.words()? == [0],
                 MUL_RK => {
                     let [row, first] = self.records.words()?;
                     for column in (first..=u16::MAX).take(self.records.data.len() / 6) {
@@ -205,22 +213,23 @@ impl SheetReader<'_> {
                 text.to_string()
             }
             FORMULA => {
-                let (kind, text) = self.read_result(&mut style)?;
-                return self.grid.put(at, (kind, &text), style, self.budget);
+                let (result, is_dirty) = self.read_result(&mut style)?;
+                let formula = ("", result.as_deref(), is_dirty);
+                return self.grid.put_formula(at, formula, style, self.budget);
             }
             _ => records.text(false)?,
         };
         self.grid.put(at, (Kind::Value, &text), style, self.budget)
     }
 
-    fn read_result(&mut self, style: &mut Style) -> Result<(Kind, String), Fault> {
+    /// Returns a formula's result, and whether the formula is marked for recalculation.
+    fn read_result(&mut self, style: &mut Style) -> Result<(Option<String>, bool), Fault> {
         let records = &mut self.records;
         let (result, [flags, _, _, _]) = (records.bytes::<8>()?, records.words()?);
         // Libraries that do not compute formulas store 0 or an empty text. An empty text is
         // credible if the formula contains "", or is a shared formula, which only spreadsheets write.
         let may_be_empty =
             flags & 8 != 0 || records.data.windows(2).any(|token| token == [0x17, 0]);
-        let no_result = (Kind::NoResult, "=…".to_owned());
         let text = match result {
             [0, .., 0xff, 0xff] => loop {
                 match records.advance()? {
@@ -234,15 +243,13 @@ impl SheetReader<'_> {
             },
             [kind @ (1 | 2), _, value, .., 0xff, 0xff] => constant(value, kind == 2),
             [.., 0xff, 0xff] if may_be_empty => String::new(),
-            [.., 0xff, 0xff] => return Ok(no_result),
+            [.., 0xff, 0xff] => return Ok((None, false)),
             _ => self.grid.spell(f64::from_le_bytes(result), style),
         };
-        let is_computed_on_load = flags & 2 != 0;
-        Ok(match (self.is_stale, text == "0") {
-            (true, true) => no_result,
-            (false, is_zero) if !(is_zero && is_computed_on_load) => (Kind::Value, text),
-            _ => (Kind::Doubtful, text),
-        })
+        // The two flags mean "always compute" and "compute on loading". LibreOffice sets the second
+        // flag on every formula, so it does not discredit a credible empty text.
+        let is_dirty = flags & 3 != 0 && !(text.is_empty() && may_be_empty);
+        Ok((Some(text), is_dirty))
     }
 
     fn read_layout(&mut self, record: u16) -> Result<(), Fault> {

@@ -1,5 +1,6 @@
 //! Loads an xlsx workbook of Excel or WPS.
 
+use std::collections::BTreeMap;
 use std::mem::take;
 
 use super::budget::{Budget, append};
@@ -15,8 +16,6 @@ struct Shared {
     /// Each text, and whether a part of it is struck through.
     texts: Vec<(Box<str>, bool)>,
     styles: Vec<Style>,
-    /// Whether the workbook says that the stored results of its formulas may be out of date.
-    awaits_computing: bool,
 }
 
 pub(super) fn load(bytes: &[u8], budget: &Budget) -> Result<Vec<Grid>, Fault> {
@@ -29,12 +28,12 @@ pub(super) fn load(bytes: &[u8], budget: &Budget) -> Result<Vec<Grid>, Fault> {
         let usual = normalized(&format!("{main}/../{kind}.xml"));
         named.into_iter().chain([usual]).find(|path| package.has(path))
     });
-    let mut shared = Shared {
+    let shared = Shared {
         texts: texts.map_or(Ok(Vec::new()), |path| read_texts(&mut package, &path))?,
         styles: styles.map_or(Ok(Vec::new()), |path| read_styles(&mut package, &path))?,
-        awaits_computing: false,
     };
-    let (mut sheets, mut is_from_1904) = (Vec::new(), false);
+    // Every spreadsheet writes `calcPr`, so a workbook without it has never been computed.
+    let (mut sheets, mut is_from_1904, mut is_stale) = (Vec::new(), false, true);
     package.walk(&main, |node| {
         match node {
             Node::Open("sheet", tag) => {
@@ -43,11 +42,7 @@ pub(super) fn load(bytes: &[u8], budget: &Budget) -> Result<Vec<Grid>, Fault> {
                 sheets.push((grid, relations.get(&tag.text("id")).ok_or_else(|| broken(&main))?));
             }
             Node::Open("workbookPr", tag) => is_from_1904 |= tag.is_on("date1904"),
-            Node::Open("calcPr", tag) => {
-                // In manual mode, a spreadsheet still computes on saving unless that is turned off.
-                let is_stale = tag.text("calcMode") == "manual" && tag.is_off("calcOnSave");
-                shared.awaits_computing = tag.is_on("fullCalcOnLoad") || is_stale;
-            }
+            Node::Open("calcPr", tag) => is_stale = awaits_computing(tag),
             _ => {}
         }
         Ok(())
@@ -57,12 +52,23 @@ pub(super) fn load(bytes: &[u8], budget: &Budget) -> Result<Vec<Grid>, Fault> {
     }
     sheets.retain(|(_, part)| part.kind == "worksheet");
     for (grid, part) in &mut sheets {
-        grid.is_from_1904 = is_from_1904;
+        (grid.is_from_1904, grid.is_stale) = (is_from_1904, is_stale);
         let mut reader = SheetReader::default();
         package.walk(&part.path, |node| reader.visit(node, grid, &shared, budget))?;
         read_remarks(&mut package, &part.path, grid)?;
     }
     Ok(sheets.into_iter().map(|(grid, _)| grid).collect())
+}
+
+/// Returns whether a workbook's `calcPr` says that its formulas must be computed again.
+fn awaits_computing(settings: Tag<'_>) -> bool {
+    settings.is_on("fullCalcOnLoad")
+        || settings.is_on("forceFullCalc")
+        || settings.is_off("calcCompleted")
+        // Libraries request a recalculation by naming version 0 as the last engine that computed.
+        || settings.is_off("calcId")
+        // In manual mode, a spreadsheet still computes on saving unless that is turned off.
+        || (settings.text("calcMode") == "manual" && settings.is_off("calcOnSave"))
 }
 
 /// Collects a text that may consist of runs with different fonts.
@@ -204,6 +210,9 @@ struct SheetReader {
     /// The text since the last opening tag.
     text: String,
     cell: Option<OpenCell>,
+    /// The last position of each array formula and whether it is dirty, by its first column. Only
+    /// the first cell of its range has the formula.
+    arrays: BTreeMap<u32, (Position, bool)>,
 }
 
 #[derive(Default)]
@@ -212,10 +221,22 @@ struct OpenCell {
     style: usize,
     value: Option<String>,
     formula: Option<String>,
+    is_dirty: bool,
     inline: RichText,
 }
 
 impl SheetReader {
+    /// Returns whether the array formula that covers the current cell is dirty, if there is one.
+    fn array(&mut self) -> Option<bool> {
+        loop {
+            let (&first, &(last, is_dirty)) = self.arrays.range(..=self.at.1).next_back()?;
+            if self.at.0 <= last.0 {
+                return (self.at.1 <= last.1).then_some(is_dirty);
+            }
+            self.arrays.remove(&first);
+        }
+    }
+
     fn visit(
         &mut self,
         node: Node<'_>,
@@ -230,6 +251,13 @@ impl SheetReader {
         }
         match (node, &mut self.cell) {
             (Node::Close("v"), Some(cell)) => cell.value = Some(take(&mut self.text)),
+            (Node::Open("f", tag), Some(cell)) => {
+                cell.is_dirty = tag.is_on("ca") || tag.is_on("aca");
+                let last = tag.text("ref").split_once(':').and_then(|(_, last)| position(last));
+                if let Some(last) = last.filter(|_| tag.text("t") != "shared") {
+                    self.arrays.insert(self.at.1, (last, cell.is_dirty));
+                }
+            }
             (Node::Close("f"), Some(cell)) => cell.formula = Some(take(&mut self.text)),
             (Node::Close("c"), Some(cell)) => {
                 cell.store(self.at, grid, shared, budget)?;
@@ -241,7 +269,10 @@ impl SheetReader {
                     self.at = position(&name).ok_or_else(|| broken(&shortened(&name)))?;
                 }
                 let (value_type, style) = (tag.text("t"), tag.get("s").unwrap_or(0));
-                self.cell = Some(OpenCell { value_type, style, ..OpenCell::default() });
+                let array = self.array();
+                let (formula, is_dirty) = (array.map(|_| String::new()), array == Some(true));
+                self.cell =
+                    Some(OpenCell { value_type, style, formula, is_dirty, ..OpenCell::default() });
             }
             (Node::Open("row", tag), _) => {
                 let row = tag.get("r").map_or(self.next_row, |row: u32| row.saturating_sub(1));
@@ -256,6 +287,7 @@ impl SheetReader {
                     budget.push(&mut grid.hidden_columns, min..=max)?;
                 }
             }
+            (Node::Open("sheetCalcPr", tag), _) => grid.is_stale |= tag.is_on("fullCalcOnLoad"),
             (Node::Open("mergeCell", tag), _) => {
                 if let Some((first, last)) = tag.text("ref").split_once(':')
                     && let Some((first, last)) = position(first).zip(position(last))
@@ -300,17 +332,11 @@ impl OpenCell {
         if !matches!(&*self.value_type, "" | "n") {
             style.apply_to_text();
         }
-        let has_result = !text.is_empty() || (self.value_type == "str" && self.value.is_some());
-        let (kind, text) = match &self.formula {
-            // Libraries that do not compute formulas store either no result or the placeholder 0.
-            Some(formula) if !has_result || (shared.awaits_computing && text == "0") => {
-                // A shared formula is stored only with its first cell.
-                (Kind::NoResult, format!("={}", if formula.is_empty() { "…" } else { formula }))
-            }
-            Some(_) if shared.awaits_computing => (Kind::Doubtful, text),
-            _ => (Kind::Value, text),
+        let Some(formula) = &self.formula else {
+            return grid.put(at, (Kind::Value, &text), style, budget);
         };
-        grid.put(at, (kind, &text), style, budget)
+        let has_result = !text.is_empty() || (self.value_type == "str" && self.value.is_some());
+        grid.put_formula(at, (formula, has_result.then_some(&text), self.is_dirty), style, budget)
     }
 }
 

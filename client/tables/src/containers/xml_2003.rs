@@ -133,11 +133,18 @@ impl Reader {
                 self.styles.insert(take(&mut self.style_id), take(&mut self.style));
             }
             "Data" => {
-                let text = self.value();
-                if !text.is_empty() || self.value_type == "String" {
-                    self.formula.clear();
+                let (text, style) = (self.value(), self.style.clone());
+                if self.formula.is_empty() {
+                    self.grid.put(self.at, (Kind::Value, &text), style, budget)?;
+                } else if !text.is_empty() || self.value_type == "String" {
+                    let formula = take(&mut self.formula);
+                    self.grid.put_formula(
+                        self.at,
+                        (&formula, Some(&text), false),
+                        style,
+                        budget,
+                    )?;
                 }
-                self.grid.put(self.at, (Kind::Value, &text), self.style.clone(), budget)?;
             }
             "Cell" => {
                 let formula = take(&mut self.formula);

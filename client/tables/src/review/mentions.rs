@@ -116,7 +116,7 @@ pub(super) fn has_unknown_unit(text: &str) -> bool {
 }
 
 /// Returns whether a folded word after the label 单位 is more like a unit than an organisation.
-pub(super) fn looks_like_unit(word: &str) -> bool {
+fn looks_like_unit(word: &str) -> bool {
     let has_sign = ["吨", "^", "co2", "万方", "千瓦"].iter().any(|sign| word.contains(sign));
     let has_base = super::wording::has_any(word, &["t", "ton", "tons", "tonnes", "yuan"]);
     (has_sign || has_base) && !is_organisation(word)

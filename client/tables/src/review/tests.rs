@@ -3,9 +3,7 @@
 use rust_xlsxwriter::{Format, Shape, Workbook, Worksheet};
 use time::macros::date;
 
-use crate::{
-    Column, Concern, Dialect, Fault, Holds, Note, Options, Problem, Row, Table, read_with,
-};
+use crate::{Column, Concern, Fault, Holds, Note, Options, Problem, Row, Table, read_with};
 
 const COLUMNS: &[Column] = &[
     Column::needed("code", &["代码"], Holds::Code),
@@ -25,6 +23,7 @@ const OPTIONS: Options = Options {
     year: Some(2025),
     day: Some(date!(2025 - 03 - 05)),
     is_chinese: true,
+    skips_unknown_columns: false,
 };
 const PLAIN: &str = "代码,配额量\nA1,120\n";
 
@@ -123,7 +122,7 @@ fn a_unit_is_never_guessed() {
         ("单位：万元\n代码,配额量,单价\nA1,5,60\n", "Unit"),
         ("单位：万吨\n代码,配额量,output\nA1,5,60\n", "Unit"),
         ("代码,配额量\nA1,5\n单位：万吨\nA2,5\n", "Unit"),
-        ("代码,配额量,备注\nA1,5,万吨\n", "doubt Unit"),
+        ("代码,配额量,备注\nA1,5,万吨\n", "doubt Column"),
     ]);
     assert_eq!(outcome(format!("{PLAIN}{}单位：万吨\n", "A2,5\n".repeat(50_000))), "Unit");
 }
@@ -143,16 +142,40 @@ fn ordinary_titles_signatures_and_columns_need_no_confirmation() {
         "2024、2025年度配额|2026年3月|依据《2023年度方案》|2025年3月5日成交记录|总额：5000元|单位：万华",
     );
     check([
-        ("序号,代码,配额量,联系人,市值（万元）,上年发电量,年度\n1,A1,5,万元,7,8,2025\n", "5"),
-        ("代码,配额量,备注\nA1,5,编号123，共12台\n第1页，共1页\n", "5"),
-        ("代码,配额量,是否作废,状态,备注\nA1,5,否,未撤销,2019年投产\n注：涂改无效\n", "5"),
-        ("代码,配额量,装机容量,备注\nA1,5,660,2×330MW\n注：共5吨\n", "5 660"),
+        ("序号,代码,配额量,年度\n1,A1,5,2025\n合计,,5,\n第1页，共1页\n", "5"),
+        ("代码,配额量,装机容量\nA1,5,660\n注：共5吨\n注：涂改无效\n", "5 660"),
         ("附表（十）\nUnit: 10\n代码,配额量\nA1,5\n制表人：,万\n", "5"),
         ("期初,¥1000\n代码,配额量,资金\nA1,5,7\n", "5 7"),
-        ("代码,配额量,发电量,供电量\nA1,5,7,6\n代码,配额量,发电量,供电量\n", "5 7"),
+        ("代码,配额量,发电量\nA1,5,7\n代码,配额量,发电量\n", "5 7"),
     ]);
-    let notes = table("代码,配额量,备注\nA1,5,热电联产\n").expect("a table").notes;
-    assert_eq!(notes[1], Note::Remark { line: 2, text: "热电联产".to_owned() });
+}
+
+#[test]
+fn an_unknown_column_with_a_value_stops_the_import_until_it_is_declared_harmless() {
+    for (heading, cell) in [
+        ("联系人", "张伟"),
+        ("结算货币", "SGD"),
+        ("系数", "0.5"),
+        ("是否发放", "否"),
+        ("备注", "这家先放一放"),
+        ("单位", "标煤"),
+        ("序号", "3a"),
+        ("装机容量(旧)x", "#N/A"),
+    ] {
+        let file = |ending, cell| {
+            format!("代码,配额量,装机容量,{heading}{ending}\nA1,5,,\nA2,6,,{cell}\n")
+        };
+        check([(file("", cell), "doubt Column"), (file("", "/"), "5; 6")]);
+        check([" (info)", "（参阅）", "(参阅)"].map(|ending| (file(ending, cell), "5; 6")));
+    }
+    check([
+        ("代码,配额量,\nA1,5,4\n", "doubt Column"),
+        ("代码,配额量,装机容量（参阅）\nA1,5,4\n", "5"),
+    ]);
+    let formula = workbook(&[&["代码", "配额量", "系数"], &["A1", "5"]], |sheet| {
+        sheet.write_formula(1, 2, "=1/2").expect("a cell");
+    });
+    assert_eq!(outcome(formula), "doubt Column");
 }
 
 #[test]
@@ -172,18 +195,14 @@ fn standard_phrases_and_descriptions_need_no_confirmation() {
     check(footers.map(|text| (format!("{PLAIN}注：{text}\n"), "120")));
     check_titles("120", "报送日期：2025年3月6日|编号：2026-001|2000MW电厂|装机单位：万千瓦");
     check_titles("doubt Period", "省厅发布2024年度配额|按2024年度数据填报");
-    check([
-        ("代码,配额量,检测机构,化验日期,持有配额量\nA1,5,甲所,2025-01-02,9\n", "5"),
-        ("代码,配额量,备注\nA1,5,2023年度纳入\nA2,6,批次12\n", "5; 6"),
-        ("代码,配额量\nA1,5\n注：甲厂暂缓，不再另行通知\n", "doubt Remark"),
-    ]);
+    check([("代码,配额量\nA1,5\n注：甲厂暂缓，不再另行通知\n", "doubt Remark")]);
 }
 
 #[test]
 fn the_unit_of_an_unused_column_converts_nothing() {
     check([
-        ("代码,配额量,里程,单位\nA1,5,3,km\n", "5"),
-        ("代码,配额量,耗煤量,单位\nA1,5,3,万吨\n", "doubt Unit"),
+        ("代码,配额量,里程（参阅）,单位（参阅）\nA1,5,3,km\n", "5"),
+        ("代码,配额量,耗煤量（参阅）,单位\nA1,5,3,万吨\n", "doubt Column"),
     ]);
 }
 
@@ -196,33 +215,9 @@ fn a_text_that_could_change_a_row_or_the_period_is_a_doubt() {
     check_titles("doubt Remark", "配额表（征求意见稿）|DRAFT");
     check([
         ("代码,配额量,年度\nA1,5,2024\n", "doubt Period"),
-        ("代码,配额量,燃煤收到基元素碳含量（tC/t）\nA1,5,0.55\n", "doubt Column"),
-        ("代码,配额量,Car（tC/t）\nA1,5,0.55\n", "doubt Column"),
-        ("代码,配额量,发电量,产量（万吨）\nA1,5,,7\n", "doubt Column"),
-        ("代码,配额量,调整后配额量\nA1,5,4\n", "doubt Column"),
-        ("代码,配额量,是否作废\nA1,5,√\n", "doubt Column"),
-        ("代码,配额量,备注\nA1,5,以98000为准\n", "doubt Remark"),
         ("代码,配额量\nA1,5\n注：第2行见附页\n", "doubt Remark"),
-        ("代码,配额量,状态\nA1,5,已撤销\n", "doubt Remark"),
-        ("代码,配额量,备注\nA1,5,其中3吨见附页\n", "doubt Remark"),
         ("代码,配额量\nA1,5\n注：第一家暂缓发放\n", "doubt Remark"),
     ]);
-}
-
-#[test]
-fn a_verdict_or_a_second_amount_is_a_doubt_only_if_it_contradicts_the_row() {
-    for (heading, harmless, doubtful, doubt) in [
-        ("是否发放", "是", "否", "doubt Column"),
-        ("本次是否通过（√/×）", "√", "×", "doubt Column"),
-        ("实发数", "5", "4", "doubt Column"),
-        ("调整后配额量", "5", "0", "doubt Column"),
-        ("其中：司法冻结", "0", "2", "doubt Column"),
-        ("审核意见", "同意", "不同意", "doubt Remark"),
-        ("备注", "百万机组", "按三十万发", "doubt Remark"),
-    ] {
-        let file = |cell| format!("代码,配额量,{heading}\nA1,5,{cell}\n");
-        check([(file(harmless), "5"), (file(doubtful), doubt)]);
-    }
     let footers = ["标黄企业见附页", "甲厂另行处理"];
     check(footers.map(|text| (format!("{PLAIN}注：{text}\n"), "doubt Remark")));
 }
@@ -246,24 +241,9 @@ fn this_years_date_or_document_number_does_not_excuse_last_years_title() {
 #[test]
 fn a_measured_value_outside_its_column_is_a_doubt() {
     check_titles("doubt Remark", "收到基元素碳含量：,0.55|全水分 8%|低位发热量5500大卡");
-    check([
-        (format!("{PLAIN}注：本月燃煤收到基元素碳含量实测值为0.55 tC/t。\n"), "doubt Remark"),
-        ("代码,配额量,备注\nA1,5,实测碳含量0.55\n".to_owned(), "doubt Remark"),
-    ]);
+    check([(format!("{PLAIN}注：本月燃煤收到基元素碳含量实测值为0.55 tC/t。\n"), "doubt Remark")]);
     let footers = ["含碳量每月检测1次", "未测含碳量的取缺省值0.03085", "发热量见GB/T 32151.1"];
     check(footers.map(|text| (format!("{PLAIN}注：{text}\n"), "120")));
-}
-
-#[test]
-fn a_second_amount_beside_a_row_is_a_doubt() {
-    check([
-        ("单位：万吨\n代码,配额量,备注\nA1,3.56,以3.2为准\n", "doubt Remark"),
-        ("代码,配额量,备注\nA1,356000,350000\n", "doubt Remark"),
-        ("代码,配额量,\nA1,356000,350000\n", "doubt Remark"),
-        ("代码,配额量,核对后\nA1,356000,350000\n", "doubt Column"),
-        ("代码,配额量,备注\nA1,356000,356000\nA2,356000,12\n", "356000; 356000"),
-        (",代码,配额量\n4,A1,5\n", "5"),
-    ]);
 }
 
 /// Returns a workbook with these rows, after `edit` has changed its sheet.
@@ -275,16 +255,6 @@ fn workbook(rows: &[&[&str]], edit: impl FnOnce(&mut Worksheet)) -> Vec<u8> {
     }
     edit(sheet);
     book.save_to_buffer().expect("a workbook")
-}
-
-#[test]
-fn a_hidden_amount_is_not_read_in_place_of_a_visible_amount() {
-    let hide = |sheet: &mut Worksheet| {
-        sheet.set_column_hidden(1).expect("a column");
-    };
-    let file = |heading| workbook(&[&["代码", "配额量", heading], &["A1", "5", "4"]], hide);
-    assert_eq!(outcome(file("分配数")), "doubt Column");
-    assert_eq!(outcome(file("序号")), "5");
 }
 
 #[test]
@@ -315,7 +285,7 @@ fn a_refusal_never_advises_a_change_that_imports_wrong_figures() {
 
 #[test]
 fn a_total_may_count_its_firms() {
-    check([("名称,代码,配额量\n甲,A1,5\n乙,A2,6\n合计,2家,11\n", "5; 6")]);
+    check([("名称（参阅）,代码,配额量\n甲,A1,5\n乙,A2,6\n合计,2家,11\n", "5; 6")]);
 }
 
 #[test]
@@ -331,19 +301,17 @@ fn column_numbers_sections_and_notices_are_not_rows() {
 }
 
 #[test]
-fn doubts_stop_every_caller_until_they_are_confirmed() {
-    let file = "代码,配额量,状态\nA1,5,作废\n".as_bytes();
-    let headings = vec![("code", "代码".to_owned()), ("tonnes", "配额量".to_owned())];
-    let dialect = Dialect { headings, required: vec![vec!["code"]], ..Dialect::default() };
-    let export = crate::read_export(file, COLUMNS, &dialect, values).map(|(table, _)| table);
-    for result in [crate::read(file, COLUMNS, values), export] {
-        let message = result.expect_err("a doubt").in_full();
-        assert!(message.starts_with("line 2, column 状态: this remark may change"), "{message}");
-    }
+fn confirming_a_column_lists_it_and_its_doubtful_remarks() {
+    let file = "代码,配额量,状态\nA1,5,正常\nA2,6,作废\n".as_bytes();
+    let message = table(file).expect_err("a doubt").in_full();
+    assert!(message.starts_with("line 2, column 状态: this column is not read"), "{message}");
     let table = read_with(file, COLUMNS, Options { confirmed: true, ..OPTIONS }, values);
     let table = table.expect("a table");
-    assert_eq!(table.rows, ["5"]);
-    assert!(matches!(&table.notes[1], Note::Confirmed(doubt) if doubt.concern == Concern::Remark));
+    assert_eq!(table.rows, ["5", "6"]);
+    let [_, Note::Confirmed(column), Note::Confirmed(remark)] = &table.notes[..] else {
+        panic!("{:?}", table.notes)
+    };
+    assert_eq!((column.concern, remark.concern), (Concern::Column, Concern::Remark));
 }
 
 #[test]
@@ -366,9 +334,9 @@ fn a_header_of_two_rows_gives_its_total_column() {
     check([
         ("代码,配额量（万吨）,,\n,发电,供热,合计\nA1,1,2,3\n", "30000"),
         ("代码,配额量,,\n代码,合计,发电,供热\nA1,3,1,2\n", "3"),
-        ("代码,核定结果（万吨）,\n,其他,配额量\nA1,1,2\n", "20000"),
+        ("代码,核定结果（万吨）,\n,其他（参阅）,配额量\nA1,1,2\n", "20000"),
         ("序号,基本信息,配额量（万吨）\n,代码,\n1,A1,2\n", "20000"),
-        ("代码,2024年度,\n,其他,配额量\nA1,1,2\n", "doubt Period"),
+        ("代码,2024年度,\n,其他（参阅）,配额量\nA1,1,2\n", "doubt Period"),
         ("代码,配额量,生产数据,\n,,发电量（万kWh）,水分\nA1,1,2,3\n", "1 20 3"),
         ("代码,配额量,,\n,发电,供热,两项合计\nA1,1,2,3\n", "Total"),
     ]);
@@ -430,7 +398,6 @@ fn a_workbooks_remarks_are_classified_only_up_to_a_limit() {
     }
     let file = book.save_to_buffer().expect("a workbook");
     let table = read_with(&*file, COLUMNS, Options { confirmed: true, ..OPTIONS }, values);
-    let mut harmless = table.expect("a table").notes;
-    harmless.retain(|note| matches!(note, Note::Remark { .. }));
-    assert_eq!(harmless, [Note::Remark { line: 2, text: "first".to_owned() }]);
+    // The 350 long remarks and the last remark are doubts, of which 50 are listed.
+    assert_eq!(table.expect("a table").notes.last(), Some(&Note::Omitted { count: 301 }));
 }

@@ -1,51 +1,49 @@
-//! Reviews the cells of a data row that are not read.
+//! Accounts for the columns that the table does not define.
+//!
+//! Such a column is understood, or the user has declared it harmless, or its first value stops the
+//! import. The words of a heading never make a column harmless.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
-use super::wording::{self, has_any};
-use super::{Review, Source, mentions};
+use super::{Review, Source};
 use crate::cells::Record;
 use crate::characters::{key, typed};
+use crate::column::Holds;
 use crate::doubt::Concern;
-use crate::fault::{Fault, Problem, shortened};
-use crate::header::ABSENT;
-use crate::headings::split_unit;
-use crate::note::Note;
+use crate::fault::{Fault, Place, Problem};
+use crate::headings::{is_for_information, split_unit};
 use crate::row::Head;
 use crate::scales::Scales;
 use crate::units::{self, Unit, folded};
-use crate::words;
+use crate::{moments, words};
 
 /// Harmless texts are remembered, so that each is classified only once. A text is added while its
 /// length times the number of texts is below this limit, which leaves room for every firm's name.
 const MEMORY_LIMIT: usize = 4 << 20;
+/// Headings of a column that states each row's year.
+const YEAR_HEADINGS: &[&str] =
+    &["年度", "年份", "配额年度", "履约年度", "所属年度", "排放年度", "year", "vintage"];
 
-/// The meaning of a column that is not read, judged by its heading.
+/// The meaning of a column that the table does not define.
+#[derive(Clone, Copy)]
 enum Kind {
     Unnamed,
     Units,
-    Year,
-    Remarks,
-    /// Any entry withdraws or corrects its row, as under 是否作废.
-    Flag,
-    /// A "no" withdraws its row, as under 是否发放.
-    Approval,
-    /// An amount replaces the amount that is read, as under 调整后配额量.
-    Replacement,
-    /// The heading resembles those of the columns at these places.
-    Similar(Vec<usize>),
-    Other,
+    Year(i32),
+    RowNumbers,
+    /// The dates for a separate column of times.
+    Dates,
+    Unknown,
 }
 
 pub(crate) struct UnusedCells {
-    /// The place and the kind of each column that may matter.
+    /// The place and the kind of each column that is not declared harmless.
     columns: Vec<(usize, Kind)>,
     harmless: HashSet<String>,
-    harmless_remarks: HashSet<String>,
     /// The cells with which the last row stated units, and the scales that they give.
     last_units: Option<(Vec<String>, Scales)>,
-    /// The note about the first cell without a heading.
-    pub(crate) unnamed: Option<Note>,
+    /// The first value that is not understood in each column, by the column's place.
+    pub(crate) unknown: BTreeMap<usize, Place>,
 }
 
 impl UnusedCells {
@@ -54,66 +52,23 @@ impl UnusedCells {
         let unused = headings.filter(|(place, _)| !head.header.places.contains(place));
         let columns =
             unused.filter_map(|(place, name)| Some((place, kind(head, place, name)?))).collect();
-        Self {
-            columns,
-            harmless: HashSet::new(),
-            harmless_remarks: HashSet::new(),
-            last_units: None,
-            unnamed: None,
-        }
+        Self { columns, harmless: HashSet::new(), last_units: None, unknown: BTreeMap::new() }
     }
 
-    /// Reviews a row. Returns its scales if the row states units of its own.
-    pub(crate) fn review(
+    /// Returns a row's scales if the row states units of its own.
+    pub(crate) fn scales(
         &mut self,
         head: &Head,
         record: &Record,
         review: &mut Review,
     ) -> Result<Option<&Scales>, Fault> {
-        let beyond = (head.header.headings.len()..record.width()).map(|at| (at, &Kind::Unnamed));
-        let (mut stated, line) = (Vec::new(), Some(record.line));
-        for (place, kind) in self.columns.iter().map(|(at, kind)| (*at, kind)).chain(beyond) {
-            let cell = record.cell(place).trim();
-            let is_known = || self.last_units.iter().flat_map(|of| &of.0).any(|unit| unit == cell);
-            let concern = match kind {
-                _ if cell.is_empty() => continue,
-                Kind::Other if is_plain(cell) || self.harmless.contains(cell) => continue,
-                Kind::Units if is_known() || units::is_any(cell) => {
-                    stated.push(cell);
-                    continue;
-                }
-                Kind::Unnamed if is_unit(cell) => {
-                    stated.push(cell);
-                    continue;
-                }
-                Kind::Remarks | Kind::Unnamed if is_second_amount(head, record, place) => {
-                    Some(Concern::Remark)
-                }
-                _ => concern(head, record, kind, cell),
-            };
-            if let Some(concern) = concern {
-                review.doubt(concern, head.locate(line, Some(place), cell));
-                continue;
-            }
-            if matches!(kind, Kind::Unnamed) && self.unnamed.is_none() {
-                self.unnamed = Some(Note::NoHeading { line: record.line, found: shortened(cell) });
-            }
-            let (source, harmless) = match kind {
-                Kind::Remarks | Kind::Unnamed => (Source::Remark, &mut self.harmless_remarks),
-                _ => (Source::Cell, &mut self.harmless),
-            };
-            if (is_plain(cell) && !cell.ends_with('t')) || harmless.contains(cell) {
-                continue;
-            }
-            if review.examine(head, source, cell, head.locate(line, Some(place), cell))? {
-                if matches!(kind, Kind::Remarks) && !words::is_none(cell) {
-                    review.show(Note::Remark { line: record.line, text: shortened(cell) });
-                }
-                if harmless.len() * (cell.len() + size_of::<String>()) < MEMORY_LIMIT {
-                    harmless.insert(cell.to_owned());
-                }
-            }
-        }
+        let is_known = |cell| self.last_units.iter().flat_map(|of| &of.0).any(|unit| unit == cell);
+        let units = cells(&self.columns, head, record).filter(|(_, kind, cell)| match kind {
+            Kind::Units => is_known(*cell) || units::is_any(cell),
+            Kind::Unnamed => is_unit(cell),
+            _ => false,
+        });
+        let stated: Vec<&str> = units.map(|(.., cell)| cell).collect();
         if stated.is_empty() {
             return Ok(None);
         }
@@ -123,6 +78,66 @@ impl UnusedCells {
         }
         Ok(self.last_units.as_ref().map(|(_, scales)| scales))
     }
+
+    /// Records the cells of a row of values that are not understood.
+    pub(crate) fn review(
+        &mut self,
+        head: &Head,
+        record: &Record,
+        review: &mut Review,
+    ) -> Result<(), Fault> {
+        for (place, kind, cell) in cells(&self.columns, head, record) {
+            let located = || head.locate(Some(record.line), Some(place), cell);
+            match kind {
+                _ if words::is_none(cell) && !words::is_not_computed(cell) => continue,
+                Kind::Units if units::is_any(cell) => continue,
+                Kind::Unnamed if is_unit(cell) || is_declared(head, "") => continue,
+                Kind::RowNumbers if cell.bytes().all(|byte| byte.is_ascii_digit()) => continue,
+                Kind::Dates if has_bare_time(head, record) => continue,
+                Kind::Year(year) => {
+                    if !typed(cell).contains(&year.to_string()) {
+                        review.doubt(Concern::Period, located());
+                    }
+                    continue;
+                }
+                _ => {}
+            }
+            let is_first = !self.unknown.contains_key(&place);
+            if is_first {
+                self.unknown.insert(place, located());
+            }
+            // The caller refuses an export with an unknown column, which cannot be confirmed.
+            if head.dialect.is_some() || head.options.skips_unknown_columns {
+                continue;
+            }
+            if is_first {
+                review.doubt(Concern::Column, located());
+            }
+            // The person who confirms a column should also see a remark such as 作废 far down in it.
+            if !is_plain(cell)
+                && !self.harmless.contains(cell)
+                && review.examine(head, Source::Remark, cell, located())?
+                && self.harmless.len() * (cell.len() + size_of::<String>()) < MEMORY_LIMIT
+            {
+                self.harmless.insert(cell.to_owned());
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns a row's filled cells in these columns and beyond the header. A formula without a result
+/// counts as filled.
+fn cells<'r>(
+    columns: &[(usize, Kind)],
+    head: &Head,
+    record: &'r Record,
+) -> impl Iterator<Item = (usize, Kind, &'r str)> {
+    let beyond = (head.header.headings.len()..record.width()).map(|place| (place, Kind::Unnamed));
+    columns.iter().copied().chain(beyond).filter_map(|(place, kind)| {
+        let cell = record.formula(place).unwrap_or_else(|| record.cell(place).trim());
+        (!cell.is_empty()).then_some((place, kind, cell))
+    })
 }
 
 /// Returns whether a cell is a number, a date or a code, as most cells of a large file are.
@@ -131,41 +146,24 @@ fn is_plain(cell: &str) -> bool {
     cell.is_ascii() && cell.contains(|c: char| c.is_ascii_digit()) && !is_prose
 }
 
-/// Returns whether a bare number is probably the correction of an amount to its left, because the
-/// two differ by at most a factor of 2. Only a year's files count, since a trade's remark is often
-/// the number of an order.
-fn is_second_amount(head: &Head, record: &Record, place: usize) -> bool {
-    let number = |place: usize| record.cell(place).trim().replace(',', "").parse::<f64>().ok();
-    let Some(other) = head.options.year.and_then(|_| number(place)) else { return false };
-    let places = head.amount_columns().map(|column| head.header.places[column]);
-    let amounts: Vec<f64> = places.filter(|at| *at < place).filter_map(number).collect();
-    !amounts.contains(&other) && amounts.iter().any(|it| (it / 2.0..=it * 2.0).contains(&other))
-}
-
 /// Returns whether a cell without a heading is a unit, as opposed to a letter or to 1000吨.
 fn is_unit(cell: &str) -> bool {
     let is_quantity = cell.starts_with(char::is_numeric) && !folded(cell).contains('^');
     cell.len() > 1 && !is_quantity && units::is_any(cell)
 }
 
-/// Returns the doubt that a cell raises because of its heading.
-fn concern(head: &Head, record: &Record, kind: &Kind, cell: &str) -> Option<Concern> {
-    let is_empty = |place: &usize| words::is_none(record.cell(*place));
-    let is_entry = || cell.contains(['√', '✓', '✔']) || !words::is_denial(cell);
-    match kind {
-        Kind::Units => mentions::looks_like_unit(&folded(cell)).then_some(Concern::Unit),
-        Kind::Year => {
-            let is_other = !typed(cell).contains(&head.options.year?.to_string());
-            (is_other && !words::is_none(cell)).then_some(Concern::Period)
-        }
-        Kind::Flag if is_entry() => Some(Concern::Column),
-        Kind::Approval if !is_entry() => Some(Concern::Column),
-        Kind::Replacement if is_entry() || cell.starts_with('0') => {
-            let mut read = head.amount_columns().map(|at| record.cell(head.header.places[at]));
-            read.all(|amount| amount.trim() != cell).then_some(Concern::Column)
-        }
-        Kind::Similar(places) if places.iter().any(is_empty) && is_entry() => Some(Concern::Column),
-        _ => None,
+/// Returns whether a row's timestamp has no date of its own.
+fn has_bare_time(head: &Head, record: &Record) -> bool {
+    head.columns.iter().zip(&head.header.places).any(|(column, place)| {
+        matches!(column.holds, Holds::Moment) && moments::is_time(record.cell(*place))
+    })
+}
+
+/// Returns whether the user has declared the column with this heading harmless.
+fn is_declared(head: &Head, heading: &str) -> bool {
+    match &head.dialect {
+        Some(dialect) => dialect.ignored.iter().any(|it| dialect.key(it) == dialect.key(heading)),
+        None => is_for_information(heading),
     }
 }
 
@@ -190,46 +188,26 @@ fn scales(
     Ok(scales)
 }
 
-/// Returns `None` for a column that is harmless whatever its cells contain.
+/// Returns `None` for a column that is declared harmless, or is a part of a total that is read.
 fn kind(head: &Head, place: usize, heading: &str) -> Option<Kind> {
-    let text = folded(heading);
-    let columns = head.columns.iter().zip(&head.header.places);
-    let columns = columns.filter(|(column, _)| !wording::describes(&text, column));
-    let similar = columns.filter(|(column, place)| {
-        (!column.needed && wording::resembles(&text, column))
-            || (**place == ABSENT && wording::shares_subject(&text, column))
-    });
-    let similar: Vec<usize> = similar.map(|(_, place)| *place).collect();
     // The parts of a total column have the total's name after their own.
     let is_part = head.amount_columns().any(|column| {
         let (total, _) = split_unit(head.heading(column));
-        !head.header.groups.is_empty() && heading.contains(&format!(" {total}"))
+        !head.header.groups.is_empty() && split_unit(heading).0.ends_with(&format!(" {total}"))
     });
     // After 回收量, for example, a column of units may belong to that unused quantity.
     let follows_unused = place.checked_sub(1).is_some_and(|left| {
-        !head.header.places.contains(&left) && head.header.headings[left].ends_with('量')
+        let (name, _) = split_unit(&head.header.headings[left]);
+        !head.header.places.contains(&left) && name.trim_end().ends_with('量')
     });
-    let flags = [wording::WITHDRAWALS, &["豁免", "是否关停"]];
-    let is_encumbered = text.starts_with("其中") && has_any(&text, &["冻结", "质押"]);
-    let question = text.split_once("是否").map(|(_, rest)| split_unit(rest).0);
-    let is_actual = wording::PAYMENTS.iter().any(|it| text.starts_with(it));
-    Some(match key(heading).as_str() {
-        "" => Kind::Unnamed,
-        "单位" | "计量单位" if follows_unused => Kind::Remarks,
-        _ if units::is_heading(heading) => Kind::Units,
-        // An export's layout chooses its columns, and payers write what they like in the others.
-        _ if head.dialect.is_some() => {
-            has_any(&text, &["状态", "status"]).then_some(Kind::Other)?
-        }
-        name if wording::YEARS.contains(&name) => Kind::Year,
-        _ if is_encumbered || flags.iter().any(|words| has_any(&text, words)) => Kind::Flag,
-        _ if question.is_some_and(|word| wording::APPROVALS.contains(&word)) => Kind::Approval,
-        _ if has_any(&text, wording::REPLACEMENTS) || (is_actual && similar.is_empty()) => {
-            Kind::Replacement
-        }
-        _ if has_any(&text, wording::REMARKS) => Kind::Remarks,
-        _ if has_any(&text, wording::IDENTITIES) => return None,
-        _ if !similar.is_empty() && !is_part => Kind::Similar(similar),
-        _ => Kind::Other,
+    let name = key(heading);
+    Some(match head.options.year {
+        _ if name.is_empty() => Kind::Unnamed,
+        _ if is_part || is_declared(head, heading) => return None,
+        _ if units::is_heading(heading) && !follows_unused => Kind::Units,
+        _ if head.header.date == Some(place) => Kind::Dates,
+        _ if heading.rsplit(' ').next() == Some("序号") => Kind::RowNumbers,
+        Some(year) if YEAR_HEADINGS.contains(&&*name) => Kind::Year(year),
+        _ => Kind::Unknown,
     })
 }

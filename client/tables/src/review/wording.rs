@@ -2,7 +2,6 @@
 //!
 //! All functions take folded text.
 
-use crate::column::{Column, Holds};
 use crate::moments;
 use crate::table::Options;
 
@@ -25,9 +24,6 @@ pub(super) const CORRECTIONS: &[&str] = &[
 ];
 /// Words with which a reviewer rejects a row. Below a table, they may only list the allowed values.
 pub(super) const REFUSALS: &[&str] = &["不同意", "未同意", "不通过", "未通过", "未批准"];
-/// Words after 是否 ("whether") in the heading of a column in which "no" withdraws the row.
-pub(super) const APPROVALS: &[&str] =
-    &["发放", "分配", "有效", "同意", "通过", "批准", "纳入", "导入", "成交"];
 /// Standard phrases of forms. They contain such words, but say nothing about this file's rows.
 #[rustfmt::skip]
 const STANDARD_PHRASES: &[&str] = &[
@@ -35,39 +31,13 @@ const STANDARD_PHRASES: &[&str] = &[
     "涂改无效", "复印无效", "复印件无效", "盖章无效", "公章无效", "避免重复", "不能重复", "豁免原因",
     "应为18位", "应为整数", "应为正", "应为非负", "应为数", "应为文本", "应为全称",
 ];
-/// Words in the heading of a column that describes a measurement, and does not hold its result.
-const DESCRIPTIONS: &[&str] =
-    &["日期", "编号", "单号", "机构", "人员", "方法", "方式", "来源", "频次", "依据"];
 /// Words before a year that is only the basis of the rows, as in 按2024年度排放量预分配.
 const REFERENCES: &[&str] = &["按", "按照", "依据", "根据", "基于", "参照", "较", "自"];
-/// Words in the heading of a column whose values replace those of another column.
-pub(super) const REPLACEMENTS: &[&str] =
-    &["调整后", "更正", "修正后", "核对后", "核减后", "corrected", "revised"];
-/// Beginnings of the heading of a column that states how much is really handed out.
-pub(super) const PAYMENTS: &[&str] =
-    &["实发数", "实发量", "实发配额", "实际发放", "下达量", "本次下达量"];
-/// Words in the heading of a column of remarks.
-pub(super) const REMARKS: &[&str] =
-    &["备注", "说明", "附注", "意见", "remark", "remarks", "note", "notes", "comment", "comments"];
-/// Words in the heading of a column that only identifies somebody.
-pub(super) const IDENTITIES: &[&str] =
-    &["名称", "简称", "户名", "姓名", "联系", "地址", "电话", "邮箱", "name", "address", "contact"];
-/// Headings of a column that states each row's year.
-pub(super) const YEARS: &[&str] =
-    &["年度", "年份", "配额年度", "履约年度", "所属年度", "排放年度", "year", "vintage"];
-/// Groups of words that name the same subject in headings.
-#[rustfmt::skip]
-const SUBJECTS: &[&[&str]] = &[
-    &["供热", "供汽"], &["关停", "停用", "退役", "停运"], &["品种", "标的"], &["截止", "期限"],
-    &["已发", "累计发", "已预分", "已分配"], &["核减", "扣减"], &["承接", "承继"], &["驳回", "退回"],
-];
 /// Groups of words that name the same measured property of a fuel.
 const MEASUREMENTS: &[&[&str]] =
     &[&["碳含量", "含碳", "碳元素", "car"], &["发热量", "热值", "qnet"], &["水分", "含水"]];
 /// Maximum number of characters between the name of a measurement and its value.
 const VALUE_DISTANCE: usize = 12;
-/// Words that mark a figure as a comparison or a part, and so not as the figure that is read.
-const COMPARISONS: &[&str] = &["上年", "去年", "同比", "累计", "其中", "previous"];
 /// Words that mark a date as that of the document, and so not as the period of its rows.
 #[rustfmt::skip]
 const DOCUMENT_DATES: &[&str] = &[
@@ -80,11 +50,6 @@ pub(super) fn without_standard_phrases(text: String) -> String {
         true => text.replace(phrase, " "),
         false => text,
     })
-}
-
-/// Returns whether a heading such as 检测日期 only describes a column of amounts.
-pub(super) fn describes(heading: &str, column: &Column) -> bool {
-    column.holds.is_amount() && DESCRIPTIONS.iter().any(|word| heading.ends_with(word))
 }
 
 /// Returns whether a text has one of the words, and does not negate it as in 未撤销.
@@ -160,13 +125,6 @@ pub(super) fn names_row(text: &str) -> bool {
         let after = rest.trim_start_matches(|c| "0123456789一二三四五六七八九十、-至 ".contains(c));
         after.starts_with(['行', '家', '笔'])
     })
-}
-
-/// Returns whether an unknown heading is about the same subject as a column.
-pub(super) fn shares_subject(heading: &str, column: &Column) -> bool {
-    let mut subjects = SUBJECTS.iter().chain(MEASUREMENTS).filter(|words| has_any(heading, words));
-    subjects.any(|words| column.also.iter().any(|name| has_any(name, words)))
-        && !has_any(&heading.replace("累计发", ""), COMPARISONS)
 }
 
 /// Rewrites each year in Chinese numerals, such as 二〇二四, in digits.
@@ -252,31 +210,4 @@ fn is_outside<T: Ord>(expected: Option<T>, named: &[T]) -> bool {
     expected
         .zip(range)
         .is_some_and(|(expected, (first, last))| expected < *first || expected > *last)
-}
-
-/// Returns whether an unknown heading may be another name of a column of amounts or choices.
-pub(super) fn resembles(heading: &str, column: &Column) -> bool {
-    let is_amount = column.holds.is_amount();
-    if has_any(heading, COMPARISONS) || !(is_amount || matches!(column.holds, Holds::Word(_))) {
-        return false;
-    }
-    let is_similar = |name: &&str| {
-        if name.is_ascii() {
-            let mut words = name.split('_').filter(|word| word.len() > 2);
-            return words.next().is_some_and(|word| has_any(heading, &[word]));
-        }
-        // Most headings of a table of allowances have this word.
-        let name = name.replace("配额", "");
-        let length = name.chars().count();
-        let common = name.chars().filter(|c| heading.contains(*c)).count();
-        common >= if is_amount { length.clamp(2, 3) } else { 3 } && common * 5 >= length * 3
-    };
-    let is_measured = || {
-        let unit = heading.find('(').and_then(|start| crate::units::Unit::parse(&heading[start..]));
-        has_any(heading, &["实测", "检测", "化验", "measured"])
-            || unit
-                .is_some_and(|unit| unit.per.is_some() && unit.conversion(&column.holds).is_some())
-    };
-    std::iter::once(&column.name).chain(column.also).any(is_similar)
-        || (matches!(column.holds, Holds::Figure(_)) && is_measured())
 }

@@ -79,7 +79,8 @@ fn is_telling(column: &Column) -> bool {
 /// Returns whether a row has as many values as a row of the table, in any order.
 fn is_like_data(head: &Head, record: &Record) -> bool {
     let columns = head.columns.iter().zip(&head.header.places).filter(|(column, place)| {
-        **place != ABSENT && !matches!(column.holds, Holds::Name | Holds::Word(_) | Holds::Unit(_))
+        **place != ABSENT
+            && !matches!(column.holds, Holds::Name | Holds::Text | Holds::Word(_) | Holds::Unit(_))
     });
     let least = columns.count().clamp(2, DATA_VALUES);
     let weights = || (0..record.width()).map(|place| weight(record, place));

@@ -78,7 +78,7 @@ impl<'g> Rows<'g> {
         (self.hidden, self.values) = (None, self.cells);
     }
 
-    pub(super) fn is_hidden_column(&self, place: usize) -> bool {
+    fn is_hidden_column(&self, place: usize) -> bool {
         let mut ranges = self.grid.hidden_columns.iter();
         u32::try_from(place).is_ok_and(|place| ranges.any(|range| range.contains(&place)))
     }
@@ -121,10 +121,10 @@ impl<'g> Rows<'g> {
     fn content(&mut self, cell: &Cell) -> Content {
         let text = self.grid.text(cell).to_owned();
         match cell.kind {
-            Kind::NoResult => {
+            Kind::NoResult | Kind::ZeroResult => {
                 return Content { text: String::new(), marks: vec![Mark::NoResult(text)] };
             }
-            Kind::Doubtful => {
+            Kind::Doubtful | Kind::Result => {
                 self.doubtful.entry(cell.at.1 as usize).or_insert(u64::from(cell.at.0) + 1);
             }
             Kind::Value => {}

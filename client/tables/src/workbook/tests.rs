@@ -90,8 +90,7 @@ fn an_amount_is_refused_if_its_format_shows_another_amount() {
         assert_read(&file(code), &["A1 x 13", "A2 y 27"], &[]);
     }
     let unused = book(TWO_ROWS, |sheet| write_formatted(sheet, (1, 5), 1.0, "0\"万吨\""));
-    let note = Note::NoHeading { line: 2, found: "1".to_owned() };
-    assert_read(&unused, &["A1 x 13", "A2 y 27"], &[note]);
+    assert_read(&unused, &["A1 x 13", "A2 y 27"], &[]);
 }
 
 #[test]
@@ -255,8 +254,7 @@ fn separate_dates_and_times_are_joined() {
     assert_read(b"code,name,date,time\nA1,x,2026/12/25,10:00\n", &expected, &[]);
     assert_refused(b"code,name,date,time\nA1,x,,10:00\n", "line 2, column date: ");
     // Without a date, the caller gets the bare time, and not a day of 1899.
-    let unnamed = Note::NoHeading { line: 2, found: "2026-12-25 00:00:00.000".to_owned() };
-    assert_read(&file("code,name,time", "h:mm"), &["A1 x  10:00:00.000"], &[unnamed]);
+    assert_read(&file("code,name,time", "h:mm"), &["A1 x  10:00:00.000"], &[]);
 }
 
 #[test]
@@ -283,14 +281,41 @@ fn zero_is_a_true_result_if_the_workbook_was_computed_on_saving() {
     let file = book(TWO_ROWS, |sheet| _ = sheet.write(2, 2, Formula::new("=C2-13")).expect("0"));
     let with = |settings| edited(&file, r#"fullCalcOnLoad="1""#, settings);
     assert_read(&with(r#"calcMode="manual""#), &["A1 x 13", "A2 y 0"], &[]);
-    assert_refused(&with(r#"calcMode="manual" calcOnSave="0""#), "line 3, column tonnes: the file");
+}
+
+#[test]
+fn a_placeholder_is_refused_however_the_workbook_asks_for_recalculation() {
+    let computed = |change: &dyn Fn(&mut Worksheet)| {
+        edited(&book(TWO_ROWS, change), r#" fullCalcOnLoad="1""#, "")
+    };
+    let file = computed(&|sheet| _ = sheet.write(2, 2, Formula::new("=C2-13")).expect("0"));
+    let array = computed(&|sheet| {
+        let formula = Formula::new("=D2:D3").set_result("13");
+        sheet.write_array_formula(1, 2, 2, 2, formula).expect("a range");
+    });
+    let empty =
+        edited(&edited(&file, "</f><v>0</v>", "</f><v></v>"), r#"r="C3""#, r#"r="C3" t="str""#);
+    assert_read(&empty, &["A1 x 13", "A2 y"], &[]);
+    for file in [&file, &array, &edited(&file, "</f><v>0<", "</f><v>0.0<"), &empty] {
+        table(file).expect("a computed workbook");
+        for (from, to) in [
+            ("</sheetData>", r#"</sheetData><sheetCalcPr fullCalcOnLoad="true"/>"#),
+            ("<calcPr", r#"<calcPr calcMode="manual" calcOnSave="0""#),
+            ("<calcPr", r#"<calcPr calcCompleted="0""#),
+            ("<calcPr", r#"<calcPr forceFullCalc="1""#),
+            (r#"calcId="124519""#, r#"calcId="0""#),
+            ("<calcPr", "<other"),
+        ] {
+            assert_refused(&edited(file, from, to), "line 3, column tonnes: the file contains");
+        }
+    }
+    assert_refused(&edited(&file, "<f>", r#"<f ca="1">"#), "line 3, column tonnes: the file");
 }
 
 #[test]
 fn a_row_that_is_wider_than_a_sheet_is_refused() {
     let file = book(TWO_ROWS, |sheet| merge(sheet, (1, 3), (2, 16_383), "z"));
-    let unnamed = Note::NoHeading { line: 2, found: "z".to_owned() };
-    assert_read(&file, &["A1 x 13", "A2 y 27"], &[unnamed]);
+    assert_read(&file, &["A1 x 13", "A2 y 27"], &[]);
     let range = r#"<mergeCell ref="D2:XFD3"/>"#;
     let far_cell = edited(&book(TWO_ROWS, |_| ()), r#"r="C2""#, r#"r="ZZZZ2""#);
     for file in [edited(&file, range, &range.repeat(2)), far_cell] {

@@ -212,6 +212,7 @@ fn tabs(heading: &Record, firms: &[Firm]) -> Vec<Tab> {
             both.collect(),
         )
         .for_information(),
-        Tab::new(say("by firm"), &firm_keys, each.collect()),
+        Tab::new(say("by firm"), &firm_keys, each.collect())
+            .with_read_columns(|at| ["uscc", "name", "obligation_tco2e"].contains(&firm_keys[at])),
     ]
 }

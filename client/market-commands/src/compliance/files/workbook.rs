@@ -53,6 +53,7 @@ impl Tab {
                 self.header.push(column.heading(is_chinese));
             }
         }
+        self = self.with_read_columns(|place| columns[place].is_some());
         for (mut results, firm) in std::mem::take(&mut self.rows).into_iter().zip(firms) {
             for index in 0..lines::count(firm) {
                 // Only the firm's first line has its results.
@@ -73,8 +74,15 @@ impl Tab {
 
     /// Marks a sheet that only explains another sheet, so that an import skips it.
     pub(super) fn for_information(self) -> Self {
-        let ending = INFORMATION_ENDINGS[usize::from(language::chosen() == Language::Zh)];
-        Self { name: [&*self.name, ending].concat().into(), ..self }
+        Self { name: [&*self.name, information_ending()].concat().into(), ..self }
+    }
+
+    /// Marks the columns that an import does not read, so that they do not stop it.
+    pub(super) fn with_read_columns(mut self, is_read: impl Fn(usize) -> bool) -> Self {
+        for (_, heading) in self.header.iter_mut().enumerate().filter(|(at, _)| !is_read(*at)) {
+            heading.push_str(information_ending());
+        }
+        self
     }
 
     /// Creates a sheet with one line for each value of a record.
@@ -83,6 +91,10 @@ impl Tab {
         let rows = values.map(|(title, value)| vec![text(title), text(value)]).collect();
         Self { name, header: vec![say("particulars").into(), say("details").into()], rows }
     }
+}
+
+fn information_ending() -> &'static str {
+    INFORMATION_ENDINGS[usize::from(language::chosen() == Language::Zh)]
 }
 
 pub(super) fn text(text: impl Into<Cow<'static, str>>) -> Cell<'static> {
