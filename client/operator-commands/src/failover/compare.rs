@@ -20,7 +20,7 @@ pub struct Compare {
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     limit: u64,
     /// List only the events after this event number, to continue a long list.
-    #[arg(long, default_value_t = 0, value_name = "NUMBER")]
+    #[arg(long, alias = "after", default_value_t = 0, value_name = "NUMBER")]
     after_event: u64,
 }
 
